@@ -130,32 +130,32 @@ let package = Package(
         module("Engine/Labels", ["Bytes", "Wire"], pure),
         module("Engine/Workloads", ["Bytes", "Wire"], pure + busy),
         module("Engine/FloodSampling", ["Bytes", "Packets", "SFlow", "Wire"], pure + busy),
-        module("Engine/FlowLanguage", ["BGP", "Bytes", "Packets", "SFlow", "Workloads"], pure + busy),
+        module("Engine/FlowLanguage", ["BGP", "Bytes", "Labels", "Packets", "SFlow", "Workloads"], pure + busy),
         module("Engine/NetworkTopology", ["Bytes", "JSON"], pure),
         module("Engine/Protection", ["Bytes", "FloodSampling", "Packets"], pure + busy),
         module(
-            "Engine/Definitions", ["BGP", "Bytes", "FlowLanguage", "JSON", "NetworkTopology", "Packets", "Protection", "Timestamps"],
+            "Engine/Definitions", ["BGP", "Bytes", "FlowLanguage", "JSON", "Labels", "NetworkTopology", "Packets", "Protection", "Timestamps"],
             pure + requests),
-        module("Engine/Alerts", ["Bytes", "Definitions", "JSON", "Timestamps"], pure + requests),
+        module("Engine/Alerts", ["Bytes", "Definitions", "JSON", "Labels", "Timestamps"], pure + requests),
         module(
             "Engine/ShardEngine",
-            ["BGP", "Bytes", "CPrefetch", "FloodSampling", "FlowLanguage", "NetworkTopology", "Packets", "SFlow", "Wire", "Workloads"],
+            ["BGP", "Bytes", "CPrefetch", "FloodSampling", "FlowLanguage", "Labels", "NetworkTopology", "Packets", "SFlow", "Wire", "Workloads"],
             pure + busy),
         module(
-            "Engine/NetworkModel", ["Bytes", "JSON", "NetworkTopology", "Packets", "SFlow", "ShardEngine", "Wire"], pure,
+            "Engine/NetworkModel", ["Bytes", "JSON", "Labels", "NetworkTopology", "Packets", "SFlow", "ShardEngine", "Wire"], pure,
             exclude: ["README.md"]),
         module(
-            "Engine/Queries", ["Bytes", "ExactStatistics", "FloodSampling", "JSON", "NetworkTopology", "SFlow", "ShardEngine", "Wire"], pure
+            "Engine/Queries", ["Bytes", "ExactStatistics", "FloodSampling", "JSON", "Labels", "NetworkTopology", "SFlow", "ShardEngine", "Wire"], pure
         ),
         module(
             "Engine/History",
             [
-                "BGP", "Bytes", "CPrefetch", "CZstd", "FlowLanguage", "NetworkModel", "NetworkTopology", "Packets", "Queries", "SFlow",
+                "BGP", "Bytes", "CPrefetch", "CZstd", "FlowLanguage", "Labels", "NetworkModel", "NetworkTopology", "Packets", "Queries", "SFlow",
                 "ShardEngine", "Wire", "Workloads",
             ],
             pure),
 
-        module("Engine/FabricHealth", ["Bytes", "JSON", "NetworkModel", "NetworkTopology", "Packets", "ShardEngine"], pure),
+        module("Engine/FabricHealth", ["Bytes", "JSON", "Labels", "NetworkModel", "NetworkTopology", "Packets", "ShardEngine"], pure),
         module("Engine/GPUJobs", ["Bytes", "FabricHealth", "History", "JSON", "NetworkModel", "Packets", "Workloads"], pure),
 
         module("Cluster/Membership", ["Bytes", "Wire"], pure + requests, exclude: ["README.md"]),
@@ -198,7 +198,7 @@ let package = Package(
             "Services/Worker",
             [
                 "BGP", "Bytes", "Clocks", "ClusterRPC", "Datagrams", "ExactStatistics", "FlowLanguage", "History", "HistoryStorage",
-                "Membership", "NetworkTopology", "Queries", "ShardEngine", "Supervision", "Transport", "Wire", "Workloads", nioCore,
+                "Labels", "Membership", "NetworkTopology", "Queries", "ShardEngine", "Supervision", "Transport", "Wire", "Workloads", nioCore,
                 logging,
             ], common),
         module("Services/EventLogs", ["Bytes", "FlowExport", "ShardEngine"], common + requests),
@@ -211,7 +211,7 @@ let package = Package(
             [
                 "ActiveDefinitions", "Bytes", "Clocks", "ClusterStore", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage",
                 "GPUJobs",
-                "History", "JSON", "NetworkModel", "SFlow",
+                "History", "JSON", "Labels", "NetworkModel", "SFlow",
                 "NetworkTopology", "Queries", "QueryDistribution", "RecordStorage", "ShardEngine", "Supervision", "Wire", "Workloads",
                 logging,
             ], common + requests),
@@ -219,13 +219,13 @@ let package = Package(
             "Services/ClusterLeadership",
             [
                 "ActiveDefinitions", "BGP", "BGPSpeaker", "Bytes", "Clocks", "ClusterRPC", "ClusterStore", "DataFiles", "Datagrams",
-                "Definitions", "EventLogs", "ExactStatistics", "History", "JSON", "Membership", "NetworkTopology", "Queries", "ShardEngine",
+                "Definitions", "EventLogs", "ExactStatistics", "History", "JSON", "Labels", "Membership", "NetworkTopology", "Queries", "ShardEngine",
                 "Transport", "Wire", nioCore, logging,
             ], common + requests),
         module(
             "Services/AlertService",
             [
-                "Alerts", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "JSON", "Monitors",
+                "Alerts", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "JSON", "Labels", "Monitors",
                 "NetworkTopology", "Notifications", "Protection", "Queries", "QueryDistribution", "RecordStorage",
                 "ShardEngine", "Supervision", logging,
             ], common + requests),
@@ -253,7 +253,7 @@ let package = Package(
         module(
             "Services/SNMPPolling",
             [
-                "Bytes", "Clocks", "Datagrams", "FabricHealth", "Queries", "QueryDistribution", "ShardEngine", "SNMP", "Supervision",
+                "Bytes", "Clocks", "Datagrams", "FabricHealth", "Labels", "Queries", "QueryDistribution", "ShardEngine", "SNMP", "Supervision",
                 logging,
             ],
             common + requests),
@@ -263,13 +263,13 @@ let package = Package(
             common + requests,
             exclude: ["JavaScript"]),
 
-        module("API/HTTPRouter", ["Bytes", "JSON", "Transport", nioCore, logging], common + requests),
+        module("API/HTTPRouter", ["Bytes", "JSON", "Labels", "Transport", nioCore, logging], common + requests),
         module(
             "API/RestAPI",
             [
                 "ActiveDefinitions", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes", "Capture", "Clocks", "ClusterLeadership",
                 "Daemon", "DataFiles", "Definitions", "EventLogs", "ExactStatistics", "FabricHealth", "FlowExport", "FlowLanguage",
-                "GPUJobs", "History", "HTTPRouter", "Ingest", "JSON", "Membership", "Monitors", "NetworkModel", "NetworkTopology",
+                "GPUJobs", "History", "HTTPRouter", "Ingest", "JSON", "Labels", "Membership", "Monitors", "NetworkModel", "NetworkTopology",
                 "Notifications",
                 "OutboundHTTP", "Packets", "Protection", "ProtectionService", "Queries", "QueryDistribution", "RecordStorage", "SFlow",
                 "ShardEngine", "SNMP", "SNMPPolling", "Supervision", "Timestamps", "TopologyImport", "Transport", "Workloads",
@@ -279,7 +279,7 @@ let package = Package(
             "API/Prometheus",
             [
                 "ActiveDefinitions", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes", "ClusterLeadership", "ClusterStore", "Daemon",
-                "Definitions", "FabricHealth", "FlowLanguage", "GPUJobs", "History", "HTTPRouter", "Ingest", "JSON", "Membership",
+                "Definitions", "FabricHealth", "FlowLanguage", "GPUJobs", "History", "HTTPRouter", "Ingest", "JSON", "Labels", "Membership",
                 "Monitors", "Notifications",
                 "Packets", "Protection", "ProtectionService", "Queries", "QueryDistribution", "RestAPI", "ShardEngine", "Transport",
                 nioCore,
@@ -310,12 +310,12 @@ let package = Package(
                 "Access", "ActiveDefinitions", "AlertService", "Applications", "Benchmarks", "BGP", "BGPSpeaker", "Bytes", "Capture",
                 "Clocks",
                 "ClusterLeadership", "ClusterRPC", "ClusterStore", "CSocket", "DataFiles", "DatagramForwarding", "Datagrams", "Definitions",
-                "Diagnosis", "EventLogs", "FabricHealth", "FlowExport", "FlowLanguage", "History", "HistoryStorage", "ObjectStorage",
+                "Diagnosis", "EventLogs", "FabricHealth", "FlowExport", "FlowLanguage", "History", "HistoryStorage", "Labels", "ObjectStorage",
                 "HTTPRouter", "Ingest",
                 "JSON", "Membership", "Monitors", "NetworkTopology", "Notifications", "OutboundHTTP", "Prometheus",
                 "ProtectionService", "Queries", "QueryDistribution", "RecordStorage", "Resolver", "RestAPI", "ScriptRuntime", "Secrets",
                 "Settings", "SFlow", "ShardEngine", "Simulator", "SNMP", "SNMPPolling", "Supervision", "Timestamps", "Transport", "WebUI",
-                "Worker", "Workloads", "WorkloadService", nioCore, nioPosix, logging,
+                "Wire", "Worker", "Workloads", "WorkloadService", "YAML", nioCore, nioPosix, logging,
             ]),
 
         .testTarget(

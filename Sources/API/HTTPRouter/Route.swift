@@ -18,6 +18,10 @@ package struct Route: Sendable {
         /// Whether a request without this query parameter is refused.
         package let isRequired: Bool
 
+        /// Stands for the whole label selector. A route with `{agents}` in its path has it implicitly.
+        package static let label = Parameter(
+            "label.site", "Only switches and ports with this value; likewise for any other label. May be repeated, and `*` matches any text.")
+
         package init(_ name: String, _ help: String, example: String? = nil, isRequired: Bool = false) {
             self.isRequired = isRequired
             self.name = name
@@ -60,6 +64,8 @@ package struct Route: Sendable {
     package let state: State?
     package var handler: Handler
 
+    package var takesLabels: Bool { queryParameters.contains { $0.name == Parameter.label.name } }
+
     /// Whether a browser shows the response as a page, or is led to one.
     package var isPage: Bool {
         switch answer {
@@ -89,7 +95,7 @@ package struct Route: Sendable {
         self.summary = summary
         self.details = details
         self.pathParameters = pathParameters
-        self.queryParameters = queryParameters
+        self.queryParameters = queryParameters + (pathParameters.contains { $0.name == "agents" } ? [.label] : [])
         self.takesFilters = takesFilters
         self.requestSchema = requestSchema
         self.answer = answer

@@ -1,6 +1,7 @@
 // A request as a handler sees it: path and query decoded.
 
 internal import Bytes
+internal import Labels
 package import Transport
 
 package struct RouteRequest: Sendable {
@@ -8,8 +9,10 @@ package struct RouteRequest: Sendable {
     package let caller: Caller
     /// Values of the route's `{parameters}`.
     private let parameters: [String: String]
-    /// The query's `name=value` pairs in order.
+    /// The query's `name=value` pairs in order, except those of the label selector.
     package let query: [(name: String, value: String)]
+    /// Those of the form `label.site=ams1`.
+    package let labelParameters: [(name: String, value: String)]
     /// Notes for the client that accompany the answer.
     package let warnings: ResponseWarnings
 
@@ -18,7 +21,9 @@ package struct RouteRequest: Sendable {
         self.caller = caller
         self.parameters = parameters
         self.warnings = warnings
-        query = try RouteRequest.parse(http.query ?? "")
+        let pairs = try RouteRequest.parse(http.query ?? "")
+        query = pairs.filter { LabelSelector.labelName(in: $0.name) == nil }
+        labelParameters = pairs.filter { LabelSelector.labelName(in: $0.name) != nil }
     }
 
     /// The decoded value of a path parameter of this route.
@@ -27,11 +32,18 @@ package struct RouteRequest: Sendable {
     /// All values of a query parameter.
     package func values(_ name: String) -> [String] { query.filter { $0.name == name }.map(\.value) }
 
+    /// Unlike other unknown parameters, a selector is refused: the response would pass for that of the selection.
+    func refuseLabels(unlessTakenBy route: Route) throws(HTTPProblem) {
+        // Pages and scripts read their query themselves.
+        guard let first = labelParameters.first, !route.takesLabels, route.readsQuery, !route.takesFilters else { return }
+        throw .badRequest("\(first.name): this endpoint cannot select by labels")
+    }
+
     /// Reports query parameters that the route does not have. They are ignored, not refused, because published monitors send
     /// some; the warning makes a misspelt one noticeable.
     func warnAboutUnknownParameters(of route: Route) {
         guard route.readsQuery, !route.takesFilters else { return }
-        let known = route.queryParameters.map(\.name)
+        let known = route.queryParameters.map(\.name).filter { $0 != Route.Parameter.label.name }
         for (name, _) in query where !known.contains(name) {
             let hint =
                 slip(of: name, among: known).map { didYouMean([$0]) }

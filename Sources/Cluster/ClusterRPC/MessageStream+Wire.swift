@@ -19,6 +19,8 @@ package enum ClusterPath {
     package static let forward = "/weir/forward"
     /// From workers to the leader: `WorkloadUpdate` down, and a confirmation up for each complete table.
     package static let workloads = "/weir/workloads"
+    /// The same with `LabelUpdate`.
+    package static let labels = "/weir/labels"
 
     /// Status with which a coordinator that does not lead refuses (RFC 9110, section 15.5.20, Misdirected Request), and the
     /// beginning of its text if it knows the leader.

@@ -172,6 +172,7 @@ extension Incident {
         let first = leading.key
         var lines = listed.filter({ $0.key != first }).prefix(Incident.linesMax - 1).map(\.condition.summary)
         if count > lines.count + 1 { lines.append("and \(count - lines.count - 1) more") }
+        lines += labelLines
         guard !topFlows.isEmpty else { return lines }
         let labels = symptoms[0].condition.labels
         let port = [labels["node"] ?? labels["agent"], labels["port"] ?? labels["dataSource"]].compactMap(\.self)

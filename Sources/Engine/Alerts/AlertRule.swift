@@ -1,6 +1,7 @@
 // The input of the incident tracker: rules, and what each of them finds wrong at one moment.
 
 package import Definitions
+internal import Labels
 
 /// A port, a switch, or the target of an attack.
 package struct AlertLocation: Equatable, Sendable {
@@ -119,14 +120,19 @@ struct Mutes {
     let definitions: [MuteDefinition]
     /// By the machine's clock, also during a replay.
     let now: Int64
+    let labels: LabelTable
 
     func contains(_ condition: AlertCondition, of rule: AlertRule.Key) -> Bool {
         guard !definitions.isEmpty else { return false }
-        let locations =
+        var locations =
             ([condition.location, condition.peer, AlertLocation(condition.labels)].compactMap(\.self) + condition.lags)
             .map {
-                MuteDefinition.Location(agent: $0.agent, node: $0.node, ifIndex: $0.ifIndex, port: $0.port)
+                MuteDefinition.Location(
+                    agent: $0.agent, node: $0.node, ifIndex: $0.ifIndex, port: $0.port, labels: $0.labels(in: labels))
             }
+        if let target = condition.targetLabels(in: labels) {
+            locations.append(MuteDefinition.Location(agent: nil, node: nil, ifIndex: nil, port: nil, labels: target))
+        }
         return definitions.contains { $0.matches(kind: rule.kind, locations: locations, at: now) }
     }
 }

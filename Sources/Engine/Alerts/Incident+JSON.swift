@@ -29,7 +29,7 @@ extension Incident {
                 "reason": reason.map(JSONValue.string),
                 "count": .number(Double(count)), "symptoms": .array(symptoms), "severities": severitiesJSON,
                 "acknowledged": .bool(acknowledgement != nil), "acknowledgement": acknowledgement?.json,
-                "muted": .bool(isMuted),
+                "muted": .bool(isMuted), "labels": .object(JSONObject(labels)),
             ]))
     }
 
@@ -38,7 +38,6 @@ extension Incident {
         var object = json.object ?? JSONObject()
         let pending = recipients.keys.filter { due(to: $0, acceptsAcknowledgement: false) != nil }
         object.set("source", .string(rule.source.rawValue))
-        object.set("labels", .object(JSONObject(labels)))
         object.set("notifications", deliveriesJSON)
         object.set("pending", .array(pending.ordered().map(JSONValue.string)))
         object.set("topFlows", topFlowsJSON)

@@ -9,6 +9,7 @@
 
 internal import Bytes
 package import Definitions
+package import Labels
 
 package struct IncidentTracker: Sendable {
     /// Those that are open, and resolved ones that a destination has yet to confirm; the oldest first.
@@ -16,6 +17,9 @@ package struct IncidentTracker: Sendable {
     /// Number of conditions that the last update left out because of the limits. They open incidents when there is
     /// room.
     package private(set) var suppressedCount = 0
+    /// What mutes and destinations select by, and the selector of each destination.
+    package var labels = LabelTable()
+    package var selectors: [String: LabelSelector] = [:]
     var archive = IncidentArchive()
     /// The IDs of the incidents whose stored records are outdated.
     var changed: Set<String> = []
@@ -41,7 +45,7 @@ package struct IncidentTracker: Sendable {
     package mutating func update(
         _ rules: [AlertRule], mutes: [MuteDefinition] = [], at now: Int64, wallTime: Int64? = nil
     ) -> [String] {
-        let mutes = Mutes(definitions: mutes, now: wallTime ?? now)
+        let mutes = Mutes(definitions: mutes, now: wallTime ?? now, labels: labels)
         let byKey = Dictionary(rules.map { ($0.key, $0) }, uniquingKeysWith: { first, _ in first })
         var present: [Symptom.Key: AlertCondition] = [:]
         for rule in rules {
@@ -94,7 +98,7 @@ package struct IncidentTracker: Sendable {
     /// Call it when `amend` has added names, which mutes may use.
     package mutating func applyMutes(_ definitions: [MuteDefinition], wallTime: Int64) {
         for position in active.indices where active[position].end == nil {
-            updateMute(position, Mutes(definitions: definitions, now: wallTime))
+            updateMute(position, Mutes(definitions: definitions, now: wallTime, labels: labels))
         }
     }
 
@@ -217,6 +221,7 @@ package struct IncidentTracker: Sendable {
         guard !active[position].isMuted else { return }
         for (name, lowest) in destinations
         where active[position].severity >= lowest && active[position].recipients[name] == nil {
+            if let selector = selectors[name], !active[position].matches(selector, in: labels) { continue }
             active[position].recipients[name] = Incident.Recipient()
             changed.insert(active[position].id)
         }

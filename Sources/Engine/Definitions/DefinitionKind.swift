@@ -12,7 +12,7 @@ internal import Protection
 package enum DefinitionKind: Int, CaseIterable, Sendable {
     case flow, threshold, group, map, topology
     case neighbor, route, rule, source, nextHops
-    case protection, baseline, notification, forwarding, tenant, mute
+    case protection, baseline, notification, forwarding, tenant, mute, label
 
     private static let table = allCases.map(\.entry)
 
@@ -232,7 +232,7 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
                     at least the given severity, and `attacks`. `from`, `to`, `user`, `password` and `tls` are for the format `email`. \
                     `url`, `key` and `password` are secrets, and no response has them. `state` has the delivery \
                     statistics. With `heartbeat`, a message is sent at that interval in seconds, so that the receiver can detect an outage \
-                    of Weir.
+                    of Weir. `filter` limits it to incidents with some labels, as in `{"label.site":["ams1"]}`.
                     """,
                 schema: """
                     {"type":"object","properties":{"url":{"type":"string","writeOnly":true},"key":{"type":"string","writeOnly":true},\
@@ -240,6 +240,7 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
                     "from":{"type":"string"},"to":{"type":"array","items":{"type":"string"}},"user":{"type":"string"},\
                     "password":{"type":"string","writeOnly":true},"tls":{"type":"boolean"},\
                     "problems":{"oneOf":[{"type":"boolean"},{"type":"string","enum":["info","warning","critical"]}]},\
+                    "filter":{"type":"object","additionalProperties":{"type":"array","items":{"type":"string"}}},\
                     "attacks":{"type":"boolean"},\
                     "heartbeat":{"type":"integer","minimum":10,"maximum":86400}},"example":{"url":"udp://127.0.0.1:514","format":"syslog"}}
                     """)
@@ -283,14 +284,35 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
                 group: "Alerts", noun: "mute", example: "maintenance",
                 details: """
                     Suppresses notifications of incidents on the listed `switches` (names or agent addresses) and `ports` (`SWITCH:PORT`, \
-                    with a port name or an ifIndex), or everywhere if neither is given. `kinds` limits it to those kinds of incidents. It \
-                    applies until `end` (epoch milliseconds or RFC 3339), or until it is deleted. Muted incidents are still recorded.
+                    with a port name or an ifIndex), or everywhere if neither is given. `kinds` limits it to those kinds of incidents. \
+                    `*` matches any text, and `filter` selects by labels, as in `{"label.site":["ams1"]}`. It applies from `start` \
+                    until `end` (epoch milliseconds or RFC 3339), or until it is deleted. Muted incidents are still recorded.
                     """,
                 schema: """
                     {"type":"object","additionalProperties":false,"properties":{"switches":{"type":"array","items":{"type":"string"}},\
                     "ports":{"type":"array","items":{"type":"string"}},"kinds":{"type":"array","items":{"type":"string"}},\
+                    "filter":{"type":"object","additionalProperties":{"type":"array","items":{"type":"string"}}},\
+                    "start":{"oneOf":[{"type":"integer"},{"type":"string"}]},\
                     "end":{"oneOf":[{"type":"integer"},{"type":"string"}]},"comment":{"type":"string"}},\
                     "example":{"ports":["leaf1:swp3"],"kinds":["discards"],"comment":"backup traffic"}}
+                    """)
+        case .label:
+            KindDescriptor(
+                valueType: LabelRule.self, name: "label", member: "labels", path: "/label",
+                category: .other, permission: .write, countLimit: .init(LabelRule.countMax, "label rules"),
+                itemLimit: .init(LabelRule.itemsMax, "switches, ports and prefixes across all label rules"),
+                group: "Labels", noun: "label rule", example: "ams1",
+                details: """
+                    Assigns `labels` to the switches that match `switches` and `name`, to their ports that match `ports` and \
+                    `description`, or to `prefixes`. In the lists, `*` matches any text. `name` and `description` are regular \
+                    expressions, whose groups the values can use as `$1` to `$9`. `state` counts the matches.
+                    """,
+                schema: """
+                    {"type":"object","required":["labels"],"properties":{"switches":{"type":"array","items":{"type":"string"}},\
+                    "name":{"type":"string"},"ports":{"type":"array","items":{"type":"string"}},"description":{"type":"string"},\
+                    "prefixes":{"type":"array","items":{"type":"string"}},"state":{"type":"object"},\
+                    "labels":{"type":"object","additionalProperties":{"type":"string"}}},\
+                    "example":{"switches":["ams1-*"],"labels":{"site":"ams1"}}}
                     """)
         }
     }

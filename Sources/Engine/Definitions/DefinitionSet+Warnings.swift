@@ -17,7 +17,7 @@ extension ThresholdDefinition {
         // `agent` selects by address.
         let names =
             [("metric", metric)]
-            + filter.filter { $0.name != "agent" }.prefix(DefinitionWarning.countMax).map {
+            + filter.filter { $0.name != "agent" && !$0.isOfLabel }.prefix(DefinitionWarning.countMax).map {
                 (memberPlace("filter", $0.name), $0.name)
             }
         return names.filter { scope.set.flows[$0.1] == nil && !scope.isCounter($0.1) }.map { place, name in

@@ -90,5 +90,5 @@ package enum DefinitionCategory: String, CaseIterable, Sendable {
     case mitigations = "BGP routes and FlowSpec rules"
     /// Sent to ingest nodes.
     case forwarding = "forwarding definitions and tenants"
-    case other = "BGP neighbors, notification destinations, mutes, protection settings and baselines"
+    case other = "BGP neighbors, notification destinations, mutes, label rules, protection settings and baselines"
 }

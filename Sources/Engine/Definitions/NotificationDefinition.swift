@@ -2,6 +2,7 @@
 // them.
 
 package import JSON
+package import Labels
 
 package enum AlertSeverity: String, CaseIterable, Comparable, Sendable {
     case info, warning, critical
@@ -75,9 +76,13 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
     package let attacks: Bool
     /// Seconds between messages that show that Weir is running; nil for none.
     package let heartbeat: Int?
+    /// The incidents that it receives; empty for all.
+    package let selector: LabelSelector
     private let url: String
 
-    static let members = ["url", "format", "key", "routing_key", "routingKey", "problems", "attacks", "heartbeat"]
+    static let members = [
+        "url", "format", "key", "routing_key", "routingKey", "problems", "attacks", "heartbeat", "filter",
+    ]
     private static let secretBytesMax = 4096
 
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
@@ -109,6 +114,10 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
         attacks = try members.flag("attacks") ?? (format == .ddosProtect)
         guard problems == nil || format != .ddosProtect else {
             throw DefinitionError(.badValue, at: "problems", "the format ddos-protect is for attacks only")
+        }
+        selector = try LabelSelector(filterOf: json)
+        if format == .ddosProtect, !selector.isEmpty {
+            throw DefinitionError(.badValue, at: "filter", "the format ddos-protect has no filter")
         }
         heartbeat = try members.integer("heartbeat", in: 10...86_400)
         guard heartbeat == nil || [.json, .alertmanager, .syslog].contains(format) else {
@@ -154,6 +163,7 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
         object.set("format", .string(format.rawValue))
         object.set("problems", problems.map { .string($0.rawValue) } ?? .bool(false))
         object.set("attacks", .bool(attacks))
+        if !selector.isEmpty { object.set("filter", selector.json) }
         if let heartbeat { object.set("heartbeat", .number(Double(heartbeat))) }
         if case .mail(let mail) = address { mail.addMembers(to: &object) }
         object.set("url", .string(url))

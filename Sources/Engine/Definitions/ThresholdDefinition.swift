@@ -2,6 +2,7 @@
 
 internal import FlowLanguage
 package import JSON
+internal import Labels
 
 /// A level that a metric should not exceed, as configured. The shards have its states.
 package struct ThresholdDefinition: DefinitionValue, Hashable {
@@ -91,7 +92,7 @@ extension ThresholdDefinition {
         "max", "min", "any", "sum", "avg", "var", "sdev", "med", "q1", "q2", "q3", "iqr", "sort", "null",
     ]
 
-    private static func readFilter(_ members: MemberReader) throws(DefinitionError) -> [FilterTerm] {
+    static func readFilter(_ members: MemberReader) throws(DefinitionError) -> [FilterTerm] {
         guard let value = members.value("filter") else { return [] }
         let place = members.place(of: "filter")
         guard case .object(let object) = value else {
@@ -108,6 +109,7 @@ extension ThresholdDefinition {
             let patterns = try readPatterns(member.value, at: place)
             terms.append(FilterTerm(name: member.name, patterns: patterns))
         }
+        _ = try LabelSelector(terms: terms.filter(\.isOfLabel))
         return terms
     }
 

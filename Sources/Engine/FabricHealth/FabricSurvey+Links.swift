@@ -2,6 +2,7 @@
 
 package import Bytes
 package import JSON
+internal import Labels
 package import NetworkModel
 internal import ShardEngine
 
@@ -42,6 +43,7 @@ extension FabricSurvey {
     /// - Parameter includesLoss: whether each end has the loss towards it, and the smallest loss that could be shown.
     package func linksJSON(_ selection: LinkSelection, includesLoss: Bool) -> (links: JSONValue, count: Int) {
         var found = links(at: selection).filter(matcher(for: selection.page))
+        if !selection.page.scope.isEverything { found.removeAll { !hasEnd($0, in: selection.page.scope) } }
         if let status = selection.status { found = found.filter { state(of: $0).status == status } }
         var order = Array(found.indices)
         if let problems = selection.rankingProblems {
@@ -62,6 +64,12 @@ extension FabricSurvey {
     }
 
     private func links(at selection: LinkSelection) -> [FabricLink] {
+        var selection = selection
+        // The links of a site are found faster from its switches than among all links.
+        if let scoped = selection.page.scope.ports?.keys, selection.agents.isEmpty, selection.ports.isEmpty {
+            guard !scoped.isEmpty else { return [] }
+            if 2 * scoped.count < inventory.devices.count { selection.agents = Set(scoped) }
+        }
         let agents = selection.agents.union(selection.ports.map(\.agent))
         guard !agents.isEmpty else { return Array(links) + (selection.includesServers ? serverLinks(at: nil) : []) }
         let devices = Set(agents.compactMap { inventory.indexOfAgent[$0] })
@@ -69,6 +77,13 @@ extension FabricSurvey {
         return (between + (selection.includesServers ? serverLinks(at: devices) : [])).filter { link in
             let ports = (link.ends + link.ends.flatMap(inventory.physicalPorts)).map(inventory.switchPort)
             return ports.contains { selection.agents.contains($0.agent) || selection.ports.contains($0) }
+        }
+    }
+
+    private func hasEnd(_ link: FabricLink, in scope: LabelScope) -> Bool {
+        link.ends.contains { end in
+            guard let ports = scope.ports?[inventory.devices[end.device].agent] else { return false }
+            return ports.contains(end.ifIndex) || inventory.physicalPorts(end).contains { ports.contains($0.ifIndex) }
         }
     }
 

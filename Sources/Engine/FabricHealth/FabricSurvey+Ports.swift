@@ -2,6 +2,7 @@
 
 package import Bytes
 package import JSON
+internal import Labels
 package import NetworkModel
 internal import ShardEngine
 
@@ -42,10 +43,10 @@ extension FabricSurvey {
         let devices = inventory.devices.indices.filter { index in
             let agent = inventory.devices[index].agent
             let isSelected = node == nil || node == inventory.names[index] || address == agent
-            return isSelected && page.matches([inventory.names[index], "\(agent)"])
+            return isSelected && page.scope.contains(agent) && page.matches([inventory.names[index], "\(agent)"])
         }
         let all = devices.flatMap { device in
-            groupRanks(of: device).enumerated().map { (device: device, index: $0, rank: $1) }
+            ranks(of: device, in: page.scope).map { (device: device, index: $0, rank: $1) }
         }
         var derived: [Int: [LoadSharingGroup]] = [:]
         let listed = page.part(of: all.ordered { $0.rank > $1.rank }).compactMap { device, index, _ in
@@ -55,15 +56,26 @@ extension FabricSurvey {
         return (listed, all.count, all.count { $0.rank.imbalanced > 0 })
     }
 
+    /// Of the groups that have a member in the scope.
+    private func ranks(of device: Int, in scope: LabelScope) -> [(offset: Int, element: LoadSharingGroup.Rank)] {
+        let all = Array(groupRanks(of: device).enumerated())
+        guard let ports = scope.ports?[inventory.devices[device].agent], ports != .all else { return all }
+        return zip(all, groups(of: device)).compactMap { rank, group in
+            group.members.flatMap(\.ifIndexes).contains(where: ports.contains) ? rank : nil
+        }
+    }
+
     /// - Parameter agents: empty for all.
     package func portsJSON(agents: Set<IPAddress>, kind: PortKind?, _ page: ListPage) -> JSONValue {
         var listed: [JSONValue] = []
         var count = 0
         for (index, device) in inventory.devices.enumerated() where agents.isEmpty || agents.contains(device.agent) {
+            guard page.scope.contains(device.agent) else { continue }
             let address = device.agent.description
             for slot in device.ports.indices {
                 let end = Endpoint(device: index, ifIndex: device.ports[slot].ifIndex)
                 guard page.matches([inventory.names[index], address, device.ports[slot].name]) else { continue }
+                guard page.scope.contains(device.agent, port: end.ifIndex) else { continue }
                 guard kind == nil || graph.kind(of: end) == kind else { continue }
                 defer { count += 1 }
                 guard page.positions.contains(count) else { continue }

@@ -38,6 +38,7 @@ private struct DeviceChecks: Sendable {
     /// When its ports were read, and its latest datagram then.
     var read: (time: Int64, arrival: Int64)?
     var hasRDMA = false
+    var revision = 0
     var portsDown: [UInt32] = []
     var shares: UnlinkedShares = (0, 0)
     var groups: [LoadSharingGroup.Rank] = []
@@ -62,7 +63,10 @@ package struct FabricSurvey: Sendable {
     /// The discovered links that configured ones do not have, by their first end, with the links that they contradict.
     private(set) var differences: [SwitchPort: (contradicted: [String], problem: FabricProblem?)] = [:]
     /// These three are indexed like the inventory's `devices`.
-    private var agents: [IPAddress] = [], checks: [DeviceChecks] = [], tiers: [Int] = []
+    private var agents: [IPAddress] = [], checks: [DeviceChecks] = []
+    private(set) var tiers: [Int] = []
+    /// Changes whenever links or tiers may have changed.
+    package private(set) var tierRevision = 0
     /// By the receiving port.
     private var losses: [FabricProblem.Location: LossHistory] = [:]
     private var readSinceRailCheck = 0
@@ -109,6 +113,9 @@ package struct FabricSurvey: Sendable {
     /// Indexed like `groups(of:)`.
     func groupRanks(of device: Int) -> [LoadSharingGroup.Rank] { checks[device].groups }
 
+    /// Changes whenever the ports or links of a device may have changed.
+    package func revision(of device: Int) -> Int { checks[device].revision }
+
     // MARK: Updates
 
     /// Call it after each update of the graph.
@@ -125,6 +132,7 @@ package struct FabricSurvey: Sendable {
             ?? graph.time
         let touched = changes.reviewed.union(changes.relinked.map(\.device))
         for index in touched { checks[index].portsDown = portsDown(of: index) }
+        for index in touched.union(changes.read) { checks[index].revision += 1 }
         findDifferences(at: changes.decided)
         findLoss(changes)
         findImbalances(at: touched, hasNewLinks: changes.hasShifted || !changes.relinked.isEmpty)
@@ -198,6 +206,7 @@ package struct FabricSurvey: Sendable {
             checks[device].shares = shares
         }
         if mayHaveOtherTiers {
+            tierRevision += 1
             let former = tiers
             let neighbors = inventory.switchNeighbors(links)
             tiers = inventory.tiers(neighbors, shares: checks.map(\.shares))

@@ -87,16 +87,4 @@ package struct LabelScope: Sendable {
         guard let selected = ports[agent] else { return false }
         return ifIndex.map(selected.contains) ?? true
     }
-
-    /// The selected ports by their value of a label, for sums: a LAG is left out where its members are included.
-    package func ports(by name: String) -> [String: [IPAddress: PortSet]] {
-        var groups: [String: [IPAddress: PortSet]] = [:]
-        for (agent, device) in table.devices where contains(agent) {
-            for (value, all) in device.ports(by: name) {
-                let selected = device.withoutRepeatedLAGs(all.intersection(ports?[agent] ?? .all))
-                if !selected.isEmpty { groups[value, default: [:]][agent] = selected }
-            }
-        }
-        return groups
-    }
 }

@@ -4,6 +4,9 @@ internal import Bytes
 
 package typealias LabelSet = [String: String]
 
+/// The labels that the network model supplies.
+package enum ModelLabel: String, Sendable { case tier, pod, kind }
+
 package enum LabelSyntax {
     package static let nameBytesMax = 63
     package static let valueBytesMax = 128

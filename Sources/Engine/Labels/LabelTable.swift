@@ -48,6 +48,20 @@ package struct LabelTable: Equatable, Sendable {
         return (devices[address]?.labels ?? [:]).inheriting(ofPort).inheriting(prefixes.labels(of: address))
     }
 
+    /// The ports that have a label, by its value.
+    /// - Parameter selection: the ports of an agent that are wanted; nil for none.
+    package func ports(by name: String, among selection: (IPAddress) -> PortSet?) -> [String: [IPAddress: PortSet]] {
+        var groups: [String: [IPAddress: PortSet]] = [:]
+        for (agent, device) in devices {
+            guard let wanted = selection(agent) else { continue }
+            for (value, all) in device.ports(by: name) {
+                let selected = all.intersection(wanted)
+                if !selected.isEmpty { groups[value, default: [:]][agent] = selected }
+            }
+        }
+        return groups
+    }
+
     /// How often each value occurs among the selected objects, by the name of its label.
     package func counts(matching selector: LabelSelector) -> [String: [String: LabelCounts]] {
         var counts: [String: [String: LabelCounts]] = [:]

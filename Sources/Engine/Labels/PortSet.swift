@@ -19,8 +19,6 @@ package struct PortSet: Hashable, Sendable {
 
     package func intersection(_ other: PortSet) -> PortSet { PortSet(members: members.intersection(other.members)) }
 
-    package func union(_ other: PortSet) -> PortSet { PortSet(members: members.union(other.members)) }
-
     mutating func set(_ ports: ClosedRange<UInt32>, isMember: Bool) {
         let range = Int(ports.lowerBound)..<Int(ports.upperBound) + 1
         if isMember { members.insert(contentsOf: range) } else { members.remove(contentsOf: range) }

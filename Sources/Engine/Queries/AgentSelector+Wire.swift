@@ -5,7 +5,7 @@ package import Wire
 
 extension AgentSelector: WireCodable {
     private enum Kind: UInt8, WireCodable {
-        case all, listed, topology, edge, core
+        case all, listed, topology, edge, core, restricted
     }
 
     package func encode(into writer: inout WireWriter) {
@@ -18,11 +18,25 @@ extension AgentSelector: WireCodable {
         case .topology: writer.write(Kind.topology)
         case .edge: writer.write(Kind.edge)
         case .core: writer.write(Kind.core)
+        case .restricted(let base, let restriction):
+            writer.write(Kind.restricted)
+            writer.write(base)
+            writer.write(restriction)
         }
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        switch try reader.value(Kind.self) {
+        let kind = try reader.value(Kind.self)
+        if kind == .restricted {
+            self = .restricted(try AgentSelector(reader.value(), from: &reader), try reader.value())
+        } else {
+            self = try AgentSelector(kind, from: &reader)
+        }
+    }
+
+    private init(_ kind: Kind, from reader: inout WireReader) throws(WireError) {
+        switch kind {
+        case .restricted: throw reader.fault(.badValue)
         case .all: self = .all
         case .listed:
             let addresses = try reader.value([IPAddress].self)

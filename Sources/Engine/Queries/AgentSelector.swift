@@ -1,6 +1,7 @@
 // The `{agents}` part of a query: selects agents, and some of their rows.
 
 package import Bytes
+internal import Labels
 internal import NetworkTopology
 package import ShardEngine
 
@@ -10,6 +11,8 @@ package enum AgentSelector: Hashable, Sendable {
     case listed(addresses: Set<IPAddress>, names: Set<String>)
     /// Agents or ports in the topology; without a topology they select nothing.
     case topology, edge, core
+    /// Made by ``restricted(to:)``, so it is never nested.
+    indirect case restricted(AgentSelector, PortRestriction)
 
     /// Parses `ALL`, `TOPOLOGY`, `EDGE`, `CORE`, or addresses and host names separated by `;` or `,`.
     package init(_ text: String) throws(QueryError) {
@@ -44,6 +47,7 @@ package enum AgentSelector: Hashable, Sendable {
     package func selects(_ view: AgentView) -> Bool {
         switch self {
         case .all: true
+        case .restricted(let base, let restriction): restriction.ports(of: view.agent.address) != nil && base.selects(view)
         case .topology, .edge, .core: view.nodeName != nil
         case .listed(let addresses, let names):
             addresses.contains(view.agent.address)
@@ -54,7 +58,7 @@ package enum AgentSelector: Hashable, Sendable {
     }
 
     /// Whether selecting an agent selects all of its rows.
-    var selectsAllSources: Bool { self != .edge && self != .core }
+    package var selectsAllSources: Bool { base != .edge && base != .core && restriction.isOfAgentsOnly }
 
     /// Whether a row of a selected agent is part of the answer.
     package func selects(_ view: AgentView, source: Int) -> Bool {
@@ -62,6 +66,8 @@ package enum AgentSelector: Hashable, Sendable {
         case .all, .listed, .topology: true
         case .edge: view.portClass(source) == .edge
         case .core: view.portClass(source) == .core
+        case .restricted(let base, let restriction):
+            base.selects(view, source: source) && restriction.selects(view, source: source)
         }
     }
 
@@ -85,14 +91,14 @@ extension [Shard] {
     package func forEachView(
         of selector: AgentSelector, at instant: Instant, reading parts: AgentParts = .none, _ body: (AgentView) -> Void
     ) {
-        guard case .listed(let addresses, let names) = selector, names.isEmpty else {
+        guard case .listed(let addresses, let names) = selector.base, names.isEmpty else {
             return forEachView(at: instant, reading: parts) { if selector.selects($0) { body($0) } }
         }
         for address in addresses.ordered() {
             for shard in self {
                 guard let agent = shard.agents[address] else { continue }
                 let view = AgentView(agent, at: instant, of: shard)
-                if view.isVisible { body(view) }
+                if view.isVisible, selector.selects(view) { body(view) }
                 break
             }
         }

@@ -64,7 +64,8 @@ extension HostQuery: GatheredQuery {
 
     package func answer(of shards: [Shard], at instant: Instant) -> [HostLocation] {
         let found = shards.views(of: agents, at: instant).flatMap { view in
-            view.hosts(with: address).filter { ifIndex == nil || ifIndex == $0.ifIndex }.map { view.location(of: $0) }
+            view.hosts(with: address).filter { ifIndex == nil || ifIndex == $0.ifIndex }
+                .filter { agents.restriction.selects(view, source: $0.source) }.map { view.location(of: $0) }
         }
         return merge([found])
     }

@@ -10,7 +10,11 @@ package struct SNMPError: Error, Sendable, CustomStringConvertible {
     var concernsObject = false
 }
 
-/// There is one per process, because the library has one set of credentials.
+extension SNMPError {
+    package init(_ description: String) { self.init(description: description) }
+}
+
+/// Has one set of credentials. Create all clients before the first request.
 package struct SNMPClient: Sendable {
     package enum Credentials: Sendable {
         case community(String, version: Int)
@@ -18,16 +22,22 @@ package struct SNMPClient: Sendable {
     }
 
     private let port: Int, timeoutSeconds: Double
+    /// Not changed after the initializer.
+    private nonisolated(unsafe) let template: OpaquePointer
+
+    private static let loadError = csnmp_load().map { String(cString: $0) }
 
     package init(_ credentials: Credentials, port: Int, timeoutSeconds: Double) throws(SNMPError) {
-        if let reason = csnmp_load() {
-            throw SNMPError(description: "cannot load Net-SNMP (Debian package libsnmp40): \(String(cString: reason))")
+        if let reason = Self.loadError {
+            throw SNMPError(description: "cannot load Net-SNMP (Debian package libsnmp40): \(reason)")
         }
+        guard let template = csnmp_new_credentials() else { throw SNMPError(description: "out of memory") }
+        self.template = template
         let error =
             switch credentials {
-            case .community(let community, let version): csnmp_set_community(Int32(version), community)
+            case .community(let community, let version): csnmp_set_community(template, Int32(version), community)
             case .user(let user, let authProtocol, let authPassword, let privProtocol, let privPassword):
-                csnmp_set_user(user, authProtocol, authPassword, privProtocol, privPassword)
+                csnmp_set_user(template, user, authProtocol, authPassword, privProtocol, privPassword)
             }
         if let error { throw SNMPError(description: String(cString: error)) }
         (self.port, self.timeoutSeconds) = (port, timeoutSeconds)
@@ -40,7 +50,7 @@ package struct SNMPClient: Sendable {
         -> DeviceInventory
     {
         let peer = device.isIPv6 ? "udp6:[\(device)]:\(port)" : "udp:\(device):\(port)"
-        guard let handle = csnmp_open(peer, Int(timeoutSeconds * 1e6), 1) else {
+        guard let handle = csnmp_open(template, peer, Int(timeoutSeconds * 1e6), 1) else {
             throw SNMPError(description: "cannot open a socket")
         }
         defer { csnmp_close(handle) }

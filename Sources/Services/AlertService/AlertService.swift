@@ -10,6 +10,7 @@ package import Alerts
 internal import Bytes
 package import Clocks
 internal import Definitions
+internal import Labels
 package import Logging
 package import Notifications
 internal import QueryDistribution
@@ -157,6 +158,8 @@ package actor AlertService: PersistentService {
 
         let observation = await sources.observe(set, firstEvent: nextEvent ?? sources.nextEvent, at: instant)
         await checkRestoredSymptoms(in: set, at: instant, now: now)
+        if let labels = await sources.labels() { tracker.labels = labels }
+        tracker.selectors = set.notifications.dictionary.mapValues(\.selector)
         try Task.checkCancellation()
         nextEvent = observation.nextEvent
         for (condition, end) in observation.pastOutages { tracker.record(outage: condition, end: end) }
@@ -213,7 +216,8 @@ package actor AlertService: PersistentService {
         {
             if !incident.recipients.isEmpty { scans += 1 }
             let withFlows = !incident.recipients.isEmpty && scans <= AlertService.scansMax
-            let complete = await details.complete(incident, in: set, withFlows: withFlows, at: instant)
+            var complete = await details.complete(incident, in: set, withFlows: withFlows, at: instant)
+            complete.addLabels(from: tracker.labels)
             let url = page(of: incident)
             tracker.amend(incident.id) { incident in
                 for index in incident.symptoms.indices.prefix(Incident.symptomsListedMax) {

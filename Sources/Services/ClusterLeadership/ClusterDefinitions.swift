@@ -5,6 +5,7 @@ internal import Bytes
 package import ClusterStore
 package import DataFiles
 package import Definitions
+internal import Labels
 package import Logging
 internal import Synchronization
 
@@ -240,15 +241,22 @@ package actor ClusterDefinitions: DefinitionKeeper {
         for (name, destination) in set.notifications where destination.format != stored?.notifications[name]?.format {
             if destination.format.protocolVersion >= withoutMail.supportedSince { return "the format \(destination.format)" }
         }
+        if set.usesLabels(since: stored ?? .empty) { return "labels" }
         for (name, mute) in set.mutes {
+            if let syntax = mute.newerSyntax, mute != stored?.mutes[name] { return syntax }
             guard let kind = mute.kind(addedSince: withoutMail.supportedSince) else { continue }
             if kind != stored?.mutes[name]?.kind(addedSince: withoutMail.supportedSince) { return "the kind \(kind)" }
         }
         return nil
     }
 
+    /// Only the leader knows the nodes.
+    package func allNodesSupport(_ protocolVersion: Int) -> Bool {
+        !nodeCounts.contains { version, count in version < protocolVersion && count > 0 }
+    }
+
     private func checkTopologyIsSupported(_ set: DefinitionSet) throws(StoreError) {
-        if nodeCounts.contains(where: { version, count in version < set.topologyProtocolVersion && count > 0 }) {
+        if !allNodesSupport(set.topologyProtocolVersion) {
             throw StoreError(.needsUpgrade, "a node runs an earlier release, which rejects a topology of this size; upgrade it first")
         }
     }
@@ -256,8 +264,11 @@ package actor ClusterDefinitions: DefinitionKeeper {
     /// A node that cannot compile one flow would reject all definitions.
     private func checkFlowsAreSupported(_ set: DefinitionSet) throws(StoreError) {
         let required = set.protocolVersion(ofFlowsChangedSince: checked)
-        if nodeCounts.contains(where: { version, count in version < required && count > 0 }) {
+        if !allNodesSupport(required) {
             throw StoreError(.needsUpgrade, "a node runs an earlier release, which lacks a key or function of this flow; upgrade it first")
+        }
+        if !allNodesSupport(LabelSelector.protocolVersion), set.only(.threshold).usesLabels(since: checked) {
+            throw StoreError(.needsUpgrade, "a node runs an earlier release, which lacks labels in thresholds; upgrade it first")
         }
         checked = set
     }

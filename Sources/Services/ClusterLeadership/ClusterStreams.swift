@@ -10,6 +10,7 @@ package struct ClusterStreams: StreamAcceptor {
     private let respond: @Sendable (HTTPRequest, MessageStream) async -> HTTPResponse
     /// Sends the workloads to a worker.
     package var replicateWorkloads: @Sendable (MessageStream) async throws -> Void = { _ in }
+    package var replicateLabels: @Sendable (MessageStream) async throws -> Void = { _ in }
 
     package init(
         node: @escaping @Sendable () -> CoordinatorNode?, respond: @escaping @Sendable (HTTPRequest, MessageStream) async -> HTTPResponse
@@ -19,7 +20,7 @@ package struct ClusterStreams: StreamAcceptor {
     }
 
     package func accepts(path: String) -> Bool {
-        [ClusterPath.member, ClusterPath.forward, ClusterPath.events, ClusterPath.time, ClusterPath.workloads, LossReport.path].contains(
+        [ClusterPath.member, ClusterPath.forward, ClusterPath.events, ClusterPath.time, ClusterPath.workloads, ClusterPath.labels, LossReport.path].contains(
             path)
     }
 
@@ -33,6 +34,7 @@ package struct ClusterStreams: StreamAcceptor {
         }
         if stream.path == ClusterPath.time { return LeaderTime.tell(stream) }
         if stream.path == ClusterPath.workloads { return try await replicateWorkloads(stream) }
+        if stream.path == ClusterPath.labels { return try await replicateLabels(stream) }
         if stream.path == LossReport.path { return try await LossReport.receive(stream, into: leader.sequencer) }
         if stream.path == ClusterPath.events {
             // Every follower holds this stream open, so its version shows which store formats the follower can read.

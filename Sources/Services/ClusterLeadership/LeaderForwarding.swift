@@ -2,6 +2,7 @@
 // permission check, and decides by the route, not by the spelling of the path.
 
 internal import ClusterRPC
+internal import Labels
 package import Transport
 
 package struct LeaderForwarding: Sendable {
@@ -19,12 +20,15 @@ package struct LeaderForwarding: Sendable {
     /// - Parameters:
     ///   - route: the path pattern of the request's route.
     ///   - caller: header fields that name the authenticated caller.
+    ///   - usesLabels: whether it selects or groups by labels, which only the leader has.
     /// - Returns: nil if this coordinator serves the request itself.
-    package func forward(_ request: HTTPRequest, route: String, caller: HTTPHeaderFields) async -> HTTPResponse? {
+    package func forward(_ request: HTTPRequest, route: String, caller: HTTPHeaderFields, usesLabels: Bool = false)
+        async -> HTTPResponse?
+    {
         guard !isLocal(route) else { return nil }
         let node = node()
         let isInformed = await node?.isInformed ?? false
-        let isLeaderRequired = request.method != "GET" || needsLeader(route) || !isInformed
+        let isLeaderRequired = request.method != "GET" || needsLeader(route) || usesLabels || !isInformed
         // The leader has the stored counting rules. Without it, they are inferred here.
         let isLeaderPreferred = request.query?.lowercased().contains("aggmode=dedup") ?? false
         guard isLeaderRequired || isLeaderPreferred, await node?.leader == nil else { return nil }
@@ -36,6 +40,10 @@ package struct LeaderForwarding: Sendable {
         }
         do {
             let stream = try await client.open(ClusterPath.forward, headers: caller)
+            if usesLabels, stream.protocolVersion < LabelSelector.protocolVersion {
+                stream.finish()
+                return errorResponse(503, "the leader runs an earlier release, which has no labels; upgrade it")
+            }
             try await stream.send(ForwardedRequest(request))
             stream.finish()
             guard let answer: ForwardedResponse = try await stream.receive() else {
@@ -68,6 +76,7 @@ package struct LeaderForwarding: Sendable {
             "/prometheus/protection/", "/scripts/", "/script/", "/forwarding/", "/tenant/", "/snmp/",
             "/alerts/", "/notification/", "/incidents/", "/inventory/", "/workload/", "/workloads/",
             "/fabric/", "/prometheus/fabric/", "/topology/discovered/",
+            "/label/", "/labels/", "/prometheus/labels/",
         ]
         // Scripts run beside the leader; the pages of their applications are everywhere.
         return prefixes.contains(where: route.hasPrefix) || route.hasPrefix("/app/") && !route.contains("/html")

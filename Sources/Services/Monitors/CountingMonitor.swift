@@ -181,7 +181,7 @@ package actor CountingMonitor: PersistentService {
                 of: scope.agents, source: scope.source, in: window)
             var known = KnownPorts()
             // The other end of a link counts its packets only if all its ports are selected.
-            let hasAllPorts = scope.source == nil && scope.agents != .edge && scope.agents != .core
+            let hasAllPorts = scope.source == nil && scope.agents.selectsAllSources
             if hasAllPorts, collected.evidence.count > 0 {
                 let survey = await fabric.current().survey(during: window)
                 known.neighbor = { survey.neighbor(of: $0, $1) }

@@ -81,7 +81,7 @@ package actor FabricThresholds {
 
     /// The states that are triggered, as `TriggeredQuery` finds them in shards.
     package func triggered(_ query: TriggeredQuery, onlyExceeded: Bool = false) -> [TriggeredSource] {
-        if case .listed(let addresses, _) = query.agents, !addresses.contains(Place.fabric.agent) { return [] }
+        guard query.agents.mayInclude(Place.fabric.agent) else { return [] }
         guard query.agents != .core else { return [] }
         let set = queries.definitions()
         return watches.filter { query.thresholds.isEmpty || query.thresholds.contains($0.key) }

@@ -5,6 +5,7 @@ package import Bytes
 package import Clocks
 internal import Datagrams
 package import FabricHealth
+package import Labels
 package import Logging
 internal import Queries
 package import QueryDistribution
@@ -19,6 +20,8 @@ package actor SNMPPoller {
     package struct Configuration: Sendable {
         /// nil when polling is disabled.
         package var client: Result<SNMPClient, SNMPError>?
+        /// An agent is polled with the first that matches its labels, or else with `client`.
+        package var labeledClients: [(selector: LabelSelector, client: SNMPClient)] = []
         /// Empty for the default.
         package var allowed: [AddressPrefix]
         /// The SNMP address of agents for which it is not the agent address.
@@ -58,6 +61,8 @@ package actor SNMPPoller {
         var lastSeen: Duration
         var error: String?
         var lldp = LLDPRecord()
+        /// Index in `labeledClients`.
+        var client: Int?
     }
 
     private let configuration: Configuration
@@ -100,19 +105,19 @@ package actor SNMPPoller {
         }
     }
 
-    package nonisolated var job: Job {
-        var job = Job("snmp-polling", every: .seconds(1), .leaderOnly) { _ in await self.poll() }
+    package nonisolated func job(labels: @escaping @Sendable () -> LabelTable?) -> Job {
+        var job = Job("snmp-polling", every: .seconds(1), .leaderOnly) { _ in await self.poll(labels()) }
         job.onStandby = { await self.reset() }
         job.onStop = job.onStandby
         return job
     }
 
-    private func poll() async {
+    private func poll(_ labels: LabelTable?) async {
         // Removes what workers have from a leader that did poll.
         guard case .success? = configuration.client else { return await publish([:], true) }
         let start = clock.elapsed()
         if nextQuery <= start {
-            await observeAgents()
+            await observeAgents(labels)
             // In a large network the query may take at most 2 % of the time.
             nextQuery = start + min((clock.elapsed() - start) * 50, .seconds(10))
         }
@@ -148,6 +153,9 @@ package actor SNMPPoller {
         }
     }
 
+    /// nil when polling is disabled.
+    package var names: DeviceDirectory? { configuration.client == nil ? nil : directory }
+
     /// Evidence for topology discovery.
     package var devices: [PolledDevice] {
         agents.ordered { $0.key < $1.key }.map { $1.lldp.device($0, names: directory[$0]) }
@@ -160,7 +168,7 @@ package actor SNMPPoller {
         return PrefixSet(SNMPPoller.loopback + (configuration.isReplaying() ? [] : SNMPPoller.privateRanges))
     }
 
-    private func observeAgents() async {
+    private func observeAgents(_ labels: LabelTable?) async {
         guard
             let (found, isComplete) = await queries.gatherReportingCompleteness(
                 NamingQuery(agents: .all, includesNames: !hasAdopted))
@@ -172,8 +180,17 @@ package actor SNMPPoller {
         where agents[summary.agent] != nil
             || agents.count < SNMPPoller.agentsMax && allowed.contains(target(summary.agent))
         {
+            // Otherwise the agent would first be sent credentials that are meant for others.
+            guard configuration.labeledClients.isEmpty || labels?.device(summary.agent) != nil else { continue }
             var agent = agents[summary.agent] ?? Agent(schedule: PollSchedule(summary, now: now), lastSeen: now)
             agent.lastSeen = now
+            let own = labels?.labels(of: summary.agent) ?? [:]
+            let client = configuration.labeledClients.firstIndex { $0.selector.matches(own) }
+            if client != agent.client, !running.contains(summary.agent) {
+                // Other credentials are tried at once.
+                agent.client = client
+                agent.schedule = PollSchedule(summary, now: now)
+            }
             agent.schedule.observe(summary, portUp: portUps[summary.agent])
             agents[summary.agent] = agent
             if let names = summary.names, directory[summary.agent] == nil { set(names, of: summary.agent) }
@@ -213,7 +230,7 @@ package actor SNMPPoller {
     }
 
     private func startPolls() {
-        guard case .success(let client)? = configuration.client else { return }
+        guard case .success(let defaultClient)? = configuration.client else { return }
         while budget > 0, recent.count < SNMPPoller.recentMax, let address = queue.last {
             let schedule = agents[address]?.schedule
             let failureCount = schedule?.failureCount ?? 0
@@ -225,6 +242,7 @@ package actor SNMPPoller {
             recent.insert(address)
             agents[address]?.schedule.begin()
             let target = target(address)
+            let client = agents[address]?.client.map { configuration.labeledClients[$0].client } ?? defaultClient
             let known = knownNames(of: address)
             let began = queries.now.nanoseconds
             startThread(named: "weir-snmp") { [self] in

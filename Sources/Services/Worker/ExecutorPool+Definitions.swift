@@ -3,6 +3,7 @@
 
 package import BGP
 internal import Bytes
+package import Labels
 package import NetworkTopology
 package import ShardEngine
 
@@ -31,6 +32,11 @@ extension ExecutorPool {
     package func setDeviceNames(_ names: DeviceDirectory) async {
         history?.setDeviceNames(names)
         for executor in executors { await executor.run { shards in shards.first?.memory.deviceNames = names } }
+    }
+
+    package func setLabels(_ table: LabelTable) async {
+        history?.setLabels(table)
+        for executor in executors { await executor.run { shards in shards.first?.memory.labels = table } }
     }
 
     /// Activates thresholds in all shards, in the order of their names.

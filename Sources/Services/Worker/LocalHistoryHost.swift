@@ -6,6 +6,7 @@ internal import Bytes
 package import FlowLanguage
 package import History
 package import HistoryStorage
+internal import Labels
 package import NetworkTopology
 internal import Queries
 internal import ShardEngine
@@ -23,6 +24,7 @@ package final class LocalHistoryHost: HistoryHost {
         var topology = Topology.empty
         var routes: AgentRoutes?
         var deviceNames: DeviceDirectory = [:]
+        var labels: LabelTable?
         var environment: @Sendable () async -> FlowEnvironment = { FlowEnvironment(seed: 0) }
     }
 
@@ -38,6 +40,7 @@ package final class LocalHistoryHost: HistoryHost {
     package func setTopology(_ topology: Topology) { current.withLock { $0.topology = topology } }
     package func setRoutes(_ routes: AgentRoutes?) { current.withLock { $0.routes = routes } }
     func setDeviceNames(_ names: DeviceDirectory) { current.withLock { $0.deviceNames = names } }
+    func setLabels(_ table: LabelTable) { current.withLock { $0.labels = table } }
     package func setEnvironment(_ environment: @escaping @Sendable () async -> FlowEnvironment) {
         current.withLock { $0.environment = environment }
     }
@@ -53,7 +56,8 @@ package final class LocalHistoryHost: HistoryHost {
             try request.respond(
                 ScanContext(
                     store: store, environment: environment, topology: current.topology, routes: current.routes,
-                    deviceNames: current.deviceNames, workloads: workloads, isCancelled: isCancelled))
+                    deviceNames: current.deviceNames, workloads: workloads, labels: current.labels,
+                    isCancelled: isCancelled))
         }
     }
 

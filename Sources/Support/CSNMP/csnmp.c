@@ -27,9 +27,13 @@ static struct {
 } lib;
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-/// The template of all sessions.
-static netsnmp_session settings;
+static netsnmp_session defaults;
 static int open_count;
+
+struct csnmp_credentials {
+    /// The template of its sessions.
+    netsnmp_session settings;
+};
 
 struct csnmp_session {
     void *handle;
@@ -54,53 +58,61 @@ const char *csnmp_load(void) {
     lib.netsnmp_register_loghandler(NETSNMP_LOGHANDLER_NONE, LOG_DEBUG);
     lib.init_callbacks();
     lib.netsnmp_container_init_list();
-    lib.snmp_sess_init(&settings);
+    lib.snmp_sess_init(&defaults);
     lib.init_snmpv3("weir");
     lib.snmp_call_callbacks(SNMP_CALLBACK_LIBRARY, SNMP_CALLBACK_POST_PREMIB_READ_CONFIG, NULL);
     lib.snmp_call_callbacks(SNMP_CALLBACK_LIBRARY, SNMP_CALLBACK_POST_READ_CONFIG, NULL);
     return NULL;
 }
 
-const char *csnmp_set_community(int version, const char *community) {
-    settings.version = version == 1 ? SNMP_VERSION_1 : SNMP_VERSION_2c;
-    settings.community = (u_char *)strdup(community);
-    settings.community_len = strlen(community);
-    return settings.community_len ? NULL : "snmp.community is empty";
+csnmp_credentials *csnmp_new_credentials(void) {
+    csnmp_credentials *credentials = malloc(sizeof *credentials);
+    if (credentials) credentials->settings = defaults;
+    return credentials;
 }
 
-static int derive_key(const char *password, u_char *key, size_t *size) {
-    return lib.generate_Ku(settings.securityAuthProto, (u_int)settings.securityAuthProtoLen, (const u_char *)password, strlen(password), key,
+const char *csnmp_set_community(csnmp_credentials *credentials, int version, const char *community) {
+    netsnmp_session *settings = &credentials->settings;
+    settings->version = version == 1 ? SNMP_VERSION_1 : SNMP_VERSION_2c;
+    settings->community = (u_char *)strdup(community);
+    settings->community_len = strlen(community);
+    return settings->community_len ? NULL : "snmp.community is empty";
+}
+
+static int derive_key(const netsnmp_session *settings, const char *password, u_char *key, size_t *size) {
+    return lib.generate_Ku(settings->securityAuthProto, (u_int)settings->securityAuthProtoLen, (const u_char *)password, strlen(password), key,
                            size) == SNMPERR_SUCCESS;
 }
 
-const char *csnmp_set_user(const char *user, const char *auth_protocol, const char *auth_password, const char *priv_protocol,
-                           const char *priv_password) {
+const char *csnmp_set_user(csnmp_credentials *credentials, const char *user, const char *auth_protocol, const char *auth_password,
+                           const char *priv_protocol, const char *priv_password) {
+    netsnmp_session *settings = &credentials->settings;
     if (!*user) return "SNMPv3 requires snmp.user";
-    settings.version = SNMP_VERSION_3;
-    settings.securityModel = SNMP_SEC_MODEL_USM;
-    settings.securityName = strdup(user);
-    settings.securityNameLen = strlen(user);
-    settings.securityLevel = SNMP_SEC_LEVEL_NOAUTH;
+    settings->version = SNMP_VERSION_3;
+    settings->securityModel = SNMP_SEC_MODEL_USM;
+    settings->securityName = strdup(user);
+    settings->securityNameLen = strlen(user);
+    settings->securityLevel = SNMP_SEC_LEVEL_NOAUTH;
     if (!*auth_password) return *priv_password ? "snmp.privpasswd requires snmp.authpasswd" : NULL;
 
-    settings.securityLevel = SNMP_SEC_LEVEL_AUTHNOPRIV;
+    settings->securityLevel = SNMP_SEC_LEVEL_AUTHNOPRIV;
     const int auth = lib.usm_lookup_auth_type(auth_protocol);
     if (auth <= NETSNMP_USMAUTH_NOAUTH) return "Net-SNMP does not support this snmp.authprotocol";
-    settings.securityAuthProto = lib.sc_get_auth_oid(auth, &settings.securityAuthProtoLen);
-    settings.securityAuthKeyLen = USM_AUTH_KU_LEN;
-    if (!derive_key(auth_password, settings.securityAuthKey, &settings.securityAuthKeyLen)) return "snmp.authpasswd needs at least 8 characters";
+    settings->securityAuthProto = lib.sc_get_auth_oid(auth, &settings->securityAuthProtoLen);
+    settings->securityAuthKeyLen = USM_AUTH_KU_LEN;
+    if (!derive_key(settings, auth_password, settings->securityAuthKey, &settings->securityAuthKeyLen)) return "snmp.authpasswd needs at least 8 characters";
     if (!*priv_password) return NULL;
 
-    settings.securityLevel = SNMP_SEC_LEVEL_AUTHPRIV;
+    settings->securityLevel = SNMP_SEC_LEVEL_AUTHPRIV;
     const int priv = lib.usm_lookup_priv_type(priv_protocol);
-    if (priv <= 0 || !(settings.securityPrivProto = lib.sc_get_priv_oid(priv, &settings.securityPrivProtoLen)))
+    if (priv <= 0 || !(settings->securityPrivProto = lib.sc_get_priv_oid(priv, &settings->securityPrivProtoLen)))
         return "Net-SNMP does not support this snmp.privprotocol";
-    settings.securityPrivKeyLen = USM_PRIV_KU_LEN;
-    return derive_key(priv_password, settings.securityPrivKey, &settings.securityPrivKeyLen) ? NULL : "snmp.privpasswd needs at least 8 characters";
+    settings->securityPrivKeyLen = USM_PRIV_KU_LEN;
+    return derive_key(settings, priv_password, settings->securityPrivKey, &settings->securityPrivKeyLen) ? NULL : "snmp.privpasswd needs at least 8 characters";
 }
 
-csnmp_session *csnmp_open(const char *peer, long timeout_microseconds, int retries) {
-    netsnmp_session wanted = settings;
+csnmp_session *csnmp_open(const csnmp_credentials *credentials, const char *peer, long timeout_microseconds, int retries) {
+    netsnmp_session wanted = credentials->settings;
     wanted.peername = (char *)peer;
     wanted.timeout = timeout_microseconds;
     wanted.retries = retries;
@@ -195,6 +207,17 @@ static const char *exchange(csnmp_session *session, netsnmp_pdu *request) {
     return session->response ? NULL : "no response";
 }
 
+/// The library would reuse the keys of an earlier session, which may have had the same user with other passwords.
+static void forget_user(const netsnmp_session *state) {
+    for (struct usmUser *user = lib.usm_get_userList(); user; user = user->next) {
+        if (!user->engineIDLen || user->engineIDLen != state->securityEngineIDLen) continue;
+        if (memcmp(user->engineID, state->securityEngineID, user->engineIDLen) || strcmp(user->name, state->securityName)) continue;
+        lib.usm_remove_user(user);
+        lib.usm_free_user(user);
+        return;
+    }
+}
+
 /// RFC 3414, section 4: the report about an unauthenticated request without a user name contains the engine ID.
 static const char *discover_engine(csnmp_session *session) {
     netsnmp_session *state = lib.snmp_sess_session(session->handle);
@@ -207,6 +230,7 @@ static const char *discover_engine(csnmp_session *session) {
     const char *error = exchange(session, probe);
     if (error) return error;
     lib.snmp_free_pdu(session->response);
+    forget_user(state);
     return state->securityEngineIDLen && lib.usm_create_user_from_session(state) == SNMPERR_SUCCESS ? NULL : "engine ID discovery failed";
 }
 
@@ -239,7 +263,7 @@ const char *csnmp_next(csnmp_session *session, const uint32_t *name, size_t name
     enter(session);
     const char *error = discover_engine(session);
     if (!error) {
-        const int is_bulk = settings.version != SNMP_VERSION_1 && count > 1;
+        const int is_bulk = lib.snmp_sess_session(session->handle)->version != SNMP_VERSION_1 && count > 1;
         netsnmp_pdu *request = lib.snmp_pdu_create(is_bulk ? SNMP_MSG_GETBULK : SNMP_MSG_GETNEXT);
         if (is_bulk) request->non_repeaters = 0, request->max_repetitions = count;
         lib.snmp_add_null_var(request, wide, name_count);

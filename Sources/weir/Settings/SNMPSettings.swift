@@ -1,4 +1,4 @@
-// Settings for polling names by SNMP. All but the last five are properties of sFlow-RT.
+// Settings for polling names by SNMP. All but the last six are properties of sFlow-RT.
 
 package import Bytes
 
@@ -53,6 +53,9 @@ package final class SNMPKeys: Sendable {
     package let snmpPrivPassword = SettingKey<String?>(
         "snmp.privpasswd", .optional(.text), default: nil, for: [.serve, .coordinator], isSecret: { _ in true },
         help: "SNMPv3 privacy password; enables encryption")
+    package let snmpCredentials = SettingKey<String?>(
+        "snmp.credentials", .optional(.file), default: nil, for: [.serve, .coordinator],
+        help: "YAML or JSON file with other credentials for the agents that have certain labels")
     package let snmpPort = SettingKey<Int>(
         "snmp.port", .integer(1...65_535), default: 161, for: [.serve, .coordinator],
         help: "UDP port of the agents' SNMP service")
@@ -80,7 +83,7 @@ package final class SNMPKeys: Sendable {
         SettingGroup(
             "SNMP", snmpIfname, snmpVersion, snmpCommunity, snmpUser, snmpAuthProtocol, snmpAuthPassword,
             snmpPrivProtocol,
-            snmpPrivPassword,
+            snmpPrivPassword, snmpCredentials,
             snmpPort, snmpAddress, snmpAllow, snmpTimeout, snmpRefresh)
     }
 }

@@ -6,9 +6,11 @@ internal import Definitions
 internal import EventLogs
 internal import HTTPRouter
 internal import JSON
+internal import Labels
 internal import Monitors
 internal import Queries
 internal import QueryDistribution
+internal import SFlow
 internal import ShardEngine
 
 enum EventRoutes {
@@ -41,14 +43,13 @@ enum EventRoutes {
     private static func events(_ context: APIContext) -> Route {
         Route(
             .get, eventsPath, needs: .read, group: "Thresholds", summary: "List threshold events", details: contract,
-            queryParameters: parameters("thresholdID", "eventID", "maxEvents", of: "threshold"),
+            queryParameters: parameters("thresholdID", "eventID", "maxEvents", of: "threshold") + [.label],
             answer: .json(schema: APISchemas.eventArray), problems: [400: "a parameter is not a number"]
         ) { request in
             let poll = try LongPoll(request, name: "thresholdID", id: "eventID", limit: "maxEvents")
             // Attacks are told under names that no threshold has.
             context.warnIfUnknown(poll.names.filter { !$0.hasPrefix("protection_") }.sorted(), of: .threshold, in: request)
-            let events = await context.events.events(
-                after: poll.after, thresholds: poll.names, limit: poll.limit, timeout: poll.timeout)
+            let events = await context.events.events(poll, in: try await context.labelScope(of: request))
             return .json(indent: context.indent) { json in
                 json.array { json in
                     for event in events { json.element { write(event, &$0) } }
@@ -152,6 +153,29 @@ enum EventRoutes {
             json.member("agent", flow.agent.description)
             json.member("dataSource", flow.source.description)
         }
+    }
+}
+
+extension EventLog {
+    fileprivate func events(_ poll: LongPoll, in scope: LabelScope) async -> [Numbered<ThresholdEvent>] {
+        if scope.isEverything { return await events(after: poll.after, thresholds: poll.names, limit: poll.limit, timeout: poll.timeout) }
+        let deadline = ContinuousClock.now + poll.timeout
+        var after = poll.after
+        repeat {
+            let all = await events(after: after, thresholds: poll.names, limit: nil, timeout: max(.zero, deadline - .now))
+            let selected = all.filter { event in
+                guard case .numbered(let source) = event.record.source, source.isInterface else {
+                    return scope.contains(event.record.agent, port: 0)
+                }
+                return scope.contains(event.record.agent, port: source.index)
+            }
+            guard selected.isEmpty, let newest = all.first else {
+                let limit = poll.limit ?? selected.count
+                return Array(poll.after == nil ? selected.prefix(limit) : selected.suffix(limit))
+            }
+            after = newest.id
+        } while ContinuousClock.now < deadline
+        return []
     }
 }
 

@@ -7,6 +7,7 @@ internal import Bytes
 internal import Definitions
 internal import HTTPRouter
 internal import JSON
+internal import Labels
 internal import NetworkModel
 internal import QueryDistribution
 internal import ShardEngine
@@ -61,7 +62,7 @@ enum IncidentRoutes {
                     "maxIncidents", "Maximum number of incidents; the most severe are listed, by time (default: all).",
                     example: "100"),
                 Route.Parameter("brief", "true omits `symptoms` and `severities`.", example: "true"),
-            ] + Route.Parameter.paging(searching: "the summary", limit: nil),
+            ] + Route.Parameter.paging(searching: "the summary", limit: nil) + [.label],
             answer: .json(
                 schema: #"{"type":"object","properties":{"incidents":{"type":"array"},"changes":{"type":"array"}}}"#),
             problems: [400: "invalid parameter"]
@@ -71,7 +72,9 @@ enum IncidentRoutes {
             let period = request.text("to") == nil ? interval.lowerBound..<Int64.max : interval
             let found = await service.incidents(in: period)
             let page = try request.page(size: request.count("maxIncidents", default: 1_000_000, max: 1_000_000))
+            let scope = try await context.labelScope(of: request)
             let matching = try select(found.incidents, request).filter { page.matches([$0.summary]) }
+                .filter { $0.matches(scope.selector, in: scope.table) }
             let isBrief = try request.isSet("brief")
             let ranked = matching.indices.ordered { (matching[$1].severity, $0) < (matching[$0].severity, $1) }
             let listed = page.part(of: ranked).ordered().map { matching[$0].json }

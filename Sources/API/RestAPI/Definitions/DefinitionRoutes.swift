@@ -10,7 +10,9 @@ internal import Definitions
 internal import FlowLanguage
 package import HTTPRouter
 internal import JSON
+internal import Labels
 package import Membership
+package import Monitors
 internal import NIOCore
 package import Notifications
 package import ShardEngine
@@ -32,6 +34,7 @@ package enum DefinitionRoutes {
         package var speaker: Speaker?
         /// Has the delivery statistics of notification destinations.
         package var notifier: Notifier?
+        package var labels: LabelMonitor?
         package var forwarding: @Sendable () -> [ForwardingStatistics] = { [] }
 
         package init(
@@ -71,6 +74,9 @@ private struct DefinitionResource: Sendable {
     let kind: DefinitionKind
     let service: DefinitionService
     let configuration: DefinitionRoutes.Configuration
+
+    /// nil for other kinds than label rules.
+    private var ruleMonitor: LabelMonitor? { kind == .label ? configuration.labels : nil }
 
     // MARK: Routes
 
@@ -121,7 +127,9 @@ private struct DefinitionResource: Sendable {
             {
                 return HTTPResponse(status: 204)
             }
-            return try await service.change(.put(name: name, definition).by(request.caller.script))
+            let response = try await service.change(.put(name: name, definition).by(request.caller.script))
+            await ruleMonitor?.applyRules(named: [name], for: request)
+            return response
         }
     }
 
@@ -134,7 +142,9 @@ private struct DefinitionResource: Sendable {
         ) { request in
             var document = JSONObject()
             document.set(kind.member, try request.json(bytesMax: configuration.bytesMax(of: kind)))
-            return try await answering { try await service.apply(DefinitionDocument(json: .object(document)), by: request.caller.script) }
+            let response = try await answering { try await service.apply(DefinitionDocument(json: .object(document)), by: request.caller.script) }
+            await ruleMonitor?.applyRules(named: document[kind.member]?.object?.members.map(\.name) ?? [], for: request)
+            return response
         }
     }
 
@@ -143,7 +153,9 @@ private struct DefinitionResource: Sendable {
             .delete, named: named, summary: "Delete the \(kind.noun)", details: "Succeeds even if the definition does not exist.",
             answer: .nothing
         ) { request in
-            try await service.change(.delete(kind, name: request.parameter("name")))
+            let response = try await service.change(.delete(kind, name: request.parameter("name")))
+            await ruleMonitor?.applyRules(named: [], for: request)
+            return response
         }
     }
 
@@ -204,6 +216,7 @@ private struct DefinitionResource: Sendable {
         let seen = warnings.contains { $0.missing != nil } ? await configuration.seen(kind == .threshold) : []
         if let refusal = warnings.refusal(knowing: seen) { throw HTTPProblem.badRequest(refusal.description) }
         for warning in warnings where !(warning.missing.map(seen.contains) ?? false) { request.warnings.add("\(warning.error)") }
+        for warning in configuration.labels?.latest?.table.warnings(about: definition) ?? [] { request.warnings.add(warning) }
         if kind.needsBGP, configuration.speaker == nil {
             request.warnings.add("BGP is disabled: start the server with --bgp-start")
         }
@@ -250,6 +263,10 @@ private struct DefinitionResource: Sendable {
         case .notification:
             var shown = definition.object ?? JSONObject()
             shown.set("state", (configuration.notifier?.statistics[name] ?? Notifier.Statistics()).json)
+            return .object(shown)
+        case .label:
+            var shown = definition.object ?? JSONObject()
+            if let outcome = await ruleMonitor?.outcome(ofRule: name) { shown.set("state", outcome.json) }
             return .object(shown)
         default: return definition
         }

@@ -15,9 +15,9 @@ extension FabricRoutes {
                 summary: "List the known switches and links",
                 details: "Weir extension. They remain until they are retired, or have not been seen for 30 days. "
                     + "A page has some switches, the links that begin at them, and the `count` of switches on all pages.",
-                queryParameters: Route.Parameter.paging(searching: "the name or address of a switch"),
+                queryParameters: Route.Parameter.paging(searching: "the name or address of a switch") + [.label],
                 answer: FabricRoutes.object, problems: [400: "invalid parameter"]
-            ) { request in response(await monitor.current().inventoryJSON(try request.page())) },
+            ) { request in response(await monitor.current().inventoryJSON(try await context.page(of: request))) },
             retire(
                 "switch", Route.Parameter("agent", "Address of the switch's agent.", example: "10.0.0.9"),
                 details:

@@ -19,14 +19,15 @@ extension FabricRoutes {
                     "maxPorts", "Maximum number of ports (default 1000); `count` includes the others.", example: "10"),
             ]
                 + Route.Parameter.paging(
-                    searching: "the name of a port, or the name or address of its device", limit: nil),
+                    searching: "the name of a port, or the name or address of its device", limit: nil) + [.label],
             answer: FabricRoutes.object, problems: [400: "invalid parameter"]
         ) { request in
             let agents = try request.agentAddresses()
             let kind: PortKind? = try request.text("kind").map { try choice($0, for: "kind") }
             let limit = try request.count("maxPorts", default: 1_000, max: 100_000)
             let survey = await monitor.current().survey
-            return response(survey.portsJSON(agents: agents, kind: kind, try request.page(size: limit)))
+            return response(
+                survey.portsJSON(agents: agents, kind: kind, try await context.page(of: request, size: limit)))
         }
     }
 }

@@ -40,13 +40,13 @@ extension FabricRoutes {
             queryParameters: [
                 Route.Parameter("node", "Only the groups of this node or agent address.", example: "leaf1"),
                 Route.Parameter("maxGroups", "Maximum number of groups (default 100).", example: "10"),
-            ] + Route.Parameter.paging(searching: "the name or address of a switch", limit: nil),
+            ] + Route.Parameter.paging(searching: "the name or address of a switch", limit: nil) + [.label],
             answer: FabricRoutes.object, problems: [400: "invalid parameter"]
         ) { request in
             let limit = try request.count("maxGroups", default: 100, max: 100_000)
             let node = request.text("node")
             let survey = await monitor.current().survey
-            let found = survey.groups(of: node, try request.page(size: limit))
+            let found = survey.groups(of: node, try await context.page(of: request, size: limit))
             var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 30))
             var groups: [JSONValue] = []
             for group in found.listed {
@@ -74,13 +74,15 @@ extension FabricRoutes {
             queryParameters: FabricRoutes.selection + FabricRoutes.interval(seconds: 60) + [
                 Route.Parameter("agent", "Only the drops of this agent address.", example: "10.0.1.1"),
                 Route.Parameter("maxRows", "Maximum number of ports, and of flows (default 100).", example: "10"),
+                .label,
             ],
             answer: FabricRoutes.object, problems: [400: "invalid parameter"]
         ) { request in
             let limit = try request.count("maxRows", default: 100, max: 10_000)
             let filter = try await request.trafficFilter(context)
             let listed = try request.agentAddresses()
-            let agents: AgentSelector = listed.isEmpty ? .all : .listed(addresses: listed, names: [])
+            let named: AgentSelector = listed.isEmpty ? .all : .listed(addresses: listed, names: [])
+            let agents = try await context.restrict(named, toLabelsOf: request, includesFormerAddresses: true)
             var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 60))
             var counters: [DiscardRates]? = []
             if filter == nil {

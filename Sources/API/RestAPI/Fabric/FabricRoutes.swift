@@ -6,6 +6,7 @@ internal import Definitions
 internal import FabricHealth
 package import HTTPRouter
 internal import JSON
+internal import Labels
 package import Monitors
 internal import QueryDistribution
 internal import Transport
@@ -92,7 +93,7 @@ package struct FabricRoutes: Sendable {
                     example: "10"),
                 Route.Parameter(
                     "agent", "Only problems with an end at this agent address; may be repeated.", example: "10.0.1.1"),
-            ] + Route.Parameter.paging(searching: "the summary", limit: nil),
+            ] + Route.Parameter.paging(searching: "the summary", limit: nil) + [.label],
             answer: FabricRoutes.object, problems: [400: "invalid parameter"]
         ) { request in
             let severity: FabricProblem.Severity =
@@ -102,9 +103,11 @@ package struct FabricRoutes: Sendable {
             }
             let page = try request.page(size: request.count("maxProblems", default: 1_000, max: 1_000_000))
             let agents = try request.agentAddresses()
+            let scope = try await context.labelScope(of: request)
             let report = await monitor.current()
             let problems = report.problems.filter { problem in
                 guard problem.severity >= severity, kinds?.contains(problem.kind) ?? true else { return false }
+                guard scope.contains(anyOf: [problem.location, problem.peer]) else { return false }
                 let ends = [problem.location.agent, problem.peer?.agent].compactMap(\.self)
                 return (agents.isEmpty || ends.contains(where: agents.contains)) && page.matches([problem.summary])
             }
@@ -132,7 +135,7 @@ package struct FabricRoutes: Sendable {
                 Route.Parameter("port", "Only links at this `AGENT>IFINDEX`; may be repeated.", example: "10.0.1.1>1"),
                 Route.Parameter("status", "Only links that are up, down, disabled or unknown.", example: "up"),
                 Route.Parameter("ranked", "true lists faulty links first, then the busiest.", example: "true"),
-                FabricRoutes.linkTime,
+                FabricRoutes.linkTime, .label,
             ] + Route.Parameter.paging(searching: FabricRoutes.linkTexts),
             answer: FabricRoutes.object, problems: [400: "invalid parameter"]
         ) { request in
@@ -141,7 +144,7 @@ package struct FabricRoutes: Sendable {
             selection.ports = try request.switchPorts()
             selection.status = try request.text("status").map { try choice($0, for: "status") }
             selection.includesServers = try request.isSet("servers")
-            selection.page = try request.page()
+            selection.page = try await context.page(of: request)
             let report = await monitor.current()
             if try request.isSet("ranked") { selection.rankingProblems = report.problems }
             let found = try request.survey(of: report, context).linksJSON(

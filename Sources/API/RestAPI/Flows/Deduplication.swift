@@ -44,11 +44,12 @@ extension APIContext {
 
     /// Only routers report AS numbers, so a packet must count at the first of them. nil if that does not apply.
     private func bgpAgents(for query: HistoryFlowsQuery) async throws -> AgentSelector? {
-        guard query.definition.readsBGP, query.agents != .edge, query.agents != .core else { return nil }
+        guard query.definition.readsBGP, query.agents.base != .edge, query.agents.base != .core else { return nil }
         let scope = CountingScope(agents: query.agents, source: query.source)
         let agents = try await countingMonitor().bgpAgents(in: scope, during: query.interval)
         let canBeListed = (1...QueryLimits.agentsMax).contains(agents.count)
-        return canBeListed ? .listed(addresses: agents, names: []) : nil
+        guard canBeListed else { return nil }
+        return AgentSelector.listed(addresses: agents, names: []).restricted(to: query.agents.restriction)
     }
 
     /// The largest flows in any mode; nil when there is no such definition.

@@ -44,6 +44,15 @@ package struct ComparisonRoute {
         ]
     }()
 
+    private static let parameters =
+        HistoryRoutes.flowParameters.filter { !["step", "fs", "aggMode"].contains($0.name) } + [
+            Route.Parameter("aggMode", "As in `/history/flows`, but dedup by default.", example: "max"),
+            Route.Parameter(
+                "baselineFrom", "Start of the baseline (default: it is as long as the interval).", example: "-30m"),
+            Route.Parameter("baselineTo", "End of the baseline (default: `from`).", example: "-15m"),
+            Route.Parameter("byHost", "Whether to add up the addresses of each host.", example: "true"),
+        ]
+
     package static func route(_ context: APIContext, _ monitor: FabricMonitor) -> Route {
         Route(
             .get, "/history/compare/{agents}/json", needs: .read, group: HistoryRoutes.group,
@@ -59,13 +68,7 @@ package struct ComparisonRoute {
                 explain why a result is not `complete`.
                 """,
             pathParameters: [RestAPI.agents],
-            queryParameters: HistoryRoutes.flowParameters.filter { !["step", "fs", "aggMode"].contains($0.name) } + [
-                Route.Parameter("aggMode", "As in `/history/flows`, but dedup by default.", example: "max"),
-                Route.Parameter(
-                    "baselineFrom", "Start of the baseline (default: it is as long as the interval).", example: "-30m"),
-                Route.Parameter("baselineTo", "End of the baseline (default: `from`).", example: "-15m"),
-                Route.Parameter("byHost", "Whether to add up the addresses of each host.", example: "true"),
-            ],
+            queryParameters: parameters, takesFilters: true,
             answer: FabricRoutes.object, problems: HistoryRoutes.problems
         ) { request in
             let result = try await ComparisonRoute(request, context, await monitor.report.survey.inventory).result()
@@ -79,7 +82,8 @@ package struct ComparisonRoute {
         rowCount = try request.count("n", default: 10, max: 1_000)
         groupsByHost = try request.isSet("byHost")
         if groupsByHost { await context.hostDirectory?.catchUp() }
-        var query = try await HistoryRoutes.flowsQuery(request, context, hasPoints: false, mode: .dedup)
+        var query = try await HistoryRoutes.flowsQuery(
+            request, context, hasPoints: false, mode: .dedup, parameters: Self.parameters)
         query.count = ComparisonRoute.depth
         query.definition.fs = String(ComparisonRoute.separator)
         during = query
@@ -92,7 +96,8 @@ package struct ComparisonRoute {
             throw HTTPProblem.badRequest("the baseline is empty: baselineFrom must be before baselineTo")
         }
         query.interval = start..<end
-        query.agents = try await HistoryRoutes.agents(of: request, context, in: query.interval)
+        query.agents = try await PortParameters(request: request, context: context, known: Self.parameters).agents(
+            in: query.interval)
         before = try await context.withCountingRules(query)
     }
 
@@ -183,7 +188,7 @@ package struct ComparisonRoute {
     private func flows(of query: HistoryFlowsQuery, at agents: Set<IPAddress>) async throws -> HistoryFlows? {
         guard !agents.isEmpty else { return nil }
         var query = query
-        query.agents = .listed(addresses: agents, names: [])
+        query.agents = AgentSelector.listed(addresses: agents, names: []).restricted(to: query.agents.restriction)
         query.mode = .sum
         return try await readingHistory { try await context.queries.history.flows(query) }
     }

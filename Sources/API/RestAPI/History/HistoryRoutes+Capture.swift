@@ -5,6 +5,7 @@ internal import Capture
 internal import HTTPRouter
 internal import History
 internal import NIOCore
+internal import Queries
 internal import QueryDistribution
 internal import Transport
 
@@ -25,6 +26,10 @@ extension HistoryRoutes {
         ) { request in
             let interval = try request.interval(now: context.queries.now)
             let agents = try await agents(of: request, context, in: interval)
+            guard agents.restriction.isOfAgentsOnly else {
+                throw HTTPProblem.badRequest(
+                    "a datagram has samples of all ports, so labels must select entire switches")
+            }
             return try await readingHistory {
                 let pages = try await context.queries.history.datagrams(of: agents, in: interval)
                 // The oldest datagrams are the most downsampled ones.

@@ -6,6 +6,7 @@ internal import FlowLanguage
 internal import HTTPRouter
 internal import History
 internal import JSON
+internal import Labels
 internal import Monitors
 internal import NetworkModel
 internal import NetworkTopology
@@ -36,7 +37,7 @@ extension HistoryRoutes {
                 "basedOn", "samples, or summaries wherever they suffice (default: the more precise).",
                 example: "samples"),
             Route.Parameter("n", "Number of flows (default 10).", example: "10"),
-        ] + interval + [step, exact]
+        ] + PortParameters.all + interval + [step, exact]
 
     static func flows(_ context: APIContext) -> [Route] {
         let json = Route(
@@ -56,7 +57,7 @@ extension HistoryRoutes {
                 period of those summaries. If nothing is found in incomplete data, the `total` of `other` is null, \
                 and `upperBound` limits it.
                 """,
-            pathParameters: [RestAPI.agents], queryParameters: flowParameters,
+            pathParameters: [RestAPI.agents], queryParameters: flowParameters, takesFilters: true,
             answer: .json(schema: #"{"type":"object"}"#),
             problems: problems
         ) { request in
@@ -70,7 +71,8 @@ extension HistoryRoutes {
             summary: "Get the top flows of a past interval as CSV",
             details: "One row per flow. With `step`, a column for each point follows.",
             pathParameters: [RestAPI.agents],
-            queryParameters: flowParameters, answer: .text(example: "key,total,rate,samples,error,agent,dataSource"),
+            queryParameters: flowParameters, takesFilters: true,
+            answer: .text(example: "key,total,rate,samples,error,agent,dataSource"),
             problems: problems
         ) { request in
             let (query, result) = try await flows(request, context, hasPoints: request.text("step") != nil)
@@ -120,14 +122,15 @@ extension HistoryRoutes {
 
     static func flowsQuery(
         _ request: RouteRequest, _ context: APIContext, hasPoints: Bool, mode: HistoryFlowsQuery.Mode = .max,
-        value: String? = nil
+        value: String? = nil, parameters: [Route.Parameter] = flowParameters
     )
         async throws -> HistoryFlowsQuery
     {
         let interval = try request.interval(now: context.queries.now)
         var query = HistoryFlowsQuery(
             try await definition(request, context, value: value),
-            agents: try await agents(of: request, context, in: interval),
+            agents: try await PortParameters(request: request, context: context, known: parameters).agents(
+                in: interval),
             interval: interval)
         query.mode = mode
         if let text = request.text("aggMode") {
@@ -179,6 +182,9 @@ extension HistoryRoutes {
             request.warnings.add("\(warning.error)")
         }
         if definition.usesHostAddresses { await context.hostDirectory?.catchUp() }
+        for warning in context.labels?.latest?.table.warnings(about: .flow(definition)) ?? [] {
+            request.warnings.add(warning)
+        }
         return definition
     }
 

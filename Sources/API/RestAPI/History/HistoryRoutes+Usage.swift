@@ -4,6 +4,7 @@ internal import Bytes
 internal import HTTPRouter
 internal import History
 internal import JSON
+internal import Labels
 internal import Queries
 internal import QueryDistribution
 internal import Timestamps
@@ -19,6 +20,7 @@ extension HistoryRoutes {
             Route.Parameter(
                 "sum", "true adds the rates of all selected ports before taking the percentile.", example: "false"),
             Route.Parameter("step", "Adds the figures of each step, a multiple of 5m.", example: "1d"),
+            UsageGroups.parameter,
         ] + PortParameters.all + interval
 
     /// The polls of the last seconds are always missing.
@@ -38,25 +40,27 @@ extension HistoryRoutes {
             pathParameters: [RestAPI.agents], queryParameters: usageParameters, takesFilters: true,
             answer: .json(schema: #"{"type":"object"}"#), problems: problems
         ) { request in
-            let (query, result) = try await usage(request, context)
-            return .json(indent: context.indent) { json in json.object { $0.members(of: result, query) } }
+            let (query, result, grouping) = try await usage(request, context)
+            return .json(indent: context.indent) { json in json.object { $0.members(of: result, query, grouping) } }
         }
         let csv = Route(
             .get, "/history/usage/{agents}/csv", needs: .read, group: group,
             summary: "Get the volume and the 95th percentile of ports as CSV",
             details: "One row per port, or with `step` per port and step.", pathParameters: [RestAPI.agents],
             queryParameters: usageParameters, takesFilters: true,
-            answer: .text(example: usageColumns.joined(separator: ",")),
+            answer: .text(example: usageColumns().joined(separator: ",")),
             problems: problems
         ) { request in
-            let (query, result) = try await usage(request, context)
+            let (query, result, grouping) = try await usage(request, context)
             request.warn(gaps: result.gaps, isTruncated: result.isTruncated)
-            return table(result, query).response
+            return table(result, query, grouping).response
         }
         return [json, csv]
     }
 
-    private static func usage(_ request: RouteRequest, _ context: APIContext) async throws -> (UsageQuery, PortUsage) {
+    private static func usage(_ request: RouteRequest, _ context: APIContext) async throws -> (
+        UsageQuery, PortUsage, UsageGroups?
+    ) {
         try await readingHistory {
             let interval = try request.interval(now: context.queries.now)
             var query = UsageQuery(agents: try await agents(of: request, context, in: interval), interval: interval)
@@ -73,7 +77,15 @@ extension HistoryRoutes {
                 request: request, context: context, known: usageParameters, isStrict: true
             ).filter(
                 of: query.agents)
-            let result = try await context.queries.history.usage(query)
+            let grouping = try await UsageGroups(query, request, context)
+            if grouping != nil {
+                // With a filter, LAGs are not left out, and need the warning of a sum.
+                query.isSum = query.filter != .none
+            } else if query.isSum {
+                let scope = try await context.labelScope(of: request)
+                if let ports = scope.ports { query = query.sum(of: ports, in: scope.table) }
+            }
+            let result = if let grouping { grouping.usage } else { try await context.queries.history.usage(query) }
             await context.warnAboutAccuracy(of: query, in: request)
             if result.rows.contains(where: { $0.total.coverage > 0 && $0.total.input.p95 == nil }) {
                 request.warnings.add("p95 and peak are null where the history has too few five-minute rates")
@@ -81,28 +93,33 @@ extension HistoryRoutes {
             if let found = result.portCount, let listed = query.filter.list?.values.joined().count, found < listed {
                 request.warnings.add("the sum has only \(found) of the \(listed) listed ports")
             }
-            if query.isSum, let coverage = result.rows.first?.total.coverage, coverage < completeCoverage {
+            if query.isSum || grouping != nil, let coverage = result.rows.map(\.total.coverage).min(),
+                coverage < completeCoverage
+            {
                 request.warnings.add(
                     "the sum may be too low: the counters of its ports cover \(Int(100 * coverage)) % of the interval")
             }
-            return (query, result)
+            return (query, result, grouping)
         }
     }
 
-    private static var usageColumns: [String] {
+    private static func usageColumns(_ grouping: UsageGroups? = nil) -> [String] {
         let figures = ["in", "out"].flatMap { direction in usageFigures.map { "\(direction).\($0.rawValue)" } }
-        return ["from", "to", "agent", "dataSource", "ifname"] + figures + ["coverage"]
+        let subject = grouping.map { [$0.label, "ports"] } ?? ["agent", "dataSource", "ifname"]
+        return ["from", "to"] + subject + figures + ["coverage"]
     }
 
-    private static func table(_ result: PortUsage, _ query: UsageQuery) -> CSVWriter {
+    private static func table(_ result: PortUsage, _ query: UsageQuery, _ grouping: UsageGroups?) -> CSVWriter {
         var csv = CSVWriter()
-        for name in usageColumns { csv.cell(name) }
+        for name in usageColumns(grouping) { csv.cell(name) }
         csv.endRow()
         let times = query.periods.map { [Timestamp.text($0.lowerBound), Timestamp.text($0.upperBound)] }
-        for row in result.rows {
+        for (index, row) in result.rows.enumerated() {
+            var subject = [row.agent?.description, row.ifIndex?.description, row.interfaceName]
+            if let group = grouping?.groups[index] { subject = [group.value, "\(group.portCount)"] }
             for (period, figures) in zip(times, query.step == nil ? [row.total] : row.steps) {
                 for text in period { csv.cell(text) }
-                for text in [row.agent?.description, row.ifIndex?.description, row.interfaceName] { csv.cell(text) }
+                for text in subject { csv.cell(text) }
                 for figure in usageFigures { csv.cell(figures.input[figure]) }
                 for figure in usageFigures { csv.cell(figures.output[figure]) }
                 csv.cell(figures.coverage)
@@ -123,10 +140,16 @@ extension UsageQuery {
 }
 
 extension JSONWriter {
-    fileprivate mutating func members(of result: PortUsage, _ query: UsageQuery) {
+    fileprivate mutating func members(of result: PortUsage, _ query: UsageQuery, _ grouping: UsageGroups?) {
         let periods = query.periods
         members(interval: query.interval)
-        member("rows", objects: result.rows) { json, row in
+        member("rows", objects: result.rows.indices) { json, index in
+            let row = result.rows[index]
+            if let grouping {
+                let group = grouping.groups[index]
+                json.member("labels") { $0.object { $0.member(grouping.label, group.value) } }
+                json.member("ports", group.portCount)
+            }
             if let agent = row.agent { json.member("agent", agent.description) }
             if let ifIndex = row.ifIndex { json.member("dataSource", "\(ifIndex)") }
             if let name = row.interfaceName { json.member("ifname", name) }

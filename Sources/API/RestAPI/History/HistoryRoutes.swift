@@ -47,9 +47,17 @@ package enum HistoryRoutes {
         }
     }
 
+    static func agents(of request: RouteRequest, _ context: APIContext, in interval: Range<Int64>) async throws
+        -> AgentSelector
+    {
+        let named = try await namedAgents(of: request, context, in: interval)
+        return try await context.restrict(named, toLabelsOf: request, includesFormerAddresses: true)
+    }
+
     /// Names are resolved by the live agents, and also passed on: the history knows those that are gone. A switch
     /// includes the addresses that it had in the interval.
-    static func agents(of request: RouteRequest, _ context: APIContext, in interval: Range<Int64>) async throws
+    private static func namedAgents(of request: RouteRequest, _ context: APIContext, in interval: Range<Int64>)
+        async throws
         -> AgentSelector
     {
         let selector = try request.agents
@@ -81,6 +89,8 @@ func readingHistory<Result>(_ body: () async throws -> Result) async throws -> R
             headers: ["retry-after": "1"])
     } catch HistoryError.workloadsNotLoaded {
         throw HTTPProblem(503, "a node has not loaded the workloads yet; try again", headers: ["retry-after": "1"])
+    } catch HistoryError.labelsNotLoaded {
+        throw HTTPProblem(503, "a node has not loaded the labels yet; try again", headers: ["retry-after": "1"])
     } catch HistoryError.unsupported {
         throw HTTPProblem(
             503, "a worker runs an earlier release, which does not support this query; upgrade all workers")
@@ -91,7 +101,7 @@ func readingHistory<Result>(_ body: () async throws -> Result) async throws -> R
 
 extension RouteRequest {
     /// A parameter that is true or false; false if it is missing.
-    func isSet(_ name: String) throws -> Bool {
+    package func isSet(_ name: String) throws -> Bool {
         switch text(name)?.lowercased() {
         case "true", "yes", "1": true
         case "false", "no", "0", nil: false

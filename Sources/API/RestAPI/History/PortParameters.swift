@@ -3,6 +3,7 @@
 internal import Bytes
 internal import HTTPRouter
 internal import History
+internal import Labels
 internal import Queries
 internal import QueryDistribution
 internal import SFlow
@@ -57,6 +58,14 @@ struct PortParameters {
                 "'\(name)' selects ports by its current value, so ports that no longer report are left out")
         }
         return filter
+    }
+
+    /// The agents of a flow query, limited to the data sources that the parameters select.
+    func agents(in interval: Range<Int64>) async throws -> AgentSelector {
+        let agents = try await HistoryRoutes.agents(of: request, context, in: interval)
+        let filter = try await readingHistory { try await self.filter(of: agents) }
+        let ports = filter.list?.mapValues { PortSet(Array($0)) }
+        return agents.restricted(to: PortRestriction(ports: ports, attributes: filter.attributes))
     }
 
     private func listedPorts() async throws -> PortFilter.List? {

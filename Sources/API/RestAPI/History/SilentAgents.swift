@@ -11,13 +11,12 @@ extension APIContext {
     func silentSwitches(in query: HistoryFlowsQuery) -> [IPAddress] {
         let silences = (alerts?.silences ?? [:]).filter { $0.value.contains { $0.overlaps(query.interval) } }
         let silent = silences.keys.compactMap { IPAddress($0) }.ordered()
-        guard case .listed(let addresses, _) = query.agents else { return silent }
-        return silent.filter { addresses.contains($0) }
+        return silent.filter(query.agents.mayInclude)
     }
 
     /// The times at which all of these agents were silent.
     func silence(of agents: AgentSelector) -> Intervals {
-        guard case .listed(let addresses, _) = agents, let silences = alerts?.silences, !silences.isEmpty else {
+        guard case .listed(let addresses, _) = agents.base, let silences = alerts?.silences, !silences.isEmpty else {
             return Intervals()
         }
         let each = addresses.map { silences[$0.description, default: []].reduce(into: Intervals()) { $0.insert($1) } }

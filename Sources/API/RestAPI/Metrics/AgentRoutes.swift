@@ -23,11 +23,11 @@ enum AgentRoutes {
                 + "devices reports the same port.",
             queryParameters: [
                 Route.Parameter("agent", "Filter by agent address or host name; may be repeated.", example: "10.0.0.1")
-            ] + AgentList.parameters,
+            ] + AgentList.parameters + [.label],
             answer: .json(schema: #"{"type":"object","additionalProperties":{"type":"object"}}"#), problems: [400: "invalid parameter"]
         ) { request in
             let names = request.values("agent")
-            let selector = names.isEmpty ? AgentSelector.all : AgentSelector(listing: names)
+            let selector = try await context.restrict(names.isEmpty ? .all : AgentSelector(listing: names), toLabelsOf: request)
             let instant = context.queries.now
             let (agents, count) = try AgentList.select(await context.queries.gather(AgentQuery(agents: selector), at: instant), request)
             let shared = try await context.queries.gather(AgentSharingQuery(agents: selector), at: instant)

@@ -39,7 +39,7 @@ extension APIContext {
         await warnAboutFlows(among: query.terms.map(\.reference.metric.name), at: query.agents, in: request)
         let sums = query.terms.filter { $0.statistic == .sum && $0.reference.source == nil }
         guard !sums.isEmpty else { return }
-        if query.agents == .edge { await warnIfTopologyIsPartial(in: request) }
+        if query.agents.base == .edge { await warnIfTopologyIsPartial(in: request) }
         let hasPortCounters = sums.map(\.reference.metric.name).contains {
             $0.hasPrefix("if") && !names.columns(named: $0).isEmpty
         }
@@ -54,7 +54,7 @@ extension APIContext {
     ) async {
         guard let definition = definition ?? definitions().flows[query.flow] else { return }
         let isFabricWide = definition.isFabricWide && query.mode != .dedup
-        let addsEdgePorts = query.mode == .edge || query.mode == .sum && query.agents == .edge
+        let addsEdgePorts = query.mode == .edge || query.mode == .sum && query.agents.base == .edge
         if isFabricWide || addsEdgePorts { await warnIfTopologyIsPartial(in: request) }
         await warnAboutFlow(definition, at: query.agents, in: request)
     }
@@ -78,7 +78,7 @@ extension APIContext {
     }
 
     func warnAboutAccuracy(of query: HistoryFlowsQuery, in request: RouteRequest) async {
-        let addsEdgePorts = query.mode == .edge || query.mode == .sum && query.agents == .edge
+        let addsEdgePorts = query.mode == .edge || query.mode == .sum && query.agents.base == .edge
         if addsEdgePorts { await warnIfTopologyIsPartial(in: request) }
         await warnAboutStaleRoutes(for: query.definition, in: request)
         await warnAboutSamples(of: query.agents, before: query.interval.upperBound, in: request)
@@ -153,8 +153,7 @@ extension APIContext {
 extension FabricProblem {
     fileprivate func distortsSamples(of agents: AgentSelector) -> Bool {
         guard kind == .samplingMismatch, let agent = location.agent else { return false }
-        guard case .listed(let addresses, _) = agents else { return true }
-        return addresses.contains(agent)
+        return agents.mayInclude(agent)
     }
 }
 

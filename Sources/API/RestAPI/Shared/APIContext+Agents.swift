@@ -6,15 +6,15 @@ package import Queries
 internal import QueryDistribution
 
 extension APIContext {
-    /// The agents that `{agents}` in the path selects.
+    /// The agents that `{agents}` in the path and the label selector select.
     package func agents(of request: RouteRequest) async throws -> AgentSelector {
-        try await resolve(try request.agents)
+        try await restrict(resolve(request.agents), toLabelsOf: request)
     }
 
     /// Replaces names by the addresses that they refer to now.
     package func resolve(_ selector: AgentSelector) async throws -> AgentSelector {
-        guard let names = AgentNames(selector) else { return selector }
-        return names.selector(of: try await agents(with: names))
+        guard let names = AgentNames(selector.base) else { return selector }
+        return names.selector(of: try await agents(with: names)).restricted(to: selector.restriction)
     }
 
     /// The agent with an address or name; of several, the one that reported last.

@@ -54,6 +54,9 @@ package struct APIContext: Sendable {
     package var hostDirectory: HostMonitor?
     package var counting: CountingMonitor?
     package var alerts: AlertService?
+    package var labels: LabelMonitor?
+    /// Whether all nodes have a version of the node protocol.
+    package var allNodesSupport: @Sendable (Int) async -> Bool = { _ in true }
     package var history: HistoryCoordinator {
         get { queries.history }
         set { queries.history = newValue }

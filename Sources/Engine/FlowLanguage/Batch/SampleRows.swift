@@ -5,6 +5,7 @@
 
 package import BGP
 package import Bytes
+package import Labels
 package import Packets
 package import SFlow
 package import Workloads
@@ -80,6 +81,7 @@ package final class SampleRows {
     }
 
     package func setWorkloads(_ table: WorkloadTable) { workloads.table = table }
+    package func setLabels(_ table: LabelTable) { workloads.labels = table }
 
     /// Sets the learned routes, for samples without routing records.
     package func setRoutes(_ routes: AgentRoutes?) { for one in allFacts { one.setRoutes(routes) } }

@@ -1,13 +1,14 @@
 // Key functions: names, numbers of arguments, and what each argument may be.
 
 internal import Bytes
+internal import Labels
 internal import Packets
 internal import SFlow
 
 /// The functions of the flow language.
 package enum KeyFunction: String, Sendable, CaseIterable {
     case group, map, country, asn, oui, host, dns, prefix, suffix, first, mask, bits, null, or, eq, range
-    case `if`, concat, uri, link, ifname, node, workload, usid, hostaddress
+    case `if`, concat, uri, link, ifname, node, workload, usid, hostaddress, label
 
     /// The syntax of the function, for messages.
     package var usage: String {
@@ -19,6 +20,7 @@ package enum KeyFunction: String, Sendable, CaseIterable {
         case .oui: "oui:key[:number|name]"
         case .host: "host:key:attribute"
         case .hostaddress: "hostaddress:key"
+        case .label: "label:key:name"
         case .dns: "dns:key"
         case .prefix: "prefix:key:delimiter:count"
         case .suffix: "suffix:key:delimiter:count"
@@ -43,7 +45,7 @@ package enum KeyFunction: String, Sendable, CaseIterable {
     fileprivate var argumentCounts: ClosedRange<Int> {
         switch self {
         case .group, .or: 2...FlowLimits.arguments
-        case .map, .host, .mask, .bits, .eq, .uri: 2...2
+        case .map, .host, .mask, .bits, .eq, .uri, .label: 2...2
         case .country, .asn, .oui, .null, .workload: 1...2
         case .dns, .link, .ifname, .node, .hostaddress: 1...1
         case .prefix, .suffix: 3...3
@@ -220,6 +222,7 @@ extension Compiler {
         case .or, .eq, .concat, .if, .null: return try compileCombination(function, arguments, reader)
         case .prefix, .suffix, .first, .uri: return try compileTextFunction(function, arguments, reader)
         case .mask, .bits, .range, .usid: return try compileNumberFunction(function, arguments, reader)
+        case .label: return try compileLabel(arguments, reader)
         case .hostaddress:
             let address = try key(arguments[0], reader)
             return append(Op(code: .hostAddress), [address.place], form: address.form, readings: address.readings)
@@ -261,6 +264,17 @@ extension Compiler {
         case .ifname: return append(Op(code: .interfaceName), operand, form: .text)
         default: return append(Op(code: .node), operand, form: .text)
         }
+    }
+
+    private mutating func compileLabel(_ arguments: [Term.Part], _ reader: TermReader) throws(FlowSyntaxError) -> Compiled {
+        let firstOp = program.ops.count
+        let operand = try key(arguments[0], reader)
+        let name = try text(arguments[1], "a label name", reader)
+        guard LabelSyntax.isName(name) else { throw reader.error(LabelSyntax.expectedName, at: arguments[1].position) }
+        let subject = LabelSubject(operand: program.ops[firstOp...])
+        let op = Op(code: .label, mode: subject.rawValue, table: Int32(truncatingIfNeeded: program.names.count))
+        program.names.append(name)
+        return append(op, [operand.place], form: .text)
     }
 
     private mutating func compileCombination(

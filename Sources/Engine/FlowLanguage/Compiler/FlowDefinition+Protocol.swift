@@ -6,12 +6,15 @@ extension FlowDefinition {
     /// is invalid.
     package var protocolVersion: Int {
         guard let program = try? Compiler.compile(self, seed: 0) else { return 0 }
-        if program.usesHostAddresses { return 6 }
+        if program.usesHostAddresses || !program.labelNames.isEmpty { return 6 }
         let hasNewKey = program.ops.contains {
             if case .fabric = $0.origin { true } else { [.microSIDs, .workload].contains($0.code) }
         }
         return hasNewKey || program.values.contains { $0.function.isPercentile } ? 5 : 0
     }
+
+    /// The labels that it reads.
+    package var labelNames: [String] { (try? Compiler.compile(self, seed: 0))?.labelNames ?? [] }
 
     /// Whether a key, a value or the filter uses `hostaddress:`.
     package var usesHostAddresses: Bool { (try? Compiler.compile(self, seed: 0))?.usesHostAddresses ?? false }

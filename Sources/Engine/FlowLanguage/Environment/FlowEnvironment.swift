@@ -9,6 +9,12 @@ package protocol TopologyNames: Sendable {
     /// The link at a port.
     func linkName(agent: IPAddress, ifIndex: UInt32) -> String?
     func nodeName(agent: IPAddress) -> String?
+    /// The ifIndex that the port of a recorded sample has now.
+    func currentIfIndex(agent: IPAddress, ifIndex: UInt32) -> UInt32
+}
+
+extension TopologyNames {
+    package func currentIfIndex(agent: IPAddress, ifIndex: UInt32) -> UInt32 { ifIndex }
 }
 
 /// Attributes of hosts as the sample's own agent reports them: `host_name`, `machine_type`, `os_name`, `os_release`, `uuid`;

@@ -30,6 +30,9 @@ extension CompiledFlow {
         case .null:
             let value = operand(0, of: op, facts, datagram, header, &scratch)
             return value.isNull ? scratch.text.appendLabel(program.literals[Int(op.table)]) : value
+        case .label:
+            let subject = operand(0, of: op, facts, datagram, header, &scratch)
+            return label(op, of: subject, facts, &scratch.text)
         case .workload:
             let address = operand(0, of: op, facts, datagram, header, &scratch)
             return workload(op, of: address, at: facts.arrival, in: facts.workloads, &scratch.text)

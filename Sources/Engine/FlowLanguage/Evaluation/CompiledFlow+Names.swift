@@ -2,9 +2,9 @@
 // shard, so each shard binds such definitions to its own names.
 
 extension CompiledFlow {
-    /// Whether a key, a value or the filter uses `link:`, `ifname:`, `node:` or `host:`.
+    /// Whether a key, a value or the filter uses `link:`, `ifname:`, `node:`, `host:` or the label of a port.
     package var asksNames: Bool {
-        program.ops.contains { $0.code == .link || $0.code == .interfaceName || $0.code == .node || $0.code == .host }
+        program.ops.contains { $0.code == .link || $0.code == .interfaceName || $0.code == .node || $0.code == .host || $0.isPortLabel }
     }
 
     /// Whether it uses `link:` or `node:`, which have no value without a topology.

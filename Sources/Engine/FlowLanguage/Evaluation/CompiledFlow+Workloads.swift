@@ -2,11 +2,13 @@
 // samples.
 
 internal import Bytes
+internal import Labels
 internal import Workloads
 
-/// The table that all samples of a batch share.
+/// The tables that all samples of a batch share.
 final class BatchWorkloads {
     var table = WorkloadTable()
+    var labels = LabelTable()
 }
 
 extension CompiledFlow {

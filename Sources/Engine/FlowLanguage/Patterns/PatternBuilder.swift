@@ -4,6 +4,8 @@
 struct PatternBuilder {
     private(set) var states = [Pattern.State(kind: .match)]
     private(set) var sets: [CharacterSet] = []
+    /// By state. Such a state is a split whose branches are the same.
+    private(set) var marks: [UInt16: PatternMark] = [:]
     /// Number of construction steps, which is limited as well: repetitions of nothing create no states.
     private var stepCount = 0
 
@@ -13,6 +15,10 @@ struct PatternBuilder {
         stepCount += 1
         guard stepCount <= 16 * FlowLimits.patternStates else { throw tooLarge }
         switch node {
+        case .mark(let mark):
+            let state = try add(Pattern.State(kind: .split, next: next, other: next))
+            marks[state] = mark
+            return state
         case .characters(let set):
             return try add(Pattern.State(kind: .characters, set: index(of: set), next: next))
         case .boundary(let isPresent):
@@ -29,23 +35,27 @@ struct PatternBuilder {
                 entry = try add(Pattern.State(kind: .split, next: first, other: entry))
             }
             return entry
-        case .repetition(let node, let least, let most):
-            return try emit(node, least, most, next: next)
+        case .repetition(let node, let least, let most, let isLazy):
+            return try emit(node, least, most, isLazy: isLazy, next: next)
         }
     }
 
     private mutating func emit(
-        _ node: PatternNode, _ least: Int, _ most: Int?, next: UInt16
+        _ node: PatternNode, _ least: Int, _ most: Int?, isLazy: Bool, next: UInt16
     ) throws(Pattern.SyntaxError) -> UInt16 {
+        // The branch `next` of a split is preferred.
+        func choice(repeating body: UInt16) -> Pattern.State {
+            Pattern.State(kind: .split, next: isLazy ? next : body, other: isLazy ? body : next)
+        }
         var entry = next
         if let most {
             for _ in least..<most {
                 let body = try emit(node, next: entry)
-                entry = try add(Pattern.State(kind: .split, next: body, other: next))
+                entry = try add(choice(repeating: body))
             }
         } else {
             let loop = try add(Pattern.State(kind: .split, other: next))
-            states[Int(loop)].next = try emit(node, next: loop)
+            states[Int(loop)] = choice(repeating: try emit(node, next: loop))
             entry = loop
         }
         for _ in 0..<least { entry = try emit(node, next: entry) }

@@ -7,20 +7,28 @@
 // \p{Alpha} \P{Alpha}   also Digit, Alnum, Upper, Lower, Punct, Space, all of ASCII; everything else
 // \b \B             between a \w and what is none, or an end of the text; anywhere else
 // x* x+ x? x{2} x{2,} x{2,5}   a lazy form (x*?) matches the same whole texts and is accepted
-// (x) (?:x) x|y     groups capture nothing
+// (x) (?:x) x|y     groups capture only in a `CapturingPattern`
 // (?i) (?i:x)       ASCII letters in either case, up to the end of the group
 // ^ $               allowed where they are implied: a pattern always matches the whole text
 // ```
 // There are no back references, no lookahead or lookbehind and no other flags: they cannot be expressed by a small automaton,
 // or are not needed here.
 
+/// A position that matters only to a `CapturingPattern`.
+enum PatternMark {
+    case start, end
+    /// Each group has two, in the order of the groups.
+    case bound(Int)
+}
+
 indirect enum PatternNode {
+    case mark(PatternMark)
     case characters(CharacterSet)
     case boundary(isPresent: Bool)
     case sequence([PatternNode])
     case alternatives([PatternNode])
     /// `most` is nil for any number.
-    case repetition(PatternNode, least: Int, most: Int?)
+    case repetition(PatternNode, least: Int, most: Int?, isLazy: Bool = false)
 }
 
 struct PatternReader {
@@ -31,8 +39,11 @@ struct PatternReader {
     private var position = 0
     /// Whether `(?i)` applies.
     private var ignoresCase: Bool
+    private let emitsMarks: Bool
+    private(set) var groupCount = 0
 
-    init(_ text: String, ignoresCase: Bool) {
+    init(_ text: String, ignoresCase: Bool, emitsMarks: Bool = false) {
+        self.emitsMarks = emitsMarks
         characters = Array(text.unicodeScalars)
         self.ignoresCase = ignoresCase
     }
@@ -69,6 +80,10 @@ struct PatternReader {
         while let character = current, character != "|", character != ")" {
             if take("(?i)") {
                 ignoresCase = true
+            } else if emitsMarks, take("^") {
+                nodes.append(.mark(.start))
+            } else if emitsMarks, take("$") {
+                nodes.append(.mark(.end))
             } else if depth == 0, nodes.isEmpty, take("^") {
                 continue
             } else if take("$") {
@@ -96,7 +111,9 @@ struct PatternReader {
         } else {
             return node
         }
-        _ = take("?")
+        if take("?"), case .repetition(_, let least, let most, _) = repetition {
+            repetition = .repetition(node, least: least, most: most, isLazy: true)
+        }
         if let character = current, "*+?{".unicodeScalars.contains(character) { throw error("a single quantifier") }
         return repetition
     }
@@ -140,6 +157,8 @@ struct PatternReader {
             throw error("at most \(PatternReader.groupNesting) nested groups")
         }
         let outerIgnoresCase = ignoresCase
+        let group = emitsMarks && current != "?" ? groupCount : nil
+        if group != nil { groupCount += 1 }
         if take("?") {
             if ["=", "!", "<=", "<!"].contains(where: isAt) {
                 throw error("a group without lookahead or lookbehind, which are not supported")
@@ -150,7 +169,8 @@ struct PatternReader {
         let node = try readAlternatives(depth: depth + 1)
         guard take(")") else { throw error(")") }
         ignoresCase = outerIgnoresCase
-        return node
+        guard let group else { return node }
+        return .sequence([.mark(.bound(2 * group)), node, .mark(.bound(2 * group + 1))])
     }
 
     private func inCase(_ set: CharacterSet) -> CharacterSet { ignoresCase ? set.ignoringCase : set }

@@ -107,12 +107,12 @@ private struct EvidenceCollector: DatagramVisitor {
         if let row { sample.isInferredEgress = row.isInferredEgress }
         let source = sample.portOrDataSource
         let portClass = request.selection.agents.portClass
-        guard let agent, portClass == nil || agent.portClass(source) == portClass,
+        guard let agent, agent.admits(source), portClass == nil || agent.portClass(source) == portClass,
             request.source.map({ $0 == .numbered(source) }) ?? true
         else { return false }
         let id = ObservationPoint(agent: agent.address, source: source, isIngress: sample.direction == .ingress)
         // Where the query selects only some ports, the switch at the other end of a link may not count its packets.
-        let hasAllPorts = portClass == nil && request.source == nil
+        let hasAllPorts = portClass == nil && request.source == nil && !agent.isRestricted
         let topology = topology
         func point() -> CountingEvidence.Point {
             var point = CountingEvidence.Point(id)

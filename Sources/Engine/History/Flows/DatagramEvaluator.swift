@@ -3,6 +3,7 @@
 
 internal import Bytes
 internal import FlowLanguage
+internal import Labels
 internal import NetworkModel
 internal import Packets
 internal import SFlow
@@ -73,6 +74,7 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
         facts = rows.nextFacts
         rows.setRoutes(context.routes)
         rows.setWorkloads(context.workloads)
+        rows.setLabels(context.labels ?? LabelTable())
     }
 
     /// Samples may wait for ``flush()``.

@@ -36,7 +36,8 @@ final class FlowCounter: HitConsumer {
         self.series = series
         portClasses = [selection.agents.portClass, scan.isEdge ? .edge : nil, scan.isCore ? .core : nil].compactMap(
             \.self)
-        readsSource = scan.grouping != .none || scan.source != nil || !portClasses.isEmpty
+        readsSource =
+            scan.grouping != .none || scan.source != nil || !portClasses.isEmpty || !selection.agents.selectsAllSources
         readsPackets = scan.schedule != nil
         if readsPackets { self.cells.margins = CountingMargins() }
         stepCount = series?.steps.count ?? 0
@@ -112,6 +113,7 @@ final class FlowCounter: HitConsumer {
 
     private func selects(_ source: DataSource, named name: String?) -> Bool {
         for portClass in portClasses where agent?.portClass(source) != portClass { return false }
+        guard agent?.admits(source) != false else { return false }
         return scan.source.map { $0 == name.map(SourceName.named) ?? .numbered(source) } ?? true
     }
 

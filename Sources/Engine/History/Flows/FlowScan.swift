@@ -3,6 +3,7 @@
 
 internal import Bytes
 internal import FlowLanguage
+internal import Labels
 internal import NetworkModel
 internal import Queries
 internal import SFlow
@@ -52,6 +53,7 @@ struct FlowScan: Sendable {
     fileprivate func compiled(for context: ScanContext) throws -> CompiledFlow {
         let flow = try compiled(in: context.environment)
         guard context.hasLoadedWorkloads || !flow.usesWorkloads else { throw HistoryError.workloadsNotLoaded }
+        guard context.labels != nil || !flow.usesLabels else { throw HistoryError.labelsNotLoaded }
         return flow
     }
 

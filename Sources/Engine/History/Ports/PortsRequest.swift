@@ -97,7 +97,8 @@ extension ScannedAgent {
         // A poll across a renumbering mixes two ports.
         guard at(start).currentIfIndex(ifIndex) == port.ifIndex else { return nil }
         guard agent.isSelected(ifIndex, by: filter.attributes), filter.lists(port) else { return nil }
-        guard wanted == nil || agent.portClass(DataSource(classNumber: 0, index: ifIndex)) == wanted else { return nil }
+        let source = DataSource(classNumber: 0, index: ifIndex)
+        guard agent.admits(source), wanted == nil || agent.portClass(source) == wanted else { return nil }
         return port
     }
 }

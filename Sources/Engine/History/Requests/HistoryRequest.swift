@@ -61,6 +61,8 @@ package enum HistoryError: UInt8, Error, WireCodable {
     case unsupported
     /// The request uses `workload:`, and a process that has just started does not have the assignments yet.
     case workloadsNotLoaded
+    /// The same for `label:`.
+    case labelsNotLoaded
 }
 
 /// A request of any type, as a message.

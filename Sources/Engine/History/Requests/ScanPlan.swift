@@ -68,9 +68,9 @@ struct ScanPlan: Sendable {
         for outage in outages { self.outages.insert(outage.clamped(to: interval)) }
         var agents = agents
         var needed = Set(0..<shardCount)
-        if case .listed = agents {
+        if case .listed = agents.base {
             let addresses = Set(surveys.flatMap(\.survey.agents))
-            agents = .listed(addresses: addresses, names: [])
+            agents = AgentSelector.listed(addresses: addresses, names: []).restricted(to: agents.restriction)
             if !addresses.isEmpty { needed = Set(addresses.map { Selection.shard(of: $0, count: shardCount) }) }
         }
         var times = Array(repeating: Array(repeating: Intervals(), count: shardCount), count: surveys.count)

@@ -2,6 +2,7 @@
 
 internal import Bytes
 internal import Queries
+internal import ShardEngine
 internal import Wire
 
 struct SurveyRequest: HistoryRequest {
@@ -20,11 +21,12 @@ struct SurveyRequest: HistoryRequest {
     static let number: UInt8 = 0
     static let needsMemory = false
 
-    var contentVersion: Int { reading == .usage ? UsageRowsRequest.protocolVersion : 0 }
+    var contentVersion: Int { reading == .usage ? UsageRowsRequest.protocolVersion : agents.protocolVersion }
 
     var namedAgents: AgentSelector? {
-        if case .listed(_, let names) = agents { return needsNames || !names.isEmpty ? agents : nil }
-        return needsNames || agents != .all ? .all : nil
+        let needsNames = self.needsNames || agents.restriction.attributes != .none
+        if case .listed(_, let names) = agents.base { return needsNames || !names.isEmpty ? agents.base : nil }
+        return needsNames || agents.base != .all ? .all : nil
     }
 
     func respond(_ context: ScanContext) -> Survey {

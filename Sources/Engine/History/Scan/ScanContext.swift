@@ -3,6 +3,7 @@
 package import BGP
 internal import Bytes
 package import FlowLanguage
+package import Labels
 internal import NetworkModel
 package import NetworkTopology
 internal import Queries
@@ -19,6 +20,8 @@ package struct ScanContext: Sendable {
     let routes: AgentRoutes?
     let deviceNames: DeviceDirectory
     let workloads: WorkloadTable, hasLoadedWorkloads: Bool
+    /// nil until the leader has sent them.
+    let labels: LabelTable?
     let profiles: [IPAddress: AgentProfile]
     let numberings: [IPAddress: [FormerNumbering]]
     let isCancelled: @Sendable () -> Bool
@@ -26,13 +29,15 @@ package struct ScanContext: Sendable {
     package init(
         store: HistoryStore, environment: FlowEnvironment, topology: Topology, routes: AgentRoutes?,
         deviceNames: DeviceDirectory = [:],
-        workloads: WorkloadTable? = WorkloadTable(), isCancelled: @escaping @Sendable () -> Bool
+        workloads: WorkloadTable? = WorkloadTable(), labels: LabelTable? = LabelTable(),
+        isCancelled: @escaping @Sendable () -> Bool
     ) {
         self.store = store
         ownStore = store
         self.environment = environment
         self.topology = topology
         self.routes = routes
+        self.labels = labels
         self.workloads = workloads ?? WorkloadTable()
         hasLoadedWorkloads = workloads != nil
         self.deviceNames = deviceNames
@@ -45,14 +50,17 @@ package struct ScanContext: Sendable {
     func reading(_ other: HistoryStore) -> ScanContext {
         var context = ScanContext(
             store: other, environment: environment, topology: topology, routes: routes, deviceNames: deviceNames,
-            workloads: hasLoadedWorkloads ? workloads : nil, isCancelled: isCancelled)
+            workloads: hasLoadedWorkloads ? workloads : nil, labels: labels, isCancelled: isCancelled)
         context.ownStore = ownStore
         return context
     }
 
     /// The agents that a selector lists; nil if it does not list them.
     func addresses(_ selector: AgentSelector) -> Set<IPAddress>? {
-        guard case .listed(let addresses, let names) = selector else { return nil }
+        if let ports = selector.restriction.ports {
+            return self.addresses(selector.base)?.intersection(ports.keys) ?? Set(ports.keys)
+        }
+        guard case .listed(let addresses, let names) = selector.base else { return nil }
         guard !names.isEmpty else { return addresses }
         let named = profiles.filter { agent, profile in
             guard let hostName = profile.hostName else { return false }

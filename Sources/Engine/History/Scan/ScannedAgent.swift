@@ -2,6 +2,7 @@
 
 internal import Bytes
 internal import FlowLanguage
+internal import Labels
 internal import NetworkModel
 internal import NetworkTopology
 internal import Queries
@@ -20,6 +21,8 @@ final class ScannedAgent {
     private var classes: [UInt32: PortClass] = [:]
     private var coarsestLevel: Int?
     private var filteredPorts: Set<UInt32>?
+    /// The ports that the query's restriction lists, and those that have its attributes; nil for all.
+    private let listedPorts: PortSet?, matchingPorts: Set<UInt32>?
     /// nil if its ifIndexes are the current ones.
     private let renumbering: PortRenumbering?
     /// The agent with its earlier ifIndexes, oldest first; nil where they equal the current ones.
@@ -27,7 +30,7 @@ final class ScannedAgent {
 
     fileprivate init(
         _ address: IPAddress, times: Intervals, pins: HistorySnapshot.AgentPins, _ context: ScanContext,
-        as earlier: (profile: AgentProfile, renumbering: PortRenumbering)? = nil
+        _ restriction: PortRestriction, as earlier: (profile: AgentProfile, renumbering: PortRenumbering)? = nil
     ) {
         self.address = address
         self.times = times
@@ -37,6 +40,9 @@ final class ScannedAgent {
         let profile = earlier?.profile ?? current
         let polled = earlier == nil ? context.deviceNames[address] : nil
         self.profile = profile
+        listedPorts = restriction.ports.map { $0[address] ?? PortSet() }
+        let attributes = restriction.attributes
+        matchingPorts = attributes == .none ? nil : profile?.interfaces(matching: attributes, of: address) ?? []
         naming = AgentNaming(address, hostName: current?.hostName, in: context.topology).matching(
             (profile?.interfaceNames.entries ?? []).map {
                 NamedInterface($0.key, name: $0.value, polled: polled)
@@ -44,7 +50,7 @@ final class ScannedAgent {
         guard earlier == nil, let current else { return }
         for numbering in context.numberings[address] ?? [] {
             let agent = PortRenumbering(from: numbering.profile.interfaceNames, to: current.interfaceNames).map {
-                ScannedAgent(address, times: times, pins: pins, context, as: (numbering.profile, $0))
+                ScannedAgent(address, times: times, pins: pins, context, restriction, as: (numbering.profile, $0))
             }
             former.append((numbering.until, agent))
         }
@@ -55,6 +61,14 @@ final class ScannedAgent {
     func at(_ time: Int64) -> ScannedAgent { former.isEmpty ? self : former.first { time < $0.until }?.agent ?? self }
 
     func currentIfIndex(_ ifIndex: UInt32) -> UInt32 { renumbering?[ifIndex] ?? ifIndex }
+
+    var isRestricted: Bool { matchingPorts != nil || listedPorts.map { $0 != .all } ?? false }
+
+    /// Whether a data source passes the restriction of the query's agents.
+    func admits(_ source: DataSource) -> Bool {
+        let ifIndex = source.isInterface ? source.index : 0
+        return listedPorts?.contains(currentIfIndex(ifIndex)) != false && matchingPorts?.contains(ifIndex) != false
+    }
 
     /// - Parameter filter: the same in all calls.
     func isSelected(_ ifIndex: UInt32, by filter: RowFilter) -> Bool {
@@ -94,7 +108,7 @@ final class ScannedAgent {
 
 extension AgentSelector {
     /// The class of the ports that it selects; nil for all data sources.
-    var portClass: PortClass? { self == .edge ? .edge : self == .core ? .core : nil }
+    var portClass: PortClass? { base == .edge ? .edge : base == .core ? .core : nil }
 }
 
 /// A cache of the agents that a scan has seen.
@@ -125,9 +139,12 @@ struct ScannedAgents {
             }
             if agents.count >= ScannedAgents.countMax { agents.removeAll(keepingCapacity: true) }
             let times = selection.times[Selection.shard(of: address, count: selection.times.count)]
-            let agent = ScannedAgent(address, times: times, pins: pins[address] ?? HistorySnapshot.AgentPins(), context)
+            let agent = ScannedAgent(
+                address, times: times, pins: pins[address] ?? HistorySnapshot.AgentPins(), context,
+                selection.agents.restriction)
             let isSelected =
-                !times.isEmpty && (agent.naming.node != nil || ![.topology, .edge, .core].contains(selection.agents))
+                !times.isEmpty
+                && (agent.naming.node != nil || ![.topology, .edge, .core].contains(selection.agents.base))
             agents[address] = .some(isSelected ? agent : nil)
             return isSelected ? agent : nil
         }
@@ -146,6 +163,10 @@ final class ScannedNames: TopologyNames, HostDirectory, @unchecked Sendable {
     func interfaceName(agent address: IPAddress, ifIndex: UInt32) -> String? { agent(address)?.interfaceName(ifIndex) }
 
     func linkName(agent address: IPAddress, ifIndex: UInt32) -> String? { agent(address)?.link(ifIndex) }
+
+    func currentIfIndex(agent address: IPAddress, ifIndex: UInt32) -> UInt32 {
+        agent(address)?.currentIfIndex(ifIndex) ?? ifIndex
+    }
 
     func nodeName(agent address: IPAddress) -> String? {
         agent(address)?.naming.node ?? topology.node(of: address, hostName: nil)?.name

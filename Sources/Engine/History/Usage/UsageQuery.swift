@@ -8,7 +8,7 @@ package struct UsageQuery: Sendable {
     /// Ports rank by the larger of their two directions.
     package enum Ranking: String, CaseIterable, Sendable { case p95, mean, peak, bytes, utilization, growth }
 
-    package let agents: AgentSelector
+    package var agents: AgentSelector
     /// Unit: nanoseconds since the Unix epoch.
     package let interval: Range<Int64>
     package var filter = PortFilter.none
@@ -23,7 +23,7 @@ package struct UsageQuery: Sendable {
     static let daysMax: Int64 = 732
     static let lengthMax = daysMax * 24 * PortHour.length
     /// Limit for the steps of all rows together.
-    static let pointsMax = 100_000
+    package static let pointsMax = 100_000
 
     package init(agents: AgentSelector, interval: Range<Int64>) {
         self.agents = agents

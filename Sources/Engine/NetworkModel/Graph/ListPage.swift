@@ -1,10 +1,13 @@
 // The part of a list that a request selects.
 
+package import Labels
+
 package struct ListPage: Sendable {
     let search: String
     private let words: [[UInt8]]
     /// Among the items that match.
     package let positions: Range<Int>
+    package var scope = LabelScope()
 
     /// - Parameter search: words that an item must all contain. The case of ASCII letters is ignored.
     package init(search: String = "", positions: Range<Int> = 0..<Int.max) {

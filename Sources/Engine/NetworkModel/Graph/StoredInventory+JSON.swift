@@ -2,6 +2,7 @@
 
 package import Bytes
 package import JSON
+internal import Labels
 
 extension StoredInventory.Switch {
     package var record: JSONValue {
@@ -101,7 +102,9 @@ extension StoredInventory {
         typealias Entry = (key: IPAddress, value: Switch)
         func texts(_ entry: Entry) -> [String?] { ["\(entry.key)", entry.value.hostName, entry.value.node] }
         func isExact(_ entry: Entry) -> Bool { page.hasSearch && texts(entry).contains(page.search) }
-        let matching = self.switches.filter { page.matches(texts($0)) }.ordered { $0.key < $1.key }
+        let matching = self.switches.filter { page.scope.contains($0.key) && page.matches(texts($0)) }.ordered {
+            $0.key < $1.key
+        }
         let exact = matching.filter(isExact)
         let all = page.part(of: exact + matching.filter { !isExact($0) })
         let limits = reachedLimits

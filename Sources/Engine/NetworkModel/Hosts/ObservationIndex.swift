@@ -1,6 +1,6 @@
 // Observations of hosts by MAC address, IP address and agent, in bounded memory.
 
-internal import Bytes
+package import Bytes
 
 package struct ObservationIndex: Sendable {
     private var byMAC: [MACAddress: [HostObservation]] = [:]
@@ -21,6 +21,8 @@ package struct ObservationIndex: Sendable {
     subscript(address: IPAddress) -> [HostObservation] {
         macs(of: address).flatMap { self[$0].filter { $0.key.address == address } }
     }
+
+    package var addresses: [IPAddress] { macsOfAddress.addresses }
 
     func macs(of address: IPAddress) -> [MACAddress] { macsOfAddress[address] }
 
@@ -132,6 +134,7 @@ private struct MACsOfAddresses: Sendable {
     private var several: [IPAddress: [MACAddress]] = [:]
 
     var count: Int { single.count + several.count }
+    var addresses: [IPAddress] { Array(single.keys) + several.keys }
 
     subscript(address: IPAddress) -> [MACAddress] {
         get { single[address].map { [$0] } ?? several[address] ?? [] }

@@ -2,6 +2,7 @@
 
 package import BGP
 internal import FlowLanguage
+package import Labels
 package import Workloads
 
 /// Buffers that the shards of one executor share, since they process one datagram at a time; allocated once and reused.
@@ -21,6 +22,10 @@ package final class IngestMemory {
 
     /// Names of all agents that were polled by SNMP.
     package var deviceNames: DeviceDirectory = [:]
+    /// nil until the leader has sent them.
+    package var labels: LabelTable? {
+        didSet { flows.samples.setLabels(labels ?? LabelTable()) }
+    }
 
     package init(recorder: (any DatagramRecorder)? = nil) { recording = recorder.map(Recording.init) }
 

@@ -1,16 +1,20 @@
 // Conditions on the metrics of a row: they select the rows of a query, and where a threshold applies.
 
 internal import Bytes
+internal import Labels
 
 /// A set of conditions: every named metric must exist and match one of its patterns.
 package struct RowFilter: Hashable, Sendable {
     package struct Condition: Hashable, Sendable {
         package let metric: MetricName
         package let patterns: [Pattern]
+        /// Set if the name is that of a label, as in `label.site`.
+        fileprivate let label: String?
 
         package init(metric: MetricName, patterns: [Pattern]) {
             self.metric = metric
             self.patterns = patterns
+            label = LabelSelector.labelName(in: metric.name)
         }
     }
 
@@ -37,6 +41,11 @@ package struct RowFilter: Hashable, Sendable {
         conditions.allSatisfy { condition in
             var value = view.reading(of: condition.metric, source: source)?.value
             if value == nil, condition.metric.name == RowFilter.agent { value = .text(view.agent.address.description) }
+            if let label = condition.label {
+                guard let table = view.shard.memory.labels else { return false }
+                value = table.label(label, of: view.agent.address, port: view.ifIndex(ofSource: source)).map { .text($0) }
+                if value == nil { return condition.patterns.contains(where: \.text.isEmpty) }
+            }
             guard let value else { return false }
             return condition.patterns.contains { $0.matches(value) }
         }
@@ -60,33 +69,10 @@ package struct Pattern: Hashable, Sendable {
         switch value {
         case .number(let value):
             if let number { return value == number }
-            return !isPlain && Pattern.matches(Array(text.utf8), Array(value.decimalText.utf8))
+            return !isPlain && Wildcards.pattern(Array(text.utf8), matches: Array(value.decimalText.utf8))
         case .text(let value):
-            return isPlain ? value.utf8.elementsEqual(text.utf8) : Pattern.matches(Array(text.utf8), Array(value.utf8))
+            return isPlain ? value.utf8.elementsEqual(text.utf8) : Wildcards.pattern(Array(text.utf8), matches: Array(value.utf8))
         }
-    }
-
-    /// Greedy matching that backtracks to the last `*` only. Complexity: O(pattern × text) in the worst case, without
-    /// recursion.
-    private static func matches(_ pattern: [UInt8], _ text: [UInt8]) -> Bool {
-        let star = UInt8(ascii: "*")
-        var p = 0, t = 0
-        var resume: (pattern: Int, text: Int)?
-        while t < text.count {
-            if p < pattern.count, pattern[p] == star {
-                resume = (p, t)
-                p += 1
-            } else if p < pattern.count, pattern[p] == text[t] {
-                p += 1
-                t += 1
-            } else if let last = resume {
-                resume = (last.pattern, last.text + 1)
-                (p, t) = (last.pattern + 1, last.text + 1)
-            } else {
-                return false
-            }
-        }
-        return pattern[p...].allSatisfy { $0 == star }
     }
 }
 

@@ -11,6 +11,7 @@ internal import EventLogs
 internal import FabricHealth
 internal import History
 internal import Ingest
+internal import Labels
 internal import Logging
 internal import Membership
 internal import Monitors
@@ -53,6 +54,9 @@ struct ControlPlane: Sendable {
         var followerLosses: @Sendable () async -> Int = { 0 }
         /// In a single server, the table that its executors use.
         var workloads = CurrentWorkloads()
+        /// Passes labels to the executors of a single server.
+        var deliverLabels: @Sendable (LabelTable) async -> Void = { _ in }
+        var allNodesSupport: @Sendable (_ protocolVersion: Int) async -> Bool = { _ in true }
     }
 
     let node: Node
@@ -62,6 +66,7 @@ struct ControlPlane: Sendable {
     let poller: SNMPPoller
     let fabricMonitor: FabricMonitor
     let hosts: HostMonitor
+    let labels: LabelMonitor
     let counting: CountingMonitor
     let gpuJobs: GPUJobMonitor
     let fabricThresholds: FabricThresholds
@@ -104,6 +109,9 @@ struct ControlPlane: Sendable {
             logger: logger, pfcReversed: settings.pfcReversed,
             reportedNeighbors: { [poller] in await poller.devices })
         hosts = HostMonitor(queries: queries, fabric: fabricMonitor, workloads: node.workloads)
+        labels = LabelMonitor(
+            queries: queries, fabric: fabricMonitor, hosts: hosts, records: node.records, leader: leader, clock: clock,
+            logger: logger, polledNames: { [poller] in await poller.names }, deliver: node.deliverLabels)
         workloadHosts = HostResolver(workloads, directory: hosts, queries: queries)
         gpuJobs = GPUJobMonitor(queries: queries, fabric: fabricMonitor, directory: hosts, workloads: node.workloads)
         counting = CountingMonitor(
@@ -125,6 +133,7 @@ struct ControlPlane: Sendable {
         var sources = AlertSources(
             queries: queries, events: node.events, fabricThresholds: fabricThresholds, fabricMonitor: fabricMonitor
         ) { attacks.conditions }
+        sources.labels = { [labels] in await labels.current()?.table }
         let storage = HistoryStorageMonitor(queries.history)
         sources.dependencies = { [pods, hostJob = workloadHosts.job.name] in
             var all = [Dependency(.workloadSource, "hosts", job: supervisor.statuses.first { $0.name == hostJob })]
@@ -141,8 +150,9 @@ struct ControlPlane: Sendable {
             TemporaryFlows.expiryJob(of: [scrapedFlows, consoleFlows]),
             workloads.job, workloadRetentionJob(settings, workloads, history: queries.history), workloadHosts.job,
             pods.job, storage.job,
-            TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job, poller.job, fabricMonitor.job,
-            adoption?.job, hosts.job, counting.job,
+            TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job,
+            poller.job { [labels] in labels.latest?.table }, fabricMonitor.job,
+            adoption?.job, hosts.job, labels.job, counting.job,
             fabricMonitor.dropReasonsJob,
             fabricMonitor.samplingJob, fabricMonitor.coverageJob, gpuJobs.job, fabricThresholds.job, protector.job,
             alerts.job,
@@ -181,7 +191,7 @@ extension ControlPlane.Node {
 extension ControlPlane {
     /// Whether a job writes when it stops, which a coordinator can do only before it resigns.
     func writesAtStop(_ job: Job) -> Bool {
-        [fabricMonitor.job.name, alerts.job.name, workloads.job.name, pods.job.name].contains(job.name)
+        [fabricMonitor.job.name, alerts.job.name, workloads.job.name, pods.job.name, labels.job.name].contains(job.name)
     }
 }
 

@@ -65,6 +65,8 @@ final class PublicServer: Sendable {
         context.fabricMonitor = control.fabricMonitor
         context.hostDirectory = control.hosts
         context.alerts = control.alerts
+        context.labels = control.labels
+        context.allNodesSupport = node.allNodesSupport
         context.speaker = node.speaker
         context.workloads = control.workloads.current
         context.changes = { access.audit.changes(in: $0) }
@@ -102,7 +104,11 @@ final class PublicServer: Sendable {
             allowedOrigin: settings.httpCors, logsRequests: settings.httpLog, logger: logger)
         var router = localRouter
         if let forwarding {
-            router.relay = { await forwarding.forward($0.http, route: $1.path, caller: AccessPolicy.forwardingHeaders(for: $0.caller)) }
+            router.relay = { request, route in
+                let usesLabels = route.takesLabels && (!request.labelParameters.isEmpty || request.text("groupBy") != nil)
+                let caller = AccessPolicy.forwardingHeaders(for: request.caller)
+                return await forwarding.forward(request.http, route: route.path, caller: caller, usesLabels: usesLabels)
+            }
             scriptRouter.relay = router.relay
         }
 
@@ -157,6 +163,7 @@ final class PublicServer: Sendable {
         var definition = DefinitionRoutes.Configuration(indent: context.indent)
         definition.catalogue = context.names
         definition.speaker = speaker
+        definition.labels = context.labels
         definition.notifier = context.alerts?.notifier
         routes += context.alerts.map { AlertRoutes.routes(context, $0) } ?? []
         definition.forwarding = control.node.forwarding
@@ -166,6 +173,7 @@ final class PublicServer: Sendable {
         let prometheus = PrometheusRoutes.Configuration(
             prefix: settings.prometheusMetricPrefix, showsTypes: settings.prometheusType)
         routes += PrometheusRoutes.routes(context, prometheus, definitions: definitions)
+        routes += LabelRoutes.routes(context) + [LabelInfoRoute.route(context, prefix: prometheus.prefix)]
         routes += ExportRoutes.routes(context, prometheus, scraped)
         routes += [BGPRoute.route(speaker), ProtectionRoute.route(protector, speaker)]
         routes.append(ProtectionRoute.applicationRoute(protector, speaker, prefix: prometheus.prefix))

@@ -15,8 +15,10 @@ internal import FlowExport
 internal import Glibc
 internal import HTTPRouter
 internal import Ingest
+internal import Labels
 internal import Logging
 internal import Membership
+internal import Monitors
 internal import NIOCore
 internal import NIOPosix
 internal import Prometheus
@@ -28,6 +30,7 @@ internal import Simulator
 internal import Supervision
 internal import Synchronization
 internal import Transport
+internal import Wire
 internal import WorkloadService
 
 struct CoordinatorCommand {
@@ -78,7 +81,8 @@ struct CoordinatorCommand {
                 priorityRecords: .cluster(store.usingHalfOfReserve) { await supervisor.leader.isLeader }, cluster: view,
                 speaker: speaker, logEvents: { await late.node?.log($0) }, publishTenantPorts: { await late.node?.publish($0) },
                 publishDeviceNames: { await late.node?.publish($0, isComplete: $1) },
-                followerLosses: { await late.node?.followerLosses ?? 0 }),
+                followerLosses: { await late.node?.followerLosses ?? 0 },
+                allNodesSupport: { await keptDefinitions.allNodesSupport($0) }),
             supervisor: supervisor, logger: logger)
         let http = try PublicServer(
             settings, control, access: access, logger: logger,
@@ -87,6 +91,7 @@ struct CoordinatorCommand {
         ) { _ in [ClusterRoutes.federated(view, indent: settings.httpJsonIndent), ClusterRoute.route(view)] }
         var leaderStreams = ClusterStreams(node: { late.node }, respond: http.respondToForwarded)
         leaderStreams.replicateWorkloads = { try await control.workloads.replicate(on: $0) }
+        leaderStreams.replicateLabels = { try await control.labels.replicate(on: $0) }
         let streams = RouteStreams(speaker, beside: leaderStreams)
         let cluster = try ClusterPort(
             settings, role: "coordinator", streams: streams, peers: peers, logger: logger
@@ -176,5 +181,15 @@ private final class LateNode: Sendable {
     var node: CoordinatorNode? {
         get { state.withLock { $0 } }
         set { state.withLock { $0 = newValue } }
+    }
+}
+
+extension LabelMonitor {
+    fileprivate nonisolated func replicate(on stream: MessageStream) async throws {
+        stream.accept()
+        try await replicate(to: ObjectIdentifier(stream)) { updates in
+            for update in updates { try await stream.send(update, compress: true) }
+            return try await stream.receive(Bool.self) != nil
+        }
     }
 }

@@ -62,9 +62,11 @@ struct ServeCommand {
             logEvents: { if !$0.isEmpty { events.accept(Outbox(events: $0), of: 0) } }, publishTenantPorts: { collectors.set($0) },
             publishDeviceNames: { names, _ in if settings.snmpIfname { await pool.setDeviceNames(names) } }, workloads: pool.workloads)
         node.listener = { counters.listener }
+        node.deliverLabels = { await pool.setLabels($0) }
         let control = try ControlPlane(settings, node, supervisor: supervisor, logger: logger)
-        // The first samples need the stored workloads. The job reports errors.
+        // The first samples need the stored workloads and labels. The jobs report errors.
         _ = try? await control.workloads.table()
+        _ = await control.labels.current()
         let http = try PublicServer(settings, control, access: access, logger: logger) { context in
             [ClusterRoutes.single(context, shards: pool.shardCount) { await definitions.current.version }]
         }

@@ -61,6 +61,7 @@ struct WorkerCommand {
         let routes = RouteFollower(node, coordinators: link.coordinators, peers: peers, logger: logger)
         supervisor.start([Job(continuous: "bgp-routes") { _ in await routes.run(while: routesWanted) }])
         supervisor.start([node.workloadJob(coordinators: link.coordinators, peers: peers)])
+        supervisor.start([node.labelJob(coordinators: link.coordinators, peers: peers)])
         say("ready role=worker name=\(join.name) cluster=\(port)\n")
 
         let reason = await ends.wait()

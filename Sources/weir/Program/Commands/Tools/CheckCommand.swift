@@ -57,7 +57,10 @@ struct CheckCommand {
         try publicTLS(settings)?.validate()
         _ = try NotificationSettings(settings)
         if settings.snmpIfname {
-            do { _ = try snmpClient(settings) } catch { warn("SNMP polling is unavailable: \(error)") }
+            do {
+                _ = try snmpClient(settings)
+                _ = try labeledSNMPClients(settings)
+            } catch { warn("SNMP polling is unavailable: \(error)") }
         }
         for path in settings.scriptFile {
             do throws(SystemError) {

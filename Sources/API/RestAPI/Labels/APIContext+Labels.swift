@@ -1,0 +1,116 @@
+// Resolves the label selector of a request, and warns about labels that nothing has.
+
+internal import Bytes
+internal import Definitions
+internal import FlowLanguage
+package import HTTPRouter
+package import Labels
+internal import Monitors
+internal import NetworkModel
+package import Queries
+
+extension RouteRequest {
+    package func labelSelector() throws -> LabelSelector {
+        do { return try LabelSelector(labelParameters) } catch {
+            throw HTTPProblem.badRequest("invalid label selector: \(error.message)")
+        }
+    }
+}
+
+extension APIContext {
+    package func labelTable(for request: RouteRequest) async throws -> LabelTable {
+        guard let snapshot = await labels?.current() else {
+            throw HTTPProblem(503, "the labels are not loaded yet; try again", headers: ["retry-after": "1"])
+        }
+        if !snapshot.isCurrent { request.warnings.add("labels are still being assigned, so some may be missing") }
+        return snapshot.table
+    }
+
+    /// A request without a selector does not wait for the table, which is empty until it is loaded.
+    package func labelScope(of request: RouteRequest) async throws -> LabelScope {
+        let selector = try request.labelSelector()
+        guard !selector.isEmpty else { return LabelScope(in: labels?.latest?.table ?? LabelTable()) }
+        let scope = LabelScope(selector, in: try await labelTable(for: request))
+        if scope.ports?.isEmpty == true {
+            request.warnings.add("the label selector matches no switch or port; see /labels/json")
+        }
+        return scope
+    }
+
+    /// - Parameter includesFormerAddresses: for the history, which has the data of a switch under those of its time.
+    package func restrict(
+        _ agents: AgentSelector, toLabelsOf request: RouteRequest, includesFormerAddresses: Bool = false
+    ) async throws -> AgentSelector {
+        let scope = try await labelScope(of: request)
+        guard var ports = scope.ports else { return agents }
+        if includesFormerAddresses { ports = scope.table.addingFormerAddresses(to: ports) }
+        let restricted = agents.restricted(to: PortRestriction(ports: ports))
+        guard await allNodesSupport(restricted.protocolVersion) else {
+            throw HTTPProblem(503, "a node runs an earlier release, which cannot select ports by labels; upgrade it")
+        }
+        return restricted
+    }
+
+    /// The page of a list, with the selector.
+    func page(of request: RouteRequest, size: Int? = nil) async throws -> ListPage {
+        var page = try request.page(size: size)
+        page.scope = try await labelScope(of: request)
+        return page
+    }
+}
+
+extension LabelScope {
+    /// Whether any end of a problem is selected. One without a location concerns all.
+    func contains(anyOf ends: [NetworkLocation?]) -> Bool {
+        let located = ends.compactMap { end in end?.agent.map { (agent: $0, port: end?.ifIndex) } }
+        return located.isEmpty || located.contains { contains($0.agent, port: $0.port) }
+    }
+}
+
+extension LabelTable {
+    func addingFormerAddresses(to ports: [IPAddress: PortSet]) -> [IPAddress: PortSet] {
+        var all = ports
+        for (former, current) in successors where devices[former] == nil { all[former] = ports[current] }
+        return all
+    }
+
+    func warnings(aboutLabels names: [String]) -> [String] {
+        guard !names.isEmpty else { return [] }
+        let all = devices.values
+        let unknown = Set(names).filter { name in
+            let isOfDevice = all.contains { $0.labels[name] != nil || $0.portSets.contains { $0[name] != nil } }
+            return !isOfDevice && !prefixes.all.contains { $0.labels[name] != nil }
+        }
+        return unknown.ordered().map { "nothing has the label '\($0)'; see /labels/json" }
+    }
+
+    func warnings(about definition: Definition) -> [String] {
+        if let flow = definition.value as? FlowDefinition { return warnings(aboutLabels: flow.labelNames) }
+        var found: [String] = []
+        if LabelScope(definition.labelSelector, in: self).ports?.isEmpty == true {
+            found.append("filter: the labels match no switch or port; see /labels/json")
+        }
+        if let mute = definition.value as? MuteDefinition, !devices.isEmpty {
+            let isOfKnownSwitch = devices.contains { mute.mayCover(switch: ["\($0.key)", $0.value.name]) }
+            if !isOfKnownSwitch { found.append("the mute matches no known switch; names of ports belong in 'ports'") }
+        }
+        return found
+    }
+}
+
+extension LabelMonitor {
+    /// Waits for a change of the rules to take effect, and reports on those that the request has defined.
+    nonisolated func applyRules(named names: [String], for request: RouteRequest) async {
+        await applyRules()
+        for name in names {
+            guard let outcome = await outcome(ofRule: name) else {
+                return request.warnings.add("the rules are still being applied; see 'state' in /label/json")
+            }
+            if let error = outcome.error {
+                request.warnings.add("label rule '\(name)': \(error)")
+            } else if outcome.counts == LabelCounts() {
+                request.warnings.add("label rule '\(name)' matches nothing")
+            }
+        }
+    }
+}

@@ -1,0 +1,68 @@
+// The labels of the devices, ports and addresses that an incident concerns.
+
+internal import Bytes
+package import Labels
+
+extension AlertLocation {
+    fileprivate var address: IPAddress? { agent.flatMap { IPAddress($0) } }
+    fileprivate var portNumber: UInt32? { ifIndex.flatMap { UInt32($0) } }
+
+    func labels(in table: LabelTable) -> LabelSet? { address.map { table.labels(of: $0, port: portNumber) } }
+}
+
+extension AlertCondition {
+    private var ends: [AlertLocation] { [location, peer].compactMap(\.self) }
+
+    /// nil unless it is an attack.
+    func targetLabels(in table: LabelTable) -> LabelSet? {
+        labels["target"].flatMap { AddressPrefix($0) }.map { table.labels(ofAddress: $0.address) }
+    }
+
+    /// Empty if it has no location.
+    fileprivate func labelSets(in table: LabelTable) -> [LabelSet] {
+        ([targetLabels(in: table)] + ends.map { $0.labels(in: table) }).compactMap(\.self)
+    }
+
+    /// A fault of an entire switch also concerns each of its ports.
+    fileprivate func matches(_ selector: LabelSelector, in table: LabelTable) -> Bool {
+        if labelSets(in: table).contains(where: { selector.matches($0) }) { return true }
+        guard location.ifIndex == nil, let device = location.address.flatMap(table.device) else { return false }
+        return device.portSets.contains { selector.matches($0, inheriting: device.labels) }
+    }
+}
+
+extension Incident {
+    /// Messages use these names themselves.
+    private static let reservedNames: Set = [
+        "agent", "node", "port", "dataSource", "datasource", "flowKey", "flow_key", "target", "metric", "direction",
+        "alertname", "alert_id", "source", "severity", "status", "id", "name", "count", "summary", "reason", "url",
+        "topFlows", dataLabel,
+    ]
+
+    /// An incident without a location, such as an outage of Weir, concerns everybody.
+    package func matches(_ selector: LabelSelector, in table: LabelTable) -> Bool {
+        if selector.isEmpty || symptoms[0].condition.labelSets(in: table).isEmpty { return true }
+        return symptoms.contains { $0.condition.matches(selector, in: table) }
+    }
+
+    /// Adds those that all causes share. Call it once, before the first message.
+    package mutating func addLabels(from table: LabelTable) {
+        let each = symptoms.filter(\.isActiveCause).map { symptom in
+            symptom.condition.labelSets(in: table).reduce(LabelSet()) { $0.inheriting($1) }
+        }
+        for (name, value) in each.first ?? [:] where each.allSatisfy({ $0[name] == value }) {
+            labels[isBuiltIn(name) ? "label_\(name)" : name] = value
+        }
+    }
+
+    /// For messages that people read, so without the model's labels: the summary names the switch.
+    var labelLines: [String] {
+        let shown = labels.filter { !isBuiltIn($0.key) && ModelLabel(rawValue: $0.key) == nil }
+        guard !shown.isEmpty else { return [] }
+        return ["Labels: " + shown.map { "\($0)=\($1)" }.ordered().joined(separator: ", ")]
+    }
+
+    private func isBuiltIn(_ name: String) -> Bool {
+        Self.reservedNames.contains(name) || symptoms[0].condition.labels[name] != nil
+    }
+}

@@ -1,0 +1,165 @@
+// Computes the labels of one device at a time: those of the network model, replaced by imported ones, replaced by those
+// of the rules in the order of their names.
+
+package import Bytes
+internal import FlowLanguage
+package import Labels
+internal import NetworkTopology
+
+/// A device with what rules can match, and its labels so far.
+package struct LabeledDevice: Hashable, Sendable {
+    package struct Port: Hashable, Sendable {
+        package var names: [String] = []
+        package var description: String?
+        package var labels = LabelSet()
+
+        package init() {}
+    }
+
+    package let agent: IPAddress
+    /// The preferred one first.
+    package let names: [String]
+    package var labels = LabelSet()
+    /// By ifIndex.
+    package var ports: [UInt32: Port] = [:]
+    /// The members of each LAG.
+    package var lags: [UInt32: [UInt32]] = [:]
+
+    package init(agent: IPAddress, names: [String]) {
+        self.agent = agent
+        self.names = names
+    }
+}
+
+package struct RuleOutcome: Equatable, Sendable {
+    package var counts = LabelCounts()
+    /// Why it was not applied in full.
+    package var error: String?
+
+    package init() {}
+}
+
+package struct Labeler: Sendable {
+    private let rules: [(key: String, value: LabelRule)]
+    private let imported: ImportedLabels
+    private let importedByName: HostNameIndex<Int>
+    private var importedByAddress: [IPAddress: Set<Int>] = [:]
+
+    /// The steps that rules may take for one device. An ordinary expression takes about 100 per port, and a second
+    /// allows for some 50 million.
+    private static let ruleWorkMax = 2_000_000, deviceWorkMax = 20_000_000
+    /// The steps that are charged for a comparison with a wildcard pattern, and for assigning a label.
+    private static let patternWork = 10, labelWork = 20
+
+    package init(rules: [String: LabelRule] = [:], imported: ImportedLabels = ImportedLabels()) {
+        self.rules = rules.ordered { $0.key < $1.key }
+        self.imported = imported
+        importedByName = HostNameIndex(imported.devices.enumerated().map { ($1.name, $0) })
+        for (index, device) in imported.devices.enumerated() {
+            for address in device.addresses { importedByAddress[address, default: []].insert(index) }
+        }
+    }
+
+    package var prefixes: [AddressPrefix: LabelSet] {
+        var all: [AddressPrefix: LabelSet] = [:]
+        for (prefix, labels) in imported.prefixes { all[prefix, default: [:]].assign(labels) }
+        for (_, rule) in rules {
+            for prefix in rule.prefixes { all[prefix, default: [:]].assign(rule.labels) }
+        }
+        return all
+    }
+
+    /// Of each rule, before any device is counted.
+    package var initialOutcomes: [String: RuleOutcome] {
+        rules.reduce(into: [:]) { outcomes, rule in
+            outcomes[rule.key, default: RuleOutcome()].counts = LabelCounts(prefixes: rule.value.prefixes.count)
+        }
+    }
+
+    /// - Returns: the outcomes of the rules that match.
+    package func label(_ device: inout LabeledDevice) -> [String: RuleOutcome] {
+        let modelLabels = device.ports.mapValues(\.labels)
+        for ifIndex in modelLabels.keys { device.ports[ifIndex]?.labels = [:] }
+        applyImport(to: &device)
+        let spellings = Array(Set(device.names + device.names.map { HostName($0).label })) + ["\(device.agent)"]
+        var outcomes: [String: RuleOutcome] = [:]
+        var work = 0
+        for (name, rule) in rules where rule.prefixes.isEmpty {
+            guard rule.switches.isEmpty || rule.switches.matchesAny(of: spellings) else { continue }
+            let outcome = apply(rule, to: &device, spellings, &work)
+            if outcome != RuleOutcome() { outcomes[name] = outcome }
+        }
+        // Samples name the members, while descriptions are usually on the LAG.
+        for (lag, members) in device.lags.ordered(by: { $0.key < $1.key }) {
+            let inherited = device.ports[lag]?.labels ?? [:]
+            for member in members { device.ports[member]?.labels.merge(inherited) { own, _ in own } }
+        }
+        for (ifIndex, labels) in modelLabels { device.ports[ifIndex]?.labels.merge(labels) { own, _ in own } }
+        return outcomes
+    }
+
+    /// An address or a name that several imported devices have identifies none of them.
+    private func applyImport(to device: inout LabeledDevice) {
+        let byName = device.names.map { Set(importedByName.closest(to: HostName($0))) }
+        let candidates = [importedByAddress[device.agent] ?? []] + byName
+        guard let index = candidates.first(where: { $0.count == 1 })?.first else { return }
+        let source = imported.devices[index]
+        device.labels.assign(source.labels)
+        for (ifIndex, port) in device.ports where !source.ports.isEmpty {
+            guard let labels = port.names.compactMap({ source.ports[$0] }).first else { continue }
+            device.ports[ifIndex]?.labels.assign(labels)
+        }
+    }
+
+    private func apply(
+        _ rule: LabelRule, to device: inout LabeledDevice, _ spellings: [String], _ work: inout Int
+    ) -> RuleOutcome {
+        var outcome = RuleOutcome()
+        let limit = min(work + Self.ruleWorkMax, Self.deviceWorkMax)
+        var hasAllLabels = true
+        var groups: [String]? = rule.name == nil ? [] : nil
+        for name in device.names where groups == nil && work < limit {
+            groups = rule.name?.groups(in: name, work: &work)
+        }
+        if let groups, !rule.isForPorts {
+            hasAllLabels = device.labels.assign(rule.labels(with: groups))
+            outcome.counts = LabelCounts(switches: 1)
+        } else {
+            let matches = groups == nil ? [:] : ports(of: device, spellings, matching: rule, &work, limit: limit)
+            guard work < limit else {
+                outcome.error = "the rule is too expensive for \(device.agent), and is not applied there"
+                return outcome
+            }
+            for (ifIndex, portGroups) in matches {
+                let labels = rule.labels(with: (groups ?? []) + portGroups)
+                if device.ports[ifIndex]?.labels.assign(labels) == false { hasAllLabels = false }
+            }
+            outcome.counts = LabelCounts(ports: matches.count)
+        }
+        if !hasAllLabels { outcome.error = "some labels of \(device.agent) are too long or too many, and are left out" }
+        return outcome
+    }
+
+    /// With the groups of their descriptions. The result is partial if the limit is reached.
+    private func ports(
+        of device: LabeledDevice, _ spellings: [String], matching rule: LabelRule, _ work: inout Int, limit: Int
+    ) -> [UInt32: [String]] {
+        let patterns = rule.ports.patterns(forSwitch: spellings)
+        guard rule.ports.isEmpty || !patterns.isEmpty else { return [:] }
+        let portWork = patterns.reduce(1) { $0 + (1 + $1.patternCount) * Self.patternWork }
+        var matches: [UInt32: [String]] = [:]
+        for (ifIndex, port) in device.ports {
+            guard work < limit else { break }
+            work += portWork
+            let isNamed = patterns.contains { $0.matchesAny(of: port.names) || $0.matches(String(ifIndex)) }
+            guard patterns.isEmpty || isNamed else { continue }
+            if let pattern = rule.description {
+                matches[ifIndex] = port.description.flatMap { pattern.groups(in: $0, work: &work) }
+            } else {
+                matches[ifIndex] = []
+            }
+            if matches[ifIndex] != nil { work += rule.labels.count * Self.labelWork }
+        }
+        return matches
+    }
+}

@@ -1,0 +1,50 @@
+// The key function `label:`. Labels change while definitions stay compiled, so they come with the samples.
+
+internal import Bytes
+internal import Labels
+
+/// What the operand of `label:` identifies. It is the mode of the instruction.
+enum LabelSubject: UInt8 {
+    case address, agent, port
+
+    /// - Parameter operand: all of its instructions.
+    init(operand: ArraySlice<Op>) {
+        self = .address
+        for op in operand {
+            switch op.origin {
+            case .sample(.inputIfIndex), .sample(.outputIfIndex), .sample(.dataSource): self = .port
+            case .sample(.agent) where operand.count == 1: self = .agent
+            default: break
+            }
+        }
+    }
+}
+
+extension Op {
+    var isPortLabel: Bool { code == .label && mode == LabelSubject.port.rawValue }
+}
+
+extension Program {
+    var labelNames: [String] { ops.filter { $0.code == .label }.map { names[Int($0.table)] } }
+}
+
+extension CompiledFlow {
+    /// Whether a key, a value or the filter uses `label:`.
+    package var usesLabels: Bool { !program.labelNames.isEmpty }
+
+    func label(_ op: Op, of value: Value, _ facts: SampleFacts, _ text: inout FixedBytes) -> Value {
+        guard let tables = facts.workloads, !value.isNull else { return .null }
+        let name = program.names[Int(op.table)]
+        var found: String?
+        if op.mode == LabelSubject.agent.rawValue {
+            found = tables.labels.label(name, of: facts.agent, port: nil)
+        } else if let address = value.address {
+            found = tables.labels.label(name, ofAddress: address)
+        } else if op.isPortLabel, let ifIndex = value.integer(text).flatMap({ UInt32(exactly: $0) }) {
+            let port = environment.topology.currentIfIndex(agent: facts.agent, ifIndex: ifIndex)
+            found = tables.labels.label(name, of: facts.agent, port: port)
+        }
+        guard let found else { return .null }
+        return text.appendText(found)
+    }
+}

@@ -1,0 +1,84 @@
+// Limits a query to some ports of its agents. The leader resolves label selectors to it, so that all workers and all
+// rounds of a query select the same ports.
+
+package import Bytes
+package import Labels
+package import ShardEngine
+package import Wire
+
+package struct PortRestriction: Hashable, Sendable {
+    /// By their current ifIndexes; nil for all ports of all agents.
+    package var ports: [IPAddress: PortSet]?
+    package var attributes: RowFilter
+
+    package static let none = PortRestriction()
+
+    package init(ports: [IPAddress: PortSet]? = nil, attributes: RowFilter = .none) {
+        self.ports = ports
+        self.attributes = attributes
+    }
+
+    /// nil if the agent is not selected.
+    package func ports(of agent: IPAddress) -> PortSet? { ports == nil ? .all : ports?[agent] }
+
+    /// Whether it selects or excludes each agent with all of its data sources.
+    package var isOfAgentsOnly: Bool { attributes == .none && ports?.values.allSatisfy { $0 == .all } ?? true }
+
+    func selects(_ view: AgentView, source: Int) -> Bool {
+        let isListed = ports(of: view.agent.address)?.contains(view.ifIndex(ofSource: source) ?? 0) ?? false
+        return isListed && attributes.selects(view, source: source)
+    }
+
+    fileprivate func intersection(_ other: PortRestriction) -> PortRestriction {
+        let common = ports?.reduce(into: [IPAddress: PortSet]()) { common, agent in
+            let shared = other.ports(of: agent.key)?.intersection(agent.value)
+            if shared?.isEmpty == false { common[agent.key] = shared }
+        }
+        let conditions = attributes.conditions + other.attributes.conditions
+        return PortRestriction(ports: common ?? other.ports, attributes: RowFilter(conditions: conditions))
+    }
+}
+
+extension AgentSelector {
+    /// The selector without its restriction.
+    package var base: AgentSelector { if case .restricted(let base, _) = self { base } else { self } }
+    package var restriction: PortRestriction { if case .restricted(_, let ports) = self { ports } else { .none } }
+
+    /// The first version of the node protocol that has it.
+    package var protocolVersion: Int { restriction == .none ? 0 : LabelSelector.protocolVersion }
+
+    /// False if the address alone shows that an agent is not selected. Names must have been resolved.
+    package func mayInclude(_ agent: IPAddress) -> Bool {
+        if case .listed(let addresses, _) = base, !addresses.contains(agent) { return false }
+        return restriction.ports(of: agent) != nil
+    }
+
+    /// The result is a list of agents where possible. All releases support that, and the history reads only their
+    /// entries.
+    package func restricted(to further: PortRestriction) -> AgentSelector {
+        guard further != .none else { return self }
+        var combined = further.intersection(restriction)
+        switch base {
+        case .all: break
+        case .listed(let addresses, let names) where names.isEmpty:
+            combined.ports = combined.ports?.filter { addresses.contains($0.key) }
+        default: return .restricted(base, combined)
+        }
+        guard let agents = combined.ports?.keys, agents.count <= QueryLimits.agentsMax else {
+            return .restricted(base, combined)
+        }
+        let listed = AgentSelector.listed(addresses: Set(agents), names: [])
+        return combined.isOfAgentsOnly ? listed : .restricted(listed, combined)
+    }
+}
+
+extension PortRestriction: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(ports)
+        writer.write(attributes)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        self.init(ports: try reader.value([IPAddress: PortSet]?.self), attributes: try reader.value())
+    }
+}

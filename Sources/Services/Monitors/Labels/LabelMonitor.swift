@@ -1,0 +1,219 @@
+// Owns the table of labels on a single server or the leading coordinator: updates it, stores it, and passes it to the
+// processes that evaluate flows and thresholds.
+
+internal import Bytes
+package import Clocks
+package import Definitions
+internal import FabricHealth
+package import Labels
+package import Logging
+package import QueryDistribution
+package import RecordStorage
+package import ShardEngine
+package import Supervision
+internal import Synchronization
+
+package actor LabelMonitor: PersistentService {
+    package struct Snapshot: Sendable {
+        package let table: LabelTable
+        /// False while some devices have yet to be labeled by the current rules.
+        package let isCurrent: Bool
+    }
+
+    package var persistence: Persistence
+    private let queries: QueryCoordinator
+    private let fabric: FabricMonitor
+    private let hosts: HostMonitor
+    private let polledNames: @Sendable () async -> DeviceDirectory?
+    private let deliver: @Sendable (LabelTable) async -> Void
+    private let store: RecordStore
+    private let clock: JobClock
+    private let refreshes = SharedComputation<Bool>()
+    private var tracker = LabelTracker()
+    private var cachedOutcomes: [String: RuleOutcome]?
+    private var accessPorts = AccessPortSearch()
+    /// nil while an import is expected.
+    private var imported: ImportedLabels?
+    private var stored = LabelTable()
+    private var nextWrite = Duration.zero
+    /// Readers do not wait for the actor, which may be applying rules.
+    private let published = Mutex<Snapshot?>(nil)
+    /// The number of published tables, and the last one that each worker has confirmed.
+    private var version = 0
+    private var confirmed: [ObjectIdentifier: Int] = [:]
+    private let changes = ChangeSignal()
+    private let confirmations = ChangeSignal()
+    private var isStopped = false
+
+    private static let period = Duration.seconds(2)
+    /// The time for which one run labels devices.
+    private static let slice = Duration.milliseconds(500)
+    /// The longest that a request waits for new rules to be applied.
+    private static let applicationTimeMax = Duration.seconds(10)
+    private static let writePeriod = Duration.seconds(60)
+    private static let keepalivePeriod = Duration.seconds(10)
+
+    /// - Parameters:
+    ///   - awaitsImport: whether stored labels are retained until `setImported` is called.
+    ///   - polledNames: nil if SNMP is disabled.
+    ///   - deliver: passes a table to the shards of this process.
+    package init(
+        queries: QueryCoordinator, fabric: FabricMonitor, hosts: HostMonitor, records: RecordBackend,
+        leader: LeaderStatus, clock: JobClock, logger: Logger, awaitsImport: Bool = false,
+        polledNames: @escaping @Sendable () async -> DeviceDirectory?,
+        deliver: @escaping @Sendable (LabelTable) async -> Void
+    ) {
+        self.queries = queries
+        self.fabric = fabric
+        self.hosts = hosts
+        self.clock = clock
+        self.polledNames = polledNames
+        self.deliver = deliver
+        imported = awaitsImport ? nil : ImportedLabels()
+        store = RecordStore("labels", in: records, logger: logger)
+        persistence = Persistence(of: "the labels", leader: leader)
+    }
+
+    /// nil until this process leads and has loaded them.
+    package nonisolated var latest: Snapshot? { published.withLock { $0 } }
+
+    /// The same, but a new leader is given a moment.
+    package nonisolated func current() async -> Snapshot? {
+        if let latest { return latest }
+        await clock.wait(for: Task { try? await refresh() }, atMost: Self.period)
+        return latest
+    }
+
+    /// nil until the rule has been applied to all devices.
+    package func outcome(ofRule name: String) -> RuleOutcome? {
+        guard tracker.isCurrent else { return nil }
+        if cachedOutcomes == nil { cachedOutcomes = tracker.outcomes }
+        return cachedOutcomes?[name]
+    }
+
+    /// Replaces the previous import.
+    package func setImported(_ labels: ImportedLabels) { if labels != imported { imported = labels } }
+
+    /// Returns when the current rules are in use on all workers that respond, unless that takes too long.
+    package func applyRules() async {
+        let deadline = ContinuousClock.now + Self.applicationTimeMax
+        // The rules may be about a switch that has only just begun to report.
+        if queries.now.nanoseconds > 0 { _ = await Task.detached { await self.fabric.current().time }.value }
+        repeat {
+            guard (try? await refresh()) != nil else { return }
+        } while !tracker.isCurrent && ContinuousClock.now < deadline
+        let wanted = version
+        await confirmations.wait(atMost: Self.period, on: clock) { confirmed.values.allSatisfy { $0 >= wanted } }
+    }
+
+    package nonisolated var job: Job {
+        var job = Job("labels", every: Self.period, [.leaderOnly, .followsData]) { clock in
+            try await self.refresh()
+            try await self.reportStoreFailure(on: clock)
+        }
+        job.onStandby = { await self.standBy() }
+        job.onStop = { await self.stop() }
+        return job
+    }
+
+    private func refresh() async throws { try await refreshes.run(true) { try await self.update() } }
+
+    private func update() async throws {
+        guard !isStopped else { throw JobError("this process is stopping") }
+        try await waitForLoad(on: clock)
+        let term = persistence.term
+        let polled = await polledNames()
+        let report = await fabric.report
+        var search = accessPorts
+        await search.advance(in: hosts, report.survey)
+        guard persistence.term == term else { return }
+        accessPorts = search
+        tracker.table.hosts = search.ports
+        if tracker.follow(queries.definitions().labelRules, imported) { nextWrite = .zero }
+        tracker.update(report, polled: polled, until: .now + Self.slice)
+        cachedOutcomes = nil
+        if tracker.isCurrent, nextWrite <= clock.elapsed() || persistence.isFailing {
+            nextWrite = clock.elapsed() + Self.writePeriod
+            writeBehind()
+        }
+        await publish(Snapshot(table: tracker.table, isCurrent: tracker.isCurrent && report.time > 0))
+    }
+
+    private func publish(_ snapshot: Snapshot) async {
+        let hasChanged = snapshot.table != latest?.table
+        published.withLock { $0 = snapshot }
+        guard hasChanged else { return }
+        version += 1
+        changes.notify()
+        await deliver(snapshot.table)
+    }
+
+    private func standBy() async {
+        await endOutdatedTerm()
+        guard persistence.term == nil else { return }
+        tracker = LabelTracker()
+        accessPorts = AccessPortSearch()
+        stored = LabelTable()
+        published.withLock { $0 = nil }
+    }
+
+    /// Also ends the workers' streams, which would delay the shutdown.
+    private func stop() async {
+        if persistence.isLoaded { try? await flush(limitedBy: clock) }
+        isStopped = true
+        endTerm()
+    }
+
+    // MARK: Replication
+
+    /// Sends a worker the table, and then its changes until the leader term ends.
+    /// - Parameter send: returns whether the worker has confirmed the messages.
+    package func replicate(to worker: ObjectIdentifier, by send: @Sendable ([LabelUpdate]) async throws -> Bool)
+        async throws
+    {
+        guard await current() != nil, let term = persistence.term else { return }
+        defer {
+            confirmed[worker] = nil
+            confirmations.notify()
+        }
+        var sent = LabelTable()
+        confirmed[worker] = 0
+        while persistence.term == term, !Task.isCancelled, let table = latest?.table {
+            let sending = version
+            guard try await send(LabelUpdate.messages(from: sent, to: table)) else { return }
+            sent = table
+            confirmed[worker] = sending
+            confirmations.notify()
+            await changes.wait(atMost: Self.keepalivePeriod, on: clock) {
+                version > sending || persistence.term != term
+            }
+        }
+    }
+
+    // MARK: Storage
+
+    package func readStored() async throws -> () -> Void {
+        let table = LabelTable(records: try await store.load())
+        return { [self] in
+            stored = table
+            tracker = LabelTracker()
+            tracker.table = table
+        }
+    }
+
+    /// Nothing is stored while no definition or import uses labels.
+    package func writeChanges() async throws {
+        let isUsed = imported != ImportedLabels() || queries.definitions().usesLabels()
+        var table = isUsed ? tracker.table : LabelTable()
+        table.hosts = [:]
+        let records = table.changedRecords(since: stored)
+        stored = table
+        await store.apply(records)
+        try await store.flush()
+    }
+
+    package func unloadStorage() async {
+        changes.notify()
+        await store.unload()
+    }
+}

@@ -1,0 +1,206 @@
+// Maintains the labels of devices, ports and prefixes. A device is labeled again only when its inputs or the rules have
+// changed. While an input is unknown, as after a restart or when a switch is silent, its previous labels remain.
+
+internal import Bytes
+internal import Definitions
+internal import FabricHealth
+internal import Labels
+internal import NetworkModel
+internal import ShardEngine
+
+struct LabelTracker {
+    /// What can be compared without reading a device's ports.
+    private struct Inputs: Equatable {
+        let revision: Int?
+        let names: [String]
+        let polled: ObjectIdentifier?
+        let placement: SwitchPlacement?
+        let isSettled: Bool
+    }
+
+    private struct Record {
+        var inputs: Inputs
+        /// Retained, so that its identifier is not reused.
+        var polled: DeviceNames?
+        var digest: Int
+        var outcomes: [String: RuleOutcome]
+    }
+
+    var table = LabelTable()
+    /// Whether the current rules have been applied to all devices.
+    private(set) var isCurrent = false
+    private var rules: PersistentDictionary<String, LabelRule>?
+    /// nil while an import is expected.
+    private var imported: ImportedLabels?
+    private var labeler = Labeler()
+    private var records: [IPAddress: Record] = [:]
+    /// The labels that former rules and imports assigned. They are not retained.
+    private var withdrawn: Set<String> = []
+    private var placements: (revision: Int?, byAgent: [IPAddress: SwitchPlacement]) = (nil, [:])
+    /// The devices that the current pass has yet to compare.
+    private var pending: [IPAddress] = []
+    private var start: Int64?
+
+    /// Time in which an agent reports all of its ports. Unit: nanoseconds.
+    private static let settlingTime: Int64 = 300_000_000_000
+    /// Of one device. Their labels remain for the history, and for agents that omit ports while they are down.
+    private static let formerPortsMax = 1_024
+
+    var outcomes: [String: RuleOutcome] {
+        var all = labeler.initialOutcomes
+        for record in records.values {
+            for (name, outcome) in record.outcomes {
+                all[name]?.counts.add(outcome.counts)
+                if let error = outcome.error { all[name]?.error = error }
+            }
+        }
+        return all
+    }
+
+    /// - Returns: whether anything has changed.
+    mutating func follow(_ newRules: PersistentDictionary<String, LabelRule>, _ newImport: ImportedLabels?) -> Bool {
+        guard newRules != rules || newImport != imported else { return false }
+        for name in newRules.changedKeys(since: rules ?? newRules) {
+            if let former = rules?[name] { withdrawn.formUnion(former.labels.keys) }
+        }
+        if let imported, imported != newImport {
+            for device in imported.devices {
+                for labels in [device.labels] + device.ports.values { withdrawn.formUnion(labels.keys) }
+            }
+        }
+        rules = newRules
+        imported = newImport
+        labeler = Labeler(rules: newRules.dictionary, imported: newImport ?? ImportedLabels())
+        var prefixes = labeler.prefixes
+        for (prefix, former) in table.prefixes.all where newImport == nil {
+            prefixes[prefix] = prefixes[prefix, default: [:]].inheriting(retained(former))
+        }
+        table.prefixes = PrefixLabels(prefixes.filter { !$0.value.isEmpty })
+        records = [:]
+        pending = []
+        isCurrent = false
+        return true
+    }
+
+    /// Begins or continues a pass over the devices.
+    /// - Parameter polled: nil if SNMP is disabled.
+    mutating func update(_ report: FabricReport, polled: DeviceDirectory?, until deadline: ContinuousClock.Instant) {
+        if pending.isEmpty { beginPass(report) }
+        while let agent = pending.popLast() {
+            update(agent, report, polled: polled?[agent], expectsSNMP: polled != nil)
+            if ContinuousClock.now >= deadline { break }
+        }
+        guard pending.isEmpty else { return }
+        isCurrent = true
+        withdrawn = []
+    }
+
+    private mutating func beginPass(_ report: FabricReport) {
+        let survey = report.survey
+        let switches = report.liveness.inventory.switches
+        if survey.tierRevision != placements.revision { placements = (survey.tierRevision, survey.switchPlacements) }
+        if start == nil, report.isComplete { start = report.time }
+        let knowsAllAgents = report.isComplete && report.time - (start ?? report.time) > Self.settlingTime
+        var agents = Set(survey.inventory.indexOfAgent.keys).union(switches.keys)
+        for agent in table.devices.keys where !agents.contains(agent) {
+            if knowsAllAgents || report.liveness.retirement(of: agent) != nil {
+                table.devices[agent] = nil
+                records[agent] = nil
+            } else {
+                agents.insert(agent)
+            }
+        }
+        pending = Array(agents)
+        var successors: [IPAddress: IPAddress] = [:]
+        for (agent, record) in switches {
+            for former in record.formerAddresses { successors[former.address] = agent }
+        }
+        if successors != table.successors.dictionary { table.successors = PersistentDictionary(successors) }
+    }
+
+    private mutating func update(_ agent: IPAddress, _ report: FabricReport, polled: DeviceNames?, expectsSNMP: Bool) {
+        let inputs = inputs(of: agent, report, polled: polled, expectsSNMP: expectsSNMP)
+        let previous = records[agent]
+        guard inputs != previous?.inputs else { return }
+        var device = LabeledDevice(agent: agent, names: inputs.names)
+        device.labels[ModelLabel.tier.rawValue] = inputs.placement?.tier.rawValue
+        if let pod = inputs.placement?.pod { device.labels.assign([ModelLabel.pod.rawValue: pod]) }
+        device.addPorts(from: report.survey.graph, polled: polled)
+        var record = Record(
+            inputs: inputs, polled: polled, digest: device.hashValue, outcomes: previous?.outcomes ?? [:])
+        defer { records[agent] = record }
+        guard record.digest != previous?.digest || inputs.isSettled != previous?.inputs.isSettled else { return }
+        record.outcomes = labeler.label(&device)
+        let labels = merged(device, isSettled: inputs.isSettled)
+        if labels != table.devices[agent] { table.devices[agent] = labels }
+    }
+
+    private func inputs(of agent: IPAddress, _ report: FabricReport, polled: DeviceNames?, expectsSNMP: Bool) -> Inputs
+    {
+        let index = report.survey.inventory.indexOfAgent[agent]
+        let state = index.map { report.survey.inventory.devices[$0] }
+        let stored = report.liveness.inventory.switches[agent]
+        let reported = [state?.node, state?.hostName, polled?.systemName].compactMap(\.self)
+        let isReporting = state?.isSilent(at: report.time) == false
+        let hasAllPorts = state.map { $0.hasPolledAllPorts || $0.lastArrival - $0.firstArrival > Self.settlingTime }
+        let hasAllSources = imported != nil && (polled != nil || !expectsSNMP)
+        return Inputs(
+            revision: index.map(report.survey.revision),
+            names: reported.isEmpty ? [stored?.node, stored?.hostName].compactMap(\.self) : reported,
+            polled: polled.map(ObjectIdentifier.init), placement: isReporting ? placements.byAgent[agent] : nil,
+            isSettled: isReporting && hasAllPorts == true && hasAllSources)
+    }
+
+    /// Adds the previous labels that still apply.
+    private func merged(_ device: LabeledDevice, isSettled: Bool) -> DeviceLabels {
+        let former = table.devices[device.agent]
+        var labels = device.labels
+        var ports = device.ports.mapValues(\.labels)
+        var lags = device.lags
+        for (ifIndex, own) in former?.ports ?? [] {
+            if let current = ports[ifIndex] {
+                if !isSettled { ports[ifIndex] = current.inheriting(retained(own)) }
+            } else if ports.count < device.ports.count + Self.formerPortsMax {
+                // The interfaces of containers come and go.
+                let isVirtual = own[ModelLabel.kind.rawValue] == PortKind.virtual.rawValue
+                if !isVirtual || !isSettled { ports[ifIndex] = retained(own) }
+            }
+        }
+        if let former, !isSettled {
+            labels = labels.inheriting(retained(former.labels))
+            lags.merge(former.lags) { current, _ in current }
+        }
+        let name = device.names.first ?? former?.name ?? device.agent.description
+        return DeviceLabels(name: name, labels: labels, ports: ports, lags: lags)
+    }
+
+    private func retained(_ labels: LabelSet) -> LabelSet {
+        withdrawn.isEmpty ? labels : labels.filter { !withdrawn.contains($0.key) }
+    }
+}
+
+extension LabeledDevice {
+    /// Shared by all ports that have no other labels.
+    private static let kindLabels = Dictionary(
+        uniqueKeysWithValues: PortKind.allCases.map { ($0, [ModelLabel.kind.rawValue: $0.rawValue]) })
+
+    fileprivate mutating func addPorts(from graph: NetworkGraph, polled: DeviceNames?) {
+        if let index = graph.inventory.indexOfAgent[agent] {
+            let state = graph.inventory.devices[index]
+            if state.isHost { labels[ModelLabel.tier.rawValue] = "host" }
+            for port in state.ports { ports[port.ifIndex, default: Port()].names = port.name.map { [$0] } ?? [] }
+            for lag in graph.inventory.lagsOfDevice[index] {
+                lags[lag.ifIndex] = graph.inventory.physicalPorts(lag).map(\.ifIndex)
+            }
+            for ifIndex in Array(ports.keys) + lags.keys {
+                let kind = graph.kind(of: Endpoint(device: index, ifIndex: ifIndex))
+                ports[ifIndex, default: Port()].labels = Self.kindLabels[kind] ?? [:]
+            }
+        }
+        // Samples may also name ports that are no data sources.
+        for (ifIndex, name) in polled?.names ?? [:] {
+            ports[ifIndex, default: Port()].names += [name] + (polled?.otherNames[ifIndex] ?? [])
+        }
+        for (ifIndex, alias) in polled?.aliases ?? [:] { ports[ifIndex, default: Port()].description = alias }
+    }
+}
