@@ -378,8 +378,8 @@ let package = Package(
         .testTarget(
             name: "DefinitionsTests",
             dependencies: [
-                "BGP", "Bytes", "DatagramBuilding", "Definitions", "FlowLanguage", "JSON", "NetworkTopology", "Protection", "SeededRandom",
-                "Timestamps",
+                "BGP", "Bytes", "DatagramBuilding", "Definitions", "FlowLanguage", "JSON", "Labels", "NetworkTopology", "Protection", "SeededRandom",
+                "Timestamps", "Wire",
             ],
             swiftSettings: common),
         .testTarget(
@@ -396,7 +396,7 @@ let package = Package(
         .testTarget(
             name: "FlowLanguageTests",
             dependencies: [
-                "BGP", "Bytes", "Capture", "DatagramBuilding", "FlowLanguage", "PacketBuilding", "Packets", "SeededRandom", "SFlow",
+                "BGP", "Bytes", "Capture", "DatagramBuilding", "FlowLanguage", "Labels", "PacketBuilding", "Packets", "SeededRandom", "SFlow",
                 "Workloads",
             ],
             swiftSettings: common),

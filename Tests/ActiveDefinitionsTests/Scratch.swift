@@ -41,6 +41,7 @@ let everything = """
      sources:{all:{neighbor:'edge'}},nextHops:{'198.51.100.1':'020000000001'},protection:{groups:{web:{prefixes:['192.0.2.0/24']}}},
      forwarding:{archive:{address:'192.0.2.9',agents:['10.0.0.0/8']}},
      notifications:{noc:{url:'udp://192.0.2.1',attacks:true}},
+     labels:{ams1:{switches:['ams1-*'],labels:{site:'ams1'}}},
      mutes:{work:{ports:['leaf1:swp1'],end:'2030-01-01T00:00:00Z'}},
      tenants:{acme:{collectorAddress:'acme.example',filters:{ifname:['10.0.0.1_swp_1']}}},
      baseline:{web:{'1766372400000':{hosts:{ntp:{packets:3000,bits:0,sources:0}}}}}}

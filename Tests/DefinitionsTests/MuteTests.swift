@@ -47,6 +47,7 @@ import Timestamps
         ("{kinds:'error'}", "unknown kind"), ("{ports:'leaf1'}", "expected SWITCH:PORT"),
         ("{ports:'2001:db8::1'}", "expected SWITCH:PORT"),
         ("{ports:'2001:db8::1:2:3'}", "ambiguous"), ("{kinds:'errors',end:1798761600}", "looks like seconds"),
+        ("{kinds:'errors',start:2e12,end:1e12}", "after start"), ("{filter:{site:'a'}}", "expected 'label.'"),
         ("{kinds:'errors',end:1e300}", "end: expected"),
         ("{kinds:'errors',end:'9999-01-01T00:00:00Z'}", "end: expected"),
         ("{kinds:'errors',end:'2027-02-29T00:00:00Z'}", "end: expected"),

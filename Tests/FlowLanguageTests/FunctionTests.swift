@@ -1,6 +1,7 @@
 // Key functions, with the results of every kind of argument.
 import Bytes
 import FlowLanguage
+import Labels
 import PacketBuilding
 import SFlow
 import Testing
@@ -62,6 +63,7 @@ private let results: [(function: String, text: String?)] = [
     ("map:tcpdestinationport:ports", "web"), ("map:macsource:ports", "me"), ("map:ipsource:ports", "here"),
     ("map:ipprotocol:ports", nil), ("map:tcpsourceport:nosuch", nil), ("map:tcpsourceport:ports", "8080"),
     ("workload:ipsource", "train"), ("workload:ipsource:team", "red"), ("workload:ipsource:nosuch", nil),
+    ("label:agent:site", "ams1"), ("label:inputifindex:site", "ams1"), ("label:ipsource:site", nil), ("label:vlan:site", nil),
     ("workload:ipdestination", nil), ("workload:ipprotocol", nil),
     ("country:ipsource", "CH"), ("country:ipsource:name", "Switzerland"),
     ("country:ipsource:both", "CH Switzerland"),
@@ -110,6 +112,7 @@ struct FunctionTests {
         var sample = packet, workloads = WorkloadTable()
         workloads.insert(Workload(name: "train", start: 0, addresses: [try #require(AddressPrefix("192.0.2.10"))], labels: ["team": "red"]))
         sample.workloads = workloads
+        sample.labels.devices[IPAddress(v4: 0x0A00_0001)] = DeviceLabels(name: "leaf1", labels: ["site": "ams1"])
         let found = try sample.text(function, environment)
         #expect(found == text, "\(function)")
     }

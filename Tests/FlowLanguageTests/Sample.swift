@@ -1,6 +1,7 @@
 // A sample built field by field, and the result of evaluating a definition for it.
 import Bytes
 import FlowLanguage
+import Labels
 import PacketBuilding
 import SFlow
 import Workloads
@@ -16,6 +17,7 @@ struct Sample {
     var named: NamedFlow?
     /// Facts get their workloads from a batch.
     var workloads: WorkloadTable?
+    var labels = LabelTable()
     var records: [(tag: Tag, body: Octets)] = []
 
     init(_ records: (Tag, Octets)...) { self.records = records.map { (tag: $0.0, body: $0.1) } }
@@ -66,6 +68,7 @@ struct Sample {
             workloads.map { table in
                 let rows = SampleRows()
                 rows.setWorkloads(table)
+                rows.setLabels(labels)
                 return withExtendedLifetime(rows) { rows.nextFacts.object }
             } ?? SampleFacts()
         let match = FlowMatch()

@@ -228,26 +228,11 @@ package actor ClusterDefinitions: DefinitionKeeper {
 
     /// A coordinator that cannot read a destination or a mute would stop following, and drop it when it leads.
     private func checkAlertingIsSupported(_ set: DefinitionSet) async throws(StoreError) {
-        guard let feature = addedAlertingFeature(in: set) else { return }
+        guard let feature = set.addedFeature(since: term?.stored.set ?? .empty, ofProtocol: withoutMail.supportedSince) else { return }
         await withoutMail.waitUntilCounted()
         guard withoutMail.count == 0 else {
             throw StoreError(.needsUpgrade, "a coordinator runs an earlier release, which lacks \(feature); upgrade it first")
         }
-    }
-
-    /// Names something that releases before 0.4 lack, and that is not stored yet.
-    private func addedAlertingFeature(in set: DefinitionSet) -> String? {
-        let stored = term?.stored.set
-        for (name, destination) in set.notifications where destination.format != stored?.notifications[name]?.format {
-            if destination.format.protocolVersion >= withoutMail.supportedSince { return "the format \(destination.format)" }
-        }
-        if set.usesLabels(since: stored ?? .empty) { return "labels" }
-        for (name, mute) in set.mutes {
-            if let syntax = mute.newerSyntax, mute != stored?.mutes[name] { return syntax }
-            guard let kind = mute.kind(addedSince: withoutMail.supportedSince) else { continue }
-            if kind != stored?.mutes[name]?.kind(addedSince: withoutMail.supportedSince) { return "the kind \(kind)" }
-        }
-        return nil
     }
 
     /// Only the leader knows the nodes.

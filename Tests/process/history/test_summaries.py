@@ -139,7 +139,9 @@ def test_routes(directory):
         server.ask("/group/racks/json", "PUT", body=json.dumps({"one": ["10.1.0.0/24"], "rest": ["0.0.0.0/0"]}))
         job = {"addresses": ["10.1.0.0/28"], "start": START + 1000 * (MIDNIGHT + HOUR)}
         server.ask("/workload/job/json", "PUT", body=json.dumps(job))
-        for keys in ["group:ipsource:racks", "workload:ipsource", "agent"]:
+        rule = {"prefixes": ["10.1.0.0/24"], "labels": {"rack": "one"}}
+        server.ask("/label/rack/json", "PUT", body=json.dumps(rule))
+        for keys in ["group:ipsource:racks", "workload:ipsource", "label:ipsource:rack", "agent"]:
             query = f"keys={keys}&aggMode=dedup&{during(0, 2 * HOUR)}&basedOn="
             errors = deviations(totals(server, query + "summaries"), totals(server, query + "samples"))
             check(f"{keys} is the same from both", max(errors) < 0.01, errors)

@@ -34,6 +34,7 @@ from migration.test_snmp import (
     doctor,
     names,
     own_network,  # noqa: F401
+    snmpd,
     status,
     v3,
 )
@@ -272,3 +273,27 @@ def test_recorded_devices(name, ports, inventory):
             equal("no warning", import_topology(server, (folder / inventory).read_text()), [])
             wait_equal("the links are up", lambda: link_states(server), ["up", "up"])
             equal("no miscabling", server.json("/fabric/problems/json")["problems"], [])
+
+
+def test_labels_from_descriptions():
+    objects = switch("leaf1", "spine1") | {f"{IF_ALIAS}.2": "TRANSIT: cogent circuit 7"}
+    with agents(PORT, {LEAF: Device(objects)}), serving("--sflow-port", "0", *SNMP) as server:
+        put(server, "/label/transit/json", {"description": r"^TRANSIT: (\S+)", "labels": {"provider": "$1"}})
+        send_udp(server.sflow, [counters(LEAF, 1, 1), counters(LEAF, 2, 2)])
+        path = "/dump/ALL/ifname/json?label.provider=cogent"
+        wait_equal("the port", lambda: [row["metricValue"] for row in server.json(path)], ["Te0/2"], 30)
+
+
+def test_credentials_by_label(directory):
+    (file := directory / "credentials.yaml").write_text(
+        "- {filter: {label.site: ams}, community: dutch}\n- {filter: {label.site: fra}, user: a, authpasswd: authpass1}"
+    )
+    with (
+        snmpd(directory, "rocommunity dutch", "createUser a SHA authpass1", "rouser a auth"),
+        serving("--sflow-port", "0", *v3("a", "authpasswd=otherpass"), "--snmp-credentials", file) as server,
+    ):
+        send_udp(server.sflow, [counters(agent, 1, 1) for agent in (LEAF, SPINE)])
+        for agent, site in [(LEAF, "ams"), (SPINE, "fra")]:
+            wait_equal("the default credentials", lambda: status(server, agent)["state"], "failed", 30)
+            put(server, f"/label/{site}/json", {"switches": [agent], "labels": {"site": site}})
+            wait_equal(f"those of {site}", lambda: status(server, agent)["state"], "ok", 30)

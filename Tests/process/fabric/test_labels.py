@@ -1,0 +1,223 @@
+"""Label rules, the selector on each family of routes, and labels in keys, alerts and clusters."""
+
+import csv
+import json
+import re
+import struct
+
+import pytest
+from alerts.test_causes import notifying
+from weirtest import CAPTURE_START, check, equal, framed, serving, wait_equal
+from weirtest.captures import replay
+from weirtest.clusters import Node, clustered
+from weirtest.releases import each_of, releases_since
+from weirtest.switches import Network, frame, replayed
+
+RULES = {
+    "sites": {"name": r"^(\w+)-", "labels": {"site": "$1"}},
+    "servers": {"switches": ["*-leaf"], "ports": ["swp1"], "labels": {"tenant": "red"}},
+    "networks": {"prefixes": ["10.0.0.0/8"], "labels": {"site": "other", "zone": "private"}},
+}
+FLOWS = {"sites": {"keys": "label:agent:site,label:inputifindex:tenant", "value": "frames", "t": 60}}
+# The port 2 of each switch leads to the port 3 of the next.
+CHAIN = ["ams-leaf", "ams-spine", "core", "fra-spine", "fra-leaf"]
+AGENTS = {switch: f"10.9.0.{number}" for number, switch in enumerate(CHAIN, 1)}
+
+
+def two_sites(directory):
+    """The host in ams sends 200,000 packets to the one in fra, which returns half as many."""
+    net = Network()
+    for seconds in range(0, 121, 20):
+        for switch in CHAIN:
+            net.describe(seconds, switch)
+            for port in {"ams-leaf": (1, 2), "fra-leaf": (1, 3)}.get(switch, (2, 3)):
+                net.poll(seconds, switch, port, received=1000 * seconds, sent=1000 * seconds)
+    hosts = ("10.1.0.1", "10.2.0.1")
+    for path, addresses, inlet, count in [(range(5), hosts, 3, 200), (range(4, -1, -1), hosts[::-1], 2, 100)]:
+        times = [15 + 100 * number / count for number in range(count)]
+        sender = 100 + inlet
+        for hop, number in enumerate(path):
+            port, output = inlet if hop else 1, 5 - inlet if hop < 4 else 1
+            header = frame(sender, 10 * number + port, 64 - hop, addresses)
+            net.receive(CHAIN[number], port, header, output, times=times)
+            sender = 10 * number + output
+    return net.write(directory / "sites.pcap")
+
+
+def define(directory, **definitions):
+    (file := directory / "define.json").write_text(json.dumps(definitions))
+    return ["--define", file]
+
+
+def put(server, path, body):
+    response = server.ask(path, "PUT", body=json.dumps(body))
+    equal(f"PUT {path}", (response.status, response.text), (204, ""))
+    return " ".join(response.headers.get_all("warning") or [])
+
+
+def packets(server, query, mode="dedup"):
+    """In thousands."""
+    flows = server.json(f"/history/flows/ALL/json?value=frames&aggMode={mode}&{query}")["flows"]
+    return {flow["key"]: flow["total"] / 1000 for flow in flows}
+
+
+def ports(rows):
+    return sorted(f"{row['agent'][-1]}/{row['dataSource']}" for row in rows)
+
+
+def live_ports(server, selector):
+    return ports(server.json(f"/dump/ALL/ifindex/json?{selector}"))
+
+
+def check_queries(server):
+    matrix = "keys=label:ipsource:site,label:ipdestination:site"
+    wait_equal("the access ports", lambda: packets(server, matrix), {"ams,fra": 200, "fra,ams": 100}, 40)
+    equal("a prefix", packets(server, "keys=label:ipsource:zone"), {"private": 300})
+    equal("an output port", packets(server, "keys=label:outputifindex:tenant", "sum"), {"red": 300})
+    equal("a site counts each packet once", packets(server, "keys=label:agent:site&label.site=ams"), {"ams": 300})
+    equal("so do some ports", packets(server, "keys=ipprotocol&label.kind=fabric"), {"17": 300})
+    for selector in ["label.tenant=red&label.site=fra", "ifname=swp1&label.site=fra", "ports=fra-leaf/1&ifspeed=1e11"]:
+        for mode in ["sum", "max", "dedup"]:
+            equal(f"{selector}, {mode}", packets(server, f"keys=ipsource&{selector}", mode), {"10.2.0.1": 100})
+    for selector in ["iftype=ieee8023adLag", "label.site=nowhere"]:
+        equal(selector, packets(server, f"keys=ipsource&{selector}"), {})
+    for selector, expected in {
+        "label.site=ams": ["1/1", "1/2", "2/2", "2/3"],
+        "label.site=ams&label.site=f*&label.tenant=red": ["1/1", "5/1"],
+        "label.site=": ["3/2", "3/3"],
+        "label.tier=leaf&label.tenant=": ["1/2", "5/3"],
+        "label.site=nowhere": [],
+    }.items():
+        equal(f"live: {selector}", live_ports(server, selector), expected)
+        series = server.json(f"/history/metric/ALL/ifinoctets/json?{selector}")["series"]
+        equal(f"history: {selector}", ports(series), expected)
+        equal(f"usage: {selector}", ports(server.json(f"/history/usage/ALL/json?{selector}")["rows"]), expected)
+        equal(f"fabric: {selector}", server.json(f"/fabric/ports/json?{selector}")["count"], len(expected))
+    rows = server.json("/history/usage/ALL/json?groupBy=label.site&label.kind=fabric")["rows"]
+    equal("groups", [(row["labels"]["site"], row["ports"]) for row in rows], [("ams", 3), ("fra", 3)])
+
+
+def test_selectors_and_keys(directory):
+    busy = {"busy": {"metric": "ifinoctets", "value": 1, "filter": {"label.tenant": ["red"]}}}
+    with replayed(two_sites(directory), *define(directory, labels=RULES, flows=FLOWS, thresholds=busy)) as server:
+        check_queries(server)
+        devices = [device["labels"] for device in server.json("/labels/ALL/json").values()]
+        equal("tiers", [one["tier"] for one in devices], ["leaf", "spine", "superspine", "spine", "leaf"])
+        equal("pods", [one.get("pod") for one in devices], ["ams", "ams", None, "fra", "fra"])
+        [site] = server.json("/labels/json?name=site&limit=1")["labels"]
+        equal("values", site["values"], [{"value": "ams", "switches": 2, "ports": 4, "prefixes": 0}])
+        live = server.json("/activeflows/ALL/sites/json?label.site=fra")
+        equal("live keys", [flow["key"] for flow in live], ["fra,red"])
+        equal("a threshold", ports(server.json("/events/json")), ["1/1", "5/1"])
+        equal("its events", ports(server.json("/events/json?label.site=fra")), ["5/1"])
+        equal("links", len(server.json("/fabric/links/json?label.site=ams")), 2)
+        equal("agents", list(server.json("/agents/json?label.tier=superspine")), [AGENTS["core"]])
+        info = server.get("/prometheus/labels/ams-leaf/txt?label.tenant=red").text
+        check(
+            "the info metric", re.search(r'sflow_port_info.*datasource="1".*site="ams",label_tenant="red"', info), info
+        )
+        equal("a capture of ports", server.ask("/history/capture/ALL/pcapng?label.tenant=red").status, 400)
+        equal("an invalid name", server.ask("/agents/json?label.a-b=1").status, 400)
+        check_no_route_ignores_the_selector(server)
+
+
+def check_no_route_ignores_the_selector(server):
+    values = {"agents": "ALL", "metrics": "ifinoctets", "name": "sites"}
+    for path, methods in server.json("/api-docs")["paths"].items():
+        if "get" in methods and path.endswith(("json", "txt", "csv")):
+            target = re.sub(r"{(\w+)}", lambda match: values.get(match[1], "1"), path)
+            response = server.ask(f"{target}?label.site=nowhere")
+            if any(one.get("name") == "label.site" for one in methods["get"].get("parameters", [])):
+                check(f"{path} selects", response.status < 500 and "10.9.0." not in response.text, response.text)
+            else:
+                equal(f"{path} refuses", response.status, 400)
+
+
+def test_rules_and_a_restart(directory):
+    options = ["--data-dir", directory / "data"]
+    with replayed(two_sites(directory), *options) as server:
+        equal("no warning", put(server, "/label/json", RULES), "")
+        equal("rules apply at once", live_ports(server, "label.tenant=red"), ["1/1", "5/1"])
+        rule = server.json("/label/servers/json")
+        equal("the matches", rule["state"], {"switches": 0, "ports": 2, "prefixes": 0})
+        check("no match", "matches nothing" in put(server, "/label/other/json", rule | {"switches": ["lon-*"]}))
+        check("a port as a switch", "no known switch" in put(server, "/mute/m/json", {"switches": ["veth*"]}))
+        check("an unknown value", "no switch" in put(server, "/mute/m/json", {"filter": {"label.site": "lon"}}))
+        equal("a clean stop", server.terminate(), 0)
+    with serving("--sflow-port", "0", *options) as server:
+        query = f"keys=label:inputifindex:tenant&from={1000 * CAPTURE_START}&to={1000 * (CAPTURE_START + 120)}"
+        equal("silent switches have their labels", packets(server, query + "&label.pod=ams", "sum"), {"red": 200})
+        server.ask("/label/servers/json", "DELETE")
+        equal("until the rule is deleted", packets(server, query, "sum"), {})
+
+
+def test_usage_by_label(directory):
+    """The members of the LAG 3 take turns at 8 Mbit/s, and the port 4 has 16."""
+    net, start = Network(), -CAPTURE_START % 3600
+    member = framed(7, bytes(16) + struct.pack(">I", 3) + bytes(36))
+    for slot in range(7):
+        for port, busy_slots in enumerate([slot // 2, (slot + 1) // 2, slot, 2 * slot], 1):
+            net.poll(start + 300 * slot, "edge", port, *[member] * (port < 3), received=300_000 * busy_slots)
+    rules = {name: {"ports": [port], "labels": {"provider": name}} for name, port in [("a", "swp3"), ("b", "4")]}
+    with replayed(net.write(directory / "usage.pcap"), *define(directory, labels=rules)) as server:
+        text = server.get("/history/usage/ALL/csv?from=-30m&groupBy=label.provider").text
+        rows = [(row["provider"], row["ports"], float(row["in.p95"])) for row in csv.DictReader(text.splitlines())]
+        equal("sums before percentiles", rows, [("b", "1", pytest.approx(16e6)), ("a", "2", pytest.approx(8e6))])
+        [row] = server.json("/history/usage/ALL/json?from=-30m&label.provider=a&sum=true")["rows"]
+        equal("one provider", row["in"]["p95"], pytest.approx(8e6))
+        for query in ["groupBy=provider", "groupBy=label.provider&n=-1", "groupBy=label.provider&sort=utilization"]:
+            equal(query, server.ask(f"/history/usage/ALL/json?{query}").status, 400)
+
+
+@pytest.mark.parametrize(
+    "mute, destination, expected",
+    [
+        ({"filter": {"label.site": "ams"}, "start": "2020-01-01T00:00:00Z"}, {}, ["fra"]),
+        ({"ports": ["s*1"], "start": "2200-01-01T00:00:00Z"}, {"filter": {"label.site": "ams"}}, ["ams"]),
+        ({"ports": ["s*1"]}, {}, []),
+    ],
+)
+def test_notifications(directory, mute, destination, expected):
+    net = Network()
+    for seconds in range(0, 200, 20):
+        for switch in ["ams-leaf", "fra-leaf"]:
+            net.describe(seconds, switch)
+            net.poll(seconds, switch, 1, received=10_000 * seconds, errors=1000 * max(0, seconds - 60))
+    rules = RULES | {"conflict": {"switches": ["*"], "labels": {"agent": "x"}}}
+    definitions = {"labels": rules, "mutes": {"work": mute}}
+    with notifying(net.write(directory / "errors.pcap"), directory, definitions, **destination) as (server, messages):
+        seen = {tuple(message["labels"][name] for name in ["site", "tenant", "label_agent"]) for message in messages}
+        equal("notifications", seen, {(site, "red", "x") for site in expected})
+        for path, member in [("/incidents/json", "incidents"), ("/fabric/problems/json", "problems")]:
+            found = server.json(f"{path}?label.site=fra&severity=warning")[member]
+            equal(path, [one["location"]["node"] for one in found], ["fra-leaf"])
+
+
+def test_cluster(directory):
+    with clustered(workers=2, coordinators=2) as cluster:
+        follower, leader = sorted(cluster.coordinators, key=lambda node: node.leads())
+        cluster.add_ingest("ingest-1", *replay(two_sites(directory))).wait_line("replayed ", 100)
+        put(follower, "/label/json", RULES)
+        check_queries(follower)
+        leader.terminate()
+        wait_equal("a failover", lambda: live_ports(follower, "label.tenant=red"), ["1/1", "5/1"], 30)
+        put(follower, "/label/servers/json", RULES["servers"] | {"labels": {"tenant": "blue"}})
+        wait_equal("workers follow", lambda: packets(follower, "keys=label:inputifindex:tenant", "sum"), {"blue": 300})
+
+
+@each_of(releases_since((0, 3))[:1])
+def test_beside_a_worker_without_labels(directory, release):
+    with clustered(workers=1) as cluster:
+        cluster.workers.append(
+            Node("worker", *cluster.addresses, "--name", "old", executable=release.unpack(directory))
+        )
+        cluster.wait_map(2)
+        cluster.add_ingest("ingest-1", *replay(two_sites(directory))).wait_line("replayed ", 100)
+        server = cluster.front
+        put(server, "/label/json", RULES)
+        wait_equal("switches", lambda: packets(server, "keys=ipprotocol&label.site=*", "sum"), {"17": 1200})
+        for path in ["/dump/ALL/ifindex/json?label.tenant=red", "/history/flows/ALL/json?ifname=swp1"]:
+            equal(path, server.ask(path).status, 503)
+        threshold = {"metric": "ifinoctets", "value": 1, "filter": {"label.site": "ams"}}
+        for path, body in [("/flow/f/json", FLOWS["sites"]), ("/threshold/t/json", threshold)]:
+            equal(path, server.ask(path, "PUT", body=json.dumps(body)).status, 409)
