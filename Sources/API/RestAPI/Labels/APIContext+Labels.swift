@@ -8,6 +8,7 @@ package import Labels
 internal import Monitors
 internal import NetworkModel
 package import Queries
+internal import Transport
 
 extension RouteRequest {
     package func labelSelector() throws -> LabelSelector {

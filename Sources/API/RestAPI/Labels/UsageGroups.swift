@@ -10,7 +10,7 @@ internal import QueryDistribution
 
 struct UsageGroups {
     let label: String
-    private(set) var usage = PortUsage()
+    private(set) var usage: PortUsage
     /// Indexed like the rows.
     private(set) var groups: [(value: String, portCount: Int)] = []
 
@@ -28,16 +28,15 @@ struct UsageGroups {
         guard query.ranking != .utilization else {
             throw HTTPProblem.badRequest("sort=utilization: the sums of groupBy have no utilization")
         }
-        try query.validate()
         label = name
         let table = try await context.labelTable(for: request)
+        // The empty sum validates the query, and has the gaps of all shards.
+        usage = try await context.queries.history.usage(query.sum(of: [:], in: table))
         for warning in table.warnings(aboutLabels: [name]) { request.warnings.add(warning) }
         var rows: [(value: String, portCount: Int, row: UsageRow)] = []
         for (value, part) in try parts(of: query, in: table) {
             let sum = try await context.queries.history.usage(part)
             usage.isTruncated = usage.isTruncated || sum.isTruncated
-            let known = usage.gaps.map(\.interval)
-            usage.gaps += sum.gaps.filter { !known.contains($0.interval) }
             if let row = sum.rows.first { rows.append((value, sum.portCount ?? 0, row)) }
         }
         func rank(_ row: UsageRow) -> Double {
@@ -45,7 +44,6 @@ struct UsageGroups {
         }
         let top = rows.ordered { (rank($1.row), $0.value) < (rank($0.row), $1.value) }.prefix(query.count)
         usage.rows = top.map(\.row)
-        usage.gaps = usage.gaps.ordered { $0.interval.lowerBound < $1.interval.lowerBound }
         groups = top.map { ($0.value, $0.portCount) }
     }
 

@@ -98,7 +98,11 @@ struct LabelTracker {
     private mutating func beginPass(_ report: FabricReport) {
         let survey = report.survey
         let switches = report.liveness.inventory.switches
-        if survey.tierRevision != placements.revision { placements = (survey.tierRevision, survey.switchPlacements) }
+        if survey.tierRevision != placements.revision {
+            placements.revision = survey.tierRevision
+            // Tiers cannot be inferred while a fabric is idle, so the last known ones remain.
+            placements.byAgent.merge(survey.switchPlacements) { _, new in new }
+        }
         if start == nil, report.isComplete { start = report.time }
         let knowsAllAgents = report.isComplete && report.time - (start ?? report.time) > Self.settlingTime
         var agents = Set(survey.inventory.indexOfAgent.keys).union(switches.keys)
@@ -106,6 +110,7 @@ struct LabelTracker {
             if knowsAllAgents || report.liveness.retirement(of: agent) != nil {
                 table.devices[agent] = nil
                 records[agent] = nil
+                placements.byAgent[agent] = nil
             } else {
                 agents.insert(agent)
             }
@@ -167,7 +172,10 @@ struct LabelTracker {
             }
         }
         if let former, !isSettled {
-            labels = labels.inheriting(retained(former.labels))
+            var previous = retained(former.labels)
+            // With the tier it is also known whether there is a pod.
+            if labels[ModelLabel.tier.rawValue] != nil { previous[ModelLabel.pod.rawValue] = nil }
+            labels = labels.inheriting(previous)
             lags.merge(former.lags) { current, _ in current }
         }
         let name = device.names.first ?? former?.name ?? device.agent.description
