@@ -79,7 +79,7 @@ def check_queries(server):
     for selector in ["label.tenant=red&label.site=fra", "ifname=swp1&label.site=fra", "ports=fra-leaf/1&ifspeed=1e11"]:
         for mode in ["sum", "max", "dedup"]:
             equal(f"{selector}, {mode}", packets(server, f"keys=ipsource&{selector}", mode), {"10.2.0.1": 100})
-    for selector in ["iftype=ieee8023adLag", "label.site=nowhere"]:
+    for selector in ["iftype=ieee8023adLag", "dataSource=9", "label.site=nowhere"]:
         equal(selector, packets(server, f"keys=ipsource&{selector}"), {})
     for selector, expected in {
         "label.site=ams": ["1/1", "1/2", "2/2", "2/3"],
@@ -195,7 +195,7 @@ def test_notifications(directory, mute, destination, expected):
 
 def test_cluster(directory):
     with clustered(workers=2, coordinators=2) as cluster:
-        follower, leader = sorted(cluster.coordinators, key=lambda node: node.leads())
+        follower, leader = sorted(cluster.coordinators, key=lambda node: node.leads)
         cluster.add_ingest("ingest-1", *replay(two_sites(directory))).wait_line("replayed ", 100)
         put(follower, "/label/json", RULES)
         check_queries(follower)

@@ -278,7 +278,7 @@ def test_recorded_devices(name, ports, inventory):
 def test_labels_from_descriptions():
     objects = switch("leaf1", "spine1") | {f"{IF_ALIAS}.2": "TRANSIT: cogent circuit 7"}
     with agents(PORT, {LEAF: Device(objects)}), serving("--sflow-port", "0", *SNMP) as server:
-        put(server, "/label/transit/json", {"description": r"^TRANSIT: (\S+)", "labels": {"provider": "$1"}})
+        put(server, "/label/transit", {"description": r"^TRANSIT: (\S+)", "labels": {"provider": "$1"}})
         send_udp(server.sflow, [counters(LEAF, 1, 1), counters(LEAF, 2, 2)])
         path = "/dump/ALL/ifname/json?label.provider=cogent"
         wait_equal("the port", lambda: [row["metricValue"] for row in server.json(path)], ["Te0/2"], 30)
@@ -290,10 +290,10 @@ def test_credentials_by_label(directory):
     )
     with (
         snmpd(directory, "rocommunity dutch", "createUser a SHA authpass1", "rouser a auth"),
-        serving("--sflow-port", "0", *v3("a", "authpasswd=otherpass"), "--snmp-credentials", file) as server,
+        serving("--sflow-port", "0", *SNMP, *v3("a", "authpasswd=otherpass"), "--snmp-credentials", file) as server,
     ):
         send_udp(server.sflow, [counters(agent, 1, 1) for agent in (LEAF, SPINE)])
         for agent, site in [(LEAF, "ams"), (SPINE, "fra")]:
             wait_equal("the default credentials", lambda: status(server, agent)["state"], "failed", 30)
-            put(server, f"/label/{site}/json", {"switches": [agent], "labels": {"site": site}})
+            put(server, f"/label/{site}", {"switches": [agent], "labels": {"site": site}})
             wait_equal(f"those of {site}", lambda: status(server, agent)["state"], "ok", 30)

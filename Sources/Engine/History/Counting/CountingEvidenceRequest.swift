@@ -69,6 +69,7 @@ private struct EvidenceCollector: DatagramVisitor {
     private var inferred = InferredSamples()
     private var earlier: [FlowObservation] = []
     // Of the current sample.
+    private var isSelected = false
     private var observation = FlowObservation()
     private var scale = 1
     /// Set if it is from a summary.
@@ -103,6 +104,7 @@ private struct EvidenceCollector: DatagramVisitor {
     }
 
     mutating func beginFlowSample(_ sample: FlowSample) -> Bool {
+        isSelected = false
         var sample = inferred.completed(sample)
         if let row { sample.isInferredEgress = row.isInferredEgress }
         let source = sample.portOrDataSource
@@ -110,6 +112,7 @@ private struct EvidenceCollector: DatagramVisitor {
         guard let agent, agent.admits(source), portClass == nil || agent.portClass(source) == portClass,
             request.source.map({ $0 == .numbered(source) }) ?? true
         else { return false }
+        isSelected = true
         let id = ObservationPoint(agent: agent.address, source: source, isIngress: sample.direction == .ingress)
         // Where the query selects only some ports, the switch at the other end of a link may not count its packets.
         let hasAllPorts = portClass == nil && request.source == nil && !agent.isRestricted
@@ -140,6 +143,8 @@ private struct EvidenceCollector: DatagramVisitor {
     }
 
     mutating func endFlowSample(in datagram: RawSpan) {
+        // The decoder also ends the samples whose records it has skipped.
+        guard isSelected else { return }
         // Downsampling selects whole datagrams, so a flow's samples in one of them are not independent evidence.
         let isIndependent = weight == 1 || !earlier.suffix(16).contains(observation)
         if weight > 1, isIndependent { earlier.append(observation) }

@@ -6,7 +6,15 @@ internal import Queries
 extension HistoryCoordinator {
     /// - Throws: `QueryError` for an invalid query, and ``HistoryError``.
     package func usage(_ query: UsageQuery) async throws -> PortUsage {
-        try query.validate()
+        guard (1...UsageQuery.countMax).contains(query.count) else {
+            throw QueryError("n must be between 1 and \(UsageQuery.countMax)")
+        }
+        guard query.interval.count <= UsageQuery.lengthMax else {
+            throw QueryError("the interval is too long; the limit is \(UsageQuery.daysMax) days")
+        }
+        guard (query.step ?? 0).isMultiple(of: PortHour.slotLength) else {
+            throw QueryError("step must be a multiple of 5m")
+        }
         let entire = try Steps(query.interval, step: nil)
         let steps = try query.step.map { try Steps(query.interval, step: $0) }
         let survey = SurveyRequest(agents: query.agents, interval: query.interval, reading: .usage, needsNames: true)
@@ -18,20 +26,6 @@ extension HistoryCoordinator {
                 guard let readable = plan.excluding(run.report.unreadable) else { return result }
                 plan = readable
             }
-        }
-    }
-}
-
-extension UsageQuery {
-    package func validate() throws {
-        guard (1...UsageQuery.countMax).contains(count) else {
-            throw QueryError("n must be between 1 and \(UsageQuery.countMax)")
-        }
-        guard interval.count <= UsageQuery.lengthMax else {
-            throw QueryError("the interval is too long; the limit is \(UsageQuery.daysMax) days")
-        }
-        guard (step ?? 0).isMultiple(of: PortHour.slotLength) else {
-            throw QueryError("step must be a multiple of 5m")
         }
     }
 }
