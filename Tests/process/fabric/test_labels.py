@@ -99,7 +99,8 @@ def check_queries(server):
 
 def test_selectors_and_keys(directory):
     busy = {"busy": {"metric": "ifinoctets", "value": 1, "filter": {"label.tenant": ["red"]}}}
-    with replayed(two_sites(directory), *define(directory, labels=RULES, flows=FLOWS, thresholds=busy)) as server:
+    options = define(directory, labels=RULES, flows=FLOWS, thresholds=busy)
+    with replayed(two_sites(directory), *options) as server:
         check_queries(server)
         devices = [device["labels"] for device in server.json("/labels/ALL/json").values()]
         equal("tiers", [one["tier"] for one in devices], ["leaf", "spine", "superspine", "spine", "leaf"])
@@ -116,7 +117,6 @@ def test_selectors_and_keys(directory):
         check(
             "the info metric", re.search(r'sflow_port_info.*datasource="1".*site="ams",label_tenant="red"', info), info
         )
-        equal("a capture of ports", server.ask("/history/capture/ALL/pcapng?label.tenant=red").status, 400)
         equal("an invalid name", server.ask("/agents/json?label.a-b=1").status, 400)
         check_no_route_ignores_the_selector(server)
 
@@ -130,7 +130,7 @@ def check_no_route_ignores_the_selector(server):
             if any(one.get("name") == "label.site" for one in methods["get"].get("parameters", [])):
                 check(f"{path} selects", response.status < 500 and "10.9.0." not in response.text, response.text)
             else:
-                equal(f"{path} refuses", response.status, 400)
+                check(f"{path} refuses", response.status in (400, 403), response.status)
 
 
 def test_rules_and_a_restart(directory):

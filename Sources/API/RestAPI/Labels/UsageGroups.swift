@@ -43,6 +43,7 @@ struct UsageGroups {
             max(row.total.input[query.ranking] ?? -.infinity, row.total.output[query.ranking] ?? -.infinity)
         }
         let top = rows.ordered { (rank($1.row), $0.value) < (rank($0.row), $1.value) }.prefix(query.count)
+        usage.portCount = nil
         usage.rows = top.map(\.row)
         groups = top.map { ($0.value, $0.portCount) }
     }
