@@ -249,6 +249,12 @@ let package = Package(
         module(
             "Services/RecordStorage", ["Bytes", "Clocks", "ClusterStore", "DataFiles", "JSON", "Supervision", logging],
             common + requests),
+        module(
+            "Services/NetBox",
+            [
+                "ActiveDefinitions", "Bytes", "Clocks", "DataFiles", "Definitions", "FabricHealth", "JSON", "Labels", "Monitors",
+                "NetworkModel", "NetworkTopology", "OutboundHTTP", "ShardEngine", "Supervision",
+            ], common + requests),
         module("Services/TopologyImport", ["Bytes", "JSON", "NetworkTopology", "YAML"], pure + requests),
         module(
             "Services/SNMPPolling",
@@ -270,7 +276,7 @@ let package = Package(
                 "ActiveDefinitions", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes", "Capture", "Clocks", "ClusterLeadership",
                 "Daemon", "DataFiles", "Definitions", "EventLogs", "ExactStatistics", "FabricHealth", "FlowExport", "FlowLanguage",
                 "GPUJobs", "History", "HTTPRouter", "Ingest", "JSON", "Labels", "Membership", "Monitors", "NetworkModel", "NetworkTopology",
-                "Notifications",
+                "NetBox", "Notifications",
                 "OutboundHTTP", "Packets", "Protection", "ProtectionService", "Queries", "QueryDistribution", "RecordStorage", "SFlow",
                 "ShardEngine", "SNMP", "SNMPPolling", "Supervision", "Timestamps", "TopologyImport", "Transport", "Workloads",
                 "WorkloadService", nioCore, logging,
@@ -312,7 +318,7 @@ let package = Package(
                 "ClusterLeadership", "ClusterRPC", "ClusterStore", "CSocket", "DataFiles", "DatagramForwarding", "Datagrams", "Definitions",
                 "Diagnosis", "EventLogs", "FabricHealth", "FlowExport", "FlowLanguage", "History", "HistoryStorage", "Labels", "ObjectStorage",
                 "HTTPRouter", "Ingest",
-                "JSON", "Membership", "Monitors", "NetworkTopology", "Notifications", "OutboundHTTP", "Prometheus",
+                "JSON", "Membership", "Monitors", "NetBox", "NetworkTopology", "Notifications", "OutboundHTTP", "Prometheus",
                 "ProtectionService", "Queries", "QueryDistribution", "RecordStorage", "Resolver", "RestAPI", "ScriptRuntime", "Secrets",
                 "Settings", "SFlow", "ShardEngine", "Simulator", "SNMP", "SNMPPolling", "Supervision", "Timestamps", "Transport", "WebUI",
                 "Wire", "Worker", "Workloads", "WorkloadService", "YAML", nioCore, nioPosix, logging,

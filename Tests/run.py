@@ -48,6 +48,7 @@ TYPED = [
     "deploy/sbom.py",
     "deploy/tarball/lower_glibc.py",
     "Tests/Load",
+    "Tests/NetBox",
     "Tests/Networks",
     "Tests/Releases",
     "Tests/process/weirtest/compatibility",

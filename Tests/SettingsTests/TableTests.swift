@@ -8,7 +8,9 @@ import Testing
     static let inFiles = table.settings.filter { $0.scope == .everywhere }
 
     @Test func everyKeyIsInTheTableOnce() {
-        let keys: [Any] = [SettingKeys.shared, SecurityKeys.shared, SNMPKeys.shared, GPUSimulationKeys.shared, WorkloadKeys.shared]
+        let keys: [Any] = [
+            SettingKeys.shared, SecurityKeys.shared, SNMPKeys.shared, GPUSimulationKeys.shared, WorkloadKeys.shared, NetBoxKeys.shared,
+        ]
         let members = keys.reduce(0) {
             $0 + Mirror(reflecting: $1).children.count
         }

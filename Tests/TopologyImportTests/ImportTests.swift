@@ -56,7 +56,9 @@ private let malformed: [(text: String, error: String)] = [
     (Files.containerlab + " - [", "line 14: "),
     (Files.lldp, "add node=NAME"),
     (String(Files.lldp.prefix(200)), "line "),
-    (#"{"links":{}}"#, "/topology/json"),
+    (#"{"links":{}}"#, "found no links"),
+    (#"{"links":[]}"#, "links: expected an object"),
+    (#"{"cables":{}}"#, "/topology/json"),
     ("PK\u{3}\u{4}\0\0\0", "not text"),
     (Files.netBoxAPI.replacing(#""next": null"#, with: #""next": "page 2""#), "only one page"),
 ]

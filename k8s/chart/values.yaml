@@ -59,6 +59,12 @@ bucket:
   # An existing Secret whose key `credentials` is an AWS credentials file. Or pass the AWS variables in the role's `env`.
   secret: ""
 
+# A NetBox that supplies labels and cables. Further `netbox.*` options go into `settings`.
+netbox:
+  url: ""
+  # An existing Secret whose key `token` is an API token.
+  secret: ""
+
 # Names of existing Secrets.
 secrets:
   # Key `users`, as written by `weir user add`. Enables authentication.

@@ -5,12 +5,12 @@ internal import Labels
 package import Transport
 
 package struct RouteRequest: Sendable {
-    package let http: HTTPRequest
+    package var http: HTTPRequest
     package let caller: Caller
     /// Values of the route's `{parameters}`.
     private let parameters: [String: String]
     /// The query's `name=value` pairs in order, except those of the label selector.
-    package let query: [(name: String, value: String)]
+    package var query: [(name: String, value: String)]
     /// Those of the form `label.site=ams1`.
     package let labelParameters: [(name: String, value: String)]
     /// Notes for the client that accompany the answer.

@@ -23,7 +23,8 @@ extension AlertService {
         let storage = gauge(
             "sflow_history_storage_up", of: .historyStorage, label: "storage",
             help: "0 while the history's disk or bucket fails on any node.")
-        return workloads + storage
+        let netBox = gauge("sflow_netbox_up", of: .netBox, label: "url", help: "0 while the import from NetBox fails.")
+        return workloads + storage + netBox
     }
 
     /// - Parameter destinations: those that are defined. They start at 0, so that a first failure is an increase.

@@ -71,6 +71,7 @@ package enum ExportRoutes {
         Route.Parameter("value", "Value to measure.", example: "bytes", isRequired: true),
         Route.Parameter("label", "Label names for the keys, by position; defaults to the key name.", example: "src,dst"),
         Route.Parameter("filter", "Filter that selects the samples to count.", example: "ipprotocol=6"),
+        Route.Parameter.match,
         Route.Parameter("n", "Number of flows per data source (default 10).", example: "20"),
         Route.Parameter("t", "Smoothing time in seconds (default 15).", example: "2"),
         Route.Parameter("dropped", "`true` counts discarded packets instead.", example: "true"),

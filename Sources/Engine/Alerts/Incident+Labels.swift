@@ -13,9 +13,19 @@ extension AlertLocation {
 extension AlertCondition {
     private var ends: [AlertLocation] { [location, peer].compactMap(\.self) }
 
-    /// nil unless it is an attack.
+    /// Precedes the names of the labels that all data sources of an aggregate have.
+    package static let scopePrefix = "scope_"
+
+    /// nil unless it is an attack, or an aggregate that selects by labels.
     func targetLabels(in table: LabelTable) -> LabelSet? {
-        labels["target"].flatMap { AddressPrefix($0) }.map { table.labels(ofAddress: $0.address) }
+        if let target = labels["target"].flatMap({ AddressPrefix($0) }) {
+            return table.labels(ofAddress: target.address)
+        }
+        var scope = LabelSet()
+        for (name, value) in labels where name.hasPrefix(Self.scopePrefix) {
+            scope[String(name.dropFirst(Self.scopePrefix.count))] = value
+        }
+        return scope.isEmpty ? nil : scope
     }
 
     /// Empty if it has no location.

@@ -43,14 +43,14 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
                     IPFIX supports the values `bytes` and `frames` and the keys macsource, macdestination, ethernetprotocol, vlan, \
                     priority, ipprotocol, ipsource, ipdestination, ip6source, ip6destination, ip6nexthdr, tcpsourceport, \
                     tcpdestinationport, udpsourceport, udpdestinationport, inputifindex and outputifindex (0 if there is no single \
-                    interface).
+                    interface). `match` is a filter in the style of tcpdump, which is translated and stored as part of `filter`.
                     """,
                 schema: """
                     {"type":"object","required":["value"],"properties":{"keys":{"type":"string"},"value":{"type":"string"},\
                     "values":{"type":"string"},"filter":{"type":"string"},"n":{"type":"integer"},"t":{"type":"number"},\
                     "dropped":{"type":"boolean"},"fs":{"type":"string"},"log":{"type":"boolean"},"flowStart":{"type":"boolean"},\
                     "activeTimeout":{"type":"number"},"ipfixCollectors":{"type":"array","items":{"type":"string"}},\
-                    "aggMode":{"type":"string"}},"example":{"keys":"ipsource,ipdestination","value":"bytes"}}
+                    "aggMode":{"type":"string"},"match":{"type":"string"}},"example":{"keys":"ipsource,ipdestination","value":"bytes"}}
                     """)
         case .threshold:
             KindDescriptor(
@@ -61,11 +61,13 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
                 details: """
                     An event is raised when `metric` exceeds `value` on a data source that matches `filter`; with `byFlow`, once per flow. \
                     The threshold re-arms after the metric has stayed at or below `value` for `timeout` seconds. `notify` names the \
-                    destinations of alerts, which fire when the threshold has been exceeded for `duration` seconds.
+                    destinations of alerts, which fire when the threshold has been exceeded for `duration` seconds. With `aggMode`, a \
+                    mode of `/activeflows` or a statistic of `/metric`, it applies to one value for all matching data sources.
                     """,
                 schema: """
                     {"type":"object","required":["metric","value"],"properties":{"metric":{"type":"string"},"value":{"type":"number"},\
                     "filter":{"type":"object","additionalProperties":{"type":"array","items":{"type":"string"}}},\
+                    "aggMode":{"type":"string"},\
                     "byFlow":{"type":"boolean"},"timeout":{"type":"number"},"notify":{"type":"array","items":{"type":"string"}},\
                     "duration":{"type":"number"},"severity":{"type":"string","enum":["info","warning","critical"]}},\
                     "example":{"metric":"ifinutilization","value":80,"filter":{"ifspeed":["1000000000"]}}}

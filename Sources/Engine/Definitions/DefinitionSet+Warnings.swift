@@ -14,6 +14,9 @@ package struct NameScope {
 
 extension ThresholdDefinition {
     package func warnings(in scope: NameScope) -> [DefinitionWarning] {
+        if let error = aggregationError(isFlow: scope.set.flows[metric] != nil) {
+            return [DefinitionWarning(error, isRefusal: true)]
+        }
         // `agent` selects by address.
         let names =
             [("metric", metric)]

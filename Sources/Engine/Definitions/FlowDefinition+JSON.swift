@@ -6,6 +6,7 @@ package import JSON
 extension FlowDefinition: DefinitionValue {
     static let members = [
         "keys", "value", "values", "filter", "n", "t", "dropped", "fs", "log", "flowStart", "activeTimeout", "ipfixCollectors", "aggMode",
+        "match",
     ]
 
     /// Parses a request body. `n`, `t` and `activeTimeout` are clamped to their limits.
@@ -13,7 +14,8 @@ extension FlowDefinition: DefinitionValue {
         let members = try MemberReader(
             json, at: "", what: "an object such as {\"keys\":\"ipsource\",\"value\":\"bytes\"}")
         members.warnAboutOthers(than: FlowDefinition.members, knownElsewhere: ThresholdDefinition.members, &warnings)
-        let filter = try members.text("filter") ?? ""
+        var filter = try members.text("filter") ?? ""
+        if let match = try members.text("match") { filter = try MatchExpression(match).filter(and: filter, &warnings) }
         self.init(
             keys: try members.list("keys", countMax: FlowLimits.keys),
             value: try members.requiredText("value", meaning: "the value to measure, such as \"bytes\" or \"frames\""),

@@ -28,12 +28,12 @@ package struct MuteDefinition: DefinitionValue {
         "ecmp_imbalance", "lag_imbalance", "miscabling", "sampling_mismatch", "collector_down", "ddos_attack",
         "threshold",
         "hash_collision", "rail_mismatch", "job_stalled", "job_slowed", "workload_source_down",
-        "history_storage_failing",
+        "history_storage_failing", "netbox_failing",
     ]
     /// For kinds that are newer than mutes: the first version of the node protocol whose coordinators accept them.
     private static let protocolVersions = [
         "workload_source_down": 6, "subagent_silent": 6, "sampling_stopped": 6, "counter_mismatch": 6,
-        "history_storage_failing": 6,
+        "history_storage_failing": 6, "netbox_failing": 6,
     ]
 
     private static let listNames = ["switches", "ports", "kinds"]

@@ -34,6 +34,8 @@ package struct ThresholdDefinition: DefinitionValue, Hashable {
     /// How long the metric must exceed `value` before an alert fires; events are not delayed. Unit: seconds.
     package private(set) var duration = 0.0
     package private(set) var severity = AlertSeverity.warning
+    /// nil if it applies to each data source.
+    package private(set) var aggregation: Aggregation?
 
     /// One year: ample, and far below the limit of 64-bit nanoseconds.
     static let timeoutSecondsMax = 31_536_000.0
@@ -50,7 +52,7 @@ package struct ThresholdDefinition: DefinitionValue, Hashable {
 }
 
 extension ThresholdDefinition {
-    static let members = ["metric", "value", "filter", "byFlow", "timeout", "notify", "duration", "severity"]
+    static let members = ["metric", "value", "filter", "byFlow", "timeout", "notify", "duration", "severity", "aggMode"]
 
     /// Parses a request body.
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
@@ -73,6 +75,7 @@ extension ThresholdDefinition {
         self.init(
             metric: metric, value: value, filter: try ThresholdDefinition.readFilter(members),
             byFlow: try members.flag("byFlow") ?? false, timeout: timeout > 0 ? timeout : nil)
+        aggregation = try members.choice("aggMode")
         notify = try members.list("notify", countMax: 16)
         // Earlier releases ignored these members, so scripts may use them for their own purposes.
         guard !notify.isEmpty else { return }
@@ -140,6 +143,7 @@ extension ThresholdDefinition {
         object.set("value", .number(value))
         object.set("byFlow", .bool(byFlow))
         object.set("timeout", .number(timeout ?? 0))
+        if let aggregation { object.set("aggMode", .string(aggregation.rawValue)) }
         if !notify.isEmpty {
             object.set("notify", .array(notify.map(JSONValue.string)))
             object.set("duration", .number(duration))

@@ -12,11 +12,12 @@ package final class ActiveThresholds: Sendable {
 
     package init(catalogue: Catalogue) { self.catalogue = catalogue }
 
-    /// - Returns: all thresholds, sorted by name.
+    /// - Returns: those that apply to single data sources, sorted by name.
     package func update(to definitions: PersistentDictionary<String, ThresholdDefinition>) -> [ActiveThreshold] {
         state.withLock { state in
             for name in definitions.changedKeys(since: state.definitions).ordered() {
-                state.active[name] = definitions[name].map { ActiveThreshold(name: name, $0, in: catalogue) }
+                let ofSources = definitions[name].flatMap { $0.aggregation == nil ? $0 : nil }
+                state.active[name] = ofSources.map { ActiveThreshold(name: name, $0, in: catalogue) }
             }
             state.definitions = definitions
             return state.active.values

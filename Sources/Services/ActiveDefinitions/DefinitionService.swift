@@ -98,6 +98,13 @@ package actor DefinitionService {
         }
     }
 
+    /// Makes a change that was derived from the definitions, unless another one has outdated it meanwhile.
+    package func apply(_ change: DefinitionChange, if holds: @escaping @Sendable (DefinitionSet) -> Bool) async throws {
+        try await inTurn { service in
+            if holds(service.current) { try await service.make([change])[0].get() }
+        }
+    }
+
     /// Puts everything in a document in force beside what there is, or nothing if a part of it is not possible, or a
     /// probable mistake. Throws the same as for a single change.
     package func apply(_ document: DefinitionDocument, by script: String? = nil) async throws {

@@ -10,13 +10,21 @@ package struct Dependency: Sendable {
     package enum Kind: String, CaseIterable, Sendable {
         case workloadSource = "workload_source_down"
         case historyStorage = "history_storage_failing"
+        case netBox = "netbox_failing"
 
-        fileprivate var label: String { self == .workloadSource ? "workloadSource" : "storage" }
+        fileprivate var label: String {
+            switch self {
+            case .workloadSource: "workloadSource"
+            case .historyStorage: "storage"
+            case .netBox: "netbox"
+            }
+        }
 
         fileprivate func failure(of name: String) -> String {
             switch self {
             case .workloadSource: "Failed to update workload names from \(name)"
             case .historyStorage: "The history's \(name) is failing"
+            case .netBox: "Failed to import from NetBox at \(name)"
             }
         }
     }

@@ -44,7 +44,8 @@ struct MissingDefinitions: Sendable {
         guard set.hasAlertingThreshold(name) else { return "destinations of threshold \(name)" }
         if let flow = set.flows[metric] { return find(for: flow) }
         let isCounter = !queries.catalogue.columns(named: MetricName(metric, in: queries.catalogue).name).isEmpty
-        if isCounter { return nil }
+        // An aggregate without a value does not recover anyway.
+        if isCounter || set.thresholds[name]?.aggregation != nil { return nil }
         // Only a value distinguishes an agent's custom metric from a lost flow.
         let rows = await MetricRows(metric, at: locations, queries, at: instant)
         let isReported = locations.contains { rows?.reading(at: $0) != nil }

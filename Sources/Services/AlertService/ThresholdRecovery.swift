@@ -23,11 +23,12 @@ struct ThresholdRecovery: Sendable {
     private var report: FabricReport { observation.report }
 
     func recoveries(of symptoms: [Symptom]) async -> [Symptom.Key: Recovery] {
-        let isFlow = observation.set.flows[threshold.metric] != nil
-        guard isComplete || !isFlow && threshold.timeout == nil else { return [:] }
+        // Flows and aggregates have no row whose value could be read.
+        let lacksRows = observation.set.flows[threshold.metric] != nil || threshold.aggregation != nil
+        guard isComplete || !lacksRows && threshold.timeout == nil else { return [:] }
         let agents = symptoms.map { $0.condition.location.agent.flatMap { IPAddress($0) } }
         let rows =
-            isFlow
+            lacksRows
             ? nil
             : await MetricRows(
                 threshold.metric, at: symptoms.map(\.condition.location), queries, at: observation.instant)
@@ -37,7 +38,7 @@ struct ThresholdRecovery: Sendable {
                 found[symptom.key] = Recovery(at: now, because: "the rule was changed")
             } else if let reason = agent.flatMap(report.liveness.retirement) {
                 found[symptom.key] = Recovery(at: now, because: reason)
-            } else if isFlow {
+            } else if lacksRows {
                 found[symptom.key] = report.recovery(ofTraffic: symptom, at: now)
             } else if let agent {
                 found[symptom.key] = rows.flatMap {

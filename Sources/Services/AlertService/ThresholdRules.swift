@@ -6,6 +6,7 @@ internal import Bytes
 internal import Definitions
 internal import EventLogs
 internal import FabricHealth
+internal import Labels
 internal import Monitors
 internal import Queries
 internal import QueryDistribution
@@ -37,6 +38,7 @@ struct ThresholdRules: Sendable {
                 delayed.isEmpty ? [] : try? await queries.gather(ExceededQuery(thresholds: delayed), at: instant)
             )
         }
+        let measured = await fabric.measured
         let states = Dictionary(grouping: (triggered ?? []) + (await fabric.triggered(all)), by: \.threshold)
         let above = Dictionary(
             grouping: (exceeded ?? []) + (await fabric.triggered(all, onlyExceeded: true)), by: \.threshold)
@@ -49,6 +51,8 @@ struct ThresholdRules: Sendable {
             var rule = AlertRule(
                 .threshold, name: name, destinations: Dictionary(known.map { ($0, .info) }, uniquingKeysWith: { $1 }))
             (rule.duration, rule.isComplete) = (Int64(threshold.duration * 1e9), isComplete)
+            let isUnknown = threshold.aggregation != nil && !measured.contains(name)
+            if isUnknown { rule.isComplete = false }
             let active = delayed.contains(name) ? Set((above[name] ?? []).map { id($0.place, $0.flowKey) }) : nil
             var current: Set<String> = []
             var found = states[name] ?? []
@@ -59,6 +63,8 @@ struct ThresholdRules: Sendable {
                 let id = id(state.place, state.flowKey)
                 var condition = condition(id, of: threshold, at: state.place, flowKey: state.flowKey)
                 condition.isExpiring = active?.contains(id) == false
+                condition.isStale = isUnknown
+                condition.isUnconfirmed = isUnknown
                 if !condition.isExpiring { current.insert(id) }
                 rule.conditions.append(condition)
             }
@@ -97,6 +103,13 @@ struct ThresholdRules: Sendable {
     {
         var labels = place == .fabric ? [:] : ["agent": "\(place.agent)", "dataSource": "\(place.source)"]
         (labels["metric"], labels["flowKey"]) = (threshold.metric, flowKey)
+        for term in threshold.filter where place == .fabric && term.patterns.count == 1 {
+            let value = term.patterns[0]
+            guard let name = LabelSelector.labelName(in: term.name), !value.isEmpty, !value.contains("*") else {
+                continue
+            }
+            labels[AlertCondition.scopePrefix + name] = value
+        }
         return AlertCondition(id: id, scope: labels["agent"] ?? "", severity: threshold.severity, labels: labels)
     }
 }

@@ -255,6 +255,10 @@ package actor ClusterDefinitions: DefinitionKeeper {
         if !allNodesSupport(LabelSelector.protocolVersion), set.only(.threshold).usesLabels(since: checked) {
             throw StoreError(.needsUpgrade, "a node runs an earlier release, which lacks labels in thresholds; upgrade it first")
         }
+        let addsAggregate = set.thresholds.changedKeys(since: checked.thresholds).contains { set.thresholds[$0]?.aggregation != nil }
+        if addsAggregate, !allNodesSupport(ThresholdDefinition.Aggregation.protocolVersion) {
+            throw StoreError(.needsUpgrade, "a node runs an earlier release, which lacks aggMode in thresholds; upgrade it first")
+        }
         checked = set
     }
 

@@ -2,6 +2,7 @@
 // permission check, and decides by the route, not by the spelling of the path.
 
 internal import ClusterRPC
+internal import Definitions
 internal import Labels
 package import Transport
 
@@ -29,8 +30,10 @@ package struct LeaderForwarding: Sendable {
         let node = node()
         let isInformed = await node?.isInformed ?? false
         let isLeaderRequired = request.method != "GET" || needsLeader(route) || usesLabels || !isInformed
-        // The leader has the stored counting rules. Without it, they are inferred here.
-        let isLeaderPreferred = request.query?.lowercased().contains("aggmode=dedup") ?? false
+        // The leader has the stored counting rules and the names of hosts. Without it, they are inferred here.
+        let query = request.query?.lowercased() ?? ""
+        let usesMatch = query.split(separator: "&").contains { $0.hasPrefix("match=") }
+        let isLeaderPreferred = query.contains("aggmode=dedup") || usesMatch
         guard isLeaderRequired || isLeaderPreferred, await node?.leader == nil else { return nil }
         guard let client = await node?.leaderClient else {
             guard isLeaderRequired else { return nil }
@@ -43,6 +46,11 @@ package struct LeaderForwarding: Sendable {
             if usesLabels, stream.protocolVersion < LabelSelector.protocolVersion {
                 stream.finish()
                 return errorResponse(503, "the leader runs an earlier release, which has no labels; upgrade it")
+            }
+            if usesMatch, stream.protocolVersion < MatchExpression.protocolVersion {
+                stream.finish()
+                guard isLeaderRequired else { return nil }
+                return errorResponse(503, "the leader runs an earlier release, which ignores match; upgrade it")
             }
             try await stream.send(ForwardedRequest(request))
             stream.finish()
@@ -75,7 +83,7 @@ package struct LeaderForwarding: Sendable {
             "/protection/mitigations",
             "/prometheus/protection/", "/scripts/", "/script/", "/forwarding/", "/tenant/", "/snmp/",
             "/alerts/", "/notification/", "/incidents/", "/inventory/", "/workload/", "/workloads/",
-            "/fabric/", "/prometheus/fabric/", "/topology/discovered/",
+            "/fabric/", "/prometheus/fabric/", "/topology/discovered/", "/netbox/",
             "/label/", "/labels/", "/prometheus/labels/",
         ]
         // Scripts run beside the leader; the pages of their applications are everywhere.

@@ -1,22 +1,37 @@
-// Thresholds on fabric-wide flows. No shard knows their value, so coordinators poll it. Followers do so too, without
-// generating events: they serve `/triggered`, and after a failover they know which events the former leader has
-// generated.
+// Thresholds with `aggMode`, and those on fabric-wide flows. No shard knows their value, so coordinators poll it.
+// Followers do so too, without generating events: they serve `/triggered`, and after a failover they know which events
+// the former leader has generated.
 
 internal import Bytes
 internal import Clocks
-internal import Definitions
+package import Definitions
 package import EventLogs
 internal import FlowLanguage
 package import Queries
 package import QueryDistribution
 package import ShardEngine
 package import Supervision
+internal import Synchronization
 
 package actor FabricThresholds {
+    package struct Value: Sendable {
+        let number: Double
+        var flowKey: String?
+        /// Those of the flow's `values`.
+        var others: [Double] = []
+
+        package init(_ number: Double) { self.number = number }
+    }
+
+    /// Returns the largest value first, or nil if the metric is unknown.
+    package typealias Aggregator = @Sendable (ThresholdDefinition, Instant) async throws -> [Value]?
+
     /// The triggered states of one threshold. A change of either definition resets them.
     private struct ThresholdState {
         let threshold: ThresholdDefinition
-        let flow: FlowDefinition
+        let flow: FlowDefinition?
+        /// Whether the latest aggregate was computed from all shards.
+        var isMeasured = false
         /// By flow key; the only key is nil without `byFlow`.
         var states: [String?: State] = [:]
     }
@@ -32,12 +47,14 @@ package actor FabricThresholds {
     private let events: EventLog
     private let leader: LeaderStatus
     private let logEvents: @Sendable ([ThresholdEvent]) async -> Void
+    private let aggregator = Mutex<Aggregator?>(nil)
     private var watches: [String: ThresholdState] = [:]
     /// The definitions that `watches` were derived from.
     private var followed = (DefinitionSet.empty.flows, DefinitionSet.empty.thresholds)
     /// Whether the last events were this coordinator's to log. Then the log has none that it does not know.
     private var wasLeading = false
 
+    private static let aggregatesPause = Duration.seconds(2)
     /// Per threshold. Beyond it, flows that are below the level re-arm before their timeout.
     private static let statesMax = 100_000
     /// How much earlier the leader may have seen the same crossing. Unit: nanoseconds.
@@ -59,10 +76,54 @@ package actor FabricThresholds {
         }
     }
 
+    /// These take a query each, which may scan the history, so they have a slower job of their own.
+    package nonisolated var aggregatesJob: Job {
+        var job = Job("aggregate-thresholds", every: Self.aggregatesPause, .followsData) {
+            try await self.evaluateAggregates(on: $0)
+        }
+        // Many thresholds take at most a quarter of the time.
+        job.pause = { max(Self.aggregatesPause, ($0.lastDuration ?? .zero) * 3) }
+        return job
+    }
+
+    package nonisolated func computeAggregates(with aggregator: @escaping Aggregator) {
+        self.aggregator.withLock { $0 = aggregator }
+    }
+
+    /// The thresholds with `aggMode` whose value is known. Nothing shows that the others have recovered.
+    package var measured: Set<String> { Set(watches.filter(\.value.isMeasured).keys) }
+
+    private func evaluateAggregates(on clock: JobClock) async throws {
+        follow(queries.definitions())
+        guard let aggregator = aggregator.withLock({ $0 }) else { return }
+        var failure: JobError?
+        let aggregates = watches.filter { $0.value.threshold.aggregation != nil }
+        for (name, watch) in aggregates.ordered(by: { $0.key < $1.key }) {
+            let instant = Instant(nanoseconds: clock.dataTime())
+            let completeness = Completeness()
+            var values: [Value]?
+            do {
+                values = try await Completeness.$current.withValue(completeness) {
+                    try await aggregator(watch.threshold, instant)
+                }
+            } catch {
+                failure = JobError("cannot evaluate the threshold \(name): \(error)")
+            }
+            guard watches[name]?.threshold == watch.threshold, watches[name]?.flow == watch.flow else { continue }
+            let isComplete = completeness.share?.isComplete ?? true
+            watches[name]?.isMeasured = values != nil && isComplete
+            guard let values, isComplete || watch.threshold.aggregation?.growsWithSources == true else { continue }
+            update(name, values, isComplete: isComplete, at: instant.nanoseconds)
+        }
+        await report()
+        if let failure { throw failure }
+    }
+
     private func evaluate(at instant: Instant) async {
         follow(queries.definitions())
         guard !watches.isEmpty else { return }
-        for (flow, watching) in Dictionary(grouping: watches.mapValues(\.threshold), by: \.value.metric) {
+        let ofFlows = watches.mapValues(\.threshold).filter { $0.value.aggregation == nil }
+        for (flow, watching) in Dictionary(grouping: ofFlows, by: \.value.metric) {
             let query = ActiveFlowsQuery(
                 agents: .all, flow: flow,
                 maxFlows: watching.contains { $0.value.byFlow } ? ActiveFlowsQuery.maxFlowsMax : 1,
@@ -71,8 +132,8 @@ package actor FabricThresholds {
             let found = try? await Completeness.$current.withValue(completeness) {
                 try await queries.activeFlows(query, at: instant)
             }
-            guard let found else { continue }
-            for (name, _) in watching {
+            guard let found = found?.thresholdValues else { continue }
+            for (name, threshold) in watching where watches[name]?.threshold == threshold {
                 update(name, found, isComplete: completeness.share?.isComplete ?? true, at: instant.nanoseconds)
             }
         }
@@ -99,28 +160,29 @@ package actor FabricThresholds {
         guard followed != (set.flows, set.thresholds) else { return }
         let before = watches
         watches = [:]
-        for (name, threshold) in set.thresholds where threshold.filter.isEmpty {
-            guard let flow = set.flows[threshold.metric], flow.isFabricWide else { continue }
+        for (name, threshold) in set.thresholds {
+            let flow = set.flows[threshold.metric]
+            let isOfFabricWideFlow = threshold.filter.isEmpty && flow?.isFabricWide == true
+            guard isOfFabricWideFlow || threshold.aggregation != nil else { continue }
             let known = before[name].flatMap { $0.threshold == threshold && $0.flow == flow ? $0 : nil }
             watches[name] = known ?? ThresholdState(threshold: threshold, flow: flow)
         }
     }
 
     /// - Parameter isComplete: a partial sum is a lower bound, so it can trigger a threshold but not re-arm it.
-    private func update(_ name: String, _ found: ActiveFlows, isComplete: Bool, at now: Int64) {
+    private func update(_ name: String, _ values: [Value], isComplete: Bool, at now: Int64) {
         guard var watch = watches.removeValue(forKey: name) else { return }
         defer { watches[name] = watch }
         let threshold = watch.threshold
         let timeout = Int64((threshold.timeout ?? 0) * 1e9)
         var above: Set<String?> = []
-        for flow in found.flows.prefix(threshold.byFlow ? .max : 1) where flow.value > threshold.value {
-            let text = found.keyText(flow)
-            let key = threshold.byFlow ? text : nil
+        for value in values.prefix(threshold.byFlow ? .max : 1) where value.number > threshold.value {
+            let key = threshold.byFlow ? value.flowKey : nil
             above.insert(key)
             let event = ThresholdEvent(
-                time: now, threshold: name, metric: threshold.metric, level: threshold.value, value: flow.value,
+                time: now, threshold: name, metric: threshold.metric, level: threshold.value, value: value.number,
                 agent: Place.fabric.agent,
-                source: Place.fabric.source, flowKey: text, values: flow.tally.best?.values ?? [])
+                source: Place.fabric.source, flowKey: value.flowKey, values: value.others)
             watch.states[key, default: State(pending: event)].belowSince = nil
         }
         let isFull = watch.states.count > FabricThresholds.statesMax
@@ -151,5 +213,16 @@ package actor FabricThresholds {
             }
         }
         await logEvents(due.ordered { ($0.threshold, $0.flowKey ?? "") < ($1.threshold, $1.flowKey ?? "") })
+    }
+}
+
+extension ActiveFlows {
+    package var thresholdValues: [FabricThresholds.Value] {
+        flows.map { flow in
+            var value = FabricThresholds.Value(flow.value)
+            value.flowKey = keyText(flow)
+            value.others = flow.tally.best?.values ?? []
+            return value
+        }
     }
 }

@@ -16,6 +16,7 @@ extension TopologyFile {
         skipsConflicts: Bool = false,
         excluding isExcluded: (String) -> Bool
     ) throws -> JSONValue {
+        if let ownDocument { return try document(of: ownDocument, addingTo: base, excluding: isExcluded) }
         var names = NodeNames(base.nodes.map(\.name))
         var byEnd: [Topology.LinkEnd: Cable] = [:]
         var accepted: [Cable] = []

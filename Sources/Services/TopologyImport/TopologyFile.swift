@@ -21,9 +21,11 @@ struct Cable {
 }
 
 package struct TopologyFile: Sendable {
-    package enum Format: String, CaseIterable, Sendable { case dot, containerlab, lldp, netbox, csv }
+    package enum Format: String, CaseIterable, Sendable { case dot, containerlab, lldp, netbox, csv, weir }
 
     private(set) var cables: [Cable] = []
+    /// A file in Weir's own format has this instead of cables.
+    private(set) var ownDocument: JSONObject?
     /// Whether names are as devices report them, so that one device may appear with and without its domain.
     package internal(set) var hasReportedNames = false
     /// By cause: the first entry that was skipped, and their number.
@@ -60,7 +62,7 @@ package struct TopologyFile: Sendable {
         case .containerlab: try readContainerlab(text)
         case .csv: try readTable(text)
         case .netbox where !isJSON: try readTable(text)
-        case .netbox, .lldp, nil: try readJSON(text, format: format, node: node)
+        case .netbox, .lldp, .weir, nil: try readJSON(text, format: format, node: node)
         }
     }
 
@@ -77,16 +79,12 @@ package struct TopologyFile: Sendable {
         if format == .lldp || format == nil && (json["lldp"] != nil || json.object?.members.first?.value["lldp"] != nil)
         {
             try readLLDP(json, node: node)
+        } else if format != .netbox, json["links"] != nil || json["nodes"] != nil {
+            ownDocument = json.object
         } else if json["results"] != nil || json.object == nil {
             try readNetBox(json)
         } else {
-            throw ImportError(
-                nil,
-                """
-                expected the JSON of lldpctl or of NetBox's /api/dcim/cables/; send Weir's own format to \
-                /topology/json
-                """
-            )
+            throw ImportError(nil, "expected the JSON of /topology/json, of lldpctl or of NetBox's /api/dcim/cables/")
         }
     }
 

@@ -29,6 +29,10 @@ package struct Settings: Sendable {
         value(for: GPUSimulationKeys.shared[keyPath: path])
     }
 
+    package subscript<Value>(dynamicMember path: KeyPath<NetBoxKeys, SettingKey<Value>>) -> Value {
+        value(for: NetBoxKeys.shared[keyPath: path])
+    }
+
     package subscript<Value>(dynamicMember path: KeyPath<WorkloadKeys, SettingKey<Value>>) -> Value {
         value(for: WorkloadKeys.shared[keyPath: path])
     }

@@ -23,6 +23,7 @@ extension SettingsTable {
             SecurityKeys.shared.group,
             SNMPKeys.shared.group,
             WorkloadKeys.shared.group,
+            NetBoxKeys.shared.group,
             SettingGroup(
                 "Applications", keys.appAction, keys.appSource, keys.appsDir, keys.scriptFile, keys.scriptStore,
                 keys.appsSecondsMax,

@@ -53,6 +53,21 @@ def test_merge(server):
     )
 
 
+def test_own_json(server):
+    link = {"node1": "leaf1", "port1": "swp1", "node2": "spine1", "port2": "swp1", "tags": {"circuit": "7"}}
+    own = {"nodes": {"leaf1": {"agent": "10.0.1.1", "ports": {"swp1": {"ifindex": "1"}}}}, "links": {"uplink": link}}
+    server.ask("/topology/json", "PUT", body=json.dumps(own))
+    equal("an export is imported without loss", send(server, server.ask("/topology/json").text).json, own)
+    added = {
+        "nodes": {"leaf1": {"ports": {"swp2": {}}}, "server1": {}},
+        "links": {"moved": link | {"node2": "spine2"}, "host": link | {"port1": "swp2", "node2": "server1"}},
+    }
+    merged = send(server, json.dumps(added), "merge=true&exclude=server*").json
+    own["nodes"]["leaf1"]["ports"]["swp2"] = {}
+    equal("merge and exclude apply", (list(merged["links"]), merged["nodes"]), (["moved"], own["nodes"]))
+    equal("a misspelled member", send(server, '{"nodes":{"a":{}},"linsk":{}}').status, 400)
+
+
 def test_errors(server):
     for body, query, expected in [
         (CSV + "leaf2,swp49,spine1,Ethernet1/1\n", "", "line 7: port"),

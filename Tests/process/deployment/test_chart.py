@@ -143,6 +143,19 @@ def test_scale_in_only_if_no_history_is_lost() -> None:
         assert behavior["scaleDown"].get("selectPolicy") == policy, values
 
 
+def test_netbox() -> None:
+    for mode, role in [("cluster", "weir-coordinator"), ("single", "weir")]:
+        rendered = objects(helm("netbox.url=https://netbox.example,netbox.secret=weir-netbox", f"mode={mode}"))
+        (workload,) = [one for one in rendered.values() if "weir-netbox" in json.dumps(one)]
+        assert workload["metadata"]["name"] == role
+        (container,) = workload["spec"]["template"]["spec"]["containers"]
+        assert {one["name"]: one["value"] for one in container["env"] if "NETBOX" in one["name"]} == {
+            "WEIR_NETBOX": "https://netbox.example",
+            "WEIR_NETBOX_TOKEN_FILE": "/etc/weir/netbox/token",
+        }
+        assert {"name": "netbox", "mountPath": "/etc/weir/netbox", "readOnly": True} in container["volumeMounts"]
+
+
 def test_bucket() -> None:
     bucket = "bucket.url=https://s3.example/history,bucket.region=eu-west-1,bucket.secret=weir-bucket"
     for mode, name in [("cluster", "StatefulSet/weir-worker"), ("single", "Deployment/weir")]:

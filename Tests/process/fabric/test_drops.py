@@ -96,6 +96,36 @@ def test_drops(directory):
     equal("one agent", [place(row) for row in one["ports"]], [("2", "1"), ("2", "3")])
 
 
+def lag_member(port, lag):
+    record = framed(7, bytes(16) + struct.pack(">I4B", lag, *[0x3D] * 4) + bytes(32))
+    return lambda sequence: counters_sample(sequence, 0, port, record)
+
+
+def test_ports_add_up(directory):
+    def events(agent, second):
+        """Each agent drops 240,000 packets."""
+        dropped = [sample(2, 1 << 30 | NO_BUFFER_SPACE, 2)] * 4 * (second > 0)
+        polls = [counters(3, 0, 3000 * second), counters(4, 0, 1000 * second)]
+        if agent == "10.9.0.2":
+            polls += [lag_member(3, 9), lag_member(4, 9), counters(9, 0, 4000 * second)]
+        if agent == "10.9.0.3":
+            dropped = [sample(1, 1 << 30 | ACL, 2)] * 12 * (0 < second <= 20)
+            polls = [counters(1, 12_000 * second)] * (second <= 20)
+        return dropped + polls * (second % 10 == 0)
+
+    cases = {"10.9.0.1": "the samples name no port", "10.9.0.2": "a LAG", "10.9.0.3": "polls cover a third of the time"}
+    sent, sequence = [], 0
+    for second in range(61):
+        for agent in cases:
+            samples = [build(sequence := sequence + 1) for build in events(agent, second)]
+            sent.append((second, agent, datagram(agent, second + 1, *samples, uptime=10**6 + 1000 * second)))
+    with replayed(capture(directory / "drops.pcap", sent)) as server:
+        ports = server.json("/fabric/drops/json")["ports"]
+    for agent, case in cases.items():
+        rates = [port["packetsPerSecond"] for port in ports if port["location"]["agent"] == agent]
+        check(case, abs(sum(rates) / 4000 - 1) < 0.03, rates)
+
+
 def replayed_port(directory, seconds, events, *arguments):
     """One port with 4,000 input discards per second."""
     sent, sequence = [], 0

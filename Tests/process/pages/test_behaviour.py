@@ -3,6 +3,7 @@
 import itertools
 import json
 import socket
+from urllib.parse import quote
 
 import pytest
 from alerts.mail_server import RECIPIENTS, mail_server
@@ -39,6 +40,9 @@ FILTERS = {
     "tcp port 443": "(tcpsourceport=443|tcpdestinationport=443)",
     "udp src port dns and vlan 101": "udpsourceport=53&(vlan=101|(vlansource=101|vlandestination=101))",
     "tcp dst portrange 1-1023 and src net 10.0.0.0/8": "range:[tcpdestinationport]:1:1023=true&ipsource=10.0.0.0/8",
+    "tcp dst port 80 or https or arp": "tcpdestinationport=80|tcpdestinationport=443|ethernetprotocol=2054",
+    "src vlan 10 or 20": "vlansource=10|vlansource=20",
+    "src host 10.0.0.1 or 10.0.0.2": "ipsource=10.0.0.1|ipsource=10.0.0.2",
     "ip6 or arp": "ip6source!=null|ethernetprotocol=2054",
     # The server's own language is unchanged.
     "or:ipsource:ip6source=10.0.0.1,10.0.0.2&!(vlan=null)": None,
@@ -62,15 +66,22 @@ def test_filters_and_search(outage):
     console, server, _ = outage
     console.open()
     for text, expected in FILTERS.items():
-        expanded = console.page.value(
-            f"import('./data/flow-language.js').then(module => module.expandFilter({json.dumps(text)}))"
-        )
+        expanded = server.json(f"/match/json?match={quote(text)}")["filter"]
         equal(f"filter {text}", expanded, expected or text)
         equal(
             "the server accepts it",
             server.ask("/flow/f/json", "PUT", body=json.dumps({"value": "bytes", "filter": expanded})).status,
             204,
         )
+    keys = console.page.value("import('./data/flow-language.js').then(module => [...module.shortKeys])")
+    for name, key in keys:
+        equal(
+            "the server has the console's keys",
+            server.json(f"/match/json?match={name}!%3Dnull")["filter"],
+            key["expression"] + "!=null",
+        )
+    for port, name in console.page.value("import('./data/services.js').then(module => module.services)").items():
+        equal("and its services", server.json(f"/match/json?match=tcp+src+{name}")["filter"], f"tcpsourceport={port}")
     for text, page, selector, expected in [
         ("LEAF2", "switch.html", "#title", "leaf2"),
         ("10.0.1.3", "switch.html", "#title", "leaf3"),

@@ -43,11 +43,7 @@ def what_happened(console, down, silent):
     console.wait_text("#incidents tbody tr", "Changed notification noc")
     done(console, "What happened last night")
     console.click(".chart-tools a", "Alert on this", leads_to="settings.html")
-    equal(
-        "the fabric's total suggests no threshold for one port",
-        console.page.value("document.querySelector('[name=value]').value"),
-        "",
-    )
+    console.wait_text("#preset-note", "all traffic", "counting each packet once")
     console.open(f"port.html?agent={silent['agent']}&ifindex=1&from={int(silent['begin']) - 60_000}&to={silent['end']}")
     equal(
         "a port of a silent switch was not simply up",

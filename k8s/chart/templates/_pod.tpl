@@ -49,6 +49,14 @@ clusterPort.
     {{- $mounts = append $mounts (dict "name" "bucket" "mountPath" "/etc/weir/bucket" "readOnly" true) }}
   {{- end }}
 {{- end }}
+{{- if and $hasAPI ($values.netbox).url }}
+  {{- $_ := set $settings "netbox" $values.netbox.url }}
+  {{- with $values.netbox.secret }}
+    {{- $_ := set $settings "netbox.token.file" "/etc/weir/netbox/token" }}
+    {{- $volumes = append $volumes (dict "name" "netbox" "secret" (dict "secretName" .)) }}
+    {{- $mounts = append $mounts (dict "name" "netbox" "mountPath" "/etc/weir/netbox" "readOnly" true) }}
+  {{- end }}
+{{- end }}
 {{- if and $hasAPI $values.definitions }}
   {{- $_ := set $settings "define" "/etc/weir/definitions/definitions.json" }}
   {{- $_ := set $annotations "checksum/definitions" (toJson $values.definitions | sha256sum) }}

@@ -18,6 +18,7 @@ extension FabricRoutes {
         Route.Parameter("source", "Source IP address or prefix.", example: "10.1.1.1"),
         Route.Parameter("destination", "Destination IP address or prefix.", example: "10.1.0.0/16"),
         Route.Parameter("filter", "A filter as in flow definitions.", example: "ipprotocol=tcp"),
+        Route.Parameter.match,
     ]
 
     static func interval(seconds: Int) -> [Route.Parameter] {
@@ -70,7 +71,7 @@ extension FabricRoutes {
                 "Weir extension. Reasons and flows come from drop notifications and from samples of discarded "
                 + "packets, which requires the history. They are ranked by `packetsPerSecond`, an estimate. The "
                 + "ports' discard counters are means of the same interval, or those of the latest poll without the "
-                + "history, and are omitted with a filter.",
+                + "history, and are omitted with a filter. Each drop is in the `packetsPerSecond` of one port only.",
             queryParameters: FabricRoutes.selection + FabricRoutes.interval(seconds: 60) + [
                 Route.Parameter("agent", "Only the drops of this agent address.", example: "10.0.1.1"),
                 Route.Parameter("maxRows", "Maximum number of ports, and of flows (default 100).", example: "10"),
@@ -97,7 +98,8 @@ extension FabricRoutes {
             return response(
                 .members([
                     "history": traffic.status, "reasons": drops.reasonsJSON,
-                    "ports": drops.portsJSON(inventory, counters: counters ?? [], count: limit),
+                    "ports": drops.portsJSON(
+                        inventory, counters: counters ?? [], seconds: traffic.seconds, count: limit),
                     "flows": drops.flowsJSON(inventory, count: limit),
                 ]))
         }

@@ -173,6 +173,7 @@ package struct HostRoutes: Sendable {
                 Route.Parameter(
                     "filter", "A filter as in flow definitions. Its addresses and ports are swapped for `reverse`.",
                     example: "ipprotocol=tcp"),
+                Route.Parameter.match,
             ] + FabricRoutes.interval(seconds: 60),
             answer: FabricRoutes.object, problems: [400: "invalid parameter", 404: "unknown host name"]
         ) { request in

@@ -30,6 +30,7 @@ struct RecordedTraffic {
         (history, self.interval) = (context.queries.history, interval)
     }
 
+    var seconds: Double { recorded?.seconds ?? 0 }
     var isComplete: Bool { recorded?.hasGaps == false && !isTruncated }
 
     /// nil if the history was not needed.
@@ -114,6 +115,7 @@ struct RecordedTraffic {
                     drop.notifications = Int(UInt32(exactly: flow.total.rounded()) ?? .max)
                 } else {
                     drop.packetsPerSecond = flow.rate ?? 0
+                    drop.variance = drop.packetsPerSecond * drop.packetsPerSecond / Double(max(1, flow.samples))
                 }
                 drops.append(drop)
             }
@@ -127,7 +129,7 @@ struct RecordedTraffic {
                     of: .listed(addresses: unlocated, names: []), count: RecordedTraffic.discardingPorts) ?? []
         }
         return drops.located(outputs: outputs, counters: counters)
-            .estimated(seconds: recorded?.seconds ?? 0, counters: filter == nil ? counters : [])
+            .estimated(seconds: seconds, counters: filter == nil ? counters : [])
     }
 
     /// Of the largest flows, which are those that fill queues.
@@ -158,16 +160,19 @@ struct RecordedTraffic {
             let listed = series.filter { $0.term == term }
             return listed.count == count && listed.last?.mean == 0 ? 0 : nil
         }
-        var ports: [(agent: IPAddress, ifIndex: UInt32, rates: [Double?])] = []
+        var ports: [(agent: IPAddress, ifIndex: UInt32, rates: [Double?], seconds: Double)] = []
         var indices: [IPAddress: [UInt32: Int]] = [:]
         for one in series {
             guard let (agent, ifIndex) = one.port else { continue }
             let index = indices[agent]?[ifIndex] ?? ports.count
-            if index == ports.count { ports.append((agent, ifIndex, unlisted)) }
+            if index == ports.count { ports.append((agent, ifIndex, unlisted, one.seconds)) }
             indices[agent, default: [:]][ifIndex] = index
             ports[index].rates[one.term] = one.mean
         }
-        return ports.map { DiscardRates(agent: $0.agent, ifIndex: $0.ifIndex, input: $0.rates[0], output: $0.rates[1]) }
+        return ports.map {
+            DiscardRates(
+                agent: $0.agent, ifIndex: $0.ifIndex, input: $0.rates[0], output: $0.rates[1], seconds: $0.seconds)
+        }
     }
 
     /// The highest polls of these ports.

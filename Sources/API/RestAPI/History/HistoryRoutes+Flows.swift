@@ -26,6 +26,7 @@ extension HistoryRoutes {
                 "value", "The value, as in a flow definition (default: bytes, or frames with `dropped`).",
                 example: "bytes"),
             Route.Parameter("filter", "Filter expression, as in a flow definition.", example: "ipprotocol=6"),
+            Route.Parameter.match,
             Route.Parameter("dropped", "true counts drop notifications instead of packet samples.", example: "false"),
             Route.Parameter("fs", "Separator of the key's components (default: a comma).", example: ","),
             Route.Parameter(

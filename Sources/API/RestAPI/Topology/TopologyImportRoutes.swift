@@ -24,7 +24,8 @@ package enum TopologyImportRoutes {
                 summary: method == .put ? "Import the topology from a file" : "Equivalent to PUT",
                 details:
                     "Weir extension. The body is Graphviz DOT, a containerlab topology, the output of `lldpctl -f "
-                    + "json`, a NetBox cable export or CSV. The response is the new topology. Entries that were "
+                    + "json`, a NetBox cable export, CSV, or the JSON of `/topology/json`. "
+                    + "The response is the new topology. Entries that were "
                     + "skipped, and ports that match no interface, are reported in `Warning` headers.",
                 queryParameters: [
                     Route.Parameter("format", "One of \(formats); by default it is recognized.", example: "dot"),
@@ -89,7 +90,10 @@ package enum TopologyImportRoutes {
                 excluded.contains { $0.matches(.text(name)) }
             }
             var warnings: [DefinitionWarning] = []
-            return try Topology(json: document, &warnings)
+            let topology = try Topology(json: document, &warnings)
+            // What the current topology contains is no reason to refuse an addition.
+            if base.isEmpty, let refusal = warnings.refusal() { throw refusal }
+            return topology
         }
         do {
             let file = try await onFileThread {

@@ -36,6 +36,8 @@ package struct Drop: Sendable {
     package var notifications = 0
     /// Estimated from packet samples that are marked as discarded.
     package var packetsPerSecond = 0.0
+    /// Of that estimate.
+    package var variance = 0.0
     /// The part of the best estimate that this entry contributes; see `DropAttribution`. Unit: packets per second.
     var estimate = 0.0
     /// Whether the packets were dropped at the output port, as by a full queue, even if the agent names only the input.
@@ -60,8 +62,11 @@ package struct DiscardRates: Sendable {
     let agent: IPAddress
     let ifIndex: UInt32
     let input: Double?, output: Double?
+    /// The time that their polls cover; nil if it is unknown.
+    let seconds: Double?
 
-    package init(agent: IPAddress, ifIndex: UInt32, input: Double?, output: Double?) {
+    package init(agent: IPAddress, ifIndex: UInt32, input: Double?, output: Double?, seconds: Double? = nil) {
+        self.seconds = seconds
         self.agent = agent
         self.ifIndex = ifIndex
         self.input = input
@@ -121,16 +126,16 @@ extension [Drop] {
             })
     }
 
-    /// Ranked by their counters, or by the estimate for their reasons if that is higher.
-    package func portsJSON(_ inventory: Inventory, counters: [DiscardRates], count: Int) -> JSONValue {
+    /// Ranked by their rates; see `DropsByPort`.
+    package func portsJSON(_ inventory: Inventory, counters: [DiscardRates], seconds: Double, count: Int) -> JSONValue {
         let groups = groups(by: \.dropPort)
         let drops = Dictionary(groups.map { ($0[0].dropPort, $0) }, uniquingKeysWith: +)
         let rates = Dictionary(counters.map { ($0.dropPort, $0) }) { first, _ in first }
         var seen: Set<DropPort> = []
-        let keys = (counters.filter { $0.total > 0 }.map(\.dropPort) + groups.map { $0[0].dropPort }).filter {
-            seen.insert($0).inserted
-        }
-        let weights = keys.map { Swift.max(rates[$0]?.total ?? 0, drops[$0]?.estimate ?? 0) }
+        let totals = DropsByPort(self, counters: counters, seconds: seconds, inventory).rates
+        let counting = counters.map(\.dropPort).filter { totals[$0] ?? 0 > 0 }
+        let keys = (counting + groups.map { $0[0].dropPort }).filter { seen.insert($0).inserted }
+        let weights = keys.map { totals[$0] ?? 0 }
         return .array(
             keys.indices.ordered { weights[$0] > weights[$1] }.prefix(count).map { index in
                 let key = keys[index]

@@ -81,6 +81,7 @@ private struct MetricQueryRun {
                 var series = PortSeries(term: index, port: (port.agent, port.ifIndex))
                 series.interfaceName = single.names[number]
                 series.mean = total.value
+                series.seconds = total.seconds.value
                 series.maximum = total.isEmpty ? nil : total.maximum
                 series.minimum = total.isEmpty ? nil : total.minimum
                 (series.points, series.maxima) = (means.map(\.value), means.map { $0.isEmpty ? nil : $0.maximum })

@@ -78,6 +78,8 @@ package struct PortSeries: Sendable {
     package var interfaceName: String?
     /// Over the whole interval.
     package var mean: Double?, maximum: Double?, minimum: Double?
+    /// The time that the mean of a port covers.
+    package var seconds = 0.0
     /// The mean of each step, or its aggregate; nil where nothing is known.
     package var points: [Double?] = []
     /// The largest poll of each step; empty for an aggregation.

@@ -91,8 +91,8 @@ package actor LabelMonitor: PersistentService {
         return cachedOutcomes?[name]
     }
 
-    /// Replaces the previous import.
-    package func setImported(_ labels: ImportedLabels) { if labels != imported { imported = labels } }
+    /// Replaces the previous import. With nil, the stored labels are retained until the next one.
+    package func setImported(_ labels: ImportedLabels?) { if labels != imported { imported = labels } }
 
     /// Returns when the current rules are in use on all workers that respond, unless that takes too long.
     package func applyRules() async {

@@ -15,6 +15,7 @@ internal import Labels
 internal import Logging
 internal import Membership
 internal import Monitors
+internal import NetBox
 internal import Notifications
 internal import ProtectionService
 internal import Queries
@@ -71,6 +72,7 @@ struct ControlPlane: Sendable {
     let gpuJobs: GPUJobMonitor
     let fabricThresholds: FabricThresholds
     let protector: Protector
+    let netBox: NetBoxSource?
     let alerts: AlertService
     let workloads: WorkloadService, workloadHosts: HostResolver, pods: PodWatcher
     /// Each comes after the jobs whose results it reads, so that one step of a replay takes a cause to its
@@ -111,7 +113,8 @@ struct ControlPlane: Sendable {
         hosts = HostMonitor(queries: queries, fabric: fabricMonitor, workloads: node.workloads)
         labels = LabelMonitor(
             queries: queries, fabric: fabricMonitor, hosts: hosts, records: node.records, leader: leader, clock: clock,
-            logger: logger, polledNames: { [poller] in await poller.names }, deliver: node.deliverLabels)
+            logger: logger, awaitsImport: settings.netbox != nil,
+            polledNames: { [poller] in await poller.names }, deliver: node.deliverLabels)
         workloadHosts = HostResolver(workloads, directory: hosts, queries: queries)
         gpuJobs = GPUJobMonitor(queries: queries, fabric: fabricMonitor, directory: hosts, workloads: node.workloads)
         counting = CountingMonitor(
@@ -119,6 +122,13 @@ struct ControlPlane: Sendable {
             isReplay: { node.clock.isCapture })
         fabricThresholds = FabricThresholds(
             queries: queries, events: node.events, leader: leader, logEvents: node.logEvents)
+        let schedule = NetBoxSource.Schedule(
+            pause: .seconds(settings.netboxInterval), includesCables: settings.netboxCables)
+        netBox = try netBoxClient(settings).map { [fabricMonitor, labels] client in
+            NetBoxSource(client, schedule, fabric: fabricMonitor, definitions: definitions) {
+                await labels.setImported($0)
+            }
+        }
 
         let notifications = try NotificationSettings(settings)
         let notifier = Notifier(notifications.transport.send, clock: clock, logger: logger)
@@ -135,9 +145,10 @@ struct ControlPlane: Sendable {
         ) { attacks.conditions }
         sources.labels = { [labels] in await labels.current()?.table }
         let storage = HistoryStorageMonitor(queries.history)
-        sources.dependencies = { [pods, hostJob = workloadHosts.job.name] in
+        sources.dependencies = { [pods, netBox, hostJob = workloadHosts.job.name] in
             var all = [Dependency(.workloadSource, "hosts", job: supervisor.statuses.first { $0.name == hostJob })]
             if pods.isEnabled { all.append(Dependency(.workloadSource, "kubernetes", outcome: await pods.outcome)) }
+            if let netBox { all.append(Dependency(.netBox, netBox.origin, outcome: await netBox.outcome)) }
             return all + storage.dependencies
         }
         alerts = AlertService(
@@ -149,13 +160,13 @@ struct ControlPlane: Sendable {
             definitions.addressDatabaseJob, definitions.expiryJob { await node.speaker?.connected ?? [] },
             TemporaryFlows.expiryJob(of: [scrapedFlows, consoleFlows]),
             workloads.job, workloadRetentionJob(settings, workloads, history: queries.history), workloadHosts.job,
-            pods.job, storage.job,
+            pods.job, storage.job, netBox?.job,
             TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job,
             poller.job { [labels] in labels.latest?.table }, fabricMonitor.job,
             adoption?.job, hosts.job, labels.job, counting.job,
             fabricMonitor.dropReasonsJob,
             fabricMonitor.samplingJob, fabricMonitor.coverageJob, gpuJobs.job, fabricThresholds.job, protector.job,
-            alerts.job,
+            fabricThresholds.aggregatesJob, alerts.job,
             EventPins(events: node.events, queries: queries).job, IncidentPins(alerts, history: queries.history).job,
         ].compactMap(\.self)
     }

@@ -8,6 +8,7 @@ internal import ClusterLeadership
 internal import Datagrams
 internal import HTTPRouter
 internal import Logging
+internal import Monitors
 internal import Notifications
 internal import Prometheus
 internal import ProtectionService
@@ -72,6 +73,7 @@ final class PublicServer: Sendable {
         context.changes = { access.audit.changes(in: $0) }
         context.jobs = { control.supervisor.statuses }
         context.scriptsAreHealthy = { applications.isHealthy }
+        control.fabricThresholds.computeAggregates(with: context.aggregates)
 
         let auditStorage = AuditStorage(access.audit, in: node.records, leader: control.supervisor.leader, logger: logger)
         auditJob = auditStorage.job
@@ -93,6 +95,8 @@ final class PublicServer: Sendable {
                 ) { await diagnosis.outcome() })
             builtIn += HostRoutes.routes(context, control.fabricMonitor, hosts).map(\.reportingCompleteness)
             builtIn += ViewRoutes.routes(views, indent: context.indent)
+            let match = MatchTranslation(context, hosts)
+            builtIn = (builtIn + [match.route]).map(match.applied)
             return ApplicationRoutes.deferring(builtIn, to: Router(own, access: access, logger: logger), applications) + own
         }
         // Scripts have the REST API even where it is off for clients.
@@ -155,7 +159,7 @@ final class PublicServer: Sendable {
         let definitions = control.node.definitions, speaker = control.node.speaker
         let scraped = control.scrapedFlows, protector = control.protector, monitor = control.fabricMonitor
         var routes = RestAPI.routes(context) + TopologyRoutes.routes(context, definitions) + [SecurityWarnings.route(context)]
-        routes += TopologyImportRoutes.routes(context, definitions)
+        routes += TopologyImportRoutes.routes(context, definitions) + [NetBoxRoute.route(context, control.netBox)]
         routes += HistoryRoutes.routes(context) + [ComparisonRoute.route(context, monitor)]
         routes += WorkloadRoutes(context, control.workloads, hosts: control.workloadHosts, pods: control.pods).routes
         routes += JobRoutes.routes(context, control.gpuJobs) + [JobMetricsRoute.route(control.gpuJobs)]

@@ -1,7 +1,7 @@
 // @ts-check
 // Tables for the response of `/fabric/drops/json`.
 
-import { count, counted, scaled } from '../format.js';
+import { count, scaled } from '../format.js';
 import { isIP } from '../data/addresses.js';
 import { keyOf } from '../data/fabric.js';
 import { pageURL, pathURL } from '../data/urls.js';
@@ -52,11 +52,8 @@ const explanations = new Map(Object.entries({
   bgp_flowspec: 'Matched a FlowSpec rule',
 }));
 
-/** A few notifications give no rate. @param {DropPort} port */
-const rateText = ({ packetsPerSecond, reasons }) =>
-  packetsPerSecond
-    ? scaled(packetsPerSecond)
-    : counted(reasons.reduce((sum, reason) => sum + reason.notifications, 0), 'notification');
+/** The drops of a switch or a LAG may be in the counters of its ports. @param {DropPort} port */
+const rateText = ({ packetsPerSecond }) => packetsPerSecond ? scaled(packetsPerSecond) : 'counted at its ports';
 
 const noReasons = () =>
   notice(

@@ -30,7 +30,9 @@ export const isLostWorker = ({ kind, severity }) => kind === 'collector_down' &&
 export function problemURL({ kind, severity, location }, times) {
   const { agent, ifindex } = location ?? {};
   if (isLostWorker({ kind, severity })) return pageURL('cluster');
-  const isAboutWeir = ['collector_down', 'workload_source_down', 'history_storage_failing'].includes(kind);
+  const isAboutWeir = ['collector_down', 'workload_source_down', 'history_storage_failing', 'netbox_failing'].includes(
+    kind,
+  );
   if (isAboutWeir) return pageURL('health', {}, times);
   if (isOfJob({ kind })) return jobURL(location.node ?? '', times);
   if (kind === 'ddos_attack') return pageURL('protection');

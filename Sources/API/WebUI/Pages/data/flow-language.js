@@ -1,12 +1,8 @@
 // @ts-check
-// The console's additions to the flow language: short keys that cover IPv4 and IPv6, and filters in the style of
-// tcpdump.
+// Builds keys and filters. The short keys cover IPv4 and IPv6; a filter is a `match` expression of the API.
 
-import { ServerError } from '../server.js';
-import { addressText, isIP, isIPv6, isMAC, isPrefix, macDigits } from './addresses.js';
-import { addressesNamed } from './hosts.js';
-import { portNumber } from './services.js';
-import { findWorkloads } from './workloads.js';
+import { addressText, isIPv6, isMAC, macDigits } from './addresses.js';
+import { get, unlessMissing } from './api.js';
 
 const sourcePort = 'or:tcpsourceport:udpsourceport', destinationPort = 'or:tcpdestinationport:udpdestinationport';
 /** @param {string} end */
@@ -85,120 +81,25 @@ export function addressCondition(end, ...addresses) {
 /** @param {string[]} conditions */
 const anyOf = (conditions) => conditions.length > 1 ? `(${conditions.join('|')})` : conditions[0];
 
-/** The condition for one end of a packet, by name: see `resolveNames`. @type {Map<string, (end: string) => string>} */
-const namedConditions = new Map();
-const protocolConditions = new Map(Object.entries({
-  tcp: 'or:ipprotocol:ip6nexthdr=6',
-  udp: 'or:ipprotocol:ip6nexthdr=17',
-  icmp: 'or:ipprotocol:ip6nexthdr=1,58',
-  ip: 'ipsource!=null',
-  ip6: 'ip6source!=null',
-  arp: 'ethernetprotocol=2054',
-}));
+/** @type {Map<string, {filter: string, time: number}>} */
+const translations = new Map();
+/** The addresses of a host can change. Unit: milliseconds. */
+const translationLifetime = 15_000;
 
 /**
- * Translates the text between two operators.
- * @param {string} term
- * @param {(name: string) => void} [onName]
- * @returns {string}
- */
-function expandTerm(term, onName) {
-  const negated = term.match(/^not\s+(?![=!~])(.+)$/is)?.[1];
-  if (negated) return `!(${expandTerm(negated, onName)})`;
-  if (term.toLowerCase() === 'not') return '!';
-  const match = term.match(
-    /^(?:(tcp|udp)\s+)?(?:(src|dst)\s+)?(?:(host|net|port|portrange|vlan)\s+)?([^\s=!~"'\\]+)$/i,
-  );
-  if (!match) return term.replace(/^\w+(?=\s*[=!~])/, expandKey);
-  const [transport, direction, kind] = match.slice(1, 4).map((word) => word?.toLowerCase()), operand = match[4];
-  /** @param {(end: string) => string} condition */
-  const atEnds = (condition) =>
-    anyOf((direction ? [direction === 'src' ? 'source' : 'destination'] : ['source', 'destination']).map(condition));
-  const portKey = (/** @type {string} */ end) =>
-    transport ? `${transport}${end}port` : `or:tcp${end}port:udp${end}port`;
-  // Frames at an access port have no tag, but the switch reports their VLAN.
-  if (kind === 'vlan' && !transport) {
-    return anyOf([
-      ...direction ? [] : [`vlan=${operand}`],
-      atEnds((end) => `vlan${end}=${operand}`),
-    ]);
-  }
-  if (kind === 'portrange' && /^\d+-\d+$/.test(operand)) {
-    return atEnds((end) => `range:[${portKey(end)}]:${operand.replace('-', ':')}=true`);
-  }
-  if ((kind ?? 'port') === 'port' && portNumber(operand)) {
-    return atEnds((end) => `${portKey(end)}=${portNumber(operand)}`);
-  }
-  if (transport || kind?.startsWith('port')) return term;
-  if (isIP(operand) || isPrefix(operand) || isMAC(operand)) return atEnds((end) => addressCondition(end, operand));
-  const protocol = protocolConditions.get(term.toLowerCase()), named = namedConditions.get(operand);
-  if (!protocol) onName?.(operand);
-  return protocol ?? (named ? atEnds(named) : term);
-}
-
-/** Each term of a filter, with the operator after it. @param {string} text */
-function termsOf(text) {
-  const terms = [{ term: '', operator: '' }];
-  const tokens = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\\.|([&|()])|(?<=[\s)])(and|or)(?=[\s(])|./gis;
-  for (const [token, symbol, word] of text.matchAll(tokens)) {
-    const last = terms[terms.length - 1];
-    if (symbol || word) {
-      last.operator = symbol ?? (word.toLowerCase() === 'and' ? '&' : '|');
-      terms.push({ term: '', operator: '' });
-    } else {
-      last.term += token;
-    }
-  }
-  return terms.map(({ term, operator }) => ({ term: term.trim(), operator }));
-}
-
-/**
- * Translates a filter into the server's language. A filter in that language retains its meaning.
- * @param {string} text
- */
-export const expandFilter = (text) => termsOf(text).map(({ term, operator }) => expandTerm(term) + operator).join('');
-
-/**
- * Looks up the names in a filter, so that `expandFilter` knows them.
- * @param {string} text
+ * Has the server translate a filter to the flow language, whose keys decide how a chart is aggregated.
+ * @param {string} [match]
  * @param {AbortSignal} [signal]
  */
-export async function resolveNames(text, signal) {
-  /** @type {Set<string>} */
-  const names = new Set();
-  for (const { term } of termsOf(text)) expandTerm(term, (name) => names.add(name));
-  for (const name of names) {
-    const addresses = await addressesNamed(name, signal);
-    if (addresses.length > 0) namedConditions.set(name, (end) => addressCondition(end, ...addresses));
-    else if ((await findWorkloads({ name }, signal)).length > 0) {
-      namedConditions.set(name, (end) => narrowed('', workloadKey(end), name));
-    } else namedConditions.delete(name);
-  }
+export async function loadTranslation(match, signal) {
+  if (!match || Date.now() - (translations.get(match)?.time ?? 0) < translationLifetime) return;
+  // During a rolling upgrade, a coordinator may know only the flow language.
+  const response = await unlessMissing(get('match/json', { match }, signal));
+  translations.set(match, { filter: response?.filter ?? match, time: Date.now() });
 }
 
-/**
- * Throws an error again. The server cites a position in the translated text, which is replaced with the term that the
- * user typed.
- * @param {unknown} error @param {string} filter @returns {never}
- */
-export function rethrowForUser(error, filter) {
-  const [, field, position, reason] =
-    error instanceof ServerError && error.message.match(/^(keys|filter), character (\d+): (.*)$/s) || [];
-  if (!field) throw error;
-  let end = 0;
-  const typed = field === 'filter' &&
-    termsOf(filter).find(({ term }) =>
-      (end += new TextEncoder().encode(expandTerm(term)).length + 1) > Number(position)
-    )?.term;
-  throw new ServerError(
-    400,
-    !typed
-      ? `${field}: ${reason}`
-      : /[=~]/.test(typed)
-      ? `'${typed}' in the filter: ${reason}`
-      : `'${typed}' in the filter is not a known name, address or service. Write, for example, host 10.1.1.1, tcp port 443 or vlan=101`,
-  );
-}
+/** The result of `loadTranslation`. @param {string} match */
+export const translated = (match) => translations.get(match)?.filter ?? match;
 
 /** The conjunction of filters; empty ones are ignored. @param {(string | undefined)[]} filters */
 export function allOf(...filters) {

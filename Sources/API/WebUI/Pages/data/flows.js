@@ -5,13 +5,12 @@ import { segment, ServerError } from '../server.js';
 import { isIP } from './addresses.js';
 import {
   allOf,
-  expandFilter,
   expandKey,
   hostKey,
-  resolveNames,
-  rethrowForUser,
+  loadTranslation,
   shortKey,
   splitValues,
+  translated,
   unitOf,
 } from './flow-language.js';
 import { historyPath, queryHistory } from './history.js';
@@ -70,7 +69,7 @@ export function definitionOf({ keys, filter, unit, dropped, byHost }) {
   return {
     keys: keys.map(expression).join(',') || undefined,
     value: unitOf(unit).value,
-    filter: expandFilter(filter ?? '') || undefined,
+    filter: translated(filter ?? '') || undefined,
     dropped: dropped || undefined,
   };
 }
@@ -114,9 +113,15 @@ export const flowsPath = (query) => historyPath(...request({ ...query, byHost: t
 
 /** @param {FlowQuery} query @param {AbortSignal} signal @returns {Promise<FlowResult>} */
 export async function topFlows(query, signal) {
-  await resolveNames(query.filter ?? '', signal);
+  await loadTranslation(query.filter, signal);
   return preferringHosts(query, (byHost) => withFallback({ ...query, byHost }, signal))
-    .catch((error) => rethrowForUser(error, query.filter ?? ''));
+    .catch(rethrowWithoutPosition);
+}
+
+/** The position in an error is that in the expanded keys, which the user has not seen. @param {Error} error */
+function rethrowWithoutPosition(error) {
+  if (error instanceof ServerError) error.message = error.message.replace(/^(keys|filter), character \d+/, '$1');
+  return Promise.reject(error);
 }
 
 /** @param {FlowQuery} query @param {AbortSignal} signal @returns {Promise<FlowResult>} */
@@ -245,7 +250,7 @@ export const isWholeHostKey = (key) => ['source', 'destination'].includes(shortK
  */
 export function isGroupable(key, filter = '') {
   if (!isWholeHostKey(key)) return false;
-  const expanded = expandFilter(filter);
+  const expanded = translated(filter);
   const isForIPv6 = /\bip6(source|destination)\b/.test(expanded) && !/\bip(source|destination)\b/.test(expanded);
   const selected = [...expanded.matchAll(new RegExp(`\\bip6?${shortKey(key)}=([^&|()]+)`, 'g'))];
   const isForOneAddress = selected.length === 1 && isIP(selected[0][1]) && !expanded.includes('!(');

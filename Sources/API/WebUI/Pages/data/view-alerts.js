@@ -4,8 +4,8 @@
 import { unitOf as metricUnit } from '../format.js';
 import { isIP } from './addresses.js';
 import { get } from './api.js';
-import { allOf, resolveNames, splitKeys, unitOf } from './flow-language.js';
-import { definitionOf, isWholeHostKey, symbolOf } from './flows.js';
+import { allOf, expandKey, loadTranslation, splitKeys, unitOf } from './flow-language.js';
+import { definitionOf, isRate, isWholeHostKey, modeOf, symbolOf } from './flows.js';
 import { pageURL, parameter } from './urls.js';
 
 /**
@@ -14,7 +14,7 @@ import { pageURL, parameter } from './urls.js';
  * @property {string[]} [metrics] preferred for alerts, because counters are exact
  * @property {string} [agents] of the metrics, as are `ifindex` and `where`
  * @property {string} [ifindex] separated by commas
- * @property {boolean} [isAggregate] the chart combines data sources, so it suggests no threshold for one
+ * @property {string} [statistic] how the chart combines the data sources of the metrics
  * @property {string} [where] a metric filter, as a query string
  */
 /**
@@ -26,30 +26,55 @@ import { pageURL, parameter } from './urls.js';
  * @property {number} [factor] from the unit to that of the metric
  * @property {string} [note]
  * @property {Record<string, unknown>} [flow]
- * @property {{byFlow?: boolean, filter?: Record<string, string[]>}} [threshold]
+ * @property {{byFlow?: boolean, aggMode?: string, filter?: Record<string, string[]>}} [threshold]
  */
 
 /** The suggested threshold is this far above the chart's peak. */
 const headroom = 1.25;
+/** If one of these is above a threshold, so is a data source, which the alert can then name. */
+const perSourceStatistics = ['max', 'any', 'quartiles'];
+/** In these modes, the flows of a chart add up to the rate of the same query without keys. */
+const additiveModes = ['dedup', 'sum', 'edge', 'ports'];
+/** The most that a definition tracks at each data source. */
+const flowsMax = 20;
+/** @type {Record<string, string>} */
+const modeTexts = {
+  dedup: 'counting each packet once at the ports',
+  sum: 'summed over the ports',
+  edge: 'summed over the edge ports',
+  core: 'at the busiest link',
+  max: 'at the busiest port',
+  min: 'at the least busy port',
+  avg: 'averaged over the ports',
+  agent: 'at the busiest switch',
+};
+
+/** @param {(number | null)[]} values */
+function suggestion(values) {
+  const peak = values.reduce((a, b) => Math.max(a ?? 0, b ?? 0), 0) ?? 0;
+  return Number((headroom * peak).toPrecision(2)) || 1;
+}
 
 /**
  * @param {Subject} subject
- * @param {{label: string, values?: (number | null)[], high?: (number | null)[]}[]} series
+ * @param {{label: string, kind?: string, values?: (number | null)[], high?: (number | null)[]}[]} series
  * @returns {string | undefined}
  */
-export function alertURL({ flows, metrics, agents, ifindex, where, isAggregate }, series) {
-  const peak = series.filter((one) => one.label !== 'other').flatMap((one) => one.values ?? one.high ?? []).reduce(
-    (a, b) => Math.max(a ?? 0, b ?? 0),
-    0,
+export function alertURL({ flows, metrics, agents, ifindex, where, statistic = 'max' }, series) {
+  const above = suggestion(
+    series.filter((one) => one.label !== 'other').flatMap((one) => one.values ?? one.high ?? []),
   );
-  const above = Number((headroom * (peak ?? 0)).toPrecision(2)) || 1;
+  const stack = series.filter((one) => one.kind === 'area').map((one) => one.values ?? []);
+  const totals = stack[0]?.map((_, step) => stack.reduce((sum, values) => sum + (values[step] ?? 0), 0));
+  const mode = perSourceStatistics.includes(statistic) ? undefined : statistic;
   if (metrics) {
     return pageURL('settings', {
       metrics: metrics.join(','),
       agents,
       ifindex,
       where,
-      above: metricUnit(metrics[0]) === '%' ? 80 : isAggregate ? 0 : above,
+      mode,
+      above: metricUnit(metrics[0]) === '%' && !mode ? 80 : above,
     });
   }
   return flows &&
@@ -59,6 +84,7 @@ export function alertURL({ flows, metrics, agents, ifindex, where, isAggregate }
       dropped: flows.dropped || undefined,
       keys: flows.keys.join(','),
       above,
+      total: totals ? suggestion(totals) : above,
     });
 }
 
@@ -79,6 +105,17 @@ async function selectedAgents() {
   return [...found, ...silent.map((address) => ({ address: address.toUpperCase() }))];
 }
 
+/** The scope of the page, as the filter of a threshold. @returns {Record<string, string[]>} */
+function labelFilter() {
+  const all = new URLSearchParams(location.search);
+  return Object.fromEntries(
+    [...all.keys()].filter((name) => name.startsWith('label.')).map((name) => [name, all.getAll(name)]),
+  );
+}
+
+/** @param {Record<string, string[]>} filter */
+const unlessEmpty = (filter) => Object.keys(filter).length > 0 ? filter : undefined;
+
 /** @param {Awaited<ReturnType<typeof selectedAgents>>} agents @param {string} place @returns {Preset} */
 function metricPreset(agents, place) {
   const metrics = parameter('metrics').split(','), where = new URLSearchParams(parameter('where'));
@@ -88,13 +125,58 @@ function metricPreset(agents, place) {
     ',',
   );
   if (agents.length > 0) filter.agent = agents.map((agent) => agent.address);
+  const aggMode = parameter('mode') || undefined, names = metrics.join(' or ');
   return {
     title: 'This view',
     metrics,
     value: Number(parameter('above')) || undefined,
     unit: metricUnit(metrics[0]) || (/errors|discards/.test(metrics[0]) ? 'per second' : 'value'),
-    threshold: Object.keys(filter).length > 0 ? { filter } : {},
-    note: `Fires when ${metrics.join(' or ')} is above the threshold at any data source${place}${conditions}.`,
+    threshold: { aggMode, filter: unlessEmpty({ ...filter, ...labelFilter() }) },
+    note: aggMode
+      ? `Fires when the ${aggMode} of ${names} over all data sources${place}${conditions} is above the threshold.`
+      : `Fires when ${names} is above the threshold at any data source${place}${conditions}.`,
+  };
+}
+
+/**
+ * The query whose flows add up to the top of a chart. Without keys, its small flows count too.
+ * @param {import('./flows.js').FlowQuery & {mode: string}} query
+ */
+function totalQuery(query) {
+  if (!additiveModes.includes(query.mode)) return query;
+  // A chart leaves out the packets that lack one of its keys.
+  const optional = query.keys.filter((key) => !isWholeHostKey(key) && !expandKey(key).startsWith('null:'));
+  const filter = allOf(query.filter, ...optional.map((key) => `"${key}"!=null`));
+  return { ...query, keys: [], filter, mode: query.mode === 'ports' ? 'sum' : query.mode };
+}
+
+/**
+ * The flow definition and the threshold that measure a query as its chart does. Where one port or switch has the value,
+ * the threshold applies to each of them, so that the alert has a location.
+ * @param {import('./flows.js').FlowQuery & {mode: string}} query
+ * @param {string[]} agents
+ * @param {boolean} byFlow
+ */
+async function flowRule(query, agents, byFlow) {
+  const labels = labelFilter(), isOneFlow = byFlow || query.keys.length === 0;
+  const isSumOfSwitch = query.mode === 'sum' && agents.length === 1 && !unlessEmpty(labels);
+  const isPerSwitch = query.mode === 'agent' || isSumOfSwitch;
+  const mode = isPerSwitch || query.mode === 'ports' ? 'max' : query.mode;
+  const aggMode = mode === 'max' && isOneFlow ? undefined : mode;
+  // The agents of an aggregate decide where a packet counts.
+  const scope = aggMode && agents.length > 0 ? { agent: agents, ...labels } : labels;
+  const filter = allOf(query.filter, agents.length > 0 ? `agent=${agents.join(',')}` : '');
+  await loadTranslation(filter);
+  return {
+    flow: {
+      ...definitionOf({ ...query, filter, byHost: true }),
+      value: query.unit === 'bits' ? 'bps' : unitOf(query.unit).value,
+      aggMode: isPerSwitch ? 'AGENT' : undefined,
+      n: flowsMax,
+      // Smoothed like a chart's step, so that a few samples in a row do not fire it.
+      t: 10,
+    },
+    threshold: { byFlow, aggMode, filter: unlessEmpty(scope) },
   };
 }
 
@@ -104,59 +186,43 @@ function metricPreset(agents, place) {
  * @returns {Promise<Record<string, Preset>>}
  */
 async function flowPresets(agents, place) {
-  const filter = parameter('filter'), keys = splitKeys(parameter('keys')), above = Number(parameter('above'));
+  const filter = parameter('filter'), keys = splitKeys(parameter('keys'));
   // `flowsThrough` has added this term, not the user.
   const shown = filter.replace(/&?null:direction:ingress=ingress$/, '');
-  await resolveNames(filter);
-  const query = {
-    keys,
-    unit: parameter('unit') || 'bits',
-    dropped: Boolean(parameter('dropped')),
-    filter: allOf(filter, agents.length > 0 ? `agent=${agents.map((agent) => agent.address).join(',')}` : ''),
+  await loadTranslation(filter);
+  const selection = { keys, filter, unit: parameter('unit') || 'bits', dropped: Boolean(parameter('dropped')) };
+  const view = { ...selection, mode: parameter('mode') || modeOf(selection) };
+  const [factor, prefix] = Number(parameter('above')) >= 1e6 ? [1e6, 'M'] : [1, ''];
+  /** @param {typeof view | ReturnType<typeof totalQuery>} query @param {boolean} byFlow @returns {Promise<Preset>} */
+  const preset = async (query, byFlow) => {
+    const total = query.keys.length > 0 ? `the sum of the top flows by ${keys.join(', ')}` : 'all traffic';
+    const subject = byFlow ? `any flow by ${keys.join(', ')}` : total;
+    const matching = shown ? ` that matches '${shown}'` : '', where = modeTexts[query.mode] ?? modeTexts.max;
+    const name = `traffic_${agents[0]?.name ?? ''} ${shown || query.keys.join() || 'total'}`;
+    return {
+      title: byFlow ? 'Any flow of this view' : 'All traffic of this view',
+      metrics: [name.replace(/[\W_]+/g, '_').slice(0, 48)],
+      value: Number(parameter(byFlow ? 'above' : 'total')) / factor || undefined,
+      factor,
+      unit: prefix + symbolOf(query) || query.unit,
+      ...await flowRule(query, agents.map((agent) => agent.address), byFlow),
+      note: `Fires when ${subject}${matching} is above the threshold, ${where}${place}. ` +
+        'This also creates a flow definition.',
+    };
   };
-  const [aggMode, where] = parameter('mode') === 'edge' && agents.length === 0
-    ? ['edge', 'summed over the edge ports']
-    : ['sum', 'agent'].includes(parameter('mode'))
-    ? ['AGENT', `summed over the ports${place || ' of any one switch'}`]
-    : [undefined, `at any one port${place}`];
-  const [factor, prefix] = above >= 1e6 ? [1e6, 'M'] : [1, ''];
-  // The chart's peak is a guide only if the threshold measures the same: not a sum over the fabric, and not one flow of
-  // a total.
-  const isComparable = ['max', 'agent', 'edge'].includes(parameter('mode')) ||
-    parameter('mode') === 'sum' && agents.length === 1 || keys.some(isWholeHostKey);
-  const suggested = (/** @type {string[]} */ own) =>
-    isComparable && own.length === keys.length ? above / factor : undefined;
-  /** @param {string} title @param {string} subject @param {string[]} keys @returns {Preset} */
-  const preset = (title, subject, keys) => ({
-    title,
-    metrics: [
-      `traffic_${agents[0]?.name ?? ''} ${shown || keys.join() || 'total'}`.replace(/[\W_]+/g, '_').slice(0, 48),
-    ],
-    value: suggested(keys),
-    factor,
-    unit: prefix + symbolOf(query) || query.unit,
-    // Smoothed like a chart's step, so that a few samples in a row do not fire it.
-    flow: {
-      ...definitionOf({ ...query, keys, byHost: true }),
-      value: query.unit === 'bits' ? 'bps' : unitOf(query.unit).value,
-      aggMode,
-      t: 10,
-    },
-    threshold: keys.length > 0 ? { byFlow: true } : {},
-    note: `Fires when ${subject}${
-      shown ? ` that matches '${shown}'` : ''
-    } is above the threshold, ${where}. This also creates a flow definition.`,
-  });
+  const hasTotal = isRate(view) || keys.length === 0;
   return {
-    ...keys.length > 0 && { view: preset('Any flow of this view', `any flow by ${keys.join(', ')}`, keys) },
-    total: preset('All traffic of this view', 'all traffic', []),
+    ...keys.length > 0 && { view: await preset(view, true) },
+    ...hasTotal && { total: await preset(totalQuery(view), false) },
   };
 }
 
 /** The presets that this page's URL describes. @returns {Promise<Record<string, Preset>>} */
 export async function viewPresets() {
   if (!parameter('above')) return {};
-  const agents = await selectedAgents(),
-    place = agents.length > 0 ? ` of ${agents.map((agent) => agent.name ?? agent.address).join(' or ')}` : '';
+  const agents = await selectedAgents();
+  const labels = Object.entries(labelFilter()).map(([name, values]) => ` with ${name}=${values.join(' or ')}`);
+  const names = agents.map((agent) => agent.name ?? agent.address).join(', ');
+  const place = (names && ` of ${names}`) + labels.join(',');
   return parameter('metrics') ? { view: metricPreset(agents, place) } : await flowPresets(agents, place);
 }

@@ -29,7 +29,7 @@ refresh(byId('counters'), async (signal) => {
       colour: `--c${index}`,
       values: points,
     })),
-    { metrics, isAggregate: true, flows: { keys: ['reason'], unit: 'frames', dropped: true } },
+    { metrics, statistic: 'sum', flows: { keys: ['reason'], unit: 'frames', dropped: true } },
   );
   render(byId('counters-note'), 'Sum of all port counters, of LAGs as well as their members. ', caveats(counters));
 }, { interval: 10_000 });

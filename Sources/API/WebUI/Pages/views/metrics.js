@@ -140,7 +140,7 @@ const reloadChart = refresh(byId('statistic'), async (signal) => {
     ifindex,
     where: state.filter,
     flows,
-    isAggregate: !['max', 'quartiles'].includes(state.statistic),
+    statistic: state.statistic,
   });
   render(byId('what'), state.statistic === 'quartiles' ? state.metric : `${state.statistic}:${state.metric}`);
   const now = state.statistic === 'quartiles' && quartiles ? [quartiles.q1, metricValue, quartiles.q3] : [metricValue];

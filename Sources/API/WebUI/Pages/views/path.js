@@ -7,7 +7,7 @@ import { showCurl } from '../frame.js';
 import { addressText, isIP, isPrefix } from '../data/addresses.js';
 import { get, withQuery } from '../data/api.js';
 import { keyOf, linksAround, statusOf } from '../data/fabric.js';
-import { allOf, expandFilter, resolveNames, rethrowForUser } from '../data/flow-language.js';
+import { allOf, loadTranslation, translated } from '../data/flow-language.js';
 import { flowsThrough } from '../data/flows.js';
 import { loadHosts } from '../data/hosts.js';
 import { setBandScope } from '../data/incidents.js';
@@ -155,12 +155,12 @@ function showPath() {
     () => [...new Set(steps.map((step) => step.agent))],
   );
   refresh(byId('path'), async (signal) => {
-    await resolveNames(filter, signal);
+    await loadTranslation(filter, signal);
     // A filter alone has no return direction.
     const path = withQuery(`fabric/${source || destination ? 'verdict' : 'path'}/json`, {
       source,
       destination,
-      filter: expandFilter(filter),
+      filter: translated(filter),
       ...range.parameters,
     });
     /** During a rolling upgrade, the leader may not have that route yet. @param {Error & {status?: number}} error */
@@ -169,7 +169,7 @@ function showPath() {
         ? get(path.replace('verdict', 'path'), {}, signal)
         : Promise.reject(error);
     const [response] = await Promise.all([
-      get(path, {}, signal).catch(withoutVerdict).catch((error) => rethrowForUser(error, filter)),
+      get(path, {}, signal).catch(withoutVerdict),
       loadHosts([source, destination]),
     ]);
     /** @type {Hop[]} */

@@ -56,6 +56,7 @@ struct CheckCommand {
             settings, try accessPolicy(settings, store: nil, logger: logger).configuration, logger: logger)
         try publicTLS(settings)?.validate()
         _ = try NotificationSettings(settings)
+        _ = try netBoxClient(settings)
         if settings.snmpIfname {
             do {
                 _ = try snmpClient(settings)

@@ -1,0 +1,66 @@
+// Computes the values of thresholds with `aggMode`, by the same queries as `/activeflows` and `/metric`.
+
+internal import Bytes
+package import Definitions
+internal import FabricHealth
+internal import HTTPRouter
+internal import Labels
+package import Monitors
+internal import NetworkModel
+internal import Queries
+internal import QueryDistribution
+package import ShardEngine
+internal import Supervision
+
+extension APIContext {
+    /// nil if no data source has the metric.
+    @Sendable package func aggregates(
+        of threshold: ThresholdDefinition, at instant: Instant
+    ) async throws -> [FabricThresholds.Value]? {
+        do {
+            return try await values(of: threshold, at: instant)
+        } catch let problem as HTTPProblem {
+            throw JobError(problem.message)
+        }
+    }
+
+    private func values(
+        of threshold: ThresholdDefinition, at instant: Instant
+    ) async throws -> [FabricThresholds.Value]? {
+        guard let aggregation = threshold.aggregation else { return nil }
+        let isFlow = definitions().flows[threshold.metric] != nil
+        if let error = threshold.aggregationError(isFlow: isFlow) { throw error }
+        guard let agents = scope(of: threshold) else { return nil }
+        if isFlow, let mode = ActiveFlowsQuery.Mode(rawValue: aggregation.rawValue) {
+            if await areSilent(agents) { return nil }
+            let query = ActiveFlowsQuery(
+                agents: agents, flow: threshold.metric, maxFlows: ActiveFlowsQuery.maxFlowsMax,
+                minValue: threshold.byFlow ? threshold.value : 0, mode: mode)
+            guard let found = try await activeFlows(query, at: instant) else { return nil }
+            return threshold.byFlow ? found.thresholdValues : [.init(found.flows.reduce(0) { $0 + $1.value })]
+        }
+        let pairs = threshold.metricTerms.flatMap { term in term.patterns.map { (name: term.name, pattern: $0) } }
+        let term = try MetricTerm("\(aggregation.rawValue):\(threshold.metric)", in: names)
+        let query = MetricQuery(agents: agents, terms: [term], filter: RowFilter(grouping: pairs, in: names))
+        guard case .number(let number)? = try await queries.metrics(query, at: instant).first?.value else { return nil }
+        return [.init(number)]
+    }
+
+    /// Then their flows are unknown, not zero.
+    private func areSilent(_ agents: AgentSelector) async -> Bool {
+        guard let report = await fabricMonitor?.report else { return false }
+        let known = report.liveness.inventory.switches.keys.filter(agents.mayInclude)
+        return !known.isEmpty && !known.contains { report.liveness.isReporting($0, at: report.time) }
+    }
+
+    /// nil while its labels match nothing or are unknown, as they are on a follower.
+    private func scope(of threshold: ThresholdDefinition) -> AgentSelector? {
+        let listed = threshold.filter.compactMap(\.agents).first
+        let agents = listed.map { AgentSelector.listed(addresses: $0, names: []) } ?? .all
+        let selector = Definition(threshold).labelSelector
+        guard !selector.isEmpty else { return agents }
+        guard let snapshot = labels?.latest else { return nil }
+        guard let ports = LabelScope(selector, in: snapshot.table).ports, !ports.isEmpty else { return nil }
+        return agents.restricted(to: PortRestriction(ports: ports))
+    }
+}

@@ -1,0 +1,104 @@
+// Resolves the names in `match`, and replaces it with `filter` before a handler sees the request.
+
+internal import Bytes
+internal import Definitions
+package import HTTPRouter
+internal import JSON
+internal import Monitors
+internal import NIOCore
+internal import NetworkModel
+internal import NetworkTopology
+internal import Transport
+internal import WorkloadService
+internal import Workloads
+
+extension Route.Parameter {
+    /// A route that lists it only needs to read `filter`.
+    package static let match = Route.Parameter(
+        "match", "A filter in the style of tcpdump, which may name hosts and workloads. `filter` must hold too.",
+        example: "10.1.1.1 and tcp port 443")
+}
+
+package struct MatchTranslation: Sendable {
+    private let context: APIContext
+    private let hosts: HostNames
+
+    private static let definitionBytesMax = 4 * DefinitionLimits.textBytes
+
+    package init(_ context: APIContext, _ hosts: HostNames) {
+        self.context = context
+        self.hosts = hosts
+    }
+
+    package var route: Route {
+        Route(
+            .get, "/match/json", needs: .read, group: "Flows", summary: "Translate a match expression to a filter",
+            details: "Weir extension. The names of hosts are replaced with their current addresses.",
+            queryParameters: [.match],
+            answer: .json(schema: #"{"type":"object","properties":{"filter":{"type":"string"}}}"#),
+            problems: [400: "invalid expression, or an unknown name"]
+        ) { request in
+            .json(indent: context.indent) { $0.object { $0.member("filter", request.text("filter") ?? "") } }
+        }
+    }
+
+    package func applied(to route: Route) -> Route {
+        var translating = route
+        if route.queryParameters.contains(where: { $0.name == Route.Parameter.match.name }) {
+            translating.handler = { try await route.handler(translatingQuery(of: $0)) }
+        } else if route.requestSchema == DefinitionKind.flow.schema {
+            translating.handler = { try await route.handler(translatingBody(of: $0)) }
+        }
+        return translating
+    }
+
+    private func translatingQuery(of request: RouteRequest) async throws -> RouteRequest {
+        guard let match = request.text("match") else { return request }
+        var translated = request
+        translated.query.removeAll { $0.name == "match" || $0.name == "filter" }
+        translated.query.append(("filter", try await filter(match, and: request.text("filter") ?? "")))
+        return translated
+    }
+
+    /// The handler reports what else is wrong with the body, and combines the result with its `filter`.
+    private func translatingBody(of request: RouteRequest) async throws -> RouteRequest {
+        guard var definition = try? request.json(bytesMax: Self.definitionBytesMax).object,
+            case .string(let match)? = definition["match"]
+        else { return request }
+        definition.set("match", .string(try await filter(match)))
+        var translated = request
+        translated.http.body = ByteBuffer(bytes: JSONValue.object(definition).bytes(indent: 0))
+        return translated
+    }
+
+    private func filter(_ match: String, and other: String = "") async throws -> String {
+        do {
+            let expression = try MatchExpression(match)
+            var warnings: [DefinitionWarning] = []
+            let filter = try await expression.filter(and: other, referents: referents(of: expression.names), &warnings)
+            let seen = warnings.contains { $0.missing != nil } ? await context.seenNames(forThresholds: false) : []
+            if let refusal = warnings.refusal(knowing: seen) { throw refusal }
+            return filter
+        } catch let error as DefinitionError {
+            throw HTTPProblem.badRequest(error.description)
+        }
+    }
+
+    private func referents(of names: Set<String>) async throws -> [String: MatchExpression.Referent] {
+        guard !names.isEmpty else { return [:] }
+        await hosts.directory.catchUp()
+        var referents: [String: MatchExpression.Referent] = [:]
+        for name in names.ordered() { referents[name] = try await referent(of: name) }
+        return referents
+    }
+
+    private func referent(of name: String) async throws -> MatchExpression.Referent? {
+        let addresses = await hosts.hosts(named: name).flatMap(\.addresses)
+        if !addresses.isEmpty { return .host(addresses) }
+        if !context.workloads.table.listed(isSorted: false, where: { $0.name == name }).isEmpty { return .workload }
+        let candidates = await hosts.search(name).compactMap(\.name).filter { HostName($0).label == name.lowercased() }
+        guard candidates.count > 1 else { return nil }
+        let list = candidates.prefix(5).joined(separator: ", ")
+        throw HTTPProblem.badRequest("match: '\(name)' is ambiguous; write one of \(list)")
+    }
+}

@@ -1,0 +1,178 @@
+// One term of a match expression: a comparison in the flow language, or
+//
+//     [not] [tcp|udp] [src|dst] [host|net|port|portrange|vlan] OPERAND
+
+internal import Bytes
+
+struct MatchTerm: Sendable {
+    private(set) var isNegated = false
+    /// Without `not`.
+    private let text: String
+    private var transport: String?
+    private var direction: String?
+    private var kind: String?
+    /// nil for a comparison, and for anything that has another form.
+    private var operand: String?
+
+    init(_ bytes: ArraySlice<UInt8>) {
+        var rest = String(decoding: bytes, as: UTF8.self).trimmed[...]
+        while rest.prefix(4).prefix(while: { !$0.isWhitespace }).lowercased() == "not" {
+            isNegated.toggle()
+            rest = rest.dropFirst(3).drop(while: \.isWhitespace)
+        }
+        if rest.first == "!" {
+            isNegated.toggle()
+            rest = rest.dropFirst().drop(while: \.isWhitespace)
+        }
+        text = String(rest)
+        guard !text.utf8.contains(where: "=!~\"'\\".utf8.contains) else { return }
+        var words = text.split(whereSeparator: \.isWhitespace)[...]
+        func take(_ keywords: String...) -> String? {
+            guard words.count > 1, let word = words.first?.lowercased(), keywords.contains(word) else { return nil }
+            words.removeFirst()
+            return word
+        }
+        transport = take("tcp", "udp")
+        direction = take("src", "dst")
+        kind = take("host", "net", "port", "portrange", "vlan")
+        operand = words.count == 1 ? words.joined() : nil
+    }
+
+    /// As in tcpdump, `vlan 10 or 20` means `vlan 10 or vlan 20`.
+    mutating func inheritQualifiers(of previous: MatchTerm) {
+        let isBare = transport == nil && direction == nil && kind == nil
+        guard isBare, operandType != nil, operandType == previous.operandType else { return }
+        transport = previous.transport
+        direction = previous.direction
+        kind = previous.kind
+    }
+
+    private enum OperandType { case number, range, host }
+
+    /// nil for a comparison or a protocol.
+    private var operandType: OperandType? {
+        guard let operand, Self.protocols[text.lowercased()] == nil else { return nil }
+        if kind == "host" || kind == "net" { return .host }
+        if port != nil { return .number }
+        return rangeCondition(operand) == nil ? .host : .range
+    }
+
+    private var port: UInt16? { operand.flatMap { UInt16($0) ?? Self.services[$0.lowercased()] } }
+
+    var citation: String { "'\(String(text.unicodeScalars.prefix(100)))' in the filter" }
+
+    /// Of the host or workload that it selects.
+    var name: String? { canBeHost && literalCondition == nil ? operand : nil }
+
+    /// Without its negation; empty beside a parenthesis.
+    func condition(_ referents: [String: MatchExpression.Referent]) throws(DefinitionError) -> String {
+        if text.isEmpty || text.utf8.contains(where: "=~".utf8.contains) { return comparison }
+        if let literalCondition { return literalCondition }
+        guard let name, let referent = referents[name] else {
+            throw .match(
+                "\(citation) is not a known name, address or service. "
+                    + "Write, for example, host 10.1.1.1, tcp port 443 or vlan=101")
+        }
+        switch referent {
+        case .host(let addresses): return addressCondition(addresses.map(\.description))
+        case .workload: return atEnds { "\(Self.workloadKey($0))=\"\(name)\"" }
+        }
+    }
+
+    private var canBeHost: Bool { transport == nil && [nil, "host", "net"].contains(kind) }
+
+    private var comparison: String {
+        let subject = text.prefix { !"=!~".contains($0) }
+        guard let key = Self.shortKeys[String(subject).trimmed] else { return text }
+        return key + text[subject.endIndex...]
+    }
+
+    /// nil unless the operand is a number, an address, a protocol or a service.
+    private var literalCondition: String? {
+        guard let operand else { return nil }
+        if kind == "vlan" { return transport == nil ? vlanCondition(operand) : nil }
+        if kind == "portrange" { return rangeCondition(operand) }
+        if let port, kind == nil || kind == "port" { return atEnds { "\(Self.portKey($0, transport))=\(port)" } }
+        guard canBeHost else { return nil }
+        if AddressPrefix(operand) != nil { return addressCondition([operand]) }
+        if let digits = Self.macDigits(operand) { return atEnds { "mac\($0)=\(digits)" } }
+        return Self.protocols[text.lowercased()]
+    }
+
+    /// Frames at an access port have no tag, but the switch reports their VLAN.
+    private func vlanCondition(_ vlan: String) -> String {
+        let reported = atEnds { "vlan\($0)=\(vlan)" }
+        return direction == nil ? Self.anyOf(["vlan=\(vlan)", reported]) : reported
+    }
+
+    private func rangeCondition(_ range: String) -> String? {
+        let bounds = range.split(separator: "-", omittingEmptySubsequences: false)
+        guard bounds.count == 2, let low = UInt16(bounds[0]), let high = UInt16(bounds[1]) else { return nil }
+        return atEnds { "range:[\(Self.portKey($0, transport))]:\(min(low, high)):\(max(low, high))=true" }
+    }
+
+    private func addressCondition(_ addresses: [String]) -> String {
+        let families = Dictionary(grouping: addresses) { $0.contains(":") ? "ip6" : "ip" }.ordered { $0.key < $1.key }
+        return atEnds { end in
+            Self.anyOf(families.map { "\($0.key)\(end)=\($0.value.joined(separator: ",").lowercased())" })
+        }
+    }
+
+    private func atEnds(_ condition: (String) -> String) -> String {
+        switch direction {
+        case "src": condition("source")
+        case "dst": condition("destination")
+        default: Self.anyOf([condition("source"), condition("destination")])
+        }
+    }
+
+    private static func anyOf(_ conditions: [String]) -> String {
+        conditions.count == 1 ? conditions[0] : "(\(conditions.joined(separator: "|")))"
+    }
+
+    private static func macDigits(_ text: String) -> String? {
+        let groups = text.split(omittingEmptySubsequences: false, whereSeparator: ":-.".contains)
+        // Four groups would be a mistyped IPv4 address.
+        guard [1, 3, 6].contains(groups.count) else { return nil }
+        let isValid = groups.allSatisfy { $0.utf8.count == 12 / groups.count && $0.allSatisfy(\.isHexDigit) }
+        return isValid ? groups.joined().uppercased() : nil
+    }
+}
+
+// MARK: Vocabulary
+
+extension MatchTerm {
+    private static func portKey(_ end: String, _ transport: String? = nil) -> String {
+        transport.map { "\($0)\(end)port" } ?? "or:tcp\(end)port:udp\(end)port"
+    }
+
+    private static func workloadKey(_ end: String) -> String { "or:[workload:ip\(end)]:[workload:ip6\(end)]" }
+
+    /// The keys that the console offers for IPv4 and IPv6 together.
+    private static let shortKeys: [String: String] = {
+        let (source, destination) = (portKey("source"), portKey("destination"))
+        var keys = [
+            "transport": "null:[or:ipprotocol:ip6nexthdr]:-",
+            "service": "null:[if:[range:[\(destination)]:0:32767]:true:[\(destination)]:[\(source)]]:-",
+        ]
+        for end in ["source", "destination"] {
+            keys[end] = "or:ip\(end):ip6\(end):mac\(end)"
+            keys[end + "port"] = "null:[\(portKey(end))]:-"
+            keys[end + "workload"] = "null:[\(workloadKey(end))]:-"
+        }
+        return keys
+    }()
+
+    private static let protocols = [
+        "tcp": "or:ipprotocol:ip6nexthdr=6", "udp": "or:ipprotocol:ip6nexthdr=17",
+        "icmp": "or:ipprotocol:ip6nexthdr=1,58", "ip": "ipsource!=null", "ip6": "ip6source!=null",
+        "arp": "ethernetprotocol=2054",
+    ]
+
+    private static let services: [String: UInt16] = [
+        "ssh": 22, "smtp": 25, "dns": 53, "http": 80, "ntp": 123, "snmp": 161, "bgp": 179, "ldap": 389, "https": 443,
+        "smb": 445, "syslog": 514, "nfs": 2049, "etcd": 2379, "iscsi": 3260, "mysql": 3306, "nvme": 4420,
+        "vxlan": 4789, "roce": 4791, "uet": 4793, "iperf": 5201, "postgres": 5432, "geneve": 6081, "sflow": 6343,
+        "redis": 6379, "kubernetes": 6443, "kafka": 9092, "memcached": 11211,
+    ]
+}

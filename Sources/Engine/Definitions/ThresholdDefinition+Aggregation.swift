@@ -1,0 +1,47 @@
+// Thresholds with `aggMode`, which apply to one value for all data sources instead of to each of them.
+
+package import Bytes
+
+extension ThresholdDefinition {
+    /// The modes of `/activeflows`, and the statistics of `/metric`.
+    package enum Aggregation: String, CaseIterable, Sendable {
+        case sum, avg, min, max
+        case dedup, edge, core
+        case med, q1, q2, q3, iqr, sdev, `var`
+
+        /// Earlier releases would ignore it, and test each data source.
+        package static let protocolVersion = 6
+
+        /// Whether the result for some of the data sources is a lower bound.
+        package var growsWithSources: Bool { [.sum, .max, .dedup, .edge, .core].contains(self) }
+
+        fileprivate static let ofFlows: [Self] = [.dedup, .sum, .avg, .min, .max, .edge, .core]
+        fileprivate static let ofCounters = allCases.filter { ![.dedup, .edge, .core].contains($0) }
+    }
+
+    /// The terms of its filter that select neither by label nor by address.
+    package var metricTerms: [FilterTerm] { filter.filter { $0.agents == nil && !$0.isOfLabel } }
+
+    /// Why its aggregate cannot be computed; nil if it can, or if it has none.
+    package func aggregationError(isFlow: Bool) -> DefinitionError? {
+        guard let aggregation else { return nil }
+        let valid = isFlow ? Aggregation.ofFlows : Aggregation.ofCounters
+        guard valid.contains(aggregation) else {
+            let subject = "\(shown(metric)) is \(isFlow ? "a" : "not a") flow definition"
+            let names = valid.map(\.rawValue).joined(separator: ", ")
+            return DefinitionError(.badValue, at: "aggMode", "\(subject); expected one of \(names)")
+        }
+        guard isFlow, let term = metricTerms.first else { return nil }
+        return DefinitionError(
+            .badValue, at: memberPlace("filter", term.name),
+            "with aggMode, flows are selected only by labels and by `agent` with addresses; use the flow's filter")
+    }
+}
+
+extension ThresholdDefinition.FilterTerm {
+    /// nil unless it lists the addresses of agents.
+    package var agents: Set<IPAddress>? {
+        let addresses = patterns.compactMap { IPAddress($0)?.unmapped }
+        return name == "agent" && addresses.count == patterns.count ? Set(addresses) : nil
+    }
+}
