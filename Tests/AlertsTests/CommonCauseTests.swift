@@ -33,13 +33,48 @@ extension Bench {
         #expect(bench.sent.map(\.status) == [.firing, .resolved])
     }
 
-    @Test func aSlowRecurrencePagesTwice() {
+    @Test func aSlowRecurrenceReopensItsIncidentOnce() throws {
         var bench = Bench(kind: "errors")
         for _ in 0..<8 {
             bench.run([cable(1, 1)], seconds: 10)
             bench.run([], seconds: 600, step: 10)
+            try bench.failOver()
         }
         #expect(bench.sent.map(\.status) == [.firing, .resolved, .firing])
+        #expect(bench.incidents.count == 1 && Set(bench.sent.map(\.alert.id)).count == 1)
+    }
+
+    @Test(arguments: [false, true]) func anOldOrClosedIncidentIsNotReopened(isClosed: Bool) {
+        var bench = Bench(kind: "errors")
+        bench.run([cable(1, 1)], seconds: 10)
+        if isClosed { _ = bench.tracker.close(bench.incidents[0].id, by: "alice", at: bench.now) }
+        bench.run([], seconds: isClosed ? 200 : 2000, step: 10)
+        bench.run([cable(1, 1)], seconds: 10)
+        #expect(bench.incidents.count == 2)
+    }
+
+    @Test(arguments: [(100, false, 1), (100, true, 2), (700, false, 2)])
+    func theNextMemberOfALAGUpdatesAFreshIncident(delay: Int, isAcknowledged: Bool, count: Int) throws {
+        var members = [cable(1, 1), cable(1, 2)]
+        for index in members.indices { members[index].bundles = [IncidentObject(.lag, "a - b")] }
+        var bench = Bench(kind: "link_down")
+        bench.run([members[0]], seconds: delay)
+        if isAcknowledged { _ = bench.tracker.acknowledge(bench.incidents[0].id, by: "alice", at: bench.now) }
+        try bench.failOver()
+        bench.run(members, seconds: 10)
+        #expect(bench.incidents.count == count && bench.sent.count { $0.status == .firing } == 2)
+        #expect(bench.incidents[0].summary.hasPrefix("2 occurrences on the LAG a - b") == (count == 1))
+    }
+
+    @Test(arguments: [("link_down", "rack"), ("switch_silent", "rack"), ("switch_silent", "pod")])
+    func theSmallestCommonObjectIsNamed(kind: String, label: String) throws {
+        var faults = [cable(1, 1), cable(2, 1)]
+        for index in faults.indices { faults[index].labels.merge(["pod": "7"].merging([label: "7"]) { $1 }) { $1 } }
+        var bench = Bench(kind: kind)
+        bench.run([faults[0]], seconds: 10)
+        bench.run(faults, seconds: 10)
+        try bench.failOver()
+        #expect(bench.incidents.map(\.summary) == ["2 occurrences in \(label) 7, including: port 1 of 1"])
     }
 
     @Test func anOutageThatStaysPagesAgain() {

@@ -70,7 +70,8 @@ final class Coordinator: @unchecked Sendable {
             gpuJobs = GPUJobMonitor(queries: queries, fabric: monitor, directory: hosts, workloads: CurrentWorkloads())
         }
         supervisor = Supervisor(clock: clock, leader: leader, isStepping: isStepped, logger: logger)
-        supervisor?.start([monitor.job, gpuJobs?.job, alerts.job].compactMap(\.self))
+        supervisor?.start(
+            [monitor.job, gpuJobs.map { _ in monitor.trafficJob }, gpuJobs?.job, alerts.job].compactMap(\.self))
     }
 
     /// Runs the jobs that are due.

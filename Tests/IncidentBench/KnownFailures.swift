@@ -1,9 +1,4 @@
 // The findings that Weir is known to have among the seeds of the test suite. They are printed and counted like any
 // other, but do not fail the run. A seed that fails is listed here or fixed; the judge is not relaxed for it.
 
-let knownFailures: [Int: [Finding.Kind]] = [
-    // A port is shut down, and removed while Weir restarts. Shutdowns are not stored, so its neighbor pages.
-    120: [.falsePage],
-    // Cables are moved while one of their switches is off. The former link seems to be down.
-    287: [.wrongBlame],
-]
+let knownFailures: [Int: [Finding.Kind]] = [:]

@@ -52,6 +52,10 @@ package struct AlertCondition: Equatable, Sendable {
     package var isDormant = false
     /// Conditions that have a subject in common have one cause.
     package var subjects: [String] = []
+    /// The LAG of its cable, and the traffic that congests it.
+    package var bundles: [IncidentObject] = []
+    /// The subjects of a likely cause, for a condition that has an alert of its own nevertheless.
+    package var suspectedSubjects: [String] = []
     /// Whether it is only an effect of another condition. It then neither opens an incident nor keeps one open.
     package var isSecondary = false
     /// How far apart the polls of one event can be. Within that time, similar conditions join at a common cause.
@@ -90,6 +94,7 @@ package struct AlertRule: Sendable {
         package var kind: String { source == .threshold ? "threshold" : name }
         /// Whether its object is down, rather than degraded.
         var isOutage: Bool { ["link_down", "link_flapping", Incident.silenceKind].contains(kind) }
+        var isOverload: Bool { ["saturation", "discards"].contains(kind) }
     }
 
     package let key: Key

@@ -1,36 +1,41 @@
-// Faults of one kind that begin within a polling cycle at one switch are one event, which polls reveal port by port.
+// When the faults of several objects are one incident: those of one kind that begin within a polling cycle at one
+// switch or rack, which polls reveal port by port; the members of a LAG; and the ports that the same traffic fills.
 
 internal import Definitions
-
-extension AlertCondition {
-    fileprivate var ends: [AlertLocation] { [location, peer].compactMap(\.self).filter { $0.agent != nil } }
-
-    fileprivate func touches(_ device: AlertLocation) -> Bool {
-        location.agent == device.agent || peer?.agent == device.agent
-    }
-}
 
 extension Incident {
     /// A group waits a second for each of its further objects before it is sent again, up to this limit.
     private static let updateDelaySecondsMax = 30
+    /// A later fault pages by itself, because nobody may be looking at an old incident.
+    private static let bundleTime: Int64 = 600_000_000_000
 
-    /// The switches at which each of its listed objects ends.
-    var sharedSwitches: [AlertLocation] {
-        let causes = listed.filter { $0.rule == rule && !$0.condition.isSecondary }
-        return symptoms[0].condition.ends.filter { end in causes.allSatisfy { $0.condition.touches(end) } }
+    /// Whether a condition is a further member of its failing LAG, or a further port of its overload.
+    func sharesBundle(with condition: AlertCondition, of key: AlertRule.Key, at now: Int64) -> Bool {
+        guard abs(now - onset) <= Incident.bundleTime else { return false }
+        return condition.bundles.filter(objects.contains).contains { bundle in
+            if bundle.kind == .traffic { return phase == .failing }
+            // Receivers do not page again for an acknowledged alert.
+            return key.isOutage && acknowledgement == nil && isDown
+        }
+    }
+
+    /// Whether one of its objects is down at the moment.
+    var isDown: Bool {
+        symptoms.contains { $0.isActiveCause && $0.rule.isOutage && $0.state == .failing && !$0.condition.isDormant }
     }
 
     func hasCommonCause(with condition: AlertCondition) -> Bool {
         let first = symptoms[0].condition
         guard condition.pollingCycle > 0, let since = condition.since else { return false }
-        guard abs(since - start) <= max(condition.pollingCycle, first.pollingCycle) else { return false }
+        guard abs(since - onset) <= max(condition.pollingCycle, first.pollingCycle) else { return false }
         // Switches share power and management networks, of which sFlow shows nothing.
         if rule.kind == Incident.silenceKind { return true }
         // A page about servers must not hide an uplink.
         guard (first.peer == nil) == (condition.peer == nil) else { return false }
-        let shared = sharedSwitches
-        let isFabricWide = shared.isEmpty && groupSize > 1
-        return isFabricWide || shared.contains(where: condition.touches)
+        // Servers are cabled to all switches of their rack.
+        let shared = objects.filter { $0.kind == .device || $0.kind == .rack && first.peer == nil }
+        let isFabricWide = shared.isEmpty && groupSize > 1 && object.kind != .traffic
+        return isFabricWide || shared.contains(where: condition.objects.contains)
     }
 
     /// - Returns: whether an update has become due.

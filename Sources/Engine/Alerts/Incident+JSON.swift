@@ -25,6 +25,8 @@ extension Incident {
                 "start": .milliseconds(start), "end": end.map(JSONValue.milliseconds), "summary": .string(summary),
                 "location": self.symptoms[0].condition.location.json, "peer": self.symptoms[0].condition.peer?.json,
                 "state": .string(state.rawValue),
+                "object": object.json, "reopened": reopened.map(JSONValue.milliseconds),
+                "cause": cause.map(JSONValue.string),
                 "recovering": phase == .recovering ? .bool(true) : nil,
                 "reason": reason.map(JSONValue.string),
                 "count": .number(Double(count)), "symptoms": .array(symptoms), "severities": severitiesJSON,

@@ -46,7 +46,7 @@ extension Incident {
 
     /// Distinguishes the later messages of a thread; nil for the incident's initial state.
     private func updateName(_ status: AlertStatus) -> String? {
-        guard status == .firing else { return status.rawValue }
+        guard status == .firing else { return reopened == nil ? status.rawValue : "\(status.rawValue).\(revision)" }
         let change = severities.dropFirst().last.map { "\($0.severity.rawValue).\($0.time / 1_000_000)" }
         return revision == 0 ? change : "\(change ?? "update").\(revision)"
     }

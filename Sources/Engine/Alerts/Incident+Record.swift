@@ -35,6 +35,8 @@ extension Incident {
                 "deliveries": deliveries.isEmpty ? nil : deliveriesJSON,
                 "revision": revision > 0 ? .number(Double(revision)) : nil,
                 "newsSince": newsSince.map(JSONValue.milliseconds),
+                "reopened": reopened.map(JSONValue.milliseconds), "cause": cause.map(JSONValue.string),
+                "objects": groupSize > 1 ? .array(groupObjects.map(\.json)) : nil,
             ]))
     }
 
@@ -63,6 +65,8 @@ extension Incident {
         isMuted = stored["muted"] == .bool(true)
         revision = stored.integer("revision") ?? 0
         newsSince = stored.time("newsSince")
+        reopened = stored.time("reopened")
+        cause = stored.text("cause")
         deliveries = stored.objects("deliveries").compactMap { one in
             guard let destination = one.text("destination"), let status = one.text("status").flatMap(AlertStatus.init),
                 let severity = one.severity, let time = one.time("time")
@@ -91,6 +95,12 @@ extension Incident {
         }
         url = stored.text("url") ?? ""
         reason = stored.text("reason")
+        restorePhase()
+        groupObjects = stored.elements("objects").compactMap(IncidentObject.init(json:))
+        // Release 0.3 stored none.
+        if groupSize > 1, stored["objects"] == nil {
+            groupObjects = Incident.objects(containing: listed.map(\.condition).filter { !$0.isSecondary })
+        }
         recipients = stored.texts("recipients").mapValues { text in
             let words = text.split(separator: " ").map(String.init)
             return Recipient(

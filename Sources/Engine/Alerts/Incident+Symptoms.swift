@@ -20,7 +20,9 @@ extension Incident {
         let related = symptoms.indices.filter {
             $0 != number && symptoms[$0].condition.subjects.contains(where: outage.condition.subjects.contains)
         }
-        let earlier = symptoms[..<number].filter { $0.key == outage.key && !$0.condition.isSecondary }
+        let earlier = symptoms[..<number].filter {
+            $0.key == outage.key && !$0.condition.isSecondary && $0.end ?? now >= onset
+        }
         guard let longest = earlier.map({ ($0.end ?? now) - ($0.condition.since ?? start) }).max() else { return }
         guard (now - since - Incident.outageMargin) / 2 > longest else { return }
         guard !related.contains(where: { symptoms[$0].isActiveCause }) else { return }
@@ -39,6 +41,7 @@ extension Incident {
             symptoms.append(symptom)
             count += 1
         }
+        if !isSecondary, phase != .failing { followSymptoms() }
         assert(!symptoms[0].condition.isSecondary, "BUG: an incident begins with an effect")
     }
 }
@@ -59,6 +62,8 @@ extension AlertCondition {
         }
         peer = current.peer ?? peer
         lags = current.lags
+        if !current.bundles.isEmpty { bundles = current.bundles }
+        suspectedSubjects = current.suspectedSubjects
         isDormant = current.isDormant
         if labels.count < current.labels.count { labels = current.labels }
         guard !current.summary.isEmpty else { return }

@@ -50,9 +50,6 @@ package struct Recovery: Equatable, Sendable {
 package enum AlertStatus: String, Sendable { case firing, acknowledged, resolved }
 
 package struct Incident: Equatable, Sendable {
-    /// `IncidentTracker` has the transitions.
-    enum Phase { case failing, unknown, recovering, resolved }
-
     package struct Flow: Equatable, Sendable {
         package let key: String
         package let bitsPerSecond: Double
@@ -124,6 +121,13 @@ package struct Incident: Equatable, Sendable {
     /// The first and the latest few.
     var deliveries: [Delivery] = []
 
+    var phase = Phase.failing
+    /// When its fault last returned after it had been resolved.
+    var reopened: Int64?
+    /// The objects that contain all members of a group.
+    var groupObjects: [IncidentObject] = []
+    /// The ID of the incident that probably causes it.
+    var cause: String?
     /// When a cause was last observed, to the day; or when the incident was resolved, which can be long after its end.
     var lastConfirmed: Int64
     /// Since when its causes are less severe than the incident.
@@ -137,18 +141,15 @@ package struct Incident: Equatable, Sendable {
 
     package var severity: AlertSeverity { severities[severities.count - 1].severity }
 
-    var phase: Phase {
-        if end != nil { return .resolved }
-        if symptoms.contains(where: { $0.state == .failing && !$0.condition.isSecondary }) { return .failing }
-        return symptoms.contains(where: \.isActiveCause) ? .unknown : .recovering
-    }
+    /// When it was last opened.
+    var onset: Int64 { reopened ?? start }
 
     /// As in the API, to which a recovery is unknown until it has lasted.
     package var state: Symptom.State {
         switch phase {
         case .failing: .failing
         case .unknown, .recovering: .unknown
-        case .resolved: .resolved
+        case .resolved, .closed: .resolved
         }
     }
 
@@ -165,9 +166,13 @@ package struct Incident: Equatable, Sendable {
     package var summary: String {
         let first = leading.condition.summary.isEmpty ? rule.name : leading.condition.summary
         guard groupSize > 1 else { return first }
-        if let cause = leading.condition.commonCause { return cause }
-        let device = rule.source == .problem ? sharedSwitches.first?.node : labels["node"] ?? labels["agent"]
-        let scope = (device ?? labels["target"]).map { " on \($0)" } ?? ""
+        if let cause = leading.condition.commonCause {
+            return [.rack, .pod].contains(object.kind) ? "In \(object.kind.rawValue) \(object.name), \(cause)" : cause
+        }
+        // The names of a threshold's switches are looked up later.
+        let device = labels["node"] ?? labels["agent"] ?? labels["target"]
+        let phrase = rule.source == .problem ? object.phrase : device.map { "on \($0)" }
+        let scope = phrase.map { " \($0)" } ?? ""
         return "\(groupSize) occurrences\(scope), including: \(first)"
     }
 
@@ -201,14 +206,6 @@ package struct Incident: Equatable, Sendable {
             }
     }
 
-    mutating func resolve(_ recovery: Recovery, at now: Int64) {
-        lastConfirmed = now
-        end = max(start, recovery.time)
-        reason = recovery.reason
-        symptoms = Array(symptoms.prefix(Incident.symptomsListedMax))
-        for index in symptoms.indices where symptoms[index].state == .failing { symptoms[index].state = .unknown }
-    }
-
     /// The next message that brings a destination up to date. One that has missed the whole incident gets both of its
     /// ends.
     /// - Parameter acceptsAcknowledgement: whether the destination's format has such a message.
@@ -236,6 +233,7 @@ extension Incident {
             groupSize: causes.count, count: conditions.count,
             symptoms: conditions.map { Symptom(rule: rule, condition: $0, lastFailing: observed) },
             lastConfirmed: observed)
+        if groupSize > 1 { groupObjects = Incident.objects(containing: causes.map { $0[0] }) }
     }
 
     /// A new leader that could not load an incident derives the same ID, which lets receivers recognize the repetition.

@@ -23,12 +23,16 @@ struct IncidentArchive: Sendable {
         var removed: [String] = []
         while incidents.count > IncidentArchive.incidentsMax || symptomCount > IncidentArchive.symptomsMax {
             let severity = counts.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key
-            let oldest = incidents.remove(at: incidents.firstIndex { $0.severity == severity } ?? 0)
-            ids.remove(oldest.id)
-            counts[oldest.severity, default: 0] -= 1
-            symptomCount -= oldest.symptoms.count
-            removed.append(oldest.id)
+            removed.append(remove(at: incidents.firstIndex { $0.severity == severity } ?? 0).id)
         }
         return removed
+    }
+
+    mutating func remove(at position: Int) -> Incident {
+        let incident = incidents.remove(at: position)
+        ids.remove(incident.id)
+        counts[incident.severity, default: 0] -= 1
+        symptomCount -= incident.symptoms.count
+        return incident
     }
 }

@@ -59,6 +59,7 @@ extension IncidentTracker {
         else { return }
         var incident = Incident(id: id, rule, [[condition]], observed: end)
         incident.symptoms[0].state = .resolved
+        incident.followSymptoms()
         incident.resolve(Recovery(at: end), at: end)
         changed.insert(id)
         addToArchive(incident)

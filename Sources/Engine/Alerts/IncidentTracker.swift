@@ -1,9 +1,5 @@
 // Turns conditions into incidents. A symptom is failing while it is reported and unknown otherwise; only `conclude`
-// resolves it.
-//
-//     failing ◀──▶ unknown ──evidence──▶ recovering ──hold──▶ resolved ──confirmed by all destinations──▶ archived
-//        ▲                                    │
-//        └─────────────recurrence─────────────┘
+// resolves it. `Incident.Phase` has the states of an incident.
 //
 // It compares states instead of following events, so a new leader needs only the stored incidents to continue.
 
@@ -74,6 +70,7 @@ package struct IncidentTracker: Sendable {
         }
         for position in active.indices where active[position].end == nil {
             updateSeverity(position, at: now)
+            updateCause(position, index)
             if active[position].publishNews(at: now) { changed.insert(active[position].id) }
             if active[position].state == .failing {
                 addRecipients(position, byKey[active[position].rule]?.destinations ?? [:])
@@ -114,13 +111,15 @@ package struct IncidentTracker: Sendable {
                 guard let recovery = recoveries[symptom.key] else { continue }
                 active[position].symptoms[number].state = .resolved
                 active[position].symptoms[number].end = min(recovery.time, now)
-                active[position].symptoms[number].hold = recurrences.hold(of: symptom, after: recovery, at: now)
+                let hold = recurrences.hold(of: symptom, in: active[position], after: recovery, at: now)
+                active[position].symptoms[number].hold = hold
                 noteSymptomChange(position)
                 guard !symptom.condition.isSecondary, recovery.time >= active[position].recovery?.time ?? .min else {
                     continue
                 }
                 active[position].recovery = Recovery(at: min(recovery.time, now), because: recovery.reason)
             }
+            active[position].followSymptoms()
             switch active[position].phase {
             case .recovering where !active[position].symptoms.contains(where: \.claimsObject):
                 let end = active[position].symptoms.compactMap(\.end).max() ?? now
@@ -177,10 +176,23 @@ package struct IncidentTracker: Sendable {
             symptom.lastFailing = rules[symptom.rule]?.observed ?? now
             symptom.condition.update(from: condition)
         }
+        active[position].followSymptoms()
         guard active[position].state == .failing || now < active[position].lastConfirmed,
             abs(now / 2 - active[position].lastConfirmed / 2) > 12 * IncidentTracker.hour
         else { return }
         active[position].lastConfirmed = now
+        changed.insert(active[position].id)
+    }
+
+    private mutating func updateCause(_ position: Int, _ index: OpenIndex) {
+        guard active[position].phase == .failing, active[position].groupSize == 1 else { return }
+        let subjects = active[position].symptoms[0].condition.suspectedSubjects
+        let suspects = subjects.flatMap { index.incidentsOfSubject[$0] ?? [] }.map { active[$0] }
+        let current = suspects.first { $0.severity > .info && !$0.isMuted }?.id
+        // A job takes longer to show its recovery than the network does.
+        let cause = subjects.isEmpty ? nil : current ?? active[position].cause
+        guard cause != active[position].cause else { return }
+        active[position].cause = cause
         changed.insert(active[position].id)
     }
 
@@ -296,7 +308,9 @@ package struct IncidentTracker: Sendable {
         }
         guard let position else { return false }
         let isKnown = active[position].symptoms.contains { $0.claimsObject && $0.rule.isOutage == rule.key.isOutage }
-        if !condition.isSecondary, !isKnown { noteNews(position, at: now) }
+        // The hold of a slow recurrence is long, and an outage in it should not go unmentioned.
+        let isDownAgain = rule.key.isOutage && active[position].reopened != nil && active[position].phase == .recovering
+        if !condition.isSecondary, !isKnown || isDownAgain { noteNews(position, at: now) }
         add(condition, of: rule, to: position, &index, at: now)
         return true
     }
@@ -307,12 +321,15 @@ package struct IncidentTracker: Sendable {
     ) -> Bool {
         let first = conditions[0]
         guard first.pollingCycle > 0 else { return false }
-        let position = index.incidentsOfRule[rule.key]?.first {
+        let bundled = first.bundles.flatMap { index.incidentsOfBundle[$0.id] ?? [] }.first {
+            active[$0].accepts(first, isMuted: isMuted) && active[$0].sharesBundle(with: first, of: rule.key, at: now)
+        }
+        let simultaneous = index.incidentsOfRule[rule.key]?.first {
             active[$0].accepts(first, isMuted: isMuted) && active[$0].hasCommonCause(with: first)
         }
-        guard let position else { return false }
+        guard let position = bundled ?? simultaneous else { return false }
         for condition in conditions { add(condition, of: rule, to: position, &index, at: now) }
-        active[position].groupSize += 1
+        active[position].widen(to: first)
         if active[position].recipients.isEmpty {
             active[position].labels = active[position].labels.filter { first.labels[$0.key] == $0.value }
         } else {
@@ -357,6 +374,7 @@ package struct IncidentTracker: Sendable {
                 Recovery(at: now, because: "its state was unknown, and the limit of open incidents was reached"),
                 at: now)
         }
+        if causes.count == 1, reopen(causes[0], of: rule, isMuted: isMuted, &index, at: now) { return }
         var variant = 0
         while contains(Incident.id(rule.key, causes[0][0], variant: variant)) { variant += 1 }
         var incident = Incident(
@@ -365,6 +383,25 @@ package struct IncidentTracker: Sendable {
         index.add(incident, at: active.count)
         active.append(incident)
         changed.insert(incident.id)
+    }
+
+    /// - Returns: whether the conditions continue an incident that was resolved lately.
+    private mutating func reopen(
+        _ conditions: [AlertCondition], of rule: AlertRule, isMuted: Bool, _ index: inout OpenIndex, at now: Int64
+    ) -> Bool {
+        let first = conditions[0]
+        guard first.pollingCycle > 0, first.severity > .info else { return false }
+        guard let former = archive.incidents.lastIndex(where: { $0.recurs(as: first, of: rule.key, at: now) }) else {
+            return false
+        }
+        var incident = archive.remove(at: former)
+        incident.reopen(with: first, at: now)
+        incident.isMuted = isMuted
+        index.add(incident, at: active.count)
+        active.append(incident)
+        for condition in conditions { add(condition, of: rule, to: active.count - 1, &index, at: now) }
+        changed.insert(incident.id)
+        return true
     }
 
     func contains(_ id: String) -> Bool { archive.contains(id) || active.contains { $0.id == id } }

@@ -8,6 +8,8 @@ struct OpenIndex {
     private(set) var incidentCounts: [AlertRule.Key: [UrgencyClass: Int]] = [:],
         conditionCounts: [AlertRule.Key: [UrgencyClass: Int]] = [:]
     private(set) var incidentsOfRule: [AlertRule.Key: [Int]] = [:]
+    /// By the ID of a LAG or of traffic.
+    private(set) var incidentsOfBundle: [String: [Int]] = [:]
     private(set) var thresholdCounts: [UrgencyClass: Int] = [:]
     /// The incidents whose state is unknown, the oldest first.
     var unknown: [AlertRule.Key: [UrgencyClass: [Int]]] = [:]
@@ -28,6 +30,7 @@ struct OpenIndex {
         guard !symptom.condition.isSecondary else { return }
         for subject in symptom.condition.subjects { incidentsOfSubject[subject, default: []].append(position) }
         guard symptom.state == .failing else { return }
+        for bundle in symptom.condition.bundles { incidentsOfBundle[bundle.id, default: []].append(position) }
         conditionCounts[symptom.rule, default: [:]][
             UrgencyClass(severity: symptom.condition.severity, isMuted: isMuted), default: 0] += 1
     }

@@ -6,16 +6,21 @@ struct Recurrences: Sendable {
     private var latest: [Symptom.Key: (end: Int64, hold: Int64)] = [:]
 
     /// After a longer pause, a fault is a new one.
-    private static let pauseMax: Int64 = 1_800_000_000_000
+    static let pauseMax: Int64 = 1_800_000_000_000
     private static let countMax = 50_000
 
     /// Records a recovery.
     /// - Returns: nil if the incident need not wait any longer.
-    mutating func hold(of symptom: Symptom, after recovery: Recovery, at now: Int64) -> Range<Int64>? {
+    mutating func hold(of symptom: Symptom, in incident: Incident, after recovery: Recovery, at now: Int64) -> Range<
+        Int64
+    >? {
         guard recovery.hold > 0, !symptom.condition.isSecondary else { return nil }
         let end = min(recovery.time, now)
         var hold = recovery.hold
-        if let former = latest[symptom.key], let since = symptom.condition.since {
+        // A new leader knows only the occurrences that the incident lists.
+        let listed = incident.symptoms.prefix(Incident.symptomsListedMax).filter { $0.key == symptom.key }
+        let stored = listed.compactMap(\.end).filter { $0 < end }.max().map { (end: $0, hold: hold) }
+        if let former = latest[symptom.key] ?? stored, let since = symptom.condition.since {
             let pause = since - former.end
             if (0...Recurrences.pauseMax).contains(pause) { hold = max(hold, former.hold, 2 * pause) }
         }

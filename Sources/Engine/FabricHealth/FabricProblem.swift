@@ -101,6 +101,12 @@ package struct FabricProblem: Hashable, Sendable {
     package internal(set) var commonCause: String?
     /// Whether its impact is unknown, because it began before this process looked.
     package internal(set) var isSeverityAssumed = false
+    /// The traffic that fills its port, such as "traffic of 10.1.0.1".
+    package internal(set) var traffic: [String] = []
+    /// Whether only packet samples show it, because it was shorter than a polling interval.
+    package internal(set) var isBurst = false
+    /// For a job: the subjects of its first suspect.
+    package var suspectedSubjects: [String] = []
     /// For the fault of a port.
     var episode: FaultEpisode?
     package internal(set) var origin: Origin?

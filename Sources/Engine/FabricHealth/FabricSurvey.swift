@@ -223,7 +223,7 @@ package struct FabricSurvey: Sendable {
 
     /// Whether a link is known to have been there since its ports came up. Otherwise its cable may have been moved.
     /// A link that rests on equal counters cannot show a loss.
-    private func isVerified(_ link: FabricLink) -> Bool {
+    func isVerified(_ link: FabricLink) -> Bool {
         guard let seen = link.evidence.map(\.seen).max() else { return !restsOnCounters(configured: link) }
         let changes = link.ends.flatMap(inventory.physicalPorts).compactMap(inventory.counters).filter {
             $0.hasChanged && $0.status == .up

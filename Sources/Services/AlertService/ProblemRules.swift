@@ -21,6 +21,9 @@ extension FabricReport {
                 condition.isStale =
                     kind == .switchSilent ? listeningSince == nil : !agents.isEmpty && agents.allSatisfy(isOverdue)
                 condition.isExpiring = former.contains(problem.id) || condition.isStale && kind != .switchSilent
+                if isOutdated(problem) { condition.isExpiring = true }
+                condition.bundles = problem.traffic.map { IncidentObject(.traffic, $0) }
+                if let lag = bundle(of: problem) { condition.bundles.insert(IncidentObject(.lag, lag), at: 0) }
                 condition.lags = [problem.location, problem.peer].compactMap { $0.flatMap(lag(of:)) }.map(
                     AlertLocation.init)
                 condition.pollingCycle = agents.map(liveness.pollingCycle).max() ?? 0
@@ -119,6 +122,7 @@ extension FabricProblem {
         condition.peer = peer.map(AlertLocation.init)
         condition.magnitude = magnitude
         condition.subjects = subjects
+        condition.suspectedSubjects = suspectedSubjects
         condition.commonCause = commonCause?.shortened(to: 1024)
         condition.isSeverityAssumed = isSeverityAssumed
         condition.isSecondary = isSymptom

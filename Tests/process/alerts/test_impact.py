@@ -4,7 +4,7 @@ import json
 import struct
 
 import pytest
-from weirtest import CAPTURES, HAS_CAPTURES, check, equal, framed, opaque, serving, skip
+from weirtest import CAPTURES, HAS_CAPTURES, check, equal, framed, opaque, serving, skip, wait_equal
 from weirtest.inputs import input_file
 from weirtest.switches import Network, frame, problems, replayed
 
@@ -169,3 +169,14 @@ def test_demo_opens_with_its_faults():
         kinds == ["errors", "saturation", "link_down", "silent_loss"],
         [one["summary"] for one in found],
     )
+
+
+@pytest.mark.timeout(300)
+def test_gpu_demo_opens_with_its_fault():
+    with serving("--demo", "gpu") as server:
+
+        def symptoms():
+            found = server.json("/incidents/json?severity=warning")["incidents"]
+            return [[symptom["kind"] for symptom in one["symptoms"]] for one in found]
+
+        wait_equal("the slow job is a symptom", symptoms, [["errors", "job_slowed"]])

@@ -75,6 +75,7 @@ enum IncidentRoutes {
             let scope = try await context.labelScope(of: request)
             let matching = try select(found.incidents, request).filter { page.matches([$0.summary]) }
                 .filter { $0.matches(scope.selector, in: scope.table) }
+                .withEffectsAsSymptoms
             let isBrief = try request.isSet("brief")
             let ranked = matching.indices.ordered { (matching[$1].severity, $0) < (matching[$0].severity, $1) }
             let listed = page.part(of: ranked).ordered().map { matching[$0].json }

@@ -286,10 +286,11 @@ package struct HostRoutes: Sendable {
         for incident in known.incidents where incident.rule.source == .problem {
             verdict.add(incident, during: interval)
         }
-        let bursts = try await RecordedBursts(history: context.queries.history, interval: interval)
-            .read(at: verdict.ports, survey)
+        let recorded = RecordedBursts(history: context.queries.history, interval: interval)
+        let outputs = verdict.ports.compactMap(\.output)
+        let bursts = try await readingHistory { try await recorded.read(at: outputs, survey) }
         for port in verdict.ports {
-            if let found = bursts[port] { verdict.add(found.burst, at: port, senders: found.senders) }
+            if let burst = port.output.flatMap({ bursts[$0] }) { verdict.add(burst, at: port) }
         }
         verdict.rank()
         verdict.unchecked += unchecked
@@ -299,7 +300,7 @@ package struct HostRoutes: Sendable {
                 continue
             }
             // The flows that fill a port for a moment need not have the largest means.
-            var busiest = RecordedTraffic(context, bursts[port]?.period ?? interval)
+            var busiest = RecordedTraffic(context, port.output.flatMap { bursts[$0] }?.period ?? interval)
             verdict.findings[index].flows = try await busiest.largeFlows(
                 at: port.agent, ifIndexes, isOutput: port.isOutput, count: 5)
             guard verdict.findings[index].lacksReason else { continue }

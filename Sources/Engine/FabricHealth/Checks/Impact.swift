@@ -27,7 +27,7 @@ struct Impact {
     /// A switch is cut off if it forwards less than this share of what its failed port carried.
     private static let cutOffShare: Float = 0.1
     /// Less may be only the control traffic of a standby link. Unit: bits per second.
-    private static let forwardingRateMin: Float = 100e3
+    static let forwardingRateMin: Float = 100e3
     private static let namesMax = 3
 
     init(_ report: FabricReport) { self.report = report }

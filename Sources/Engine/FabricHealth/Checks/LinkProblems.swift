@@ -175,6 +175,7 @@ struct LinkProblems {
             var flapping = problem(
                 .linkFlapping, isEdge ? .warning : .critical, start: flaps[0], text, flaps: flaps.count)
             if isEdge { impact.weigh(&flapping, atEdge: ends[0]) }
+            if endsDown > 0, let link = cable.link, let text = impact.ofLink(link) { flapping.summary += "; \(text)" }
             problems.append(flapping)
         case .explained(let agent):
             subjects.append(Subject.device(agent))

@@ -67,14 +67,27 @@ struct LinkStatus {
             || agents.contains { agent in !down.contains { $0.agent == agent } && !hasConfirmed(agent, since: since) }
         // The latest change may yet turn out to be a shutdown or a reboot.
         if flaps.count >= LinkStatus.flapsMin + (waits ? 1 : 0) { return .flapping(flaps) }
-        return isNegotiating || waits || isPairingOpen || hasCarriedFrames ? .pending : .down
+        return isNegotiating || waits || isPairingOpen || hasCarriedFrames || hasMoved ? .pending : .down
     }
 
     /// Whether the other end was shut down, and has been removed from a switch that still reports.
     var isDecommissioned: Bool {
         let down = down
-        guard agents.count == 2, down.count == 1, report.isDownSinceShutdown(down[0].end) else { return false }
-        return !ports.contains { $0.poll.status == .up }
+        guard agents.count == 2, down.count == 1, let link else { return false }
+        if report.isDownSinceShutdown(down[0].end), !ports.contains(where: { $0.poll.status == .up }) { return true }
+        guard let far = link.ends.first(where: { $0.device != down[0].end.device }) else { return false }
+        // In a LAG, each removed member explains one that is down at the other switch.
+        func downCount(_ end: Endpoint) -> Int {
+            report.survey.inventory.physicalPorts(end).count { report.port($0)?.counters.status == .down }
+        }
+        let unexplained = link.ends.reduce(0) { $0 + ($1 == far ? -1 : 1) * downCount($1) }
+        return unexplained > 0 && unexplained <= report.removedPortCount(at: far)
+    }
+
+    /// Whether the ends no longer face each other: after a shutdown, one receives traffic while the other stays down.
+    private var hasMoved: Bool {
+        guard far.count == 1, down.count == 1, report.isDownSinceShutdown(down[0].end) else { return false }
+        return ports.contains { $0.poll.status == .up && $0.poll.hasChanged && $0.poll.inputRate > 0 }
     }
 
     /// Whether one end was last polled during an earlier outage than the one that the other end shows.
@@ -129,6 +142,15 @@ extension FabricReport {
         return port(end)?.faults?.transitions.last ?? .min <= shutdown + liveness.pollingInterval(agent)
     }
 
+    /// The number of a link's ports at one end that were shut down, and are no longer reported.
+    fileprivate func removedPortCount(at end: Endpoint) -> Int {
+        guard let record = liveness.inventory.switches[survey.inventory.devices[end.device].agent] else { return 0 }
+        return record.disabledPorts.count { ifIndex in
+            guard ifIndex == end.ifIndex || record.lagOfMember[ifIndex] == end.ifIndex else { return false }
+            return port(Endpoint(device: end.device, ifIndex: ifIndex))?.counters.status ?? .unknown == .unknown
+        }
+    }
+
     func endpoint(_ location: FabricProblem.Location) -> Endpoint? {
         guard let agent = location.agent, let ifIndex = location.ifIndex else { return nil }
         return survey.inventory.endpoint(agent, ifIndex)
@@ -155,7 +177,8 @@ extension FabricReport {
         }
         // Which members face each other is unknown, but the ends of a cable go down together, and equally often.
         let affected = sides.map { side in
-            side.filter(\.isDown).ordered { ($0.poll.statusSince, $0.end) < ($1.poll.statusSince, $1.end) }
+            let down = side.filter { $0.isDown && !liveness.inventory.isRetired($0.agent, $0.end.ifIndex) }
+            return down.ordered { ($0.poll.statusSince, $0.end) < ($1.poll.statusSince, $1.end) }
                 + side.filter { !$0.isDown && $0.isFlapping }
         }
         guard sides.count == 2 else { return affected[0].map { cable($0, []) } }

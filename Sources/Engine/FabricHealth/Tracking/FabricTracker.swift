@@ -6,6 +6,10 @@ package import NetworkModel
 package import NetworkTopology
 package import ShardEngine
 
+/// Unit: nanoseconds, as of all times in this module.
+let second: Int64 = 1_000_000_000
+let hour = 3_600 * second
+
 package struct FabricReport: Sendable {
     /// Unit: nanoseconds since the Unix epoch.
     package fileprivate(set) var time: Int64 = 0
@@ -25,6 +29,10 @@ package struct FabricReport: Sendable {
     fileprivate(set) var coverage = CoverageProblems()
     fileprivate(set) var jobs = JobFindings()
     fileprivate(set) var memory = PortMemory()
+    package fileprivate(set) var blackHoles = BlackHoles()
+    package fileprivate(set) var bursts = BurstFindings()
+    fileprivate(set) var deadLinks = DeadLinks()
+    fileprivate(set) var overloads = Overloads()
     /// The agents with faults, with only those ports. They are newer than the survey's.
     fileprivate(set) var faulty = Inventory([])
     /// When ports, or the other ends of their links, were last seen shut down.
@@ -92,6 +100,9 @@ package struct FabricTracker: Sendable {
         report.survey.follow(changes, of: reading)
         report.survey.graph.removeSeries()
         report.memory.note(read: changes.read, in: report.survey.inventory, at: now)
+        report.blackHoles.note(read: changes.read, in: report.survey)
+        report.deadLinks.note(read: changes.read, in: report.survey)
+        report.bursts.note(read: changes.read, in: report.survey.inventory)
     }
 
     /// The agents whose ports have changed since they were last read.
@@ -126,9 +137,13 @@ package struct FabricTracker: Sendable {
         let faults =
             PortProblems(report).problems.map(PauseOrigins(report).traced) + report.survey.problems
             + report.jobs.problems
+        let uncounted =
+            report.blackHoles.problems(in: report) + report.deadLinks.problems(in: report)
+            + report.bursts.problems(at: now)
+        let attributed = report.overloads.traced(faults + uncounted, in: report).map(links.attributed)
         let own = [collector.problem, report.workers.problem(at: now)].compactMap(\.self)
         let silent = Impact(report).withCommonCauses(silent: silentSwitches(links))
-        let problems = own + silent + links.problems + faults.map(links.attributed)
+        let problems = own + silent + links.problems + attributed
         report.problems =
             (problems + report.sampling.problems(in: report) + report.coverage.problems(in: report)).ranked
         report.symptoms = links.symptoms
@@ -143,6 +158,21 @@ package struct FabricTracker: Sendable {
         report.memory.latestDrops = latestDrops
         for port in ports { report.memory.filtering[port] = report.time }
     }
+
+    package mutating func note(forwarded: [IPAddress: BlackHoles.Forwarded]) {
+        report.blackHoles.note(forwarded, in: report.survey)
+    }
+
+    package mutating func note(bursts: [SwitchPort: PortBurst]) {
+        var findings = report.bursts
+        findings.note(bursts, in: report)
+        report.bursts = findings
+    }
+
+    package mutating func note(overloads: [Overloads.Port: [String]]) {
+        report.overloads.note(overloads, current: report.overloadedPorts)
+    }
+
     package mutating func note(_ findings: JobFindings) { report.jobs = findings }
     package mutating func note(_ statuses: [StreamStatus]) { report.coverage = CoverageProblems(statuses) }
 

@@ -17,7 +17,7 @@ struct FaultEpisode: Hashable, Sendable {
 
     static let lifetime = 600 * second
     /// So many bursts within the lifetime are sustained.
-    private static let burstsMin = 4
+    static let burstsMin = 4
     private static let burstLength = 3 * second
     private static let worseningFactor = 10.0
 

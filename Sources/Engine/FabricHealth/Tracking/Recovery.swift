@@ -51,7 +51,7 @@ extension FabricReport {
             return .ok(since: time, reason: "the link was retired or replaced")
         }
         if kind == .samplingMismatch { return sampling.state(of: agent, ifIndex, lastFailing: lastFailing, at: time) }
-        if kind == .hashCollision { return stateOfCollision(at: agent, lastFailing: lastFailing) }
+        if kind == .hashCollision, survey.hasRDMA { return stateOfCollision(at: agent, lastFailing: lastFailing) }
         let polls = survey.inventory.physicalPorts(end).compactMap(survey.inventory.counters)
         if kind == .railMismatch, polls.contains(where: { $0.status == .down }) {
             return .ok(since: time, reason: "the port is down")
@@ -141,6 +141,11 @@ extension FabricReport {
     private func showsRecovery(from kind: FabricProblem.Kind, at end: Endpoint, value: Double?) -> Bool {
         let inventory = survey.inventory
         switch kind {
+        case .silentLoss where value == nil:
+            let isLosing = survey.lossWindows[end]?.first.map { $0.lost > $0.detectable } ?? false
+            let isSentTo = survey.peers[end].flatMap(inventory.counters)?.outputRate != 0
+            let isDead = survey.peers[end] != nil && isSentTo && inventory.counters(end)?.inputRate == 0
+            return !isLosing && !isDead && blackHoles.isForwarding(end, in: survey)
         case .silentLoss:
             return (survey.lossWindows[end] ?? []).showsRecovery(from: (value ?? 0) / 100)
         case .railMismatch: return survey.rails.correct.contains(end)

@@ -14,6 +14,9 @@ package struct PathVerdict: Sendable {
         package let agent: IPAddress
         package let ifIndex: UInt32
         package let isOutput: Bool
+
+        /// nil for an input.
+        package var output: SwitchPort? { isOutput ? SwitchPort(agent, ifIndex) : nil }
     }
 
     /// The highest polls of the interval; nil if unknown. Units: per second, and percent.
@@ -246,28 +249,13 @@ package struct PathVerdict: Sendable {
         survey.inventory.endpoint(port.agent, port.ifIndex).map(survey.carriesRDMA) ?? false
     }
 
-    /// Adds a burst in which traffic from several ports competed for an output port. The bottleneck of a single sender
-    /// is its own link.
-    package mutating func add(_ burst: Burst, at port: Port, senders: Int) {
-        guard burst.isFull, senders > 1 else { return }
-        let location = survey.inventory.location(agent: port.agent, ifIndex: port.ifIndex)
+    package mutating func add(_ burst: PortBurst, at port: Port) {
         guard !findings.contains(where: { $0.congested?.port == port }) else { return }
-        let neighbor = survey.neighbor(of: port.agent, port.ifIndex)
-        let parallel = survey.linkedPorts(of: port.agent).count {
-            survey.neighbor(of: $0.agent, $0.ifIndex) == neighbor
-        }
-        let devices = [port.agent, neighbor].compactMap { $0.flatMap { survey.inventory.indexOfAgent[$0] } }
-        let isInGroup = devices.flatMap { survey.groups(of: $0) }.contains { group in
-            group.members.count > 1 && group.members.contains { $0.location == location || $0.peer == location }
-        }
-        let isCollision = neighbor != nil && (isInGroup || parallel > 1)
-        guard isCollision || !carriesRDMA(port) else { return }
-        let text = "flows from \(senders) ports filled it for \(burst.seconds.brief) s"
+        guard let problem = survey.problem(of: burst, at: SwitchPort(port.agent, port.ifIndex)) else { return }
         findings.append(
             Finding(
-                kind: isCollision ? "hash_collision" : "saturation", severity: .warning, location: location,
-                summary: "\(isCollision ? "ECMP collision" : "Congestion") at \(location): \(text)",
-                congested: congestion(at: port)))
+                kind: problem.kind.rawValue, severity: problem.severity, location: problem.location,
+                summary: problem.summary, congested: congestion(at: port)))
     }
 
     /// Adds a problem or the symptom of an incident, if it is on the path.
@@ -285,8 +273,7 @@ package struct PathVerdict: Sendable {
         }
         let isOnPath =
             switch kind {
-            case .silentLoss: passes(first, asOutput: [false])
-            case .errors, .discards, .saturation: passes(first, asOutput: [isOutput])
+            case .silentLoss, .errors, .discards, .saturation: passes(first, asOutput: [isOutput])
             case .hashCollision: passes(first, asOutput: [true])
             case .linkDown, .linkFlapping, .opticalPower, .pfcPause:
                 ends.contains { passes($0, asOutput: [false, true]) }
@@ -297,7 +284,7 @@ package struct PathVerdict: Sendable {
             silence = "\(summary), so the path cannot be checked"
         } else if isOnPath {
             let port = first.ifIndex.map { Port(agent: first.agent, ifIndex: $0, isOutput: isOutput) }
-            let isCongested = kind == .saturation || kind == .discards && isOutput
+            let isCongested = kind == .saturation || [.discards, .hashCollision].contains(kind) && isOutput
             findings.append(
                 Finding(
                     kind: kind.rawValue, severity: severity, location: location, summary: summary, incident: incident,

@@ -16,11 +16,12 @@ struct Suspects {
     /// - Parameter collisions: newer than those of the report.
     init(_ report: FabricReport, collisions: [FabricProblem] = []) {
         self.report = report
-        problems =
-            report.problems.filter {
-                $0.kind.affectsJobs && $0.kind != .hashCollision && ($0.severity > .info || $0.kind == .linkDown)
-            }
-            + collisions
+        let faults = report.problems.filter {
+            $0.kind.affectsJobs && $0.kind != .hashCollision && ($0.severity > .info || $0.kind == .linkDown)
+        }
+        let known = faults + collisions
+        let locations = Set(known.map(\.location))
+        problems = known + report.problems.filter { $0.isBurst && !locations.contains($0.location) }
         for (index, problem) in problems.enumerated() {
             guard let agent = problem.location.agent else { continue }
             atPort[SwitchPort(agent, problem.location.ifIndex ?? 0), default: []].append(index)
@@ -116,6 +117,7 @@ struct Suspects {
             start: start, "Job \(job.id) \(text). \(cause)",
             evidence: ["stepSeconds": step ?? .nan, "baselineSeconds": baseline, "nics": Double(job.nics.count)])
         problem.job = details
+        problem.suspectedSubjects = suspects.first { !isLate($0, for: job) }?.subjects ?? []
         // The notification should name the suspect.
         problem.isSymptom = isEarly
         return problem

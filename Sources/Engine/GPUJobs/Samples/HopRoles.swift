@@ -2,8 +2,7 @@
 // visible.
 //
 // Both are chosen for a NIC and not for a connection. A connection with a single sample would otherwise count wherever
-// it was seen. The first hop is the NIC's port in the directory of hosts. Where that has none or several, as with
-// tunnels, egress sampling and dual-homed NICs, the samples decide.
+// it was seen. The network model says where a NIC's packets enter.
 
 internal import Bytes
 internal import FabricHealth
@@ -14,46 +13,40 @@ struct HopRoles {
     /// By address: the ports to which it is cabled, as far as they sample.
     private(set) var attachments: [[SwitchPort]]
 
-    /// A NIC with so many samples, none of them from a first hop, is behind a switch that does not sample.
-    private static let conclusiveSamples = 20
-
     init(_ set: FlowSet, _ survey: FabricSurvey, _ hosts: GPUHosts) {
         isFirst = Array(repeating: false, count: set.flows.count)
         isLast = isFirst
         attachments = Array(repeating: [], count: set.nicCount)
         let bySource = partition(set.flows.indices, inGroups: set.nicCount) { set.flows[$0].source }
-        let points = set.window.points.values
-        // Bridges leave the TTL as it is, but their links are known, or carry more sources than a NIC's port.
-        let ranks = points.map { point in
-            Int(point.distance) << 2 | (survey.link(at: SwitchPort(point.agent, point.input)) == nil ? 0 : 2)
-                | (point.isIngress ? 0 : 1)
-        }
-        var sourceCounts = [Int](repeating: 0, count: points.count)
+        func point(_ flow: Int) -> Int { Int(set.flows[flow].key.point) }
+        var sourceCounts = [Int](repeating: 0, count: set.window.points.values.count)
         for flows in bySource {
-            for point in Set(flows.map { set.flows[$0].key.point }) { sourceCounts[Int(point)] += 1 }
+            for point in Set(flows.map(point)) { sourceCounts[point] += 1 }
         }
-        let firstRank = ranks.min() ?? 0
+        let points = zip(set.window.points.values, sourceCounts).map {
+            EntryPoints.Point(
+                input: SwitchPort($0.agent, $0.input), distance: Int($0.distance), isIngress: $0.isIngress,
+                sourceCount: $1)
+        }
+        let entries = EntryPoints(points) {
+            survey.link(at: $0) != nil || survey.hasDiscoveredLink($0.agent, $0.ifIndex)
+        }
         for (nic, flows) in bySource.enumerated() {
-            func point(_ flow: Int) -> Int { Int(set.flows[flow].key.point) }
-            if let port = hosts.port(ofNIC: nic, in: set.window) {
-                let entering = flows.filter { ranks[point($0)] == 0 && set.input(of: set.flows[$0]) == port }
-                // RDMA may take another port than the NIC's other packets.
-                if !entering.isEmpty || flows.isEmpty {
-                    attachments[nic] = [port]
-                    for flow in entering { isFirst[flow] = true }
-                    continue
-                }
+            func sampled(at points: Set<Int>) -> [Int] { flows.filter { points.contains(point($0)) } }
+            let samples = flows.reduce(0) { $0 + set.flows[$1].samples }
+            let known = hosts.port(ofNIC: nic, in: set.window)
+            let entering: [Int]
+            switch entries.entry(ofSourceAt: Set(flows.map(point)), samples: samples, knownPort: known) {
+            case .known(let port, let points):
+                entering = sampled(at: points)
+                attachments[nic] = [port]
+            case .edge(let points):
+                entering = HopRoles.withoutRepeats(sampled(at: points), in: set)
+                attachments[nic] = Set(entering.map { set.input(of: set.flows[$0]) }).ordered()
+            case .transit(let points): entering = sampled(at: points)
+            case .unknown: entering = []
             }
-            guard let rank = flows.lazy.map({ ranks[point($0)] }).min(),
-                rank == firstRank || flows.reduce(0, { $0 + set.flows[$1].samples }) >= HopRoles.conclusiveSamples
-            else { continue }
-            var nearest = flows.filter { ranks[point($0)] == rank }
-            if rank >> 1 == firstRank >> 1 {
-                let fewest = nearest.lazy.map { sourceCounts[point($0)] }.min() ?? 0
-                nearest = HopRoles.withoutRepeats(nearest.filter { sourceCounts[point($0)] < 2 * fewest }, in: set)
-                attachments[nic] = Set(nearest.map { set.input(of: set.flows[$0]) }).ordered()
-            }
-            for flow in nearest { isFirst[flow] = true }
+            for flow in entering { isFirst[flow] = true }
         }
         findLastHops(in: set)
     }

@@ -198,8 +198,8 @@ extension Agent {
 }
 
 extension MetricName {
-    fileprivate static let speed = MetricName("ifspeed"), load = MetricName("load_one"),
-        datapath = MetricName("of_dpid")
+    fileprivate static let speed = MetricName("ifspeed"), load = MetricName("load_one")
+    static let datapath = MetricName("of_dpid")
     fileprivate static let guestName = MetricName("vir_host_name")
     fileprivate static let actor = MetricName("agg_actorsystemid"), partner = MetricName("agg_partneropersystemid")
     static let actorState = MetricName("agg_portactoroper")

@@ -14,6 +14,8 @@ package struct DeviceFacts: Sendable {
     package var portsWithoutPartner: [UInt32] = []
     /// Whether it counts the packets that it captures, and knows nothing of the status, errors and discards of ports.
     package var countsCapturedPackets = false
+    /// The lowest OpenFlow datapath ID of its bridges; 0 if it reports none.
+    package var datapathID: UInt64 = 0
 }
 
 extension DeviceFacts: WireCodable {
@@ -24,6 +26,7 @@ extension DeviceFacts: WireCodable {
         writer.write(aggregates)
         writer.write(portsWithoutPartner)
         writer.write(countsCapturedPackets)
+        writer.write(datapathID)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -33,6 +36,7 @@ extension DeviceFacts: WireCodable {
         aggregates = try reader.value()
         portsWithoutPartner = try reader.value()
         countsCapturedPackets = try reader.value()
+        datapathID = try reader.value()
     }
 }
 
@@ -92,6 +96,10 @@ extension AgentView {
             guard case .number(let number) = reading.value, let state = UInt8(exactly: number) else { return }
             guard state & AgentView.lacpDefaulted != 0, let ifIndex = ifIndex(ofSource: source) else { return }
             facts.portsWithoutPartner.append(ifIndex)
+        }
+        forEachReading(of: .datapath) { _, reading in
+            guard case .text(let text) = reading.value, let id = UInt64(text, radix: 16), id != 0 else { return }
+            if facts.datapathID == 0 || id < facts.datapathID { facts.datapathID = id }
         }
         return facts
     }

@@ -44,6 +44,5 @@ extension AgentView {
 
 extension MetricName {
     static let aggregate = MetricName("agg_attachedaggid")
-    fileprivate static let datapath = MetricName("of_dpid")
     static let interfaceType = MetricName("iftype")
 }

@@ -165,6 +165,7 @@ struct ControlPlane: Sendable {
             poller.job { [labels] in labels.latest?.table }, fabricMonitor.job,
             adoption?.job, hosts.job, labels.job, counting.job,
             fabricMonitor.dropReasonsJob,
+            fabricMonitor.trafficJob,
             fabricMonitor.samplingJob, fabricMonitor.coverageJob, gpuJobs.job, fabricThresholds.job, protector.job,
             fabricThresholds.aggregatesJob, alerts.job,
             EventPins(events: node.events, queries: queries).job, IncidentPins(alerts, history: queries.history).job,

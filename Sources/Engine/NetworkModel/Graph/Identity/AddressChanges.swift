@@ -97,7 +97,9 @@ extension StoredInventory {
     private func matches(of newcomers: [DeviceState], among overdue: [IPAddress: Switch]) -> [IPAddress: DeviceState] {
         var byName: [String: Set<IPAddress>] = [:]
         var byMAC: [MACAddress: Set<IPAddress>] = [:]
+        var byDatapath: [UInt64: Set<IPAddress>] = [:]
         for (agent, record) in overdue {
+            if let id = record.fingerprint.datapathID { byDatapath[id, default: []].insert(agent) }
             if let name = record.hostName { byName[name, default: []].insert(agent) }
             for mac in record.fingerprint.cables.flatMap({ [$0.local, $0.remote] }) {
                 byMAC[mac, default: []].insert(agent)
@@ -110,6 +112,7 @@ extension StoredInventory {
         for (index, device) in newcomers.enumerated() where !device.isHost || device.node != nil {
             var groups = device.ports.flatMap { [byMAC[$0.frames.pair.local], byMAC[$0.frames.pair.remote]] }
             groups.append(device.hostName.flatMap { byName[$0] })
+            groups.append(device.datapathID.flatMap { byDatapath[$0] })
             for agent in Set(groups.compactMap(\.self).filter { $0.count <= StoredInventory.candidatesMax }.joined()) {
                 guard let record = overdue[agent], isSame(record, device, shared: shared) else { continue }
                 successors.add(agent, index)
@@ -148,7 +151,11 @@ extension StoredInventory {
         let names = [record.hostName, device.hostName].compactMap(StoredInventory.distinctive)
         let hasName: Bool? = names.count == 2 ? names[0] == names[1] : nil
         if hasOwnAddresses == false, hasName != true || hasNeighbors == false { return false }
-        let attributes = [hasName, hasOwnAddresses, hasNeighbors, record.fingerprint.isContinued(by: device)]
+        let hasDatapath = device.datapathID != nil && device.datapathID == record.fingerprint.datapathID
+        // All switches of a model have the same ports, so those only confirm an identifier.
+        let hasPorts = hasDatapath && record.hasPortNames(of: device)
+        let isContinued = record.fingerprint.isContinued(by: device)
+        let attributes = [hasName, hasOwnAddresses, hasNeighbors, isContinued, hasDatapath, hasPorts]
         return attributes.count { $0 == true } >= StoredInventory.attributesMin + (hasName == false ? 1 : 0)
     }
 
@@ -198,4 +205,9 @@ extension StoredInventory {
 
 extension StoredInventory.Switch {
     fileprivate var addressSince: Int64 { formerAddresses.last?.until ?? firstSeen }
+
+    fileprivate func hasPortNames(of device: DeviceState) -> Bool {
+        let names = Set(device.ports.compactMap(\.name))
+        return 2 * portNames.values.count(where: names.contains) > portNames.count
+    }
 }

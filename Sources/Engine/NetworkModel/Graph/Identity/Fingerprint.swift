@@ -18,12 +18,15 @@ struct Fingerprint: Equatable, Sendable {
     /// The busiest ones, which are the first to be sampled again.
     var cables: [Cable] = []
     var counters: Counters?
+    /// Open vSwitch reports no host name, and a bridge has no MAC addresses of its own in frames.
+    var datapathID: UInt64?
 
     static let cablesMax = 8
 
     /// Retains what a shard that has started afresh does not have yet.
     mutating func update(from device: DeviceState) {
         counters = Counters(device) ?? counters
+        datapathID = device.datapathID ?? datapathID
         let ports = device.ports
         let sampled = ports.indices.filter { ports[$0].frames.isPointToPoint }
         let busiest = sampled.ordered { (ports[$1].frames.samples, $0) < (ports[$0].frames.samples, $1) }
@@ -85,5 +88,6 @@ extension MACAddress {
 }
 
 extension DeviceState {
+    var datapathID: UInt64? { facts.flatMap { $0.datapathID == 0 ? nil : $0.datapathID } }
     var lastPoll: Int64 { ports.indices.reduce(0) { max($0, ports[$1].counters.polled) } }
 }

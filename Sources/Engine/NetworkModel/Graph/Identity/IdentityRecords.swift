@@ -50,11 +50,13 @@ extension Fingerprint {
         return .members([
             "cables": .array(cables), "octets": .known(counters?.octets), "rate": .known(counters?.octetsPerSecond),
             "polled": counters.map { .time($0.polled) },
+            "datapath": datapathID.map { .string(String($0, radix: 16)) },
         ])
     }
 
     init(stored: JSONObject) {
         self.init()
+        datapathID = stored["datapath"]?.text.flatMap { UInt64($0, radix: 16) }
         func mac(_ value: JSONValue?) -> MACAddress? {
             value?.text.flatMap { UInt64($0, radix: 16) }.flatMap { $0 >> 48 == 0 ? MACAddress($0) : nil }
         }

@@ -208,6 +208,7 @@ extension StoredInventory.Switch {
         }
         self.renumbering = renumbering
         usedPorts = Set(usedPorts.compactMap(moves.following))
+        disabledPorts = Set(disabledPorts.compactMap(moves.following))
         retiredPorts = Set(retiredPorts.compactMap(moves.following))
         portNames = moved(portNames)
         lagOfMember = moved(lagOfMember).compactMapValues(moves.following)

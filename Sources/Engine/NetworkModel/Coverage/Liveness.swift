@@ -2,43 +2,41 @@
 // only with a datagram.
 
 package import Bytes
-internal import ShardEngine
-
-/// Unit: nanoseconds, as of all times in this module.
-let second: Int64 = 1_000_000_000
-let hour = 3_600 * second
+package import ShardEngine
 
 package struct Liveness: Sendable {
-    struct Contact: Sendable {
-        var lastArrival: Int64
+    package struct Contact: Sendable {
+        package internal(set) var lastArrival: Int64
         /// The first datagram after the last interruption, whether the agent's or Weir's.
-        var heardSince: Int64
+        package internal(set) var heardSince: Int64
         /// The same, but only for interruptions in which a poll of this agent may have been missed.
-        var gapEnd = Int64.min
+        package internal(set) var gapEnd = Int64.min
         /// The last time at which its shard was missing, or nobody at all was heard.
-        var excusedUntil = Int64.min
+        package internal(set) var excusedUntil = Int64.min
         /// When it came back from silence or a reboot.
-        var returned = Int64.min
+        package internal(set) var returned = Int64.min
         /// The longest polling interval that its shard has reported since a time, in which that was about the same.
         var interval: (length: Int64, since: Int64)
         var isPresent = true
     }
 
-    package internal(set) var inventory = StoredInventory()
+    package var inventory = StoredInventory()
     /// The agents that shards have, and the switches of the inventory.
-    private(set) var contacts: [IPAddress: Contact] = [:]
+    package private(set) var contacts: [IPAddress: Contact] = [:]
     /// The arrival of the latest datagram from anywhere.
-    private(set) var newestArrival = Int64.min
+    package private(set) var newestArrival = Int64.min
     /// The last time at which datagrams of any agent may have been lost.
-    private(set) var listeningSince = Int64.min
+    package private(set) var listeningSince = Int64.min
     /// Since when the same ingest nodes are missing, while the others receive everything.
-    var partialOutageSince: Int64?
+    package var partialOutageSince: Int64?
 
     /// Among at least this many switches, silence everywhere has a common cause near Weir.
-    static let quorum = 3
+    package static let quorum = 3
+
+    package init() {}
 
     /// - Parameter isShardMissing: whether agents may be absent from `devices` although they are sending.
-    mutating func note(_ devices: [DeviceState], isShardMissing: Bool, at now: Int64) {
+    package mutating func note(_ devices: [DeviceState], isShardMissing: Bool, at now: Int64) {
         let before = contacts
         let previous = min(newestArrival, now)
         contacts = Dictionary(minimumCapacity: devices.count)
@@ -63,7 +61,7 @@ package struct Liveness: Sendable {
                 contact.excusedUntil <= contact.lastArrival + interval, contact.lastArrival <= previous
             {
                 // A gap of about one interval is normal in an idle network, but may also have swallowed two polls.
-                let isLong = newestArrival - previous > interval / 4 * 5 + 2 * second
+                let isLong = newestArrival - previous > interval / 4 * 5 + 2 * Nanoseconds.second
                 contacts[agent]?.excusedUntil = isLong ? newestArrival : contact.lastArrival + interval
             }
         }
@@ -122,10 +120,10 @@ package struct Liveness: Sendable {
     }
 
     /// Called whenever datagrams of any agent may have been lost.
-    mutating func interrupt(at now: Int64) { listeningSince = now }
+    package mutating func interrupt(at now: Int64) { listeningSince = now }
 
     /// - Parameter isolated: the switches whose neighbors report all links to them down.
-    mutating func findSilentSwitches(isolated: Set<IPAddress>, at now: Int64) {
+    package mutating func findSilentSwitches(isolated: Set<IPAddress>, at now: Int64) {
         let reporting = inventory.switches.filter { !$0.value.isSilent }
         // Datagrams are processed in order, so those of others prove that the switch's are not waiting in a queue.
         let heardUntil = reporting.count < Liveness.quorum ? now : newestArrival
@@ -134,7 +132,7 @@ package struct Liveness: Sendable {
             // A missing ingest node does not excuse a switch that was heard without it, or that its neighbors have lost
             // too.
             let unaffected = partialOutageSince.flatMap {
-                contact.lastArrival - 5 * second > $0 || isolated.contains(agent) ? $0 : nil
+                contact.lastArrival - 5 * Nanoseconds.second > $0 || isolated.contains(agent) ? $0 : nil
             }
             let since = max(contact.lastArrival, contact.excusedUntil, unaffected ?? listeningSince)
             // A switch that seemed silent may have a longer interval now. Otherwise a longer one means that datagrams
@@ -150,13 +148,13 @@ package struct Liveness: Sendable {
     }
 
     /// The polling intervals of the switches that are expected to report, the shortest first.
-    var expectedIntervals: [Int64] {
+    package var expectedIntervals: [Int64] {
         inventory.switches.values.filter { !$0.isSilent }.map(\.pollingInterval).ordered()
     }
 
     /// Number of switches that are expected to report, and have not done so since a time.
     /// - Parameter now: if set, only those count that have missed two polls.
-    func unheardCount(since time: Int64, overdueAt now: Int64? = nil) -> Int {
+    package func unheardCount(since time: Int64, overdueAt now: Int64? = nil) -> Int {
         inventory.switches.count { agent, record in
             let arrival = contacts[agent]?.lastArrival ?? record.lastSeen
             return !record.isSilent && arrival <= time
@@ -173,7 +171,7 @@ package struct Liveness: Sendable {
         }
     }
 
-    func isSilent(_ agent: IPAddress) -> Bool { inventory.switches[agent]?.isSilent ?? false }
+    package func isSilent(_ agent: IPAddress) -> Bool { inventory.switches[agent]?.isSilent ?? false }
 
     package func isReporting(_ agent: IPAddress, at now: Int64) -> Bool {
         heard(agent).map { now - $0.upperBound <= silenceLimit(pollingInterval(agent)) } ?? false
@@ -185,7 +183,8 @@ package struct Liveness: Sendable {
         let interval = pollingInterval(agent)
         guard interval > 0 else { return true }
         guard let contact = contacts[agent], contact.isPresent else { return false }
-        return now - contact.lastArrival <= interval + 5 * second && contact.lastArrival - interval >= contact.gapEnd
+        return now - contact.lastArrival <= interval + 5 * Nanoseconds.second
+            && contact.lastArrival - interval >= contact.gapEnd
     }
 
     /// 0 if it is unknown.
@@ -198,7 +197,7 @@ package struct Liveness: Sendable {
 
     /// A fault that returns within this time is the same fault: 150 seconds with the usual polls every 20.
     package func recurrenceTime(_ agent: IPAddress) -> Int64 {
-        min(5 * pollingInterval(agent) + 50 * second, 12 * pollingInterval(agent))
+        min(5 * pollingInterval(agent) + 50 * Nanoseconds.second, 12 * pollingInterval(agent))
     }
 
     /// The latest period in which an agent was heard without interruption; nil if no shard has the agent.

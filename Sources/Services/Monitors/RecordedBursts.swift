@@ -1,16 +1,16 @@
-// Reads the bursts of a path's output ports from the history.
+// Reads the bursts of output ports from the history.
 
 internal import Bytes
-internal import FabricHealth
+package import FabricHealth
 internal import FlowLanguage
-internal import History
+package import History
+package import NetworkModel
 internal import Queries
 internal import QueryDistribution
+internal import SFlow
 internal import ShardEngine
 
-struct RecordedBursts {
-    typealias Found = (burst: Burst, period: Range<Int64>, senders: Int)
-
+package struct RecordedBursts {
     let history: HistoryCoordinator
     let interval: Range<Int64>
 
@@ -21,8 +21,13 @@ struct RecordedBursts {
 
     private var step: Int64 { ((Int64(interval.count) - 1) / (Self.stepsMax * Self.second) + 1) * Self.second }
 
-    func read(at ports: [PathVerdict.Port], _ survey: FabricSurvey) async throws -> [PathVerdict.Port: Found] {
-        let outputs = ports.filter(\.isOutput).prefix(Self.portsMax)
+    package init(history: HistoryCoordinator, interval: Range<Int64>) {
+        self.history = history
+        self.interval = interval
+    }
+
+    package func read(at ports: [SwitchPort], _ survey: FabricSurvey) async throws -> [SwitchPort: PortBurst] {
+        let outputs = ports.prefix(Self.portsMax)
         guard !outputs.isEmpty else { return [:] }
         let filter = "outputifindex=" + Set(outputs.map { String($0.ifIndex) }).ordered().joined(separator: ",")
         var query = HistoryFlowsQuery(
@@ -32,21 +37,21 @@ struct RecordedBursts {
         query.mode = .ports
         query.count = Self.seriesMax
         query.step = step
-        let series: [HistoryFlow] = try await readingHistory { [history, query] in
-            do { return try await history.flows(query).flows } catch HistoryError.disabled { return [] }
-        }
-        var found: [PathVerdict.Port: Found] = [:]
+        let series: [HistoryFlow]
+        do { series = try await history.flows(query).flows } catch HistoryError.disabled { return [:] }
+        var found: [SwitchPort: PortBurst] = [:]
         for port in outputs {
-            guard let speed = survey.load(of: SwitchPort(port.agent, port.ifIndex))?.speed else { continue }
+            guard let speed = survey.load(of: port)?.speed else { continue }
             let own = series.filter { $0.place?.agent == port.agent && $0.key.hasPrefix("\(port.ifIndex),") }
             // A packet may be sampled both on ingress and on egress.
-            let egress = own.filter { $0.place?.ifIndex == port.ifIndex }
+            let source = SourceName.numbered(DataSource(classNumber: 0, index: port.ifIndex))
+            let egress = own.filter { $0.place?.source == source }
             found[port] = burst(in: egress.isEmpty ? own : egress, speed: speed)
         }
         return found
     }
 
-    private func burst(in inputs: [HistoryFlow], speed: Double) -> Found? {
+    private func burst(in inputs: [HistoryFlow], speed: Double) -> PortBurst? {
         let loads = inputs.map { $0.points.map { 8 * ($0 ?? 0) / speed } }
         let total = (0..<(loads.map(\.count).min() ?? 0)).map { index in loads.reduce(0) { $0 + $1[index] } }
         let samples = inputs.reduce(0) { $0 + $1.samples }

@@ -1,0 +1,208 @@
+// Finds traffic that vanishes inside a switch without a discard counter, as with a wrong MTU or VLAN. The ends of its
+// links agree, but it sends less than it receives. Access lists do that too, so a second sign is required: samples were
+// forwarded to a port that does not send them, or nothing leaves the switch any more.
+
+package import Bytes
+internal import ShardEngine
+
+package struct BlackHoles: Sendable {
+    /// A switch's ingress samples by their output port. Unit: bits per second, as of all rates here.
+    package typealias Forwarded = [UInt32: (rate: Double, samples: Int)]
+
+    private struct Suspicion: Sendable {
+        let ifIndex: UInt32
+        /// The first and the latest observation.
+        let start: Int64, last: Int64
+        let text: String
+    }
+
+    /// The switches that send less than they receive, and when their samples were last read.
+    private var deficits: [IPAddress: (balance: Balance, read: Int64)] = [:]
+    private var unsent: [IPAddress: [Suspicion]] = [:]
+    private var cutOff: [IPAddress: Suspicion] = [:]
+    /// The link over which each switch last sent most.
+    private var mainLinks: [IPAddress: UInt32] = [:]
+    package private(set) var lastRead: Int64 = 0
+
+    /// The period of the samples, and the least for which counters must disagree with them.
+    package static let window = 30 * second
+    private static let deficitShareMin = 0.05
+    /// Removing the header of a tunnel explains a smaller share of missing bytes.
+    private static let lostShareMin = 0.5
+    /// Samples that exceed a switch's input by this factor have a wrong sampling rate.
+    private static let oversampling = 1.5
+    /// Unit: standard deviations.
+    private static let margin = 4.0
+    private static let agentsPerRead = 16
+    private static let rateMin = Double(Impact.forwardingRateMin), controlRate = Double(Inventory.controlRate)
+
+    /// The switches whose samples are read next: those under suspicion, and others in turn.
+    package var candidates: [IPAddress] {
+        let waiting = deficits.ordered { ($0.value.read, $0.key) < ($1.value.read, $1.key) }.map(\.key)
+        let suspected = waiting.filter { unsent[$0] != nil }.prefix(Self.agentsPerRead)
+        return Array(suspected + waiting.filter { unsent[$0] == nil }.prefix(Self.agentsPerRead))
+    }
+
+    /// Counters follow a change of the traffic within two polls.
+    static func confirmationTime(_ pollingInterval: Int64) -> Int64 {
+        max(window - second, silenceLimit(pollingInterval))
+    }
+
+    // MARK: Counters
+
+    mutating func note(read devices: Set<Int>, in survey: FabricSurvey) {
+        let inventory = survey.inventory
+        deficits = deficits.filter { inventory.indexOfAgent[$0.key] != nil }
+        cutOff = cutOff.filter { inventory.indexOfAgent[$0.key] != nil }
+        if mainLinks.count > inventory.devices.count {
+            mainLinks = mainLinks.filter { inventory.indexOfAgent[$0.key] != nil }
+        }
+        for index in devices {
+            let device = inventory.devices[index]
+            let agent = device.agent
+            let balance = Balance(of: index, in: survey)
+            if let main = balance?.mainLink, main.sent >= Self.rateMin { mainLinks[agent] = main.ifIndex }
+            guard let balance, balance.deficit >= max(Self.rateMin, Self.deficitShareMin * balance.received) else {
+                deficits[agent] = nil
+                cutOff[agent] = nil
+                continue
+            }
+            deficits[agent] = (balance, deficits[agent]?.read ?? 0)
+            let isMute = balance.mainLink?.sent ?? 0 < Self.controlRate
+            let isInUse = balance.fromLinks >= Self.rateMin && balance.fromHosts >= Self.rateMin
+            guard isMute, isInUse, !device.countsLosses, let ifIndex = mainLinks[agent] else {
+                cutOff[agent] = nil
+                continue
+            }
+            cutOff[agent] = Suspicion(
+                ifIndex: ifIndex, start: cutOff[agent]?.start ?? device.lastArrival, last: device.lastArrival,
+                text: "has stopped forwarding although its link is up, so \(inventory.names[index]) is cut off")
+        }
+        unsent = unsent.filter { deficits[$0.key] != nil }
+    }
+
+    // MARK: Samples
+
+    mutating func note(_ forwarded: [IPAddress: Forwarded], in survey: FabricSurvey) {
+        let now = survey.graph.time
+        lastRead = now
+        for (agent, outputs) in forwarded {
+            guard let balance = deficits[agent]?.balance else { continue }
+            deficits[agent]?.read = now
+            let earlier = unsent.removeValue(forKey: agent) ?? []
+            guard outputs.values.reduce(0, { $0 + $1.rate }) < Self.oversampling * balance.received else { continue }
+            for (ifIndex, sampled) in outputs {
+                guard let end = survey.inventory.endpoint(agent, ifIndex) else { continue }
+                guard let (sent, polled) = survey.unhinderedOutput(of: end) else { continue }
+                let lowerBound = sampled.rate * (1 - Self.margin / Double(sampled.samples).squareRoot())
+                guard sent < (1 - Self.lostShareMin) * lowerBound, lowerBound - sent < balance.deficit else { continue }
+                let share = (1 - sent / sampled.rate).percent
+                let suspicion = Suspicion(
+                    ifIndex: ifIndex, start: earlier.first { $0.ifIndex == ifIndex }?.start ?? polled, last: polled,
+                    text: "loses \(share) of the bytes that are forwarded to it, and counts no discards; check its MTU")
+                unsent[agent, default: []].append(suspicion)
+            }
+        }
+    }
+
+    // MARK: Results
+
+    func problems(in report: FabricReport) -> [FabricProblem] {
+        let survey = report.survey
+        let all = unsent.merging(cutOff.mapValues { [$0] }) { precise, _ in precise }
+        return all.flatMap { agent, suspicions in
+            let duration = Self.confirmationTime(report.liveness.pollingInterval(agent))
+            return suspicions.compactMap { suspicion -> FabricProblem? in
+                guard suspicion.last - suspicion.start >= duration else { return nil }
+                guard let end = survey.inventory.endpoint(agent, suspicion.ifIndex) else { return nil }
+                let location = survey.inventory.location(end)
+                var problem = FabricProblem(
+                    .silentLoss, .critical, at: location, variant: "out", start: suspicion.start,
+                    "\(location) \(suspicion.text)")
+                problem.link = survey.link(at: end)?.name
+                problem.peer = survey.link(at: end)?.peer.map(survey.inventory.location)
+                problem.findSubjects()
+                return problem
+            }
+        }
+    }
+
+    /// Evidence that a black hole has ended. An idle port is none, unless its switch forwards all that it receives.
+    func isForwarding(_ end: Endpoint, in survey: FabricSurvey) -> Bool {
+        let agent = survey.inventory.devices[end.device].agent
+        guard let balance = Balance(of: end.device, in: survey), balance.received > 0 else { return false }
+        guard let deficit = deficits[agent] else { return true }
+        let isSuspected = cutOff[agent] != nil || unsent[agent]?.contains { $0.ifIndex == end.ifIndex } == true
+        return deficit.read > 0 && !isSuspected && survey.unhinderedOutput(of: end)?.sent ?? 0 >= Self.rateMin
+    }
+}
+
+/// What a switch receives and sends. Its neighbors speak for ports that are frozen or no longer reported.
+private struct Balance: Sendable {
+    private(set) var received = 0.0, sent = 0.0
+    private(set) var fromLinks = 0.0, fromHosts = 0.0
+    private(set) var mainLink: (ifIndex: UInt32, sent: Double)?
+
+    var deficit: Double { received - sent }
+
+    /// nil if a rate is unknown.
+    init?(of index: Int, in survey: FabricSurvey) {
+        let inventory = survey.inventory
+        let device = inventory.devices[index]
+        guard !device.isHost, !device.isSilent(at: survey.graph.time) else { return nil }
+        guard device.hasPolledAllPorts, !inventory.countsCapturedPackets(index) else { return nil }
+        var counted = Set(inventory.lagsOfDevice[index].map(\.ifIndex) + (device.facts?.aggregates ?? []))
+        counted.formUnion(device.facts?.virtualPorts ?? [])
+        for link in survey.links.all(at: index) {
+            guard let end = link.ends.first(where: { $0.device == index }) else { continue }
+            let near = survey.currentRates(of: end)
+            let far = survey.links.peer(of: end).flatMap(survey.currentRates)
+            let output = max(near?.sent ?? 0, far?.received ?? 0)
+            fromLinks += near?.received ?? far?.sent ?? 0
+            sent += near?.sent ?? output
+            if output >= mainLink?.sent ?? 0 { mainLink = (end.ifIndex, output) }
+            counted.formUnion(inventory.physicalPorts(end).map(\.ifIndex))
+        }
+        received = fromLinks
+        for position in device.ports.indices where !counted.contains(device.ports[position].ifIndex) {
+            let poll = device.ports[position].counters
+            guard poll.status == .up else { continue }
+            received += Double(poll.inputRate)
+            sent += Double(poll.outputRate)
+            if !device.ports[position].frames.receivesRoutedPackets { fromHosts += Double(poll.inputRate) }
+        }
+        guard deficit.isFinite else { return nil }
+    }
+}
+
+extension FabricSurvey {
+    /// Of a port or LAG; nil if it has missed its polls.
+    fileprivate func currentRates(of end: Endpoint) -> (received: Double, sent: Double)? {
+        let oldest = time - silenceLimit(graph.inventory.devices[end.device].pollingInterval)
+        var rates: (received: Double, sent: Double)?
+        for port in graph.inventory.physicalPorts(end) {
+            guard let poll = graph.inventory.counters(port), poll.polled >= oldest else { continue }
+            rates = ((rates?.received ?? 0) + Double(poll.inputRate), (rates?.sent ?? 0) + Double(poll.outputRate))
+        }
+        return rates
+    }
+
+    /// nil if the port is down, congested or counts its losses, or if nothing shows that its counters work.
+    fileprivate func unhinderedOutput(of end: Endpoint) -> (sent: Double, polled: Int64)? {
+        let ports = inventory.physicalPorts(end).compactMap { inventory[$0] }.filter { $0.counters.status == .up }
+        let hindrances: [PortFault.Kind] = [.outputDiscards, .outputErrors, .outputSaturation, .pauseReceived]
+        let isHindered = ports.flatMap { $0.faults?.active ?? [] }.contains { hindrances.contains($0.kind) }
+        guard !isHindered, graph.kind(of: end) != .virtual, let near = currentRates(of: end) else { return nil }
+        let far = peers[end].flatMap(currentRates)
+        guard far != nil || near.received + near.sent > 0 else { return nil }
+        return ports.map(\.counters.polled).min().map { (max(near.sent, far?.received ?? 0), $0) }
+    }
+}
+
+extension DeviceState {
+    /// Whether one of its ports discards a third of its packets, which is a problem of its own.
+    fileprivate var countsLosses: Bool {
+        let faults = ports.filter { $0.counters.status == .up }.flatMap { $0.faults?.active ?? [] }
+        return faults.contains { [.discards, .errors].contains($0.kind.problemKind) && 3 * $0.value > $0.reference }
+    }
+}

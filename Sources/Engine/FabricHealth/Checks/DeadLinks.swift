@@ -1,0 +1,65 @@
+// Finds links that have a carrier but deliver nothing. Spanning tree or routing soon moves the traffic elsewhere, which
+// leaves too few packets to measure a loss; but their own frames do not arrive either.
+
+internal import Bytes
+internal import ShardEngine
+
+struct DeadLinks: Sendable {
+    /// By agent and ifIndex: the first and the latest poll at which a port received nothing.
+    private var polls: [IPAddress: [UInt32: (first: Int64, last: Int64)]] = [:]
+
+    mutating func note(read devices: Set<Int>, in survey: FabricSurvey) {
+        let inventory = survey.inventory
+        polls = polls.filter { inventory.indexOfAgent[$0.key] != nil }
+        for index in devices {
+            let device = inventory.devices[index]
+            let earlier = polls.removeValue(forKey: device.agent) ?? [:]
+            let countsInput = device.ports.contains { $0.counters.inputRate > 0 }
+            guard countsInput || !earlier.isEmpty else { continue }
+            for position in device.ports.indices where device.ports[position].counters.inputRate == 0 {
+                let port = device.ports[position]
+                guard survey.missesAllFrames(at: Endpoint(device: index, ifIndex: port.ifIndex)) else { continue }
+                let polled = port.counters.polled
+                polls[device.agent, default: [:]][port.ifIndex] = (earlier[port.ifIndex]?.first ?? polled, polled)
+            }
+        }
+    }
+
+    func problems(in report: FabricReport) -> [FabricProblem] {
+        guard !polls.isEmpty else { return [] }
+        let survey = report.survey
+        let inventory = survey.inventory
+        let measured = Set(survey.problems.filter { $0.kind == .silentLoss }.map(\.location))
+        return polls.flatMap { agent, ports in
+            ports.compactMap { ifIndex, polls -> FabricProblem? in
+                guard let end = inventory.endpoint(agent, ifIndex), let peer = survey.peers[end] else { return nil }
+                let interval = [end, peer].map { inventory.devices[$0.device].pollingInterval }.reduce(0, max)
+                guard polls.last - polls.first >= BlackHoles.confirmationTime(interval) else { return nil }
+                let (from, to) = (inventory.location(peer), inventory.location(end))
+                guard !measured.contains(to), survey.missesAllFrames(at: end) else { return nil }
+                var problem = FabricProblem(
+                    .silentLoss, .critical, at: to, variant: "in", start: polls.first,
+                    "Nothing that \(from) sends arrives at \(to), although the link is up")
+                problem.peer = from
+                problem.link = survey.link(at: end)?.name
+                problem.findSubjects()
+                return problem
+            }
+        }
+    }
+}
+
+extension FabricSurvey {
+    /// Whether a port receives nothing while both ends send. One that seems to send nothing either may be frozen.
+    func missesAllFrames(at end: Endpoint) -> Bool {
+        guard let peer = links.peer(of: end), let link = links[at: end], isVerified(link) else { return false }
+        guard inventory.counters(end)?.inputRate == 0 else { return false }
+        guard !differences.values.contains(where: { $0.contradicted.contains(link.name) }) else { return false }
+        return [end, peer].allSatisfy { port in
+            let device = inventory.devices[port.device]
+            guard !device.isHost, !inventory.countsCapturedPackets(port.device) else { return false }
+            guard let poll = inventory.counters(port), poll.status == .up else { return false }
+            return poll.outputRate > 0 && time - poll.polled < silenceLimit(device.pollingInterval)
+        }
+    }
+}

@@ -1,0 +1,27 @@
+// What incidents need to know about a problem beyond its location.
+
+internal import Bytes
+internal import ShardEngine
+
+extension FabricReport {
+    /// Names the LAG of a problem's port, alike at both ends. Open vSwitch and static bonds report none, so all cables
+    /// between two switches count as one.
+    package func bundle(of problem: FabricProblem) -> String? {
+        guard let end = endpoint(problem.location) else { return nil }
+        guard let peer = survey.link(at: end)?.peer else { return lag(of: problem.location)?.description }
+        let parallel = survey.links.all(at: end.device).filter {
+            $0.first.device == peer.device || $0.second?.device == peer.device
+        }
+        let cableCount = parallel.reduce(0) { $0 + survey.inventory.physicalPorts($1.first).count }
+        guard cableCount > 1, peer.device != end.device else { return nil }
+        return [end, peer].map { survey.inventory.names[$0.device] }.ordered().joined(separator: " - ")
+    }
+
+    /// Whether the port of a fault has missed its polls since, although its agent may be heard again.
+    package func isOutdated(_ problem: FabricProblem) -> Bool {
+        guard problem.episode != nil, let agent = problem.location.agent else { return false }
+        guard let poll = endpoint(problem.location).flatMap(port)?.counters else { return false }
+        let wasInterrupted = poll.polled < liveness.heard(agent)?.lowerBound ?? .min
+        return wasInterrupted && time - poll.polled > silenceLimit(liveness.pollingInterval(agent))
+    }
+}

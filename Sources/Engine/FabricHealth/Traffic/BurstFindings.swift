@@ -1,0 +1,99 @@
+// What a burst means, for verdicts, incidents and the suspects of GPU jobs alike; and the bursts of the last minutes.
+
+internal import Bytes
+package import NetworkModel
+internal import ShardEngine
+
+/// - `senders`: the number of input ports that took part.
+package typealias PortBurst = (burst: Burst, period: Range<Int64>, senders: Int)
+
+extension FabricSurvey {
+    /// nil unless traffic from several ports competed for the port. The bottleneck of a single sender is its own link.
+    func problem(of found: PortBurst, at port: SwitchPort) -> FabricProblem? {
+        guard found.burst.isFull, found.senders > 1 else { return nil }
+        guard let end = inventory.endpoint(port.agent, port.ifIndex) else { return nil }
+        let isCollision = hasParallelLink(port)
+        guard isCollision || !carriesRDMA(end) else { return nil }
+        let location = inventory.location(end)
+        let text = "flows from \(found.senders) ports filled it for \(found.burst.seconds.brief) s"
+        var problem = FabricProblem(
+            isCollision ? .hashCollision : .saturation, .warning, at: location, variant: "burst:out",
+            start: found.period.lowerBound, "\(isCollision ? "ECMP collision" : "Congestion") at \(location): \(text)",
+            evidence: ["seconds": found.burst.seconds, "senders": Double(found.senders)])
+        problem.isBurst = true
+        problem.link = link(at: end)?.name
+        problem.peer = link(at: end)?.peer.map(inventory.location)
+        problem.findSubjects()
+        return problem
+    }
+
+    private func hasParallelLink(_ port: SwitchPort) -> Bool {
+        guard let peer = neighbor(of: port.agent, port.ifIndex) else { return false }
+        if linkedPorts(of: port.agent).count(where: { neighbor(of: $0.agent, $0.ifIndex) == peer }) > 1 { return true }
+        let location = inventory.location(agent: port.agent, ifIndex: port.ifIndex)
+        let devices = [port.agent, peer].compactMap { inventory.indexOfAgent[$0] }
+        return devices.flatMap { groups(of: $0) }.contains { group in
+            group.members.count > 1 && group.members.contains { $0.location == location || $0.peer == location }
+        }
+    }
+}
+
+package struct BurstFindings: Sendable {
+    private struct Recent: Sendable {
+        let problem: FabricProblem
+        let found: Int64
+        let ends: [Int64]
+    }
+
+    /// By how much the output of ports has differed between two polls. Unit: seconds at their full speed.
+    private var jumps: [SwitchPort: Float] = [:]
+    private var recent: [SwitchPort: Recent] = [:]
+    package private(set) var lastRead: Int64 = 0
+
+    private static let jumpMin: Float = 1
+    private static let portsPerRead = 16, jumpsMax = 10_000
+    private static let listedTime = 60 * second
+    /// A burst that lasts until the latest samples may be the start of an overload, which the counters will show.
+    private static let sampleDelay = 3 * second
+
+    /// The ports whose counters suggest a burst most strongly.
+    package var candidates: [SwitchPort] {
+        jumps.ordered { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(Self.portsPerRead).map(\.key)
+    }
+
+    mutating func note(read devices: Set<Int>, in inventory: Inventory) {
+        for index in devices where !inventory.devices[index].isHost && jumps.count < Self.jumpsMax {
+            let device = inventory.devices[index]
+            let seconds = Float(device.pollingInterval) / 1e9
+            for position in device.ports.indices {
+                let poll = device.ports[position].counters
+                let jump = abs(poll.outputRate - poll.previousOutputRate) * seconds / poll.speed
+                if jump >= Self.jumpMin { jumps[SwitchPort(device.agent, device.ports[position].ifIndex)] = jump }
+            }
+        }
+    }
+
+    mutating func note(_ bursts: [SwitchPort: PortBurst], in report: FabricReport) {
+        let now = report.time
+        lastRead = now
+        jumps = [:]
+        recent = recent.filter { abs(now - $0.value.found) < FaultEpisode.lifetime }
+        for (port, burst) in bursts where now - burst.period.upperBound >= Self.sampleDelay {
+            let earlier = recent[port]?.ends.filter { now - $0 < FaultEpisode.lifetime } ?? []
+            let lastCounted = report.memory.episode(of: .outputSaturation, at: port)?.lastPoll ?? .min
+            guard burst.period.lowerBound > max(earlier.last ?? .min, lastCounted) else { continue }
+            guard var problem = report.survey.problem(of: burst, at: port) else { continue }
+            let ends = earlier + [burst.period.upperBound]
+            if report.endpoint(problem.location).map(report.survey.carriesRDMA) == true {
+                problem = problem.harmless("RDMA transfers run at line rate")
+            } else if ends.count < FaultEpisode.burstsMin {
+                problem.severity = .info
+            }
+            recent[port] = Recent(problem: problem, found: now, ends: ends)
+        }
+    }
+
+    func problems(at now: Int64) -> [FabricProblem] {
+        recent.values.filter { abs(now - $0.found) < Self.listedTime }.map(\.problem)
+    }
+}

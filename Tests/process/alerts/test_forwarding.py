@@ -1,0 +1,121 @@
+"""Faults that take both samples and counters to judge. Traffic runs from swp1 to swp2 of the switches a, b and c."""
+
+import struct
+
+import pytest
+from weirtest import check, equal, framed, opaque
+from weirtest.switches import Network, frame
+
+from .test_causes import cause, notifying
+from .test_impact import last_updates
+
+DURATION, FAULT, POLLING_SECONDS = 180, 70, 10
+# Packets per second of a full port.
+LINE_RATE = 12_500_000
+LIGHT = LINE_RATE // 10
+DISCARDED, FLOODED = 1 << 30 | 256, 2 << 30
+
+
+def changing(before, after):
+    return lambda seconds: before if seconds < FAULT else after
+
+
+def count(network, switch, port, phase=0, **rates):
+    for seconds in range(phase, DURATION, POLLING_SECONDS):
+        network.poll(seconds, switch, port, **{name: sum(map(rate, range(seconds))) for name, rate in rates.items()})
+
+
+def sample(network, switch, rate, output=2, port=1, host=1, per_second=3):
+    packet = frame(host, 9, ttl=64, addresses=(f"10.1.0.{host}", f"10.2.0.{host}"))
+    header = framed(1, struct.pack(">III", 1, 1000, 4) + opaque(packet))
+    times = [number / per_second for number in range(DURATION * per_second) if rate(number // per_second)]
+    for number, seconds in enumerate(times, 1):
+        fields = struct.pack(">8I", number, port, rate(int(seconds)) // per_second, 0, 0, port, output, 1)
+        network.add(seconds, switch, lambda fields=fields: framed(1, fields + header))
+
+
+def chain(network):
+    names = list(network.agents)
+    links = {a + b: {"node1": a, "port1": "swp2", "node2": b, "port2": "swp1"} for a, b in zip(names, names[1:])}
+    return {"topology": {"nodes": {name: {"agent": agent} for name, agent in network.agents.items()}, "links": links}}
+
+
+def pages(network, directory):
+    with notifying(network.write(directory / "chain.pcap"), directory, chain(network)) as (_, messages):
+        return last_updates(messages)
+
+
+@pytest.mark.parametrize(
+    "hosts, output, expected",
+    [((1, 1), 2, 1), ((1, 2), 2, 2), ((1, 2), FLOODED, 1)],
+    ids=["one transfer", "two transfers", "storm"],
+)
+def test_overloads_join_by_their_traffic(directory, hosts, output, expected):
+    network, load = Network(), changing(LIGHT, LINE_RATE)
+    count(network, "a", 2, phase=7, sent=load, discards=changing(0, LIGHT))
+    count(network, "b", 3)
+    count(network, "c", 2, sent=load)
+    for switch, host in zip("ac", hosts):
+        sample(network, switch, load, output=output, host=host)
+    sent = pages(network, directory)
+    equal("pages", len(sent), expected)
+    check("the loss is critical", any(page["severity"] == "critical" for page in sent), sent)
+
+
+@pytest.mark.parametrize(
+    "output, arriving, expected",
+    [(2, LIGHT // 10, ["silent_loss a swp2"]), (DISCARDED, LIGHT // 10, []), (2, LIGHT, [])],
+    ids=["MTU", "access list", "wrong counter"],
+)
+def test_switch_that_sends_less_than_it_receives(directory, output, arriving, expected):
+    network, steady = Network(), changing(LIGHT, LIGHT)
+    count(network, "a", 1, received=steady)
+    count(network, "a", 2, phase=4, sent=changing(LIGHT, LIGHT // 10))
+    count(network, "b", 1, phase=7, received=changing(LIGHT, arriving))
+    sample(network, "a", steady, output=output)
+    equal("pages", [cause(page) for page in pages(network, directory)], expected)
+
+
+@pytest.mark.parametrize("offered, expected", [(LIGHT, ["silent_loss a swp2"]), (0, [])], ids=["VLAN", "drained"])
+def test_switch_that_sends_nothing(directory, offered, expected):
+    network, load, stopped = Network(), changing(LIGHT, offered), changing(LIGHT, 0)
+    for port in (1, 2):
+        count(network, "a", port, phase=3 * port, received=load, sent=stopped)
+    count(network, "b", 1, received=stopped, sent=load)
+    equal("pages", [cause(page) for page in pages(network, directory)], expected)
+
+
+@pytest.mark.parametrize("starts, severity", [([105], "info"), ([25, 65, 105, 145], "warning")])
+def test_burst_is_the_same_in_verdict_and_incident(directory, starts, severity):
+    def half(seconds):
+        return LINE_RATE // 2 if any(0 <= seconds - start < 7 for start in starts) else 0
+
+    network = Network()
+    count(network, "a", 2, sent=lambda seconds: 2 * half(seconds))
+    network.describe(DURATION + 5, "a")
+    for port in (1, 3):
+        sample(network, "a", half, port=port, host=port, per_second=30)
+    with notifying(network.write(directory / "bursts.pcap"), directory, {}) as (server, _):
+        [finding] = server.json("/fabric/verdict/json?source=10.1.0.1&from=-90s")["forward"]["findings"]
+        incident = server.json("/incidents/json")["incidents"][0]
+    equal("the incident", (incident["kind"], incident["severity"]), (finding["kind"], severity))
+    equal("its port", incident["summary"].split(" for ")[0], finding["summary"].split(" for ")[0])
+
+
+@pytest.mark.parametrize("datapath, expected", [(7, []), (8, ["switch_silent"])], ids=["same", "other"])
+def test_open_vswitch_with_a_new_address(directory, datapath, expected):
+    network = Network()
+    for seconds in range(0, DURATION, POLLING_SECONDS):
+        agent, bridge = ("old", 7) if seconds < FAULT else ("new", datapath)
+        network.poll(seconds, agent, 1, framed(1004, struct.pack(">QI", bridge, 1)))
+    with notifying(network.write(directory / "address.pcap"), directory, {}) as (_, messages):
+        equal("pages", [page["name"] for page in messages], expected)
+
+
+@pytest.mark.parametrize("arriving, expected", [(0, ["silent_loss"]), (1, [])], ids=["dead", "blocked"])
+def test_link_with_only_control_frames(directory, arriving, expected):
+    network = Network()
+    for switch, port in [("a", 2), ("b", 1)]:
+        count(network, switch, port, phase=port, sent=changing(1, 1), received=changing(1, arriving))
+        count(network, switch, 3, sent=changing(1, 1), received=changing(1, 1))
+    equal("pages", [page["name"] for page in pages(network, directory)], expected)
