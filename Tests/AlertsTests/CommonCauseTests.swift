@@ -69,7 +69,11 @@ extension Bench {
     @Test(arguments: [("link_down", "rack"), ("switch_silent", "rack"), ("switch_silent", "pod")])
     func theSmallestCommonObjectIsNamed(kind: String, label: String) throws {
         var faults = [cable(1, 1), cable(2, 1)]
-        for index in faults.indices { faults[index].labels.merge(["pod": "7"].merging([label: "7"]) { $1 }) { $1 } }
+        for index in faults.indices {
+            faults[index].areas = [
+                IncidentObject(.rack, label == "rack" ? "7" : "\(index)"), IncidentObject(.pod, "7"),
+            ]
+        }
         var bench = Bench(kind: kind)
         bench.run([faults[0]], seconds: 10)
         bench.run(faults, seconds: 10)

@@ -54,6 +54,8 @@ package struct AlertCondition: Equatable, Sendable {
     package var subjects: [String] = []
     /// The LAG of its cable, and the traffic that congests it.
     package var bundles: [IncidentObject] = []
+    /// Its rack and pod.
+    package var areas: [IncidentObject] = []
     /// The subjects of a likely cause, for a condition that has an alert of its own nevertheless.
     package var suspectedSubjects: [String] = []
     /// Whether it is only an effect of another condition. It then neither opens an incident nor keeps one open.

@@ -63,6 +63,7 @@ extension AlertCondition {
         peer = current.peer ?? peer
         lags = current.lags
         if !current.bundles.isEmpty { bundles = current.bundles }
+        areas = current.areas
         suspectedSubjects = current.suspectedSubjects
         isDormant = current.isDormant
         if labels.count < current.labels.count { labels = current.labels }

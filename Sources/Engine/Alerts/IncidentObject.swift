@@ -1,7 +1,9 @@
 // What an incident is about: the smallest object that contains all of its causes.
 
+internal import Bytes
 internal import Definitions
 internal import JSON
+internal import Labels
 
 package struct IncidentObject: Equatable, Sendable {
     package enum Kind: String, Sendable {
@@ -63,12 +65,20 @@ extension AlertCondition {
         for case let end? in [location, peer] {
             if let agent = end.agent { objects.append(IncidentObject(.device, end.node ?? agent, id: agent)) }
         }
+        return objects + areas
+    }
+
+    /// A link is in the racks and pods of both its ends.
+    mutating func findAreas(in table: LabelTable) {
+        let agents = [location.agent, peer?.agent].compactMap { $0.flatMap { IPAddress($0) } }
         for kind in [IncidentObject.Kind.rack, .pod] {
-            guard let name = labels[kind.rawValue] else { continue }
-            // Sites number their racks independently.
-            objects.append(IncidentObject(kind, name, id: labels["site"].map { "\($0) \(name)" }))
+            for agent in agents {
+                guard let name = table.label(kind.rawValue, of: agent, port: nil) else { continue }
+                // Sites number their racks independently.
+                let id = table.label("site", of: agent, port: nil).map { "\($0) \(name)" }
+                areas.append(IncidentObject(kind, name, id: id))
+            }
         }
-        return objects
     }
 }
 

@@ -45,7 +45,10 @@ package struct IncidentTracker: Sendable {
         let byKey = Dictionary(rules.map { ($0.key, $0) }, uniquingKeysWith: { first, _ in first })
         var present: [Symptom.Key: AlertCondition] = [:]
         for rule in rules {
-            for condition in rule.conditions { present[Symptom.Key(rule: rule.key, hash: condition.hash)] = condition }
+            for var condition in rule.conditions {
+                if rule.key.source == .problem { condition.findAreas(in: labels) }
+                present[Symptom.Key(rule: rule.key, hash: condition.hash)] = condition
+            }
         }
         candidates = candidates.filter { byKey[$0.key] != nil }
         suppressedCount = 0

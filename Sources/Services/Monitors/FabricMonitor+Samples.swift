@@ -30,6 +30,8 @@ extension FabricMonitor {
         if abs(report.time - report.blackHoles.lastRead) >= Self.blackHolePeriod {
             let forwarded = await forwardedTraffic(of: report.blackHoles.candidates)
             tracker.note(forwarded: forwarded)
+            let arrivals = await arrivals(at: report.cutOff.candidates)
+            tracker.note(arrivals: arrivals)
         }
         if abs(report.time - report.bursts.lastRead) >= Self.burstPeriod {
             let ports = report.bursts.candidates
@@ -101,6 +103,14 @@ extension FabricMonitor {
             found[port.agent]?[port.ifIndex] = (8 * flows[0].total / seconds, flows[0].samples)
         }
         return found
+    }
+
+    private func arrivals(at agents: [IPAddress]) async -> [SwitchPort: CutOffSwitches.Arrivals] {
+        let keys = ["inputifindex", "null:outputifindex:unknown"]
+        let flows = await flows(by: keys, filter: "direction=ingress", at: agents, in: latest(BlackHoles.window))
+        return (flows ?? [:]).mapValues { flows in
+            (flows.first { $0.key.hasSuffix(",discard") }?.samples ?? 0, flows.reduce(0) { $0 + $1.samples })
+        }
     }
 
     /// nil if nothing was read.

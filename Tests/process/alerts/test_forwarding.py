@@ -76,12 +76,19 @@ def test_switch_that_sends_less_than_it_receives(directory, output, arriving, ex
     equal("pages", [cause(page) for page in pages(network, directory)], expected)
 
 
-@pytest.mark.parametrize("offered, expected", [(LIGHT, ["silent_loss a swp2"]), (0, [])], ids=["VLAN", "drained"])
-def test_switch_that_sends_nothing(directory, offered, expected):
-    network, load, stopped = Network(), changing(LIGHT, offered), changing(LIGHT, 0)
-    for port in (1, 2):
-        count(network, "a", port, phase=3 * port, received=load, sent=stopped)
-    count(network, "b", 1, received=stopped, sent=load)
+@pytest.mark.parametrize("output, expected", [(DISCARDED, ["silent_loss a swp2"]), (1, [])], ids=["VLAN", "idle"])
+def test_switch_that_sends_nothing(directory, output, expected):
+    def retrying(seconds):
+        return LIGHT if seconds < FAULT + 30 else 0
+
+    network, steady, stopped = Network(), changing(LIGHT, LIGHT), changing(LIGHT, 0)
+    count(network, "a", 1, received=changing(LIGHT, 3), sent=retrying)
+    count(network, "a", 2, phase=3, received=retrying, sent=stopped)
+    count(network, "b", 1, phase=6, received=stopped, sent=retrying)
+    for end in [("b", 2), ("c", 1)]:
+        count(network, *end, received=steady, sent=steady)
+    sample(network, "a", stopped)
+    sample(network, "a", lambda seconds: retrying(seconds) - stopped(seconds), port=2, output=output)
     equal("pages", [cause(page) for page in pages(network, directory)], expected)
 
 
@@ -92,7 +99,7 @@ def test_burst_is_the_same_in_verdict_and_incident(directory, starts, severity):
 
     network = Network()
     count(network, "a", 2, sent=lambda seconds: 2 * half(seconds))
-    network.describe(DURATION + 5, "a")
+    network.poll(DURATION + 5, "a", 4)
     for port in (1, 3):
         sample(network, "a", half, port=port, host=port, per_second=30)
     with notifying(network.write(directory / "bursts.pcap"), directory, {}) as (server, _):

@@ -46,15 +46,17 @@ def test_pages(directory, name):
         check("the summary", text in message["summary"], message["summary"])
 
 
-def test_switches_without_power(directory):
+@pytest.mark.parametrize("labels, place", [({"site": "a"}, ""), ({"pod": "p1", "rack": "r7"}, "In rack r7, ")])
+def test_switches_without_power(directory, labels, place):
     network = Network()
     for number in range(43):
         for seconds in range(number % 20, 100 if number < 40 else 300, 20):
             network.describe(seconds, f"leaf{number}")
             network.poll(seconds, f"leaf{number}", 1)
-    with notifying(network.write(directory / "power.pcap"), directory, {}) as (_, messages):
+    rules = {"labels": {"all": {"switches": ["leaf*"], "labels": labels}}}
+    with notifying(network.write(directory / "power.pcap"), directory, rules) as (_, messages):
         [page] = last_updates(messages)
-    check("names the event", page["summary"].startswith("40 switches have stopped"), page["summary"])
+    check("names the event", page["summary"].startswith(f"{place}40 switches have stopped"), page["summary"])
     check("with few updates", len(messages) <= 5, len(messages))
 
 

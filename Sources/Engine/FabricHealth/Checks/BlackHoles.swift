@@ -1,6 +1,6 @@
-// Finds traffic that vanishes inside a switch without a discard counter, as with a wrong MTU or VLAN. The ends of its
-// links agree, but it sends less than it receives. Access lists do that too, so a second sign is required: samples were
-// forwarded to a port that does not send them, or nothing leaves the switch any more.
+// Finds traffic that vanishes inside a switch without a discard counter, as with a wrong MTU. The ends of its links
+// agree, but it sends less than it receives. Access lists do that too, so samples must also have been forwarded to a
+// port that does not send them.
 
 package import Bytes
 internal import ShardEngine
@@ -19,9 +19,6 @@ package struct BlackHoles: Sendable {
     /// The switches that send less than they receive, and when their samples were last read.
     private var deficits: [IPAddress: (balance: Balance, read: Int64)] = [:]
     private var unsent: [IPAddress: [Suspicion]] = [:]
-    private var cutOff: [IPAddress: Suspicion] = [:]
-    /// The link over which each switch last sent most.
-    private var mainLinks: [IPAddress: UInt32] = [:]
     package private(set) var lastRead: Int64 = 0
 
     /// The period of the samples, and the least for which counters must disagree with them.
@@ -34,7 +31,7 @@ package struct BlackHoles: Sendable {
     /// Unit: standard deviations.
     private static let margin = 4.0
     private static let agentsPerRead = 16
-    private static let rateMin = Double(Impact.forwardingRateMin), controlRate = Double(Inventory.controlRate)
+    private static let rateMin = Double(Impact.forwardingRateMin)
 
     /// The switches whose samples are read next: those under suspicion, and others in turn.
     package var candidates: [IPAddress] {
@@ -53,30 +50,12 @@ package struct BlackHoles: Sendable {
     mutating func note(read devices: Set<Int>, in survey: FabricSurvey) {
         let inventory = survey.inventory
         deficits = deficits.filter { inventory.indexOfAgent[$0.key] != nil }
-        cutOff = cutOff.filter { inventory.indexOfAgent[$0.key] != nil }
-        if mainLinks.count > inventory.devices.count {
-            mainLinks = mainLinks.filter { inventory.indexOfAgent[$0.key] != nil }
-        }
         for index in devices {
-            let device = inventory.devices[index]
-            let agent = device.agent
-            let balance = Balance(of: index, in: survey)
-            if let main = balance?.mainLink, main.sent >= Self.rateMin { mainLinks[agent] = main.ifIndex }
-            guard let balance, balance.deficit >= max(Self.rateMin, Self.deficitShareMin * balance.received) else {
-                deficits[agent] = nil
-                cutOff[agent] = nil
-                continue
-            }
-            deficits[agent] = (balance, deficits[agent]?.read ?? 0)
-            let isMute = balance.mainLink?.sent ?? 0 < Self.controlRate
-            let isInUse = balance.fromLinks >= Self.rateMin && balance.fromHosts >= Self.rateMin
-            guard isMute, isInUse, !device.countsLosses, let ifIndex = mainLinks[agent] else {
-                cutOff[agent] = nil
-                continue
-            }
-            cutOff[agent] = Suspicion(
-                ifIndex: ifIndex, start: cutOff[agent]?.start ?? device.lastArrival, last: device.lastArrival,
-                text: "has stopped forwarding although its link is up, so \(inventory.names[index]) is cut off")
+            let agent = inventory.devices[index].agent
+            let known = deficits.removeValue(forKey: agent)
+            guard let balance = Balance(of: index, in: survey) else { continue }
+            guard balance.deficit >= max(Self.rateMin, Self.deficitShareMin * balance.received) else { continue }
+            deficits[agent] = (balance, known?.read ?? 0)
         }
         unsent = unsent.filter { deficits[$0.key] != nil }
     }
@@ -109,8 +88,7 @@ package struct BlackHoles: Sendable {
 
     func problems(in report: FabricReport) -> [FabricProblem] {
         let survey = report.survey
-        let all = unsent.merging(cutOff.mapValues { [$0] }) { precise, _ in precise }
-        return all.flatMap { agent, suspicions in
+        return unsent.flatMap { agent, suspicions in
             let duration = Self.confirmationTime(report.liveness.pollingInterval(agent))
             return suspicions.compactMap { suspicion -> FabricProblem? in
                 guard suspicion.last - suspicion.start >= duration else { return nil }
@@ -132,16 +110,14 @@ package struct BlackHoles: Sendable {
         let agent = survey.inventory.devices[end.device].agent
         guard let balance = Balance(of: end.device, in: survey), balance.received > 0 else { return false }
         guard let deficit = deficits[agent] else { return true }
-        let isSuspected = cutOff[agent] != nil || unsent[agent]?.contains { $0.ifIndex == end.ifIndex } == true
+        let isSuspected = unsent[agent]?.contains { $0.ifIndex == end.ifIndex } == true
         return deficit.read > 0 && !isSuspected && survey.unhinderedOutput(of: end)?.sent ?? 0 >= Self.rateMin
     }
 }
 
-/// What a switch receives and sends. Its neighbors speak for ports that are frozen or no longer reported.
+/// What a switch receives and sends.
 private struct Balance: Sendable {
     private(set) var received = 0.0, sent = 0.0
-    private(set) var fromLinks = 0.0, fromHosts = 0.0
-    private(set) var mainLink: (ifIndex: UInt32, sent: Double)?
 
     var deficit: Double { received - sent }
 
@@ -151,25 +127,13 @@ private struct Balance: Sendable {
         let device = inventory.devices[index]
         guard !device.isHost, !device.isSilent(at: survey.graph.time) else { return nil }
         guard device.hasPolledAllPorts, !inventory.countsCapturedPackets(index) else { return nil }
-        var counted = Set(inventory.lagsOfDevice[index].map(\.ifIndex) + (device.facts?.aggregates ?? []))
-        counted.formUnion(device.facts?.virtualPorts ?? [])
-        for link in survey.links.all(at: index) {
-            guard let end = link.ends.first(where: { $0.device == index }) else { continue }
-            let near = survey.currentRates(of: end)
-            let far = survey.links.peer(of: end).flatMap(survey.currentRates)
-            let output = max(near?.sent ?? 0, far?.received ?? 0)
-            fromLinks += near?.received ?? far?.sent ?? 0
-            sent += near?.sent ?? output
-            if output >= mainLink?.sent ?? 0 { mainLink = (end.ifIndex, output) }
-            counted.formUnion(inventory.physicalPorts(end).map(\.ifIndex))
-        }
-        received = fromLinks
-        for position in device.ports.indices where !counted.contains(device.ports[position].ifIndex) {
+        var logical = Set(inventory.lagsOfDevice[index].map(\.ifIndex) + (device.facts?.aggregates ?? []))
+        logical.formUnion(device.facts?.virtualPorts ?? [])
+        for position in device.ports.indices where !logical.contains(device.ports[position].ifIndex) {
             let poll = device.ports[position].counters
             guard poll.status == .up else { continue }
             received += Double(poll.inputRate)
             sent += Double(poll.outputRate)
-            if !device.ports[position].frames.receivesRoutedPackets { fromHosts += Double(poll.inputRate) }
         }
         guard deficit.isFinite else { return nil }
     }
@@ -177,7 +141,7 @@ private struct Balance: Sendable {
 
 extension FabricSurvey {
     /// Of a port or LAG; nil if it has missed its polls.
-    fileprivate func currentRates(of end: Endpoint) -> (received: Double, sent: Double)? {
+    func currentRates(of end: Endpoint) -> (received: Double, sent: Double)? {
         let oldest = time - silenceLimit(graph.inventory.devices[end.device].pollingInterval)
         var rates: (received: Double, sent: Double)?
         for port in graph.inventory.physicalPorts(end) {
@@ -196,13 +160,5 @@ extension FabricSurvey {
         let far = peers[end].flatMap(currentRates)
         guard far != nil || near.received + near.sent > 0 else { return nil }
         return ports.map(\.counters.polled).min().map { (max(near.sent, far?.received ?? 0), $0) }
-    }
-}
-
-extension DeviceState {
-    /// Whether one of its ports discards a third of its packets, which is a problem of its own.
-    fileprivate var countsLosses: Bool {
-        let faults = ports.filter { $0.counters.status == .up }.flatMap { $0.faults?.active ?? [] }
-        return faults.contains { [.discards, .errors].contains($0.kind.problemKind) && 3 * $0.value > $0.reference }
     }
 }

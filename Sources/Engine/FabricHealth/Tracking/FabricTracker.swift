@@ -31,6 +31,7 @@ package struct FabricReport: Sendable {
     fileprivate(set) var memory = PortMemory()
     package fileprivate(set) var blackHoles = BlackHoles()
     package fileprivate(set) var bursts = BurstFindings()
+    package fileprivate(set) var cutOff = CutOffSwitches()
     fileprivate(set) var deadLinks = DeadLinks()
     fileprivate(set) var overloads = Overloads()
     /// The agents with faults, with only those ports. They are newer than the survey's.
@@ -101,6 +102,7 @@ package struct FabricTracker: Sendable {
         report.survey.graph.removeSeries()
         report.memory.note(read: changes.read, in: report.survey.inventory, at: now)
         report.blackHoles.note(read: changes.read, in: report.survey)
+        report.cutOff.note(read: changes.read, in: report.survey)
         report.deadLinks.note(read: changes.read, in: report.survey)
         report.bursts.note(read: changes.read, in: report.survey.inventory)
     }
@@ -139,6 +141,7 @@ package struct FabricTracker: Sendable {
             + report.jobs.problems
         let uncounted =
             report.blackHoles.problems(in: report) + report.deadLinks.problems(in: report)
+            + report.cutOff.problems(in: report)
             + report.bursts.problems(at: now)
         let attributed = report.overloads.traced(faults + uncounted, in: report).map(links.attributed)
         let own = [collector.problem, report.workers.problem(at: now)].compactMap(\.self)
@@ -161,6 +164,10 @@ package struct FabricTracker: Sendable {
 
     package mutating func note(forwarded: [IPAddress: BlackHoles.Forwarded]) {
         report.blackHoles.note(forwarded, in: report.survey)
+    }
+
+    package mutating func note(arrivals: [SwitchPort: CutOffSwitches.Arrivals]) {
+        report.cutOff.note(arrivals, in: report.survey.inventory)
     }
 
     package mutating func note(bursts: [SwitchPort: PortBurst]) {

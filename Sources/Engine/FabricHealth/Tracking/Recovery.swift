@@ -145,7 +145,8 @@ extension FabricReport {
             let isLosing = survey.lossWindows[end]?.first.map { $0.lost > $0.detectable } ?? false
             let isSentTo = survey.peers[end].flatMap(inventory.counters)?.outputRate != 0
             let isDead = survey.peers[end] != nil && isSentTo && inventory.counters(end)?.inputRate == 0
-            return !isLosing && !isDead && blackHoles.isForwarding(end, in: survey)
+            let isCutOff = cutOff.contains(inventory.devices[end.device].agent)
+            return !isLosing && !isDead && !isCutOff && blackHoles.isForwarding(end, in: survey)
         case .silentLoss:
             return (survey.lossWindows[end] ?? []).showsRecovery(from: (value ?? 0) / 100)
         case .railMismatch: return survey.rails.correct.contains(end)

@@ -32,9 +32,9 @@ package struct Overloads: Sendable {
         guard let traffic else { return problems }
         let overloaded = Dictionary(grouping: report.overloadedPorts, by: \.port)
         return problems.map { problem in
-            guard problem.kind == .saturation || problem.kind == .discards else { return problem }
+            guard problem.kind.isCongestion, problem.kind != .pfcPause else { return problem }
             guard let agent = problem.location.agent, let ifIndex = problem.location.ifIndex else { return problem }
-            let isOutput = problem.id.hasSuffix(":out")
+            let isOutput = !problem.id.hasSuffix(":in")
             guard let port = overloaded[SwitchPort(agent, ifIndex)]?.first(where: { $0.isOutput == isOutput }) else {
                 return problem
             }

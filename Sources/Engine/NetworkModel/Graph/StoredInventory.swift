@@ -145,8 +145,11 @@ package struct StoredInventory: Sendable {
 
     package mutating func note(arrival: Int64, from agent: IPAddress) {
         switches[agent]?.lastSeen = arrival
-        // After the clock was set back, the switch would otherwise seem to be its own successor.
-        if switches[agent]?.firstSeen ?? .min > arrival { change(agent) { $0.firstSeen = arrival } }
+        // After the clock was set back, the switch would otherwise seem to be its own successor, or a new
+        // agent that may yet turn out to be a server.
+        if switches[agent]?.firstSeen ?? .min > arrival {
+            change(agent) { $0.firstSeen = max(0, arrival - $0.pollingInterval) }
+        }
         if let last = written[agent], abs(arrival - last) > StoredInventory.refreshInterval { changed.insert(agent) }
     }
 
