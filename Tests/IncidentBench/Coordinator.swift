@@ -71,7 +71,7 @@ final class Coordinator: @unchecked Sendable {
         }
         supervisor = Supervisor(clock: clock, leader: leader, isStepping: isStepped, logger: logger)
         supervisor?.start(
-            [monitor.job, gpuJobs.map { _ in monitor.trafficJob }, gpuJobs?.job, alerts.job].compactMap(\.self))
+            [monitor.job, monitor.trafficJob, gpuJobs?.job, alerts.job].compactMap(\.self))
     }
 
     /// Runs the jobs that are due.

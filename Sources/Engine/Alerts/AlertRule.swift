@@ -96,7 +96,6 @@ package struct AlertRule: Sendable {
         package var kind: String { source == .threshold ? "threshold" : name }
         /// Whether its object is down, rather than degraded.
         var isOutage: Bool { ["link_down", "link_flapping", Incident.silenceKind].contains(kind) }
-        var isOverload: Bool { ["saturation", "discards"].contains(kind) }
     }
 
     package let key: Key

@@ -7,15 +7,18 @@ extension Incident {
     /// A group waits a second for each of its further objects before it is sent again, up to this limit.
     private static let updateDelaySecondsMax = 30
     /// A later fault pages by itself, because nobody may be looking at an old incident.
-    private static let bundleTime: Int64 = 600_000_000_000
+    private static let lagTime: Int64 = 600_000_000_000
+    /// A transfer fills its path at once, but load balancing then moves it.
+    private static let overloadCycles: Int64 = 4
 
     /// Whether a condition is a further member of its failing LAG, or a further port of its overload.
     func sharesBundle(with condition: AlertCondition, of key: AlertRule.Key, at now: Int64) -> Bool {
-        guard abs(now - onset) <= Incident.bundleTime else { return false }
+        // Receivers do not page again for an acknowledged alert.
+        guard acknowledgement == nil, phase == .failing else { return false }
+        let age = abs(now - onset)
         return condition.bundles.filter(objects.contains).contains { bundle in
-            if bundle.kind == .traffic { return phase == .failing }
-            // Receivers do not page again for an acknowledged alert.
-            return key.isOutage && acknowledgement == nil && isDown
+            if bundle.kind == .traffic { return age <= Incident.overloadCycles * condition.pollingCycle }
+            return key.isOutage && isDown && age <= Incident.lagTime
         }
     }
 

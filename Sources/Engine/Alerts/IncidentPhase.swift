@@ -68,7 +68,8 @@ extension Incident {
         guard symptoms[0].state == .resolved, severity > .info, groupSize == 1 || object.kind == .traffic else {
             return false
         }
-        guard rule == key || rule.isOutage && key.isOutage || rule.isOverload && key.isOverload else { return false }
+        guard rule.isOutage && key.isOutage || symptoms.contains(where: { $0.rule == key && !$0.condition.isSecondary })
+        else { return false }
         return symptoms.contains {
             !$0.condition.isSecondary && $0.condition.subjects.contains(where: condition.subjects.contains)
         }

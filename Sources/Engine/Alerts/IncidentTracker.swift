@@ -193,7 +193,8 @@ package struct IncidentTracker: Sendable {
         let suspects = subjects.flatMap { index.incidentsOfSubject[$0] ?? [] }.map { active[$0] }
         let current = suspects.first { $0.severity > .info && !$0.isMuted }?.id
         // A job takes longer to show its recovery than the network does.
-        let cause = subjects.isEmpty ? nil : current ?? active[position].cause
+        let cause =
+            subjects.isEmpty ? nil : current ?? active[position].cause.flatMap { archive.contains($0) ? $0 : nil }
         guard cause != active[position].cause else { return }
         active[position].cause = cause
         changed.insert(active[position].id)
@@ -313,7 +314,8 @@ package struct IncidentTracker: Sendable {
         let isKnown = active[position].symptoms.contains { $0.claimsObject && $0.rule.isOutage == rule.key.isOutage }
         // The hold of a slow recurrence is long, and an outage in it should not go unmentioned.
         let isDownAgain = rule.key.isOutage && active[position].reopened != nil && active[position].phase == .recovering
-        if !condition.isSecondary, !isKnown || isDownAgain { noteNews(position, at: now) }
+        if !condition.isSecondary, !isKnown { noteNews(position, at: now) }
+        if !condition.isSecondary, isDownAgain { active[position].newsSince = now }
         add(condition, of: rule, to: position, &index, at: now)
         return true
     }

@@ -25,20 +25,21 @@ extension FabricMonitor {
 
     /// Without the history, the counters alone decide.
     private func checkTraffic() async {
-        let overloads = await dominantTraffic(at: report.unreadOverloads)
-        tracker.note(overloads: overloads)
+        // After a failed query they remain unread.
+        let overloads = try? await dominantTraffic(at: report.unreadOverloads)
+        tracker.note(overloads: overloads ?? [:])
         if abs(report.time - report.blackHoles.lastRead) >= Self.blackHolePeriod {
-            let forwarded = await forwardedTraffic(of: report.blackHoles.candidates)
-            tracker.note(forwarded: forwarded)
-            let arrivals = await arrivals(at: report.cutOff.candidates)
-            tracker.note(arrivals: arrivals)
+            let forwarded = try? await forwardedTraffic(of: report.blackHoles.candidates)
+            tracker.note(forwarded: forwarded ?? [:])
+            let arrivals = try? await arrivals(at: report.cutOff.candidates)
+            tracker.note(arrivals: arrivals ?? [:])
         }
         if abs(report.time - report.bursts.lastRead) >= Self.burstPeriod {
             let ports = report.bursts.candidates
             let interval = latest(Self.burstPeriod + 2 * pollingCycle(of: ports))
             let bursts = try? await RecordedBursts(history: queries.history, interval: interval)
                 .read(at: ports, report.survey)
-            tracker.note(bursts: bursts ?? [:])
+            tracker.note(bursts: bursts ?? [:], readAt: ports)
         }
     }
 
@@ -50,8 +51,8 @@ extension FabricMonitor {
         max(0, report.time - min(length, Self.sampledTimeMax))..<report.time + 1
     }
 
-    private func dominantTraffic(at overloads: [Overloads.Port]) async -> [Overloads.Port: [String]] {
-        let flooding = await floodingAgents(at: overloads.map(\.port))
+    private func dominantTraffic(at overloads: [Overloads.Port]) async throws -> [Overloads.Port: [String]] {
+        let flooding = try await floodingAgents(at: overloads.map(\.port))
         var found: [Overloads.Port: [String]] = [:]
         for overload in overloads {
             found[overload] = flooding.contains(overload.port.agent) ? ["flooded traffic"] : []
@@ -61,11 +62,11 @@ extension FabricMonitor {
             let ports = overloads.flatMap { withLAG($0.port) }
             let filter = "\(portKey)=" + Set(ports.map { String($0.ifIndex) }).ordered().joined(separator: ",")
             for end in ["source", "destination"] {
-                let flows = await flows(
+                let flows = try await flows(
                     by: [portKey, "or:ip\(end):ip6\(end)"], filter: filter, at: ports.map(\.agent),
                     in: latest(pollingCycle(of: ports)))
                 for overload in overloads {
-                    let own = withLAG(overload.port).flatMap { flows?[$0] ?? [] }
+                    let own = withLAG(overload.port).flatMap { flows[$0] ?? [] }
                     let total = own.reduce(0) { $0 + $1.total }
                     let large = own.filter { $0.total >= Self.hostShareMin * total }
                     found[overload]? += large.compactMap { $0.key.split(separator: ",").last }.map {
@@ -77,9 +78,9 @@ extension FabricMonitor {
         return found
     }
 
-    private func floodingAgents(at ports: [SwitchPort]) async -> Set<IPAddress> {
+    private func floodingAgents(at ports: [SwitchPort]) async throws -> Set<IPAddress> {
         let definition = FlowDefinition(keys: ["agent", "outputifindex"], value: "frames", filter: nil, dropped: false)
-        let flows = await read(definition, at: ports.map(\.agent), in: latest(pollingCycle(of: ports))) ?? []
+        let flows = try await read(definition, at: ports.map(\.agent), in: latest(pollingCycle(of: ports)))
         let flooding = Dictionary(grouping: flows) { $0.key.prefix { $0 != "," } }.filter { _, flows in
             let flooded = flows.first { $0.key.hasSuffix(",multiple") }?.total ?? 0
             return flooded > Self.floodedShareMin * flows.reduce(0) { $0 + $1.total }
@@ -93,45 +94,45 @@ extension FabricMonitor {
         return [port] + (lag.map { [SwitchPort(port.agent, $0)] } ?? [])
     }
 
-    private func forwardedTraffic(of agents: [IPAddress]) async -> [IPAddress: BlackHoles.Forwarded] {
+    private func forwardedTraffic(of agents: [IPAddress]) async throws -> [IPAddress: BlackHoles.Forwarded] {
         let interval = latest(BlackHoles.window)
-        guard let flows = await flows(by: ["outputifindex"], filter: "direction=ingress", at: agents, in: interval)
-        else { return [:] }
+        let sampled = try await flows(by: ["outputifindex"], filter: "direction=ingress", at: agents, in: interval)
+        let denied = try await flows(
+            by: ["outputifindex"], filter: "reason=acl", dropped: true, at: agents, in: interval)
         var found = Dictionary(agents.map { ($0, BlackHoles.Forwarded()) }) { $1 }
         let seconds = Double(BlackHoles.window) / 1e9
-        for (port, flows) in flows {
+        for (port, flows) in sampled where denied[port] == nil {
             found[port.agent]?[port.ifIndex] = (8 * flows[0].total / seconds, flows[0].samples)
         }
         return found
     }
 
-    private func arrivals(at agents: [IPAddress]) async -> [SwitchPort: CutOffSwitches.Arrivals] {
+    private func arrivals(at agents: [IPAddress]) async throws -> [SwitchPort: CutOffSwitches.Arrivals] {
         let keys = ["inputifindex", "null:outputifindex:unknown"]
-        let flows = await flows(by: keys, filter: "direction=ingress", at: agents, in: latest(BlackHoles.window))
-        return (flows ?? [:]).mapValues { flows in
+        let flows = try await flows(by: keys, filter: "direction=ingress", at: agents, in: latest(BlackHoles.window))
+        return flows.mapValues { flows in
             (flows.first { $0.key.hasSuffix(",discard") }?.samples ?? 0, flows.reduce(0) { $0 + $1.samples })
         }
     }
 
-    /// nil if nothing was read.
-    private func read(_ definition: FlowDefinition, at agents: [IPAddress], in interval: Range<Int64>) async
-        -> [HistoryFlow]?
+    private func read(_ definition: FlowDefinition, at agents: [IPAddress], in interval: Range<Int64>) async throws
+        -> [HistoryFlow]
     {
-        guard !agents.isEmpty else { return nil }
+        guard !agents.isEmpty else { return [] }
         var query = HistoryFlowsQuery(
             definition, agents: .listed(addresses: Set(agents), names: []), interval: interval)
         query.mode = .sum
         query.count = HistoryFlowsQuery.countMax
         query.needsOther = false
-        return try? await queries.history.flows(query).flows
+        do { return try await queries.history.flows(query).flows } catch HistoryError.disabled { return [] }
     }
 
     /// - Parameter keys: the first is that of the port.
     private func flows(
-        by keys: [String], filter: String, at agents: [IPAddress], in interval: Range<Int64>
-    ) async -> [SwitchPort: [HistoryFlow]]? {
-        let definition = FlowDefinition(keys: ["agent"] + keys, value: "bytes", filter: filter, dropped: false)
-        guard let flows = await read(definition, at: agents, in: interval) else { return nil }
+        by keys: [String], filter: String, dropped: Bool = false, at agents: [IPAddress], in interval: Range<Int64>
+    ) async throws -> [SwitchPort: [HistoryFlow]] {
+        let definition = FlowDefinition(keys: ["agent"] + keys, value: "bytes", filter: filter, dropped: dropped)
+        let flows = try await read(definition, at: agents, in: interval)
         var found: [SwitchPort: [HistoryFlow]] = [:]
         for flow in flows {
             let fields = flow.key.split(separator: ",").map(String.init)

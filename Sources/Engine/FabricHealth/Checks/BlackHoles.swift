@@ -19,6 +19,8 @@ package struct BlackHoles: Sendable {
     /// The switches that send less than they receive, and when their samples were last read.
     private var deficits: [IPAddress: (balance: Balance, read: Int64)] = [:]
     private var unsent: [IPAddress: [Suspicion]] = [:]
+    /// The ports that were under suspicion, until their samples agree with their counters.
+    private var unproven: Set<SwitchPort> = []
     package private(set) var lastRead: Int64 = 0
 
     /// The period of the samples, and the least for which counters must disagree with them.
@@ -57,6 +59,7 @@ package struct BlackHoles: Sendable {
             guard balance.deficit >= max(Self.rateMin, Self.deficitShareMin * balance.received) else { continue }
             deficits[agent] = (balance, known?.read ?? 0)
         }
+        unproven = unproven.filter { deficits[$0.agent] != nil }
         unsent = unsent.filter { deficits[$0.key] != nil }
     }
 
@@ -73,13 +76,17 @@ package struct BlackHoles: Sendable {
             for (ifIndex, sampled) in outputs {
                 guard let end = survey.inventory.endpoint(agent, ifIndex) else { continue }
                 guard let (sent, polled) = survey.unhinderedOutput(of: end) else { continue }
-                let lowerBound = sampled.rate * (1 - Self.margin / Double(sampled.samples).squareRoot())
+                let error = Self.margin / Double(sampled.samples).squareRoot()
+                let lowerBound = sampled.rate * (1 - error)
+                let port = SwitchPort(agent, ifIndex)
+                if error < 1, sent >= (1 - Self.lostShareMin) * sampled.rate * (1 + error) { unproven.remove(port) }
                 guard sent < (1 - Self.lostShareMin) * lowerBound, lowerBound - sent < balance.deficit else { continue }
                 let share = (1 - sent / sampled.rate).percent
                 let suspicion = Suspicion(
                     ifIndex: ifIndex, start: earlier.first { $0.ifIndex == ifIndex }?.start ?? polled, last: polled,
-                    text: "loses \(share) of the bytes that are forwarded to it, and counts no discards; check its MTU")
+                    text: "loses \(share) of its output without counting discards; check its MTU and access lists")
                 unsent[agent, default: []].append(suspicion)
+                unproven.insert(port)
             }
         }
     }
@@ -110,8 +117,7 @@ package struct BlackHoles: Sendable {
         let agent = survey.inventory.devices[end.device].agent
         guard let balance = Balance(of: end.device, in: survey), balance.received > 0 else { return false }
         guard let deficit = deficits[agent] else { return true }
-        let isSuspected = unsent[agent]?.contains { $0.ifIndex == end.ifIndex } == true
-        return deficit.read > 0 && !isSuspected && survey.unhinderedOutput(of: end)?.sent ?? 0 >= Self.rateMin
+        return deficit.read > 0 && !unproven.contains(SwitchPort(agent, end.ifIndex))
     }
 }
 

@@ -81,7 +81,10 @@ struct LinkStatus {
             report.survey.inventory.physicalPorts(end).count { report.port($0)?.counters.status == .down }
         }
         let unexplained = link.ends.reduce(0) { $0 + ($1 == far ? -1 : 1) * downCount($1) }
-        return unexplained > 0 && unexplained <= report.removedPortCount(at: far)
+        // A shard that has started afresh does not know since when the port is down.
+        let poll = down[0].poll
+        let earliest = poll.statusSince - (poll.hasChanged ? PortFaults.transitionLifetime : 24 * hour)
+        return unexplained > 0 && unexplained <= report.removedPortCount(at: far, shutDownAfter: earliest)
     }
 
     /// Whether the ends no longer face each other: after a shutdown, one receives traffic while the other stays down.
@@ -143,9 +146,10 @@ extension FabricReport {
     }
 
     /// The number of a link's ports at one end that were shut down, and are no longer reported.
-    fileprivate func removedPortCount(at end: Endpoint) -> Int {
+    fileprivate func removedPortCount(at end: Endpoint, shutDownAfter earliest: Int64) -> Int {
         guard let record = liveness.inventory.switches[survey.inventory.devices[end.device].agent] else { return 0 }
-        return record.disabledPorts.count { ifIndex in
+        return record.disabledPorts.count { ifIndex, time in
+            guard time >= earliest else { return false }
             guard ifIndex == end.ifIndex || record.lagOfMember[ifIndex] == end.ifIndex else { return false }
             return port(Endpoint(device: end.device, ifIndex: ifIndex))?.counters.status ?? .unknown == .unknown
         }

@@ -170,9 +170,9 @@ package struct FabricTracker: Sendable {
         report.cutOff.note(arrivals, in: report.survey.inventory)
     }
 
-    package mutating func note(bursts: [SwitchPort: PortBurst]) {
+    package mutating func note(bursts: [SwitchPort: PortBurst], readAt ports: [SwitchPort]) {
         var findings = report.bursts
-        findings.note(bursts, in: report)
+        findings.note(bursts, readAt: ports, in: report)
         report.bursts = findings
     }
 

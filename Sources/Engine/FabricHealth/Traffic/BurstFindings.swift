@@ -47,6 +47,8 @@ package struct BurstFindings: Sendable {
 
     /// By how much the output of ports has differed between two polls. Unit: seconds at their full speed.
     private var jumps: [SwitchPort: Float] = [:]
+    /// When the samples of ports last showed no burst.
+    private var cleared: [SwitchPort: Int64] = [:]
     private var recent: [SwitchPort: Recent] = [:]
     package private(set) var lastRead: Int64 = 0
 
@@ -56,9 +58,10 @@ package struct BurstFindings: Sendable {
     /// A burst that lasts until the latest samples may be the start of an overload, which the counters will show.
     private static let sampleDelay = 3 * second
 
-    /// The ports whose counters suggest a burst most strongly.
+    /// The ports whose counters suggest a burst most strongly. Those that had none lately go last.
     package var candidates: [SwitchPort] {
-        jumps.ordered { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(Self.portsPerRead).map(\.key)
+        let ranks = jumps.map { (cleared[$0.key] ?? 0, -$0.value, $0.key) }
+        return ranks.ordered { $0 < $1 }.prefix(Self.portsPerRead).map(\.2)
     }
 
     mutating func note(read devices: Set<Int>, in inventory: Inventory) {
@@ -73,10 +76,12 @@ package struct BurstFindings: Sendable {
         }
     }
 
-    mutating func note(_ bursts: [SwitchPort: PortBurst], in report: FabricReport) {
+    mutating func note(_ bursts: [SwitchPort: PortBurst], readAt ports: [SwitchPort], in report: FabricReport) {
         let now = report.time
         lastRead = now
         jumps = [:]
+        cleared = cleared.filter { abs(now - $0.value) < hour }
+        for port in ports { cleared[port] = bursts[port]?.burst.isFull == true ? nil : now }
         recent = recent.filter { abs(now - $0.value.found) < FaultEpisode.lifetime }
         for (port, burst) in bursts where now - burst.period.upperBound >= Self.sampleDelay {
             let earlier = recent[port]?.ends.filter { now - $0 < FaultEpisode.lifetime } ?? []

@@ -19,7 +19,7 @@ extension StoredInventory.Switch {
             "renumbering": renumbering?.json, "fingerprint": fingerprint.json,
             "lagOfMember": .byIfIndex(lagOfMember.mapValues { .count(Int($0)) }),
             "retiredPorts": .array(retiredPorts.ordered().map { .count(Int($0)) }),
-            "disabledPorts": disabledPorts.isEmpty ? nil : .array(disabledPorts.ordered().map { .count(Int($0)) }),
+            "disabledPorts": disabledPorts.isEmpty ? nil : .byIfIndex(disabledPorts.mapValues(JSONValue.time)),
             "usedPorts": .array(usedPorts.ordered().map { .count(Int($0)) }),
         ])
     }
@@ -51,7 +51,7 @@ extension StoredInventory.Switch {
         fingerprint = Fingerprint(stored: stored["fingerprint"]?.object ?? JSONObject())
         lagOfMember = stored["lagOfMember"]?.membersByIfIndex.compactMapValues(\.ifIndex) ?? [:]
         retiredPorts = Set((stored["retiredPorts"]?.elements ?? []).compactMap(\.ifIndex))
-        disabledPorts = Set((stored["disabledPorts"]?.elements ?? []).compactMap(\.ifIndex))
+        disabledPorts = stored["disabledPorts"]?.membersByIfIndex.compactMapValues(\.nanoseconds) ?? [:]
         usedPorts = Set((stored["usedPorts"]?.elements ?? []).compactMap(\.ifIndex))
     }
 }

@@ -24,8 +24,8 @@ package struct StoredInventory: Sendable {
         /// Ports that are in use. A shard that starts afresh cannot tell one that has failed meanwhile from an unused
         /// one.
         package var usedPorts: Set<UInt32> = []
-        /// Ports that were in use, and were shut down at their last poll. Removing such a port is no fault.
-        package var disabledPorts: Set<UInt32> = []
+        /// Since when ports that were in use have been shut down. Removing such a port is no fault.
+        package var disabledPorts: [UInt32: Int64] = [:]
         /// The latest links that have ended, oldest first.
         var formerLinks: [FormerLink] = []
         /// Oldest first.
@@ -381,9 +381,9 @@ extension StoredInventory.Switch {
             let ifIndex = device.ports[index].ifIndex
             let poll = device.ports[index].counters
             if poll.status == .disabled, usedPorts.contains(ifIndex), disabledPorts.count < StoredInventory.portsMax {
-                disabledPorts.insert(ifIndex)
+                disabledPorts[ifIndex] = poll.statusSince
             } else if poll.status == .up || poll.status == .down, !disabledPorts.isEmpty {
-                disabledPorts.remove(ifIndex)
+                disabledPorts[ifIndex] = nil
             }
             // Only real changes touch the set, which is shared with the stored record.
             if !usedPorts.contains(ifIndex) {

@@ -208,7 +208,8 @@ extension StoredInventory.Switch {
         }
         self.renumbering = renumbering
         usedPorts = Set(usedPorts.compactMap(moves.following))
-        disabledPorts = Set(disabledPorts.compactMap(moves.following))
+        let disabled = disabledPorts.compactMap { ifIndex, time in moves.following(ifIndex).map { ($0, time) } }
+        disabledPorts = Dictionary(disabled, uniquingKeysWith: max)
         retiredPorts = Set(retiredPorts.compactMap(moves.following))
         portNames = moved(portNames)
         lagOfMember = moved(lagOfMember).compactMapValues(moves.following)
