@@ -2,7 +2,6 @@
 // up, and the link then looks idle, so the evidence is what happened when its traffic ended.
 
 package import Bytes
-package import NetworkModel
 internal import ShardEngine
 
 package struct CutOffSwitches: Sendable {
@@ -68,8 +67,8 @@ package struct CutOffSwitches: Sendable {
         let hostPorts = device.ports.filter { $0.counters.status == .up && $0.counters.inputRate >= Self.hostRateMin }
         let kinds = hostPorts.lazy.map { survey.graph.kind(of: Endpoint(device: end.device, ifIndex: $0.ifIndex)) }
         guard kinds.contains(.host) else { return nil }
-        // If its neighbor is idle too, the cause is further away.
-        guard survey.mainLink(of: peer.device) != nil else { return nil }
+        // If its neighbor is idle too and has lost a link, that is the cause.
+        guard survey.mainLink(of: peer.device) != nil || survey.hasAllLinks(peer.device) else { return nil }
         var found = known ?? Interruption(port: port, peer: inventory.switchPort(peer), start: now, last: now)
         found.last = now
         let removed = [end, peer].first { one in
@@ -113,6 +112,13 @@ package struct CutOffSwitches: Sendable {
 }
 
 extension FabricSurvey {
+    fileprivate func hasAllLinks(_ device: Int) -> Bool {
+        links.all(at: device).flatMap(\.ends).flatMap(inventory.physicalPorts).allSatisfy { port in
+            let status = inventory.evidentStatus(port)
+            return status != .down && status != .disabled && !inventory.devices[port.device].isSilent(at: graph.time)
+        }
+    }
+
     /// nil unless a switch both sends and receives more than control traffic on one of its links. Its neighbors speak
     /// for ports that are frozen or no longer reported.
     fileprivate func mainLink(of device: Int) -> (ifIndex: UInt32, sent: Double)? {
