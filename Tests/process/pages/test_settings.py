@@ -1,10 +1,12 @@
 """Setting Weir up without curl: each kind of definition is created and edited on the Settings page."""
 
 import json
+import time
 
 import pytest
-from alerts.support import QUIET, SECRET, Switch, hooks, threshold
-from weirtest import equal, serving
+from alerts.support import QUIET, SECRET, Switch, hooks, put, threshold
+from weirtest import check, equal, serving, wait_until
+from weirtest.netbox import TOKEN, NetBox
 from weirtest.scripts import LOOPBACK
 
 from .test_causes import console_of
@@ -78,3 +80,41 @@ def test_network_names(console, server):
     equal("the group", server.json("/group/json"), {"networks": {"web": ["10.3.0.0/16"]}})
     console.click("#networks a", "Traffic", leads_to="flows.html")
     equal("its keys are valid", console.text("#results .failure"), "")
+
+
+def test_maintenance_of_a_site(console, server):
+    with Switch(server.sflow) as switch, hooks() as receiver:
+        wait_until("the switch reports", lambda: server.json("/agents/json"))
+        create(console, "New label rule", labels="site=ams1", switches="spine*")
+        console.wait_text("#created .warn", "Warning")
+        edit(console, "#labels", switches="leaf*")
+        console.wait_text("#labels tbody tr", "site=ams1", "1 switch")
+
+        # It is noon in the browser, whenever the test runs.
+        zone = f"Etc/GMT{time.gmtime().tm_hour - 12:+d}"
+        console.page.command("Emulation.setTimezoneOverride", {"timezoneId": zone})
+        create(console, "Maintenance tonight", scope="site=ams1")
+        console.wait_text("#mutes tbody tr", "scheduled", "site=ams1", "22:00", "06:00")
+        mute = server.json("/mute/maintenance/json")
+        check("it begins tonight", 8 < (mute["start"] / 1000 - time.time()) / 3600 <= 10, mute)
+        edit(console, "#mutes", start="")
+        console.wait_text("#mutes tbody tr", "active")
+
+        put(server, "/notification/noc/json", url=receiver.url("noc"))
+        threshold(server, "noc")
+        switch.fast = {2}
+        console.open("incidents.html")
+        console.wait_text("#incidents tbody tr", "leaf7 swp2", "muted")
+        equal("nobody is notified", receiver.received, {})
+
+
+def test_state_of_netbox(browser, directory):
+    token = directory / "token"
+    token.write_text(TOKEN)
+    options = [*LOOPBACK, "--netbox-token-file", token, "--netbox-interval", 1]
+    with NetBox() as netbox, serving(*options, "--netbox", netbox.url) as server:
+        console = console_of(browser, server)
+        console.open("settings.html")
+        console.wait_text("#netbox .good", netbox.url, "devices")
+        netbox.alter = lambda *_: (500, "{}")
+        console.wait_text("#netbox .bad", "500", "Last complete read")

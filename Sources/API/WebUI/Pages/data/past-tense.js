@@ -17,6 +17,8 @@ const pastForms = {
   'drops most': 'dropped most',
   'agent drops': 'agent dropped',
   'agent limits': 'agent limited',
+  'discards what': 'discarded what',
+  'hosts send': 'hosts sent',
   is: 'was',
   are: 'were',
   has: 'had',
@@ -28,6 +30,7 @@ const pastForms = {
   counts: 'counted',
   denies: 'denied',
   forwards: 'forwarded',
+  loses: 'lost',
   receives: 'received',
   reports: 'reported',
   runs: 'ran',
@@ -36,8 +39,8 @@ const pastForms = {
   transmits: 'transmitted',
 };
 /** Only between spaces, which leaves names such as `is-leaf1` alone. */
-const verbs = new RegExp(`(?<= )(${Object.keys(pastForms).join('|')})(?=:? )`, 'g');
-const advice = /[;:] check (the|their) [\w ]+$/;
+const verbs = new RegExp(`(?<= )(${Object.keys(pastForms).join('|')})(?=[:;]? |$)`, 'g');
+const advice = /[;:] check (the|their|its) [\w ]+$/;
 
 /**
  * @template {{summary: string, state: string, recovering?: boolean}} Fault
