@@ -98,16 +98,17 @@ def from_a_port_to_its_flows(page: Page, base: str) -> None:
     )
     equal("which were sampled before the click", page.value(texts("#in-flows tbody td"))[:2], [SOURCE, DESTINATION])
     page.go(base + "html/flows.html?name=pairs")
+    page.click("#saved-views")
     page.wait(
         "flows and definitions are there",
-        "['flows', 'definitions'].every(id => document.querySelector(`#${id} tbody tr`))",
+        "['flows', 'view-dialog'].every(id => document.querySelector(`#${id} tbody tr`))",
     )
     equal(
         "where they are is one link, by name",
         [text for text, _ in page.value(links("#flows tbody tr:first-child td:has(.place)"))],
         ["leaf1 swp1"],
     )
-    names = page.value(texts("#definitions tbody td:first-child"))
+    names = page.value(texts("#view-dialog tbody td:first-child"))
     equal("definitions of people come before those of scrapes and pages", names[0], "pairs")
     check("which are there, too", "prometheus_0" in names, names)
 

@@ -147,6 +147,7 @@ def test_protection():
             for dark in (False, True):
                 page.look(1280, dark=dark)
                 page.pump(0.5)
+                page.value("scrollTo(0, 0)")
                 page.screenshot(pathlib.Path(pictures, f"protection-{'dark' if dark else 'light'}.png"))
         peer.socket.shutdown(socket.SHUT_RDWR)
         peer.close()

@@ -21,7 +21,7 @@ const header = make('header', {class: 'site'},
 const views = make('button', {type: 'button', id: 'saved-views', class: 'end', onclick: async () => (await import('./components/saved-views.js')).showViews()}, 'Saved');
 const toolbar = make('div', {class: 'toolbar'}, pageMenu, views, 'timed' in document.body.dataset && timeControl());
 
-document.body.prepend(make('a', {class: 'skip', href: '#main'}, 'Skip to content'), header, toolbar, attackBanner(), warnings, partial);
+document.body.prepend(make('a', {class: 'skip', href: '#main'}, 'Skip to content'), header, attackBanner(), warnings, partial, toolbar);
 
 session.then(applyPermissions);
 session.then(caller => {
