@@ -26,6 +26,7 @@ private let parsers: [(name: String, run: @Sendable ([UInt8]) -> Void)] = [
     ("history-index", fuzzHistoryIndex),
     ("history-request", fuzzHistoryRequest),
     ("history-segment", fuzzHistorySegment),
+    ("history-summary", fuzzHistorySummary),
     ("message", fuzzMessage),
     ("moments", fuzzMoments),
     ("packed-key", fuzzPackedKey),

@@ -68,6 +68,43 @@ func fuzzHistoryFrame(_ input: [UInt8]) {
     HistoryFiles(segment: BatchHeader.batch(of: chunk), layer: Int(input[24]) % Layer.count).use()
 }
 
+/// The first byte is the tier, the rest a summary's frame before its compression. An hourly one is also merged into a
+/// daily one.
+func fuzzHistorySummary(_ input: [UInt8]) {
+    guard let tier = input.first.flatMap({ SummaryTier(rawValue: $0 % 2) }) else { return }
+    let writer = ColumnWriter()
+    writer.write(bytes: input.span.bytes.extracting(droppingFirst: 1))
+    let frame = writer.finish()
+    let summary = FrameSummary(hashes: 0...UInt64.max, agentCount: 1, bytes: input.count, encodedBytes: frame.count)
+    HistoryFiles(segment: BatchHeader.batch([(summary, frame)], .summary, recorded), layer: tier.layer).open { store in
+        let host = StoreHost(store: store, format: .tagged)
+        let coordinator = HistoryCoordinator(hosts: { [host] }, now: { recorded.upperBound })
+        waitFor { await querySummaries(coordinator) }
+        let later = recorded.upperBound + SummaryTier.daily.period
+        store.add(nil, to: tier.layer) { $0.summaries.advance(.hourly, to: later) }
+        store.note(arrival: later)
+        store.note(processed: later, by: 0)
+        var summarizer = Summarizer(store)
+        summarizer.rowsMin = 1
+        _ = summarizer.summarizeNext()
+    }
+}
+
+private func querySummaries(_ coordinator: HistoryCoordinator) async {
+    do {
+        _ = try await coordinator.countingEvidence(of: .all, source: nil, in: recorded)
+        for (value, interval) in [("bytes", recorded), ("frames", recorded.prefix(recorded.count / 2))] {
+            var flows = HistoryFlowsQuery(
+                FlowDefinition(keys: ["ipsource"], value: value), agents: .all, interval: interval)
+            flows.allowsSummaries = true
+            flows.step = 1200 * second
+            for flow in try await coordinator.flows(flows).flows { check(flow.total.isFinite, "a total is a number") }
+        }
+    } catch {
+        check(false, "a damaged summary is a gap, not an error: \(error)")
+    }
+}
+
 func fuzzHistoryRequest(_ input: [UInt8]) {
     guard let message = try? AnyHistoryRequest(wireBytes: input) else { return }
     check((try? AnyHistoryRequest(wireBytes: message.wireBytes)) != nil, "a request can be written and read again")
@@ -110,6 +147,9 @@ private struct HistoryFiles {
             index.metadata.rolledUntil[tier] = recorded.upperBound
         }
         if layer == Layer.usage { index.metadata.usageUntil = recorded.upperBound }
+        if let tier = SummaryTier(layer: layer) {
+            index.metadata.summaries.advance(tier, to: recorded.upperBound, adding: Intervals(recorded))
+        }
         let extent = Extent(interval: recorded, bytes: segment.count, rarity: 0)
         index.segments[layer] = [Segment(number: 1, extent: extent, fileBytes: segment.count, batchCount: 1)]
         contents = ["index": versioned(index.wireBytes), "1.segment": segment]
@@ -181,6 +221,7 @@ private func query(_ coordinator: HistoryCoordinator) async {
 /// Responds as a worker does, through messages.
 private struct StoreHost: HistoryHost {
     let store: HistoryStore
+    var format = WireFormat.positional
 
     func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
         try respondNow(to: request)
@@ -190,7 +231,7 @@ private struct StoreHost: HistoryHost {
         let context = ScanContext(store: store, environment: FlowEnvironment(seed: 1), topology: .empty, routes: nil) {
             false
         }
-        return try Request.Response(wireBytes: try request.respond(context).wireBytes)
+        return try Request.Response(wireBytes: try request.respond(context).encoded(format), format)
     }
 }
 

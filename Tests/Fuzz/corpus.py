@@ -335,6 +335,16 @@ def history_entries() -> Iterator[tuple[str, bytes]]:
         yield f"rollup-{layer}", bytes([layer]) + entry(words(3, 300_000) + values + words(1000) + values)
 
 
+def history_summaries() -> Iterator[tuple[str, bytes]]:
+    """Two rows that differ in the lowest byte of their agent."""
+    sample = flow_sample(sampled_header(tcp_frame()))
+    for tier, (name, flags) in enumerate([("hourly", 0), ("daily-verbatim", 2)]):
+        row = struct.pack("<QQ4fIHBBII", 0, 0x0A00_0001, 1e6, 1000, 0.1, 1e5, 400, 40_000, flags, 0, 10, 200) + sample
+        row += bytes(-len(row) % 8)
+        head = struct.pack("<QQdQQQI", BEGIN, END, 1e5, 1, 1, len(sample), 2)
+        yield name, bytes([tier]) + head + row + (bytes(8) + b"\3").ljust(len(row), b"\0") + bytes([1, 2])
+
+
 def history_segments() -> Iterator[tuple[str, bytes]]:
     for name, body in history_entries():
         if name in ("datagram", "poll"):
@@ -445,6 +455,7 @@ def main():
     write("history-index", history_indexes())
     write("history-request", history_requests())
     write("history-segment", history_segments())
+    write("history-summary", history_summaries())
     write("tenant", tenants())
     write("time", [(f"time-{number}", text.encode()) for number, text in enumerate(TIMES, 1)])
     write("topology", topologies())

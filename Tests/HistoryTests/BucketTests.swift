@@ -69,6 +69,57 @@ extension BucketProcess {
         #expect(try await BucketProcess(objects).read(0..<100) == (100, false))
     }
 
+    @Test(arguments: [false, true]) func overwrittenObjectsAreRepaired(afterRestart: Bool) async throws {
+        var owner = try BucketProcess(objects)
+        owner.record(0..<100)
+        owner.upload()
+        for key in objects.keys where key.hasPrefix("archives/") {
+            try objects.put(key, try #require(try objects.get(key, bytesMax: .max)).reversed())
+        }
+        let reader = try BucketProcess(objects, cacheBytes: 4 << 20)
+        #expect(try await reader.read(0..<100).hasGaps)
+        if afterRestart { owner = try BucketProcess(objects, files: owner.files()) }
+        #expect(owner.bucket.synchronize(owner.history.store, isFinal: true))
+        #expect(try await reader.read(0..<100) == (100, false))
+    }
+
+    @Test func aRestartTransfersNoIntactPart() throws {
+        let first = try BucketProcess(objects)
+        first.record(0..<100)
+        first.upload()
+        let next = try BucketProcess(objects, files: first.files())
+        objects.state.withLock { ($0.partsLeft, $0.downloadCount) = (0, 0) }
+        #expect(next.bucket.synchronize(next.history.store))
+        #expect(objects.state.withLock { $0.downloadCount } == 2, "the probe and the manifest")
+    }
+
+    @Test func anUnfinishedUploadDoesNotDisplaceACompleteReplica() async throws {
+        try archive(0..<1100)
+        let process = try BucketProcess(objects)
+        process.history.store.endHolding([0])
+        process.history.store.beginHolding([0], .at(start + 10 * second))
+        process.record(10..<100)
+        process.upload()
+        process.record(100..<1100)
+        objects.state.withLock { $0.partsLeft = 12 }
+        #expect(!process.upload())
+        #expect(try await BucketProcess(objects).read(0..<1100) == (1100, false))
+    }
+
+    @Test(arguments: [false, true]) func recordingOutlastsDeletedFiles(withDirectory: Bool) async throws {
+        let process = try BucketProcess(objects)
+        process.record(0..<100)
+        process.upload()
+        for name in try process.files().keys { unlink("\(process.path)/\(name)") }
+        if withDirectory { rmdir(process.path) }
+        process.record(100..<200)
+        for _ in 0..<3 { #expect(process.upload() && !process.writer.hasFailed) }
+        #expect(try await BucketProcess(objects).read(0..<200) == (200, false), "the bucket has everything")
+        let restarted = try BucketProcess(MemoryBucket(), files: process.files())
+        #expect(try await restarted.read(100..<200) == (100, false))
+        #expect(try await restarted.read(0..<100).hasGaps)
+    }
+
     @Test func aRestoredBackupDeletesNothingNewer() async throws {
         let original = try BucketProcess(objects)
         original.record(0..<50)

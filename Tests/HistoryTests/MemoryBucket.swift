@@ -41,7 +41,8 @@ final class MemoryBucket: ObjectStore {
         state.withLock { $0.partsLeft = .max }
     }
 
-    func put(_ key: String, _ bytes: [UInt8]) throws {
+    @discardableResult
+    func put(_ key: String, _ bytes: [UInt8]) throws -> String {
         try state.withLock { state in
             guard state.bytes + bytes.count <= state.bytesMax else { throw ObjectStoreError("full") }
             guard key.split(separator: ".").contains("segment") else { return }
@@ -49,6 +50,7 @@ final class MemoryBucket: ObjectStore {
             state.partsLeft -= 1
         }
         try request { $0.objects[key] = (bytes, $0.now / 1_000_000) }
+        return "\(checksum([1] + bytes))"
     }
 
     func delete(_ key: String) throws { try request { $0.objects[key] = nil } }
@@ -62,7 +64,9 @@ final class MemoryBucket: ObjectStore {
 
     func list(prefix: String) throws -> [ListedObject] {
         try request { $0.objects }.filter { $0.key.hasPrefix(prefix) }.map {
-            ListedObject(name: String($0.key.dropFirst(prefix.count)), modified: $0.value.modified)
+            ListedObject(
+                name: String($0.key.dropFirst(prefix.count)), modified: $0.value.modified,
+                etag: "\(checksum([1] + $0.value.bytes))")
         }
     }
 

@@ -30,8 +30,10 @@ struct RecordedHistory {
     let recorder: Recorder
     let shard: Shard
 
-    init(bytesMax: Int = 64 << 20, holding: RecordedIntervals.Start = .original) {
-        store = HistoryStore(bytesMax: bytesMax, writers: 1)
+    init(
+        bytesMax: Int = 64 << 20, holding: RecordedIntervals.Start = .original, threads: any ParallelWork = SerialWork()
+    ) {
+        store = HistoryStore(bytesMax: bytesMax, writers: 1, threads: threads)
         store.beginHolding([0], holding)
         recorder = Recorder(store)
         shard = Shard(memory: IngestMemory(recorder: recorder))

@@ -57,6 +57,21 @@ import Wire
         )
     }
 
+    @Test func whatAWrongClockHasHiddenReturns() async throws {
+        let history = RecordedHistory()
+        var number: UInt32 = 0
+        for (source, seconds) in [(1, 0..<900), (2, 100..<200), (3, 950..<1000)] as [(UInt32, Range<Int64>)] {
+            for time in seconds.map({ start + $0 * second }) {
+                number += 1
+                let sample = Framed.packet(number, DataSource(classNumber: 0, index: 1), from: source, to: 9)
+                history.recorder.clock.note(announced: time)
+                history.ingest(Datagram(sequence: number, uptime: 1000 * number, [sample]).bytes, at: time)
+            }
+        }
+        let totals = try await history.flows(HistoryFlowsQuery(value: "frames")).totals
+        #expect(totals == ["0.0.0.1": 900_000, "0.0.0.3": 50_000])
+    }
+
     @Test func retentionContinuesAfterAClockThatWasAhead() {
         var timeline = Timeline()
         let ahead = start + 365 * 86_400 * second

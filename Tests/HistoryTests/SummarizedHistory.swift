@@ -21,13 +21,14 @@ let day = SummaryTier.daily.period
 let midnight = start - start % day + day
 
 final class SummarizedHistory {
-    let history = RecordedHistory(bytesMax: 8 << 20)
+    let history: RecordedHistory
     let writer: SegmentWriter
     var summarizer: Summarizer
     private(set) var now = start
     private let path = "/dev/shm/weir-summaries-\(UInt64.random(in: 0 ... .max))"
 
-    init(diskMax: Int = 1 << 30) throws {
+    init(diskMax: Int = 1 << 30, memoryMax: Int = 8 << 20) throws {
+        history = RecordedHistory(bytesMax: memoryMax)
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         writer = try SegmentWriter(
             path: path, bytesMax: diskMax, writesPayload: false, store: history.store, logger: logger)

@@ -125,7 +125,7 @@ import Testing
                 == ["metrics.alias. from -Dmetrics.alias.: expected a metric name after metrics.alias."])
         #expect(
             messages(["bench", "dance", "--replay=x"])
-                == ["job: dance from the command line: expected decode, aggregate, query, script or history"])
+                == ["job: dance from the command line: expected decode, aggregate, query, script, history or reach"])
     }
 
     @Test(arguments: ["HOME", "TAG", "IMAGE_TAG", "SHA256", "OPTS", "UID", "ROLE", "BUILD_DATE", "BIN", ""])
@@ -163,7 +163,7 @@ import Testing
                 == ["target and write are mutually exclusive"])
         #expect(
             messages(["bench"])
-                == ["weir bench: expected a job: decode, aggregate, query, script or history", "weir bench: expected --replay FILE"])
+                == ["weir bench: expected a job: decode, aggregate, query, script, history or reach", "weir bench: expected --replay FILE"])
         #expect(
             messages(["worker", "--coordinator=h:1", "--cluster-tls-cert=x"])
                 == ["cluster.tls.cert, cluster.tls.key and cluster.tls.ca must be set together"])

@@ -1,7 +1,9 @@
 // Objects by key, as in an S3 bucket. All calls block, and one that fails may still have had its effect.
 
 package protocol ObjectStore: Sendable {
-    func put(_ key: String, _ bytes: [UInt8]) throws
+    /// - Returns: the ETag of the object; empty if the store has none.
+    @discardableResult
+    func put(_ key: String, _ bytes: [UInt8]) throws -> String
 
     /// nil if the object does not exist.
     func get(_ key: String, bytesMax: Int) throws -> [UInt8]?
@@ -17,8 +19,11 @@ package struct ListedObject: Equatable, Sendable {
     package let name: String
     /// By the store's clock. Unit: milliseconds since the Unix epoch.
     package let modified: Int64
+    /// Changes with the contents. Without quotes; empty if the store has none.
+    package let etag: String
 
-    package init(name: String, modified: Int64) {
+    package init(name: String, modified: Int64, etag: String = "") {
+        self.etag = etag
         self.name = name
         self.modified = modified
     }

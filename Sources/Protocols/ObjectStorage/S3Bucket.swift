@@ -31,8 +31,10 @@ package struct S3Bucket: ObjectStore {
         }
     }
 
-    package func put(_ key: String, _ bytes: [UInt8]) throws {
-        try send("PUT", address.url(of: key), body: bytes).check("upload to")
+    package func put(_ key: String, _ bytes: [UInt8]) throws -> String {
+        let response = try send("PUT", address.url(of: key), body: bytes)
+        try response.check("upload to")
+        return unquoted(response.headers.first { $0.name.lowercased() == "etag" }?.value)
     }
 
     package func get(_ key: String, bytesMax: Int) throws -> [UInt8]? {
@@ -90,6 +92,8 @@ package struct S3Bucket: ObjectStore {
     }
 }
 
+private func unquoted(_ etag: String?) -> String { etag?.filter { $0 != "\"" } ?? "" }
+
 /// A response to ListObjectsV2.
 struct ListingPage {
     private(set) var objects: [ListedObject] = []
@@ -102,7 +106,7 @@ struct ListingPage {
             guard let key = object["Key"]?.utf8, key.starts(with: prefix.utf8) else { throw invalid }
             guard let modified = object["LastModified"].flatMap(Timestamp.milliseconds(rfc3339:)) else { throw invalid }
             let name = String(decoding: key.dropFirst(prefix.utf8.count), as: UTF8.self)
-            objects.append(ListedObject(name: name, modified: modified))
+            objects.append(ListedObject(name: name, modified: modified, etag: unquoted(object["ETag"])))
         }
         guard result["IsTruncated"] == "true" else { return }
         guard let token = result["NextContinuationToken"] else { throw invalid }

@@ -60,7 +60,11 @@ package final class HistoryService: Sendable {
 
     /// Throws if the directory cannot be used.
     package init(_ configuration: Configuration, logger: Logger) throws {
-        let store = HistoryStore(bytesMax: configuration.memoryMax, writers: configuration.executors) { [compactions] in
+        // Compaction takes about half of the time that a datagram costs.
+        func pool(_ name: String) -> ThreadPool { ThreadPool(named: name, threadCount: configuration.executors / 2) }
+        let store = HistoryStore(
+            bytesMax: configuration.memoryMax, writers: configuration.executors, threads: pool("weir-compaction")
+        ) { [compactions] in
             compactions.add((), isDeferrable: false)
         }
         (self.store, self.logger) = (store, logger)
@@ -70,7 +74,7 @@ package final class HistoryService: Sendable {
             do {
                 writer = try SegmentWriter(
                     path: path, bytesMax: configuration.diskMax, writesPayload: configuration.writesPayload,
-                    store: store, logger: logger)
+                    store: store, threads: pool("weir-history"), logger: logger)
             } catch  where !configuration.requiresDirectory {
                 logger.error(
                     "Failed to open the history directory; the history is in memory only",
@@ -92,7 +96,7 @@ package final class HistoryService: Sendable {
             uploads = nil
         }
         maintenance = Mutex(Maintenance(tasks: HistoryMaintenance(store), writer: writer, retention: retention))
-        summaries = isPersistent ? SummaryThread(store) : nil
+        summaries = isPersistent ? SummaryThread(store, threads: pool("weir-summaries")) : nil
         maintenance.withLock { _ = expire(&$0) }
         startThread(named: "weir-compaction") { [self] in
             while compactions.take(interval: .zero) != nil { store.compactIfFull() }
@@ -165,7 +169,7 @@ package final class HistoryService: Sendable {
         logger.notice(
             after < before
                 ? "The time of arriving datagrams stepped forward; the history has a gap for the skipped time"
-                : "The time of arriving datagrams stepped backward; the history replaces the times that it records again"
+                : "The time of arriving datagrams stepped backward; the history hides what it has of the repeated times"
         )
     }
 }

@@ -27,6 +27,7 @@ struct SegmentSet {
     /// Limits for the number of segments, which the index lists, and for the batches of one, which a scan walks
     /// through.
     static let segmentsMax = 16_384, batchesMax = 4_096
+    static let batchesPerWriteMax = 16
 
     /// Throws if the directory cannot be used at all.
     init(path: String, bytesMax: Int, logger: Logger) throws {
@@ -47,10 +48,25 @@ struct SegmentSet {
 
     // MARK: Writing
 
+    /// Lets writing continue if the directory or its files were deleted. They stay in the index, so queries report
+    /// them as gaps, and a bucket retains its replicas of them.
+    /// - Returns: whether anything was deleted.
+    mutating func recoverFromDeletion() throws(StoreError) -> Bool {
+        let deleted = open.filter { $0.value.file.isDeleted }.keys
+        for stream in deleted { close(stream) }
+        guard try directory.recreateIfDeleted() || !deleted.isEmpty else { return false }
+        logger.error(
+            "Files of the history were deleted; recording continues, and queries report their times as a gap",
+            metadata: ["directory": "\(directory.path)"])
+        return true
+    }
+
+    /// Writes all of them or none, and waits for the disk only once.
     /// - Returns: the number of the segment.
     @discardableResult
-    mutating func append(_ chunk: EncodedChunk, to stream: Stream) throws(StoreError) -> Int {
-        try append(BatchHeader.batch(of: chunk), chunk.extent, to: stream)
+    mutating func append(_ chunks: [EncodedChunk], to stream: Stream) throws(StoreError) -> Int {
+        assert((1...SegmentSet.batchesPerWriteMax).contains(chunks.count))
+        return try append(batches: chunks.map { (BatchHeader.batch(of: $0), $0.extent) }, to: stream)
     }
 
     /// Appends a copy of the index to a segment. A journal is best, because it is deleted soon.
@@ -59,11 +75,14 @@ struct SegmentSet {
         var checkpoint = index
         if stream == nil { checkpoint.nextNumber += 1 }
         _ = try append(
-            BatchHeader.checkpoint(VersionedFile.bytes(checkpoint.wireBytes)), nil,
+            batches: [(BatchHeader.checkpoint(VersionedFile.bytes(checkpoint.wireBytes)), nil)],
             to: stream ?? Stream(layer: Layer.ports.lowerBound))
     }
 
-    private mutating func append(_ bytes: [UInt8], _ extent: Extent?, to stream: Stream) throws(StoreError) -> Int {
+    private mutating func append(batches: [(bytes: [UInt8], extent: Extent?)], to stream: Stream) throws(StoreError)
+        -> Int
+    {
+        let bytes = batches.reduce(into: [UInt8]()) { $0 += $1.bytes }
         try budget.checkRoom(for: bytes.count)
         // After an error the file may end with a part of a batch, so it is not continued.
         let current = open.removeValue(forKey: stream)
@@ -77,9 +96,10 @@ struct SegmentSet {
         guard let position = index.segments[layer].lastIndex(where: { $0.number == number }) else {
             fatalError("BUG: an unlisted segment is open")
         }
-        index.segments[layer][position].add(batchBytes: bytes.count, extent)
+        for batch in batches { index.segments[layer][position].add(batchBytes: batch.bytes.count, batch.extent) }
         let segment = index.segments[layer][position]
-        if segment.fileBytes < segmentBytes, segment.batchCount < SegmentSet.batchesMax {
+        if segment.fileBytes < segmentBytes, segment.batchCount + SegmentSet.batchesPerWriteMax <= SegmentSet.batchesMax
+        {
             open[stream] = (number, file)
         }
         return number

@@ -23,12 +23,12 @@ final class SegmentWriter {
     private let store: HistoryStore
     private let writesPayload: Bool
     private let logger: Logger
-    private let encoder = ChunkEncoder()
+    private let encoder: ParallelEncoder
     private var segments: SegmentSet
     private var journals = Array(repeating: Journal(), count: Layer.count)
     /// The state at the last checkpoint.
     private var checkpoint = (numbers: Set<Int>(), fileBytes: 0, serial: 0)
-    private var profilesVersion = 0
+    private var profilesVersion: Int? = 0
     private var flushesUntilCoverage = 0
     private var error: String?
 
@@ -37,7 +37,11 @@ final class SegmentWriter {
     private static let flushesPerCheckpoint = 15
 
     /// Continues the history that the directory has. Throws if the directory cannot be used at all.
-    init(path: String, bytesMax: Int, writesPayload: Bool, store: HistoryStore, logger: Logger) throws {
+    init(
+        path: String, bytesMax: Int, writesPayload: Bool, store: HistoryStore, threads: any ParallelWork = SerialWork(),
+        logger: Logger
+    ) throws {
+        encoder = ParallelEncoder(threads)
         self.store = store
         self.writesPayload = writesPayload
         self.logger = logger
@@ -60,6 +64,7 @@ final class SegmentWriter {
         var failure: StoreError?
         func attempt(_ body: () throws(StoreError) -> Void) { do { try body() } catch { failure = failure ?? error } }
         segments.index.serial += 1
+        attempt { () throws(StoreError) in if try segments.recoverFromDeletion() { profilesVersion = nil } }
         attempt { () throws(StoreError) in try write(unsaved) }
         if let expiry {
             let time = unsaved.metadata.expiredUntil
@@ -107,7 +112,8 @@ final class SegmentWriter {
     private func write(blocks: [Unsaved<Block>], to layer: Int) throws(StoreError) {
         var slices: [BlockSlice] = []
         var bytes = 0
-        let batchBytes = min(2 * segments.segmentBytes, max(1 << 20, store.workingBytes / 8), 16 << 20)
+        let batchBytes = min(
+            2 * segments.segmentBytes, max(1 << 20, store.workingBytes / 8) * encoder.partsMax, 16 << 20)
         for (number, unsaved) in blocks.enumerated() {
             if let block = unsaved.content {
                 slices.append(BlockSlice(block, from: block.persistedBytes.load(ordering: .relaxed)))
@@ -116,8 +122,8 @@ final class SegmentWriter {
                 segments.index.missing[layer].insert(unsaved.interval)
             }
             guard bytes >= batchBytes || number == blocks.count - 1 else { continue }
-            if let chunk = encoder.encode(slices, as: .entries) {
-                try segments.append(chunk, to: SegmentSet.Stream(layer: layer))
+            if let chunk = encoder.encode(slices, as: .entries, parts: encoder.partsMax) {
+                try segments.append([chunk], to: SegmentSet.Stream(layer: layer))
             }
             for slice in slices { slice.block.persistedBytes.store(slice.range.upperBound, ordering: .relaxed) }
             (slices, bytes) = ([], 0)
@@ -125,12 +131,28 @@ final class SegmentWriter {
     }
 
     private func write(chunks: [Unsaved<Chunk>], to layer: Int) throws(StoreError) {
+        var group: [Chunk] = []
+        var bytes = 0
         for unsaved in chunks {
             guard let chunk = unsaved.content else {
                 segments.index.missing[layer].insert(unsaved.interval)
                 continue
             }
-            try segments.append(chunk.encoded, to: SegmentSet.Stream(layer: layer))
+            group.append(chunk)
+            bytes += unsaved.byteCount
+            guard bytes >= groupBytesMax || group.count == SegmentSet.batchesPerWriteMax else { continue }
+            try write(group: exchange(&group, with: []), to: layer)
+            bytes = 0
+        }
+        if !group.isEmpty { try write(group: group, to: layer) }
+    }
+
+    /// A large server makes more chunks per second than a disk can synchronize one by one.
+    private var groupBytesMax: Int { min(segments.segmentBytes, store.workingBytes) / 4 }
+
+    private func write(group: [Chunk], to layer: Int) throws(StoreError) {
+        try segments.append(group.map(\.encoded), to: SegmentSet.Stream(layer: layer))
+        for chunk in group {
             chunk.isPersisted.store(true, ordering: .relaxed)
             if chunk.generation == journals[layer].generation {
                 segments.removeReplaced(journals[layer].numbers, of: layer)
@@ -145,7 +167,7 @@ final class SegmentWriter {
             journals[layer] = Journal(generation: contents.generation)
         }
         guard let chunk = encoder.encode(contents.pending, as: Layer.encoding(of: layer)) else { return }
-        journals[layer].numbers.insert(try segments.append(chunk, to: stream))
+        journals[layer].numbers.insert(try segments.append([chunk], to: stream))
         for slice in contents.pending { slice.block.journaledBytes.store(slice.range.upperBound, ordering: .relaxed) }
     }
 

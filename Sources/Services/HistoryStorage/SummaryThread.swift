@@ -9,8 +9,8 @@ final class SummaryThread: Sendable {
     private let stopping = Semaphore()
     private let isStopped = Atomic(false)
 
-    init(_ store: HistoryStore) {
-        summarizer = Mutex(Summarizer(store))
+    init(_ store: HistoryStore, threads: ThreadPool) {
+        summarizer = Mutex(Summarizer(store, threads: threads))
         startThread(named: "weir-summaries") { [self] in
             lowerThreadPriority()
             while !stopping.wait(atMost: .seconds(1)) { catchUp() }
@@ -19,7 +19,7 @@ final class SummaryThread: Sendable {
 
     /// Makes all summaries that are due. Blocks.
     func catchUp() {
-        summarizer.withLock { while $0.summarizeNext(isCancelled: { isStopped.load(ordering: .relaxed) }) {} }
+        summarizer.withLock { while $0.summarizeNext(isCancelled: { self.isStopped.load(ordering: .relaxed) }) {} }
     }
 
     /// An unfinished summary is made after the next start.

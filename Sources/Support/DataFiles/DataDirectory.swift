@@ -47,6 +47,22 @@ package final class DataDirectory: Sendable {
         return isMissing ? nil : try DataDirectory(path: path, shared: true)
     }
 
+    /// Creates and locks the directory again if it was deleted. One that was only moved or unmounted remains in use.
+    /// - Returns: whether it was deleted.
+    package func recreateIfDeleted() throws(StoreError) -> Bool {
+        guard descriptor.isDeleted else { return false }
+        let new = try DataDirectory(path: path)
+        guard fileNames(in: path).isEmpty else {
+            throw StoreError(.unusable, "the directory \(path) was replaced by one with other files; restart to use it")
+        }
+        do throws(SystemError) {
+            try descriptor.redirect(to: new.descriptor)
+        } catch {
+            throw StoreError(cannot: "use the data directory \(path)", error)
+        }
+        return true
+    }
+
     private static func makeAll(_ path: String) throws(StoreError) {
         var made = ""
         for part in path.split(separator: "/", omittingEmptySubsequences: false) {

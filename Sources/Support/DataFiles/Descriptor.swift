@@ -47,6 +47,17 @@ package final class Descriptor: Sendable {
         try Descriptor(unsafe openat(number, name, O_RDWR | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0o644))
     }
 
+    /// Whether no name leads to the file any more.
+    package var isDeleted: Bool {
+        var status = stat()
+        return unsafe fstat(number, &status) == 0 && status.st_nlink == 0
+    }
+
+    /// From now on refers to another open file, for all threads at once.
+    func redirect(to other: Descriptor) throws(SystemError) {
+        guard dup2(other.number, number) >= 0, fcntl(number, F_SETFD, FD_CLOEXEC) == 0 else { throw .last }
+    }
+
     var isRegularFile: Bool { (try? identity)?.isRegular ?? false }
 
     package var identity: FileIdentity {

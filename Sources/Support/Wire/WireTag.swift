@@ -22,4 +22,5 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case selectedSummaries = 82
     case summaryThreshold = 83
     case summaryTiers = 84
+    case unwrittenTimes = 155
 }

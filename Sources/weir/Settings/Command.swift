@@ -52,7 +52,7 @@ package enum Command: String, CaseIterable, Sendable {
             }
         case .bench:
             var conflicts: [String] = []
-            if settings.job == nil { conflicts.append("weir bench: expected a job: decode, aggregate, query, script or history") }
+            if settings.job == nil { conflicts.append("weir bench: expected a job: decode, aggregate, query, script, history or reach") }
             if settings.replay == nil { conflicts.append("weir bench: expected --replay FILE") }
             return conflicts
         case .doctor, .user, .token: return []
@@ -121,5 +121,5 @@ package enum AppAction: String, CaseIterable, Sendable {
 }
 
 package enum BenchJob: String, CaseIterable, Sendable {
-    case decode, aggregate, query, script, history
+    case decode, aggregate, query, script, history, reach
 }

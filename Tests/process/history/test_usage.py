@@ -80,6 +80,26 @@ def test_sum_across_a_restart(directory):
             equal(interval, (row["ports"], row["in"]["mean"]), pytest.approx((1, 8e6), rel=1e-3))
 
 
+@pytest.mark.parametrize("reboots", [True, False])
+def test_counters_that_start_over(directory, reboots):
+    """After a reboot or `clear counters`, the traffic since the previous poll is unknown."""
+
+    def recording():
+        for time in range(0, 601, 30):
+            counted = time + 9000 if time < 330 else time - 320
+            uptime = counted if reboots else time + 9000
+            record = generic_interface(1, speed=10**9, in_octets=counted * 10**6)
+            sample = counters_sample(uptime // 30 + 1, 0, 1, record)
+            yield HOUR + time, "10.0.0.1", datagram("10.0.0.1", uptime // 30 + 1, sample, uptime=1000 * uptime)
+
+    with replayed(capture(directory / "a.pcap", recording())) as server:
+        interval = f"from={START + 1000 * HOUR}&to={START + 1000 * (HOUR + 600)}"
+        for query in [interval, f"sum=true&{interval}"]:
+            [row] = server.json(f"/history/usage/ALL/json?{query}")["rows"]
+            found = (row["coverage"], row["in"]["bytes"], row["in"]["mean"])
+            equal(query, found, pytest.approx((0.95, 570e6, 8e6), rel=1e-3))
+
+
 def test_statistics_of_a_rate(directory):
     subprocess.run([weir(), "simulate", f"--write={directory}/a.pcap", "--duration=21"], check=True)
     with replayed(directory / "a.pcap") as server:

@@ -97,8 +97,8 @@ extension PortPoint {
     /// A poll's rates are the means since the previous poll.
     @inline(__always)
     init(poll: PortReading, at arrival: Int64) {
+        let values = poll.measuredValues
         self.init(
-            ifIndex: poll.ifIndex, interval: arrival - max(1, poll.interval)..<arrival, means: poll.values,
-            maxima: poll.values)
+            ifIndex: poll.ifIndex, interval: arrival - max(1, poll.interval)..<arrival, means: values, maxima: values)
     }
 }

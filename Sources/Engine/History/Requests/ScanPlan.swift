@@ -77,7 +77,8 @@ struct ScanPlan: Sendable {
         var left = Array(repeating: Intervals(interval), count: shardCount)
         // The time that each host is read for and that it holds: a replica's costs are not incurred.
         var shares = Array(repeating: (read: 0.0, held: 0.0), count: surveys.count)
-        for (host, holding) in ScanPlan.byPreference(holdings) where needed.contains(holding.shard) {
+        let preferred = ScanPlan.postponing(surveys.map(\.survey.unwritten), in: ScanPlan.byPreference(holdings))
+        for (host, holding) in preferred where needed.contains(holding.shard) {
             let taken = left[holding.shard].clamped(to: holding.interval)
             times[host][holding.shard].formUnion(taken)
             held.formUnion(taken)
@@ -118,6 +119,21 @@ struct ScanPlan: Sendable {
             a.holding.isPrimary != b.holding.isPrimary
                 ? a.holding.isPrimary : a.holding.interval.lowerBound > b.holding.interval.lowerBound
         }
+    }
+
+    /// Moves some times of each host to the end, so that they are read there only if no replica has them.
+    private static func postponing(_ times: [Intervals], in holdings: [(host: Int, holding: RecordedInterval)])
+        -> [(host: Int, holding: RecordedInterval)]
+    {
+        func parts(_ select: (Intervals, Intervals) -> Intervals) -> [(host: Int, holding: RecordedInterval)] {
+            holdings.flatMap { host, holding in
+                select(Intervals(holding.interval), times[host]).ranges.map {
+                    (host, RecordedInterval(shard: holding.shard, interval: $0))
+                }
+            }
+        }
+        guard times.contains(where: { !$0.isEmpty }) else { return holdings }
+        return parts { $0.subtracting($1) } + parts { $0.intersection($1) }
     }
 
     /// The plan that reads up to so many levels more finely; nil if that costs too much or reads no more.

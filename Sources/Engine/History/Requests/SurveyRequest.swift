@@ -39,6 +39,8 @@ struct SurveyRequest: HistoryRequest {
         let (shardCount, holdings) = holdings(in: snapshot, since: seen?.lowerBound, summarized: summarized)
         var survey = Survey(shardCount: shardCount, agents: listed?.ordered() ?? [], holdings: holdings)
         survey.summaries = offered
+        let layers = reading == .ports || reading == .usage ? Layer.ports : DatagramForm.compact.layers
+        survey.unwritten = snapshot.unwrittenTimes(of: layers).clamped(to: interval).subtracting(summarized)
         var costs = ScanCosts(snapshot, agents: listed)
         switch reading {
         case .status: survey.status = HistoryStatus(snapshot, of: context.store)
@@ -93,6 +95,19 @@ struct SurveyRequest: HistoryRequest {
     }
 }
 
+extension HistorySnapshot {
+    /// The times that one of these layers lacks for another reason than their age.
+    fileprivate func unwrittenTimes(of layers: Range<Int>) -> Intervals {
+        var times = Intervals()
+        for layer in layers {
+            for hole in disk?.missing(of: layer).ranges ?? [] where hole.lowerBound > 0 {
+                times.formUnion(timeline.clockTimes(Intervals(hole)).intersection(missing(of: layer)))
+            }
+        }
+        return times
+    }
+}
+
 struct Survey: Sendable {
     let shardCount: Int
     /// The addresses of listed agents, including those that only the host knows by name.
@@ -103,6 +118,8 @@ struct Survey: Sendable {
     var status: HistoryStatus?
     /// The times for which the host reads summaries. The costs are those of the other times.
     var summaries = SummaryTimes()
+    /// The times that it has only in part, because a write or an upload did not finish.
+    var unwritten = Intervals()
 }
 
 extension SurveyRequest {
@@ -130,6 +147,7 @@ extension Survey: WireCodable {
         writer.write(costs)
         writer.write(status)
         writer.write(summaries.all.isEmpty ? nil : summaries, tag: .offeredSummaries)
+        writer.write(unwritten.isEmpty ? nil : unwritten, tag: .unwrittenTimes)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -138,5 +156,6 @@ extension Survey: WireCodable {
             holdings: try reader.value(),
             costs: try reader.value(), status: try reader.value())
         summaries = try reader.value(SummaryTimes.self, tag: .offeredSummaries) ?? SummaryTimes()
+        unwritten = try reader.value(Intervals.self, tag: .unwrittenTimes) ?? Intervals()
     }
 }

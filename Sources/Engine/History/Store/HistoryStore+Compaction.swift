@@ -1,12 +1,11 @@
 // Compacts pending blocks, and evicts what exceeds the budget. A thread of its own does the work, so that events are
-// not delayed. If it falls behind, the executors wait or take over: the backlog is bounded, and nothing is evicted
-// before it has been compacted.
+// not delayed, and shares it with others under load. If they fall behind, the executors wait or take over: the backlog
+// is bounded, and nothing is evicted before it has been compacted.
 
 internal import Synchronization
 
 extension HistoryStore {
-    /// The size that full blocks reach together before the layer with most of them is compacted.
-    package var stagingBytes: Int { min(bytesMax / 12, 24 << 20) }
+    private var backlogBytesMax: Int { 2 * stagingBytes }
 
     /// Seals a block and returns a new one.
     func replace(_ full: Block?, in layer: Int, minimumBytes: Int) -> Block {
@@ -16,7 +15,7 @@ extension HistoryStore {
             return state.stagedBytes
         }
         if staged > stagingBytes {
-            if let requestCompaction, staged <= 2 * stagingBytes { requestCompaction() } else { compactIfFull() }
+            if let requestCompaction, staged <= backlogBytesMax { requestCompaction() } else { compactIfFull() }
         }
         return state.withLock { state in
             makeRoom(for: capacity, in: &state)
@@ -37,18 +36,24 @@ extension HistoryStore {
     package func compactIfFull() {
         encoder.withLock { encoder in
             let staged = state.withLock { $0.layers.map(\.stagedBytes) }
-            guard staged.reduce(0, +) > stagingBytes, let layer = staged.indices.max(by: { staged[$0] < staged[$1] })
+            let before = staged.reduce(0, +)
+            guard before > stagingBytes, let layer = staged.indices.max(by: { staged[$0] < staged[$1] })
             else { return }
             compact(layer, with: encoder)
+            let after = state.withLock { $0.stagedBytes }
+            let recorded = after - (before - staged[layer])
+            // Executors that wait for a compaction record nothing during it.
+            let hasStalled = before + recorded > backlogBytesMax
+            encoder.adapt(toLoad: hasStalled ? 1 : Double(recorded) / Double(staged[layer]))
         }
     }
 
     /// The chunk gets all pending entries, also those of open blocks: on disk it replaces the layer's journal.
-    private func compact(_ layer: Int, with encoder: ChunkEncoder) {
+    private func compact(_ layer: Int, with encoder: ParallelEncoder) {
         let (slices, generation) = state.withLock {
             ($0.layers[layer].pending.map(\.slice), $0.layers[layer].generation)
         }
-        let chunk = encoder.encode(slices, as: Layer.encoding(of: layer)).map {
+        let chunk = encoder.encode(slices, as: Layer.encoding(of: layer), parts: encoder.neededParts).map {
             Chunk($0, generation: generation, in: memory)
         }
         state.withLock { state in
@@ -85,7 +90,7 @@ extension HistoryStore {
 }
 
 extension HistoryStore.State {
-    fileprivate var stagedBytes: Int { layers.reduce(0) { $0 + $1.stagedBytes } }
+    fileprivate var stagedBytes: Int { layers.indices.reduce(0) { $0 + layers[$1].stagedBytes } }
 
     /// The size of a layer's port counters that exist nowhere else: neither as rollups nor on a disk with much more
     /// room.

@@ -10,7 +10,9 @@ internal import Synchronization
 package final class HistoryStore: Sendable {
     package let bytesMax: Int
     let memory: BlockMemory
-    let encoder = Mutex(ChunkEncoder())
+    /// The size that full blocks reach together before the layer with most of them is compacted.
+    package let stagingBytes: Int
+    let encoder: Mutex<ParallelEncoder>
     let state = Mutex(State())
     let retainedTotals = RetainedTotals()
     let coverage = Mutex(CoverageLog())
@@ -52,9 +54,15 @@ package final class HistoryStore: Sendable {
 
     /// - Parameters:
     ///   - writers: number of executors. Their open blocks should take a small part of the budget.
+    ///   - threads: share each compaction if one cannot keep up.
     ///   - requestCompaction: wakes a thread that calls ``compactIfFull()``. If nil, the executors do that.
-    package init(bytesMax: Int, writers: Int, requestCompaction: (@Sendable () -> Void)? = nil) {
+    package init(
+        bytesMax: Int, writers: Int, threads: any ParallelWork = SerialWork(),
+        requestCompaction: (@Sendable () -> Void)? = nil
+    ) {
         (self.bytesMax, self.requestCompaction) = (bytesMax, requestCompaction)
+        encoder = Mutex(ParallelEncoder(threads))
+        stagingBytes = min(bytesMax / 12, max(2, threads.threadCount) * ChunkEncoder.frameBytesMax)
         progress = (0..<writers).map { _ in Progress() }
         let blockBytes = min(bytesMax / (writers + 1) / (8 * Layer.summaries.lowerBound), 64 << 10)
         memory = BlockMemory(blockBytes: blockBytes, bytesMax: bytesMax)
@@ -63,6 +71,8 @@ package final class HistoryStore: Sendable {
 
     /// The part of the budget that is reserved for compaction, rollups and writing to disk.
     package var workingBytes: Int { min(bytesMax / 16, max(16 << 20, bytesMax / 32)) }
+
+    var writerCount: Int { progress.count }
 
     /// The size of the blocks and chunks.
     package var bytes: Int { state.withLock { $0.bytes } }

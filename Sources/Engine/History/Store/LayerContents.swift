@@ -21,8 +21,6 @@ struct LayerContents {
     var stagedBytes = 0
     /// The part of `sealedBytes` that comes from the allocator.
     private(set) var allocatedBytes = 0
-    /// The size of all frames so far, evicted ones included.
-    private(set) var compactedBytes = 0
     /// That of the next chunk.
     private(set) var generation = 0
     /// Earlier entries may have been evicted, or were recorded before a restart. They are read from disk only.
@@ -44,7 +42,6 @@ struct LayerContents {
         chunks.append(chunk)
         sealedBytes += chunk.byteCount
         allocatedBytes += chunk.allocatedBytes
-        compactedBytes += chunk.frames.reduce(0) { $0 + $1.encodedBytes }
         generation += 1
     }
 

@@ -3,8 +3,10 @@
 // for the first time.
 //
 // Each step begins a new span. Times that the clock skipped are in no span, and are a gap. Where it passes the same
-// times again, the newer span hides the older one.
+// times again, the current span hides the others, because live queries need the present. Among ended spans the longer
+// one is more likely to be right, so what a wrong clock has hidden returns when it is corrected.
 
+internal import Bytes
 internal import Wire
 
 struct Timeline: Sendable {
@@ -28,7 +30,7 @@ struct Timeline: Sendable {
 
     /// Oldest first.
     private(set) var spans: [Span] = []
-    /// The parts of the spans that no later one hides.
+    /// The parts of the spans that no other one hides.
     private(set) var visible: [Span] = []
 
     /// Both times are the same.
@@ -122,13 +124,13 @@ struct Timeline: Sendable {
     }
 
     private mutating func updateVisible() {
-        var hidden = Intervals()
-        visible = []
-        for span in spans.reversed() {
+        var hidden = Intervals(last.base - last.offset..<last.interval.upperBound)
+        visible = last.interval.isEmpty ? [] : [last]
+        for span in spans.dropLast().reversed().ordered(by: { $0.interval.count > $1.interval.count }) {
             visible += Intervals(span.interval).subtracting(hidden).ranges.map {
                 Span(interval: $0, offset: span.offset, base: span.base)
             }
-            hidden.insert(span.base - span.offset..<span.interval.upperBound)
+            hidden.insert(span.interval)
         }
     }
 }

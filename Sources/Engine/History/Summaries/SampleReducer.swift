@@ -57,10 +57,10 @@ final class SampleReducer {
             ephemeralPort: packet?.ephemeralPort ?? 0, bytes: bytes * weight, frames: scale * weight, quantum: quantum,
             sourceQuantum: quantum)
         if weight > 1 { table.threshold = max(table.threshold, row.bytes) }
-        if packet != nil { return reduced.withBytes { table.add(row, sample: $0, of: datagram.entry.agent) } }
+        if packet != nil { return reduced.withBytes { table.add(row, sample: $0, of: datagram.entry.agent, stack) } }
         row.flags.formUnion(.isVerbatim)
         row.frames = weight
-        restored.withBytes { table.add(row, sample: $0, of: datagram.entry.agent) }
+        restored.withBytes { table.add(row, sample: $0, of: datagram.entry.agent, stack) }
     }
 
     /// Whether a record describes a layer that the dissected header lacks, so that keys read it there.

@@ -1,12 +1,35 @@
 // Makes the summary of each hour from the recorded samples, and that of each day from those of its hours. Its progress
-// is stored with them, so a restart loses nothing. All times are stored times.
+// is stored with them, so a restart loses nothing. A busy hour is read in parts, before its samples are downsampled.
+// All times are stored times.
 
 internal import Bytes
+internal import Packets
 internal import Synchronization
 
 /// Used by one thread at a time.
 package struct Summarizer: Sendable {
+    /// What has been read of a period.
+    private struct Draft {
+        let period: Range<Int64>
+        var until: Int64
+        /// Without those that were unreadable.
+        var times = Intervals()
+        var table: SummaryTable?
+
+        mutating func add(_ other: SummaryTable) { if table == nil { table = other } else { table?.merge(other) } }
+    }
+
+    /// The table is valid only if nothing was unreadable.
+    private typealias Reading = (table: SummaryTable, unreadable: Intervals)
+
     private let store: HistoryStore
+    private let threads: any ParallelWork
+    private var draft: Draft?
+    /// The time up to which the current hour was last found to have too few samples for a part.
+    private var examined: Int64 = 0
+    /// The most that are all read, which takes a few percent of each executor's core.
+    var samplesPerSecondMax: Int
+    var samplesPerThreadAndSecond = 131_072
     /// A directory that has no room for a year of so many rows per hour holds fewer hours.
     var rowsMin = 2_048
     /// Hourly summaries get a third of the directory, for a year.
@@ -20,50 +43,83 @@ package struct Summarizer: Sendable {
     private static let memoryPerRow = 4 << 10
     /// Rows are rarely compressed to less.
     private static let rowBytesMin = 10
-    /// Bounds the work: a busier hour is read at a coarser level.
+    private static let samplesPerExecutorAndSecond = 32_768
+    /// The history's memory for each thread, which has a table of its own.
+    private static let memoryPerThread = 128 << 20
+    /// A part has one sample for so many bytes of the directory: about a twelfth of what its complete tier holds.
+    private static let diskBytesPerSample = 1_024
+    private static let partAlignment = 60 * second
+    /// A server that cannot afford all samples needs its cores for ingest, so it reads only this many per hour.
     private static let samplesPerRowMax = 512
     /// No datagram is recorded later than this.
     private static let delay = RecordingClock.latenessMax + 10 * second
     private static let retryDelay = 300 * second
 
-    package init(_ store: HistoryStore) { self.store = store }
+    package init(_ store: HistoryStore, threads: any ParallelWork = SerialWork()) {
+        self.store = store
+        self.threads = threads
+        samplesPerSecondMax = store.writerCount * Self.samplesPerExecutorAndSecond
+    }
 
-    /// Makes the next summary that is due. Does nothing without a directory.
+    /// Makes the next summary that is due, or a part of it. Does nothing without a directory.
     /// - Returns: whether more may be due.
-    package mutating func summarizeNext(isCancelled: () -> Bool = { false }) -> Bool {
+    package mutating func summarizeNext(isCancelled: @escaping @Sendable () -> Bool = { false }) -> Bool {
         let (metadata, diskBytesMax) = store.state.withLock { ($0.metadata, $0.disk?.bytesMax) }
         guard let diskBytesMax, let seen = store.seen else { return false }
         for tier in SummaryTier.allCases.reversed() {
             let settled = tier == .hourly ? seen.upperBound - Self.delay : metadata.summaries.end(of: .hourly)
             let done = max(metadata.summaries.end(of: tier), metadata.expiry(of: tier.layer, at: metadata.expiredUntil))
-            guard tier.end(ofStored: done, in: metadata.timeline) <= settled else { continue }
+            let aligned = settled - settled % Self.partAlignment
+            let mayHavePart = tier == .hourly && aligned > examined
+            guard mayHavePart || tier.end(ofStored: done, in: metadata.timeline) <= settled else { continue }
             let recorded = metadata.holdings.endedTimes.union(Intervals(seen))
             guard let start = recorded.clamped(to: done..<Int64.max).bounds?.lowerBound else { continue }
             let period = start..<tier.end(ofStored: start, in: metadata.timeline)
-            guard period.upperBound <= settled else { continue }
             if let retry, retry.period == period, seen.upperBound < retry.time { return false }
-            summarize(period, as: tier, bytesMax: diskBytesMax / hoursPerDirectory, isCancelled)
+            let isComplete = period.upperBound <= settled
+            let from = draft.flatMap { $0.period == period ? $0.until : nil } ?? start
+            let part = from..<(isComplete ? period.upperBound : max(from, aligned))
+            if !isComplete {
+                guard mayHavePart else { continue }
+                examined = aligned
+                guard isDue(part, diskBytesMax: diskBytesMax) else { continue }
+            }
+            summarize(part, of: period, as: tier, bytesMax: diskBytesMax / hoursPerDirectory, isCancelled)
             return !isCancelled()
         }
         return false
     }
 
+    /// Samples that are read downsampled anyway can wait for the end of their hour.
+    private func isDue(_ part: Range<Int64>, diskBytesMax: Int) -> Bool {
+        let count = sampleCount(at: Intervals(part))
+        return count > diskBytesMax / Self.diskBytesPerSample && count <= samplesPerSecondMax * Intervals(part).seconds
+    }
+
+    /// An estimate.
+    private func sampleCount(at times: Intervals) -> Int {
+        let snapshot = HistorySnapshot(store, inStoredTime: true)
+        var costs = ScanCosts(snapshot, agents: nil)
+        return costs.cost(of: snapshot.parts(of: snapshot.compactLevels(at: times), level: 0)) / SummaryFrame.rowCost
+    }
+
     private mutating func summarize(
-        _ period: Range<Int64>, as tier: SummaryTier, bytesMax: Int, _ isCancelled: () -> Bool
+        _ part: Range<Int64>, of period: Range<Int64>, as tier: SummaryTier, bytesMax: Int,
+        _ isCancelled: @escaping @Sendable () -> Bool
     ) {
         let rowsMax = max(rowsMin, min(Self.rowsMax, bytesMax / Self.rowBytesMin, store.bytesMax / Self.memoryPerRow))
-        var times = Intervals(period)
-        var chunk: EncodedChunk?
-        // What is left of an unreadable time is an unknown share of its traffic, so the summary starts over without it.
+        if draft?.period != period { draft = Draft(period: period, until: part.lowerBound) }
+        var times = Intervals(part)
+        // What is left of an unreadable time is an unknown share of its traffic, so the part starts over without it.
         while !times.isEmpty {
-            var table = SummaryTable(rowsMax: rowsMax, seed: UInt64(period.lowerBound) + UInt64(tier.rawValue))
-            let readable =
+            let readings =
                 tier == .hourly
-                ? addSamples(at: times, countMax: rowsMax * Self.samplesPerRowMax, to: &table, isCancelled)
-                : addHours(at: times, to: &table, isCancelled)
+                ? readSamples(at: times, rowsMax: rowsMax, isCancelled)
+                : [readHours(at: times, rowsMax: rowsMax, isCancelled)]
             guard !isCancelled() else { return }
+            let readable = readings.reduce(times) { $0.subtracting($1.unreadable) }
             if readable == times {
-                chunk = finish(&table, of: period, rowsMax: rowsMax, bytesMax: bytesMax)
+                for reading in readings { draft?.add(reading.table) }
                 break
             }
             // An error of the disk may be transient, and the summary is final. A backlog does not wait.
@@ -74,7 +130,14 @@ package struct Summarizer: Sendable {
             }
             times = readable
         }
-        store.add(chunk, to: tier.layer) { $0.summaries.advance(tier, to: period.upperBound, adding: times) }
+        draft?.times.formUnion(times)
+        draft?.until = part.upperBound
+        guard part.upperBound == period.upperBound, var finished = draft.take() else { return }
+        var chunk: EncodedChunk?
+        if var table = finished.table.take() {
+            chunk = finish(&table, of: period, rowsMax: rowsMax, bytesMax: bytesMax)
+        }
+        store.add(chunk, to: tier.layer) { $0.summaries.advance(tier, to: period.upperBound, adding: finished.times) }
     }
 
     private func finish(_ table: inout SummaryTable, of period: Range<Int64>, rowsMax: Int, bytesMax: Int)
@@ -91,8 +154,9 @@ package struct Summarizer: Sendable {
         return table.encoded(period: period)
     }
 
-    /// - Returns: the times that are readable. The table is valid only if those are all.
-    private func addHours(at times: Intervals, to table: inout SummaryTable, _ isCancelled: () -> Bool) -> Intervals {
+    private func readHours(at times: Intervals, rowsMax: Int, _ isCancelled: () -> Bool) -> Reading {
+        var table = SummaryTable(.daily, at: times, rowsMax: rowsMax)
+        let stack = LayerStack()
         let snapshot = HistorySnapshot(store, inStoredTime: true)
         var added: Set<Int64> = []
         let unreadable = snapshot.readSummaries(.hourly, at: times, isCancelled: isCancelled) { frame, _, _ in
@@ -100,22 +164,44 @@ package struct Summarizer: Sendable {
             guard added.insert(frame.period.lowerBound).inserted else { return }
             table.threshold = max(table.threshold, frame.threshold)
             table.oneIn = max(table.oneIn, frame.oneIn)
-            try frame.forEachRow { table.add($0, sample: $1, of: $2) }
+            try frame.forEachRow { table.add($0, sample: $1, of: $2, stack) }
         }
-        return times.subtracting(unreadable)
+        return (table, unreadable)
     }
 
-    /// The same for the samples.
-    private func addSamples(
-        at times: Intervals, countMax: Int, to table: inout SummaryTable, _ isCancelled: () -> Bool
-    ) -> Intervals {
+    /// Each thread reads an equal part of the time.
+    private func readSamples(at times: Intervals, rowsMax: Int, _ isCancelled: @escaping @Sendable () -> Bool)
+        -> [Reading]
+    {
+        guard let bounds = times.bounds else { return [] }
         // Only frames are read. Maintenance has normally compacted these entries already.
-        store.compact { $0.contains { slice in slice.hasEntry(before: times.bounds?.upperBound ?? 0) } }
-        let snapshot = HistorySnapshot(store, inStoredTime: true)
-        let levels = times.ranges.flatMap { snapshot.levels(in: $0, for: .frames) }.filter { $0.form == .compact }
-        guard Intervals(levels) == times else { return Intervals(levels) }
+        store.compact { $0.contains { slice in slice.hasEntry(before: bounds.upperBound) } }
+        let count = sampleCount(at: times)
+        let affordable = samplesPerSecondMax * times.seconds
+        guard count <= affordable else {
+            let countMax = min(affordable, rowsMax * Self.samplesPerRowMax)
+            return [
+                Self.read(store, at: times, rowsMax: rowsMax, costMax: countMax * SummaryFrame.rowCost, isCancelled)
+            ]
+        }
+        let needed = count / times.seconds / samplesPerThreadAndSecond + 1
+        let threadCount = max(1, min(needed, threads.threadCount, store.bytesMax / Self.memoryPerThread))
+        let length = bounds.count / threadCount + 1
+        return threads.map(count: threadCount) { [store] index in
+            let own = times.clamped(to: bounds.dropFirst(index * length).prefix(length))
+            return Self.read(store, at: own, rowsMax: rowsMax, costMax: .max, isCancelled)
+        }
+    }
 
-        let level = snapshot.finestLevel(of: levels, agents: nil, costMax: countMax * SummaryFrame.rowCost)
+    private static func read(
+        _ store: HistoryStore, at times: Intervals, rowsMax: Int, costMax: Int, _ isCancelled: () -> Bool
+    ) -> Reading {
+        var table = SummaryTable(.hourly, at: times, rowsMax: rowsMax)
+        let snapshot = HistorySnapshot(store, inStoredTime: true)
+        let levels = snapshot.compactLevels(at: times)
+        guard Intervals(levels) == times else { return (table, times.subtracting(Intervals(levels))) }
+
+        let level = snapshot.finestLevel(of: levels, agents: nil, costMax: costMax)
         for one in levels {
             table.oneIn = max(table.oneIn, snapshot.oneIn(level: max(level, one.level), in: one.interval))
         }
@@ -123,9 +209,25 @@ package struct Summarizer: Sendable {
         let unreadable = snapshot.read(
             snapshot.parts(of: levels, level: level), agents: nil, isCancelled: isCancelled, frames: reducer.consumer
         ) { _, _, _ in }
-        table = reducer.table
-        return times.subtracting(unreadable)
+        return (reducer.table, unreadable)
     }
+}
+
+extension SummaryTable {
+    fileprivate init(_ tier: SummaryTier, at times: Intervals, rowsMax: Int) {
+        self.init(rowsMax: rowsMax, seed: UInt64(times.bounds?.lowerBound ?? 0) + UInt64(tier.rawValue))
+    }
+}
+
+extension HistorySnapshot {
+    fileprivate func compactLevels(at times: Intervals) -> [Level] {
+        times.ranges.flatMap { levels(in: $0, for: .frames) }.filter { $0.form == .compact }
+    }
+}
+
+extension Intervals {
+    /// At least a minute, so that a burst in the short first period of a recording is no high rate.
+    fileprivate var seconds: Int { max(60, Int(duration / second)) }
 }
 
 extension BlockSlice {

@@ -52,7 +52,7 @@ struct SummaryRow: BitwiseCopyable {
     }
 }
 
-struct SummaryTable {
+struct SummaryTable: Sendable {
     private(set) var index = CellIndex()
     private(set) var rows: [SummaryRow] = []
     /// The largest number of bytes that a drawn row or downsampled sample represents; 0 if nothing was left out.
@@ -63,7 +63,6 @@ struct SummaryTable {
     private var endpoints: [RowEndpoints] = []
     private var random: UniformNumbers
     private let capacity: Int
-    private let stack = LayerStack()
 
     /// Of a sample, on average. One with IPv6 in a tunnel is a little shorter.
     static let sampleBytesMax = 256
@@ -74,13 +73,27 @@ struct SummaryTable {
         random = UniformNumbers(seed: seed)
     }
 
-    mutating func add(_ row: SummaryRow, sample: RawSpan, of agent: IPAddress) {
-        assert(row.bytes > 0)
+    /// - Parameter stack: working memory.
+    mutating func add(_ row: SummaryRow, sample: RawSpan, of agent: IPAddress, _ stack: LayerStack) {
         let number = index.insert(sample, CellOrigin(agent: agent, kind: .numbered, source: UInt64(row.flags.rawValue)))
+        let isVerbatim = row.flags.contains(.isVerbatim)
+        add(row, at: number) { isVerbatim ? RowEndpoints() : SummaryHeader.endpoints(of: sample, agent: agent, stack) }
+    }
+
+    /// Adds the table of other times.
+    mutating func merge(_ other: SummaryTable) {
+        threshold = max(threshold, other.threshold)
+        oneIn = max(oneIn, other.oneIn)
+        for number in other.rows.indices {
+            add(other.rows[number], at: index.insert(number, of: other.index)) { other.endpoints[number] }
+        }
+    }
+
+    private mutating func add(_ row: SummaryRow, at number: Int, endpoints ends: () -> RowEndpoints) {
+        assert(row.bytes > 0)
         guard number == rows.count else { return rows[number].merge(row, chance: random.next()) }
         rows.append(row)
-        let isVerbatim = row.flags.contains(.isVerbatim)
-        endpoints.append(isVerbatim ? RowEndpoints() : SummaryHeader.endpoints(of: sample, agent: agent, stack))
+        endpoints.append(ends())
         let isFull = rows.count >= capacity || index.keyBytes >= capacity * Self.sampleBytesMax
         if isFull { reduce(to: rows.count / 2) }
     }

@@ -28,6 +28,7 @@ extension StructureTable {
         let source = rows[row].source, hasPassed = seconds.map { $0 > 0 } ?? false
         var leaps = self.leaps.isEmpty ? [:] : self.leaps.removeValue(forKey: source) ?? [:]
         var evidence: CounterEvidence?
+        unmeasuredNumbers = 0
         for (place, step) in structure.numberSteps.enumerated() {
             let offset = time.elementOffset + (step.offset ?? offsets[step.field])
             let number = numberBase + Int(step.number)
@@ -66,6 +67,10 @@ extension StructureTable {
                     }
                 }
                 known.note(outcome, of: step.plausibility)
+                switch outcome {
+                case .growth: break
+                default: unmeasuredNumbers |= 1 << step.number
+                }
                 evidence = known
                 numbers[number] = past.rate
                 if past.leap != nil || !leaps.isEmpty { leaps[step.number] = past.leap }

@@ -47,6 +47,9 @@ package struct StructureTable: Sendable {
     var texts: [String] = []
     /// Counters with an unexplained leap, by data source and number column. Usually empty.
     var leaps: [Int32: [UInt16: CounterReading.Discontinuity]] = [:]
+    /// A bit for each of the first 64 numbers whose counter gave no rate in the latest update of any row, as after a
+    /// reboot. The row retains the previous rate. Valid only until the next update, and not part of a snapshot.
+    var unmeasuredNumbers: UInt64 = 0
 
     init(key: Key, structure: CompiledStructure) {
         self.key = key

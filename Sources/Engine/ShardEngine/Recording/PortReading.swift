@@ -15,6 +15,18 @@ package struct PortReading: Sendable, BitwiseCopyable {
     package let interval: Int64
     /// In the order of ``metrics``; NaN if absent. A status is 1 for up and 0 for down.
     package let values: SIMD16<Float>
+    /// Whether the octet counters gave a rate for this interval. If not, the rates are those of an earlier one.
+    var isMeasured = true
+
+    /// Without the rates that are from an earlier interval.
+    package var measuredValues: SIMD16<Float> {
+        guard !isMeasured else { return values }
+        var statuses = values
+        for metric in 0..<PortReading.rateCount { statuses[metric] = .nan }
+        return statuses
+    }
+
+    private static let rateCount = 10
 
     /// Per second; 0 if absent.
     var input: StreamReport.Traffic { StreamReport.Traffic(rate(2), rate(0)) }
@@ -47,6 +59,11 @@ struct PortColumns {
         var values = SIMD16<Float>(repeating: .nan)
         let first = row * agent.tables[index].numberCount
         for metric in numbers.indices { values[metric] = Float(agent.tables[index].numbers[first + numbers[metric]]) }
-        return PortReading(ifIndex: name.index, interval: agent.tables[index].rows[row].interval, values: values)
+        func isOutdated(_ metric: Int) -> Bool {
+            agent.tables[index].unmeasuredNumbers >> numbers[metric] & 1 == 1 && !values[metric].isNaN
+        }
+        return PortReading(
+            ifIndex: name.index, interval: agent.tables[index].rows[row].interval, values: values,
+            isMeasured: !isOutdated(0) && !isOutdated(1))
     }
 }

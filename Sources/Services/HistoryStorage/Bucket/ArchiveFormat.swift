@@ -1,7 +1,7 @@
 // The objects of an archive. A key always has the same contents, so objects can be cached, and a request that takes
 // effect late does no harm.
 //
-//     manifests/ARCHIVE.GENERATION.WRITER.BYTES.FROM.TO   the index, and the list of the detail files
+//     manifests/ARCHIVE.GENERATION.WRITER.BYTES.FROM.TO   the index, the list of the detail files, and all ETags
 //     archives/ARCHIVE/7.segment.OFFSET.BYTES             a part of a segment; only the last one grows
 //     archives/ARCHIVE/7.segment.headers.BYTES            its batch headers, with which scans skip parts
 //     archives/ARCHIVE/names.CHECKSUM.BYTES               a detail file
@@ -73,23 +73,37 @@ enum ArchiveObject: Hashable {
     }
 }
 
+/// The checksum of an object's ETag, which shows whether something has overwritten it.
+struct ObjectTag: Equatable {
+    fileprivate let value: UInt32
+}
+
+extension ObjectTag {
+    init(etag: String) { value = checksum(Array(etag.utf8)) }
+}
+
 struct ArchiveManifest {
     var index: SegmentIndex
     var partBytes: Int
     var details: [ArchiveObject] = []
+    /// As uploaded, in the order of `orderedObjects`.
+    var tags: [ObjectTag?] = []
 
     var bytes: [UInt8] {
         var writer = WireWriter()
         writer.write(partBytes)
         writer.write(details.map(\.name))
         writer.write(bytes: VersionedFile.bytes(index.wireBytes))
+        writer.write(tags.map { $0?.value })
         return VersionedFile.bytes(writer.bytes)
     }
 }
 
 extension ArchiveManifest {
-    var objects: Set<ArchiveObject> {
-        Set(index.segments.joined().flatMap { ArchiveObject.all(of: $0, partBytes: partBytes) } + details)
+    var objects: Set<ArchiveObject> { Set(orderedObjects) }
+
+    var orderedObjects: [ArchiveObject] {
+        index.segments.joined().flatMap { ArchiveObject.all(of: $0, partBytes: partBytes) } + details
     }
 
     /// A later index with only these segments: what they lack is missing, and what it has evicted is left out.
@@ -121,6 +135,7 @@ extension ArchiveManifest {
         partBytes = try reader.value()
         details = try reader.value([String].self).compactMap(ArchiveObject.init(name:))
         index = try SegmentIndex(VersionedFile(reader.byteArray(), path: key))
+        tags = try reader.value([UInt32?].self).map { $0.map { ObjectTag(value: $0) } }
         guard (1...VersionedFile.bytesMax).contains(partBytes) else { throw DamagedSegment() }
         index.discardIncomplete()
     }
@@ -157,9 +172,9 @@ extension ObjectStore {
         }
     }
 
-    func objects(of archive: UInt64) throws -> [(object: ArchiveObject, modified: Int64)] {
+    func objects(of archive: UInt64) throws -> [(object: ArchiveObject, modified: Int64, tag: ObjectTag)] {
         try list(prefix: ArchiveObject.prefix(of: archive)).compactMap { listed in
-            ArchiveObject(name: listed.name).map { ($0, listed.modified) }
+            ArchiveObject(name: listed.name).map { ($0, listed.modified, ObjectTag(etag: listed.etag)) }
         }
     }
 }

@@ -28,7 +28,7 @@ struct ArchiveRetention {
             let isAllExpired = latest.modified < cutoff && listed.allSatisfy { $0.modified < cutoff }
             let expired =
                 isAllExpired ? [] : try segments(of: latest.version, uploaded: latest.modified, before: cutoff)
-            for (object, modified) in listed {
+            for (object, modified, _) in listed {
                 // A part has only data from before its upload. Detail files are needed until the end.
                 let isExpired = object.segment.map { modified < cutoff || expired.contains($0) } ?? isAllExpired
                 guard isExpired else { continue }

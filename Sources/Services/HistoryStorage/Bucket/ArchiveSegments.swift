@@ -32,7 +32,10 @@ final class Downloads: Sendable {
 
     /// A failure of the bucket is reported on its own.
     func note(_ error: any Error, reading key: String) {
-        if !(error is ObjectStoreError) { damage.note(error, reading: key) }
+        guard !(error is ObjectStoreError) else { return }
+        damage.note(error, reading: key)
+        // Its owner may repair it.
+        cache.removeAll(withPrefix: key)
     }
 
     private func attempt<Value>(_ read: () throws -> Value) throws -> Value {

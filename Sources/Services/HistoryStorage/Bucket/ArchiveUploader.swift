@@ -27,7 +27,9 @@ struct ArchiveUploader {
     /// Manifests up to this generation are from earlier processes in this directory.
     private var inheritedGeneration: UInt64
     /// What the archive has; nil if it must be listed.
-    private var stored: Set<ArchiveObject>?
+    private var stored: [ArchiveObject: ObjectTag]?
+    /// The tags that the objects had when they were known to be intact.
+    private var verified: [ArchiveObject: ObjectTag] = [:]
     private var obsolete = Obsolete()
     /// The latest version, and its generation.
     private var published: ArchiveManifest
@@ -46,7 +48,7 @@ struct ArchiveUploader {
         published = ArchiveManifest(index: SegmentIndex(), partBytes: configuration.partBytes)
     }
 
-    /// Makes the next upload restore the objects that have disappeared from the bucket.
+    /// Makes the next upload restore the objects that have disappeared from the bucket, or were overwritten.
     mutating func forgetListing() { stored = nil }
 
     /// - Parameter isOverdue: ends the upload early. The next one continues with what is missing.
@@ -67,6 +69,7 @@ struct ArchiveUploader {
                 try upload(layer, of: wanted.index, from: reader.files, into: &manifest.index, isOverdue)
             }
         }
+        manifest.tags = manifest.orderedObjects.map { verified[$0] }
         try put(manifest, generation: claim.generation)
         published = manifest
         publishedGeneration = claim.generation
@@ -84,7 +87,7 @@ struct ArchiveUploader {
         for segment in index.segments[layer] {
             do {
                 let parts = ArchiveObject.all(of: segment, partBytes: configuration.partBytes)
-                for part in parts where stored?.contains(part) != true {
+                for part in parts where !isIntact(part) {
                     if isOverdue() { return false }
                     try put(part, contents(of: part, segment, in: files))
                 }
@@ -109,12 +112,13 @@ struct ArchiveUploader {
         guard monotonicNow - obsolete.since >= configuration.deletionDelay else { return }
         for version in obsolete.versions { try objects.delete(version.key) }
         for object in obsolete.objects.subtracting(needed) where !isOverdue() {
-            stored?.remove(object)
+            stored?[object] = nil
+            verified[object] = nil
             try objects.delete(object.key(in: claim.archive))
         }
         obsolete = Obsolete(
             versions: Set(versions.dropLast()).subtracting(obsolete.versions),
-            objects: stored?.subtracting(needed) ?? [])
+            objects: stored.map { Set($0.keys).subtracting(needed) } ?? [])
     }
 
     /// - Returns: the versions of the archive.
@@ -127,14 +131,17 @@ struct ArchiveUploader {
             claim = ArchiveClaim()
             inheritedGeneration = 0
             obsolete = Obsolete()
+            verified = [:]
             versions = []
         }
         if stored == nil || versions.isEmpty {
-            let listed = Set(try objects.objects(of: claim.archive).map(\.object))
-            // After a restore from a backup, an unfinished upload may have used numbers that this directory reuses.
-            let foreign = listed.filter { $0.segment ?? -1 >= claim.nextNumber }
-            for object in foreign { try objects.delete(object.key(in: claim.archive)) }
-            stored = listed.subtracting(foreign)
+            var listed: [ArchiveObject: ObjectTag] = [:]
+            for (object, _, tag) in try objects.objects(of: claim.archive) {
+                // After a restore from a backup, an unfinished upload may have used numbers that this directory reuses.
+                let isForeign = object.segment ?? -1 >= claim.nextNumber
+                if isForeign { try objects.delete(object.key(in: claim.archive)) } else { listed[object] = tag }
+            }
+            stored = listed
         }
         // A disk that refuses writes needs its upload most. The next start then begins a new archive.
         try? claim.advance(to: index, in: directory)
@@ -149,6 +156,7 @@ struct ArchiveUploader {
             let bytes = try objects.get(latest.key, bytesMax: Int(latest.byteCount))
             published = (try? ArchiveManifest(bytes ?? [], key: latest.key)) ?? empty
             if published.partBytes != configuration.partBytes { published = empty }
+            for (object, tag) in zip(published.orderedObjects, published.tags) { verified[object] = tag }
             publishedGeneration = latest.generation
         }
         return versions
@@ -177,13 +185,27 @@ struct ArchiveUploader {
             return published.details.first { if case .detail(file, _, _) = $0 { true } else { false } }
         }
         let object = ArchiveObject.detail(file, checksum: checksum(bytes.dropLast(4)), byteCount: bytes.count)
-        if stored?.contains(object) != true { try put(object, bytes) }
+        if !isIntact(object) { try put(object, bytes) }
         return object
     }
 
+    private func isIntact(_ object: ArchiveObject) -> Bool {
+        guard let tag = stored?[object] else { return false }
+        return tag == verified[object]
+    }
+
     private mutating func put(_ object: ArchiveObject, _ bytes: [UInt8]) throws {
-        try objects.put(object.key(in: claim.archive), bytes)
-        stored?.insert(object)
+        let key = object.key(in: claim.archive)
+        // Copying or encrypting a bucket changes its ETags too.
+        if let listed = stored?[object], (try? objects.get(key, bytesMax: bytes.count)) == bytes {
+            verified[object] = listed
+            return
+        }
+        let tag = ObjectTag(etag: try objects.put(key, bytes))
+        verified[object] = tag
+        guard stored?.updateValue(tag, forKey: object) != nil else { return }
+        logger.warning(
+            "Replaced an object in the bucket that differed from the history directory", metadata: ["key": "\(key)"])
     }
 
     @discardableResult

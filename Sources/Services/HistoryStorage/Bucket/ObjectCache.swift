@@ -57,6 +57,12 @@ final class ObjectCache: Sendable {
         }
     }
 
+    func removeAll(withPrefix prefix: String) {
+        state.withLock { state in
+            for key in state.entries.keys.filter({ $0.hasPrefix(prefix) }) { remove(key, from: &state) }
+        }
+    }
+
     func removeAll() {
         state.withLock { state in
             state = State(uses: state.uses)

@@ -20,6 +20,7 @@ struct BenchCommand {
             for line in try await QueryBench(load, definitions).run(settings.query, seconds: settings.seconds) { say(line) }
         case .history:
             for line in try await HistoryBench(load, definitions).run(settings.query, seconds: settings.seconds) { say(line) }
+        case .reach: for line in try HistoryBench(load, definitions).directoryReach() { say(line) }
         case .script: say(try await ScriptBench(load, definitions).run())
         }
     }

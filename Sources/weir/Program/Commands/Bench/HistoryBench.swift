@@ -15,6 +15,8 @@ struct HistoryBench {
 
     private static let memoryBytes = 256 << 20
     private static let directoryBytes = 10 << 30
+    /// In a smaller directory, the coarse layers would have room for less than a chunk.
+    private static let directoryScale = 128
 
     /// Totals over all samples, as a column store would compute them.
     private static let exactQueries = [
@@ -115,16 +117,24 @@ struct HistoryBench {
             "reach=ports"
                 + usage.portReach.map { " step_\($0.step / 1_000_000_000)_s=\($0.reach / 1_000_000_000)" }.joined()
                 + "\n",
-        ] + lines(of: DirectoryReach(store, bytesMax: HistoryBench.directoryBytes))
+        ]
     }
 
-    private func lines(of directory: DirectoryReach) -> [String] {
-        func line(_ name: String, _ prefix: String, _ tiers: [(Int, Int)]) -> String {
-            "directory=\(name)\(tiers.map { " \(prefix)_\($0)_s=\($1)" }.joined())\n"
+    /// `weir bench reach`: how far back the default directory reaches at the capture's rate.
+    func directoryReach() throws -> [String] {
+        var datagrams: [DirectoryReach.Datagram] = []
+        for (range, source, _) in load.datagrams {
+            let bytes = load.bytes[range]
+            if let agent = try? readAgent(bytes.span.bytes, udpSource: source) { datagrams.append((agent, bytes)) }
         }
-        return [
-            line("samples", "one_in", directory.samples), line("summaries", "step", directory.summaries),
-            line("ports", "step", directory.ports),
-        ]
+        let arrivals = load.datagrams.map(\.arrival)
+        let seconds = Double((arrivals.max() ?? 0) - (arrivals.min() ?? 0)) / 1e9
+        guard !datagrams.isEmpty, seconds >= 1 else {
+            throw CommandError("the capture needs at least a second of sFlow")
+        }
+        let tiers = try DirectoryReach.measure(
+            datagrams, rate: Double(datagrams.count) / seconds, memoryMax: HistoryBench.memoryBytes,
+            diskMax: HistoryBench.directoryBytes, scale: HistoryBench.directoryScale)
+        return tiers.map { "tier=\($0.name) reach_s=\($0.reach)\n" }
     }
 }
