@@ -8,6 +8,7 @@ import SFlow
 import SeededRandom
 import Synchronization
 import Testing
+import Wire
 
 @testable import History
 @testable import HistoryStorage
@@ -32,7 +33,7 @@ extension BucketProcess {
         -> (count: Int, hasGaps: Bool)
     {
         let interval = start + seconds.lowerBound * second..<start + (seconds.upperBound - 1) * second + 1
-        let coordinator = RecordedHistory.coordinator([history], now: interval.upperBound)
+        let coordinator = RecordedHistory.coordinator([history], now: interval.upperBound, format: .tagged)
         let pages = try await coordinator.datagrams(of: .all, in: interval, needsPayload: needsPayload)
         var count = 0
         while let page = try await pages.next() { count += page.count }
@@ -81,6 +82,18 @@ extension BucketProcess {
         if afterRestart { owner = try BucketProcess(objects, files: owner.files()) }
         #expect(owner.bucket.synchronize(owner.history.store, isFinal: true))
         #expect(try await reader.read(0..<100) == (100, false))
+    }
+
+    @Test func aDamagedSegmentReplacesNoObject() async throws {
+        let first = try BucketProcess(objects)
+        first.record(0..<100)
+        first.upload()
+        var files = try first.files()
+        for name in files.keys where name.hasSuffix(".segment") { files[name]?[80] ^= 1 }
+        objects.state.withLock { $0.etagSalt += 1 }
+        let next = try BucketProcess(objects, files: files)
+        for _ in 0..<3 { #expect(next.bucket.synchronize(next.history.store)) }
+        #expect(try await BucketProcess(objects).read(0..<100) == (100, false))
     }
 
     @Test func aRestartTransfersNoIntactPart() throws {

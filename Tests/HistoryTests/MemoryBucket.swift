@@ -17,6 +17,7 @@ final class MemoryBucket: ObjectStore {
         var requestsLeft = Int.max
         /// Whether a failing request only loses its response.
         var failsLate = false
+        var etagSalt: UInt8 = 0
         var downloadCount = 0
         var bytesMax = Int.max
         /// Further parts of segments are refused.
@@ -50,7 +51,7 @@ final class MemoryBucket: ObjectStore {
             state.partsLeft -= 1
         }
         try request { $0.objects[key] = (bytes, $0.now / 1_000_000) }
-        return "\(checksum([1] + bytes))"
+        return etag(of: bytes)
     }
 
     func delete(_ key: String) throws { try request { $0.objects[key] = nil } }
@@ -66,9 +67,11 @@ final class MemoryBucket: ObjectStore {
         try request { $0.objects }.filter { $0.key.hasPrefix(prefix) }.map {
             ListedObject(
                 name: String($0.key.dropFirst(prefix.count)), modified: $0.value.modified,
-                etag: "\(checksum([1] + $0.value.bytes))")
+                etag: etag(of: $0.value.bytes))
         }
     }
+
+    private func etag(of bytes: [UInt8]) -> String { "\(checksum([state.withLock { $0.etagSalt }] + bytes))" }
 
     private func request<Response: Sendable>(_ body: (inout State) -> Response) throws -> Response {
         try state.withLock { state in

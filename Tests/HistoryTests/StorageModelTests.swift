@@ -72,6 +72,16 @@ import Wire
         #expect(totals == ["0.0.0.1": 900_000, "0.0.0.3": 50_000])
     }
 
+    @Test func aCorrectionOfTheClockOutlastsADowntime() {
+        var timeline = Timeline()
+        let corrected = start + 30 * day
+        timeline.resume(at: start, until: 0)
+        let span = timeline.step(from: 0, at: corrected + hour, to: corrected, newest: corrected + hour)
+        timeline.end(at: span.base + day)
+        timeline.resume(at: corrected + 5 * day, until: span.base + day)
+        #expect(timeline.visible.filter { $0.interval.contains(corrected) }.map(\.base) == [span.base])
+    }
+
     @Test func retentionContinuesAfterAClockThatWasAhead() {
         var timeline = Timeline()
         let ahead = start + 365 * 86_400 * second

@@ -32,6 +32,7 @@ final class Simulation {
     /// By arrival. The clock has ticks of one second, and each has one datagram. A clock that returns adds another; a
     /// crash may lose it.
     private var sent: [Int64: [Sent]] = [:]
+    private var stepBack: (left: Int64, repeatedFrom: Int64)?
     private var tick = second
     private var unflushed: [Int64] = []
     private var log: [String] = []
@@ -152,6 +153,18 @@ final class Simulation {
         try restart(with: contents)
     }
 
+    /// When a step back is undone, the earlier recording of the repeated times returns, with its gaps.
+    private func stepClock(by step: Int64) {
+        if step < 0 {
+            let first = (sent.keys.min() ?? now) - Timeline.stepMin
+            stepBack = (left: now, repeatedFrom: max(first, now + step))
+        } else if let stepBack, now + step + tick >= stepBack.left, stepBack.repeatedFrom <= now {
+            allowGaps(in: stepBack.repeatedFrom..<now + 1)
+        }
+        now += step
+        if now >= stepBack?.left ?? .max { stepBack = nil }
+    }
+
     func step() throws {
         let (history, writer) = try #require(process)
         let action = Int.random(in: 0..<20, using: &random)
@@ -173,7 +186,7 @@ final class Simulation {
         case 8...10 where hasSummaries: now += ([86_400, 700].randomElement(using: &random) ?? 0) * second
         case 8, 9, 10:
             if action == 8 { try restart() }
-            now += ([86_400, -86_400, 700, -700].randomElement(using: &random) ?? 0) * second
+            stepClock(by: ([86_400, -86_400, 700, -700].randomElement(using: &random) ?? 0) * second)
             // The seconds before a step are hidden, and so is a downtime that follows.
             allowGaps(in: now - 5 * second..<now + 2000 * second)
         case 11:

@@ -166,6 +166,30 @@ extension HistoryFlow {
         #expect(abs(total / network.truth[1, default: [:]].values.reduce(0, +) - 1) < 0.03)
     }
 
+    @Test func theRangeCoversRulesFromFewRows() async throws {
+        let history = try SummarizedHistory()
+        history.summarizer.hoursPerDirectory = 1 << 30
+        history.summarizer.rowsMin = 32
+        history.advance(to: midnight)
+        // Each host is sampled by its hypervisor, and again by a switch.
+        for host in 1...UInt32(400) {
+            for agent in [1_000 + host, 1 + host / 40] {
+                let sample = Framed.packet(
+                    host, DataSource(classNumber: 0, index: host), from: 0x0A00_0000 + host, to: 1)
+                try history.record(Datagram(agent: IPAddress(v4: agent), sequence: host, uptime: host, [sample]).bytes)
+            }
+        }
+        history.summarize(at: midnight + 2 * hour)
+        history.dropSamples()
+        var query = HistoryFlowsQuery([], value: "frames", in: midnight..<midnight + hour)
+        let collected = try await history.coordinator.countingEvidence(of: .all, source: nil, in: query.interval)
+        query.mode = .dedup
+        query.schedule.windows =
+            CountingPhases(of: query.interval, collected.evidence, collected.slots, KnownPorts()).periods
+        let range = try #require(try await history.coordinator.flows(query).range)
+        #expect(range.lowerBound < 401_000 && range.upperBound > 399_000)
+    }
+
     @Test func nothingOutlastsTheRetention() async throws {
         let (history, _) = try simulate(days: 2, busyHours: 2)
         let cutoff = midnight + hour / 2

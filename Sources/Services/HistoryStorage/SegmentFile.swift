@@ -55,6 +55,14 @@ struct SegmentFile {
 }
 
 extension Segment {
+    /// Whether all entries have the right checksums.
+    func isIntact(of layer: Int, in files: any SegmentSource) -> Bool {
+        forEachBatch(of: layer, in: files) { file, batch, _ in
+            for frame in try file.frames(of: batch) { _ = try file.contents(of: frame, in: batch) }
+            return true
+        }.isEmpty
+    }
+
     /// Calls `body` with each batch of entries.
     /// - Returns: the times of those that cannot be found.
     func forEachBatch(

@@ -57,6 +57,7 @@ extension ScanPlan {
         } merge: {
             collected.evidence.merge($0)
         }
+        collected.evidence.hasSummaries = FlowSources(plan).hasSummaries
         if let bounds = held.bounds {
             collected.lostShare = try await agentCoverage(Steps(bounds, step: nil)).lostShare
         }

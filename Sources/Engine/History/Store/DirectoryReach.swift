@@ -127,7 +127,7 @@ package final class DirectoryReach {
     /// The time that the directory retains of each tier, multiplied by the scale. Unit: seconds.
     package var tiers: [(name: String, reach: Int)] {
         var tiers = Layer.ranks.dropFirst(rarity).map { level in
-            let finest = DatagramForm.compact.layers.dropFirst(level).map(reach).min() ?? 0
+            let finest = DatagramForm.compact.layers.dropFirst(level).map(timeSinceEviction).min() ?? 0
             return (name: "samples_one_in_\(Layer.oneIn(level: level, rarity: rarity))", reach: finest)
         }
         for (step, layer) in zip(Layer.portSteps, Layer.ports) {
@@ -138,6 +138,11 @@ package final class DirectoryReach {
     }
 
     private func reach(of layer: Int) -> Int {
+        store.disk?.extents(of: layer).isEmpty == false ? timeSinceEviction(of: layer) : 0
+    }
+
+    /// At most the duration of the run.
+    private func timeSinceEviction(of layer: Int) -> Int {
         let evicted = store.disk?.missing(of: layer).ranges.first { $0.lowerBound == 0 }?.upperBound ?? 0
         return interval.clamped(to: max(evicted, omittedUntil[layer])..<Int64.max).count * scale / Int(second)
     }

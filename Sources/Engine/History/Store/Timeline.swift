@@ -3,10 +3,9 @@
 // for the first time.
 //
 // Each step begins a new span. Times that the clock skipped are in no span, and are a gap. Where it passes the same
-// times again, the current span hides the others, because live queries need the present. Among ended spans the longer
-// one is more likely to be right, so what a wrong clock has hidden returns when it is corrected.
+// times again, the newer span hides the older one, because live queries need the present. If the step back is
+// undone, the older one returns.
 
-internal import Bytes
 internal import Wire
 
 struct Timeline: Sendable {
@@ -123,14 +122,29 @@ struct Timeline: Sendable {
         updateVisible()
     }
 
+    /// Whether a span began with a step back, and ended with a return to the earlier clock.
+    private func wasUndone(_ index: Int) -> Bool {
+        guard index > 0, index < spans.count - 1 else { return false }
+        let own = spans[index].interval
+        let left = spans[index - 1].interval.upperBound
+        let resumed = spans[index + 1].interval.lowerBound
+        guard own.lowerBound < left, resumed >= max(left, own.upperBound) else { return false }
+        let stepsCancel = abs((resumed - own.upperBound) - (left - own.lowerBound)) < Timeline.stepMin
+        // With a restart, the step forward includes a downtime of unknown length.
+        let neverCaughtUp = own.upperBound < left
+        return stepsCancel || neverCaughtUp
+    }
+
     private mutating func updateVisible() {
-        var hidden = Intervals(last.base - last.offset..<last.interval.upperBound)
-        visible = last.interval.isEmpty ? [] : [last]
-        for span in spans.dropLast().reversed().ordered(by: { $0.interval.count > $1.interval.count }) {
+        var hidden = Intervals()
+        visible = []
+        let newestFirst = spans.indices.reversed()
+        for index in newestFirst.filter({ !wasUndone($0) }) + newestFirst.filter(wasUndone) {
+            let span = spans[index]
             visible += Intervals(span.interval).subtracting(hidden).ranges.map {
                 Span(interval: $0, offset: span.offset, base: span.base)
             }
-            hidden.insert(span.interval)
+            hidden.insert(span.base == 0 ? span.interval : span.base - span.offset..<span.interval.upperBound)
         }
     }
 }

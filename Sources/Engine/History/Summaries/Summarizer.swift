@@ -1,6 +1,6 @@
 // Makes the summary of each hour from the recorded samples, and that of each day from those of its hours. Its progress
-// is stored with them, so a restart loses nothing. A busy hour is read in parts, before its samples are downsampled.
-// All times are stored times.
+// is stored with them, so a restart skips no period. A busy hour is read in parts, before its samples are downsampled;
+// after a restart it is read again from what remains. All times are stored times.
 
 internal import Bytes
 internal import Packets
@@ -34,8 +34,8 @@ package struct Summarizer: Sendable {
     var rowsMin = 2_048
     /// Hourly summaries get a third of the directory, for a year.
     var hoursPerDirectory = 3 * 366 * 24
-    /// The period that could not be read completely, and when it gets its second attempt.
-    private var retry: (period: Range<Int64>, time: Int64)?
+    /// The start of the part that could not be read completely, and when it gets its second attempt.
+    private var retry: (start: Int64, time: Int64)?
 
     /// Bounds the memory of making a summary, at about 40 MB, and the time of a query.
     private static let rowsMax = 32_768
@@ -75,9 +75,9 @@ package struct Summarizer: Sendable {
             let recorded = metadata.holdings.endedTimes.union(Intervals(seen))
             guard let start = recorded.clamped(to: done..<Int64.max).bounds?.lowerBound else { continue }
             let period = start..<tier.end(ofStored: start, in: metadata.timeline)
-            if let retry, retry.period == period, seen.upperBound < retry.time { return false }
             let isComplete = period.upperBound <= settled
             let from = draft.flatMap { $0.period == period ? $0.until : nil } ?? start
+            if let retry, retry.start == from, seen.upperBound < retry.time { return false }
             let part = from..<(isComplete ? period.upperBound : max(from, aligned))
             if !isComplete {
                 guard mayHavePart else { continue }
@@ -124,8 +124,8 @@ package struct Summarizer: Sendable {
             }
             // An error of the disk may be transient, and the summary is final. A backlog does not wait.
             let now = store.newest
-            if retry?.period != period, now - period.upperBound < SummaryTier.hourly.period {
-                retry = (period, now + Self.retryDelay)
+            if retry?.start != part.lowerBound, now - period.upperBound < SummaryTier.hourly.period {
+                retry = (part.lowerBound, now + Self.retryDelay)
                 return
             }
             times = readable

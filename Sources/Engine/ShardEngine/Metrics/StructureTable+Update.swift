@@ -69,7 +69,7 @@ extension StructureTable {
                 known.note(outcome, of: step.plausibility)
                 switch outcome {
                 case .growth: break
-                default: unmeasuredNumbers |= 1 << step.number
+                default: if !past.rate.isNaN { unmeasuredNumbers |= 1 << step.number }
                 }
                 evidence = known
                 numbers[number] = past.rate

@@ -15,18 +15,15 @@ package struct PortReading: Sendable, BitwiseCopyable {
     package let interval: Int64
     /// In the order of ``metrics``; NaN if absent. A status is 1 for up and 0 for down.
     package let values: SIMD16<Float>
-    /// Whether the octet counters gave a rate for this interval. If not, the rates are those of an earlier one.
-    var isMeasured = true
+    /// A bit for each metric whose counter gave no rate for this interval. Its value is that of an earlier one.
+    var unmeasured: UInt16 = 0
 
-    /// Without the rates that are from an earlier interval.
     package var measuredValues: SIMD16<Float> {
-        guard !isMeasured else { return values }
-        var statuses = values
-        for metric in 0..<PortReading.rateCount { statuses[metric] = .nan }
-        return statuses
+        guard unmeasured != 0 else { return values }
+        var measured = values
+        for metric in measured.indices where unmeasured >> metric & 1 == 1 { measured[metric] = .nan }
+        return measured
     }
-
-    private static let rateCount = 10
 
     /// Per second; 0 if absent.
     var input: StreamReport.Traffic { StreamReport.Traffic(rate(2), rate(0)) }
@@ -39,16 +36,24 @@ package struct PortReading: Sendable, BitwiseCopyable {
 struct PortColumns {
     private let table: StructureTable.Key
     private let numbers: [Int]
+    /// By metric: the bit of the counter that it depends on most.
+    private let counters: [UInt64]
+
+    private static let countersOfFormulas = [
+        "ifinpkts": "ifinucastpkts", "ifoutpkts": "ifoutucastpkts", "ifinutilization": "ifinoctets",
+        "ifoututilization": "ifoutoctets",
+    ]
 
     init() {
-        let columns = PortReading.metrics.map { Catalogue.standard.columns(named: $0)[0] }
-        table = columns[0].table
-        numbers = columns.map { column in
-            switch Catalogue.standard.storage(of: column) {
+        func number(of name: String) -> Int {
+            switch Catalogue.standard.storage(of: Catalogue.standard.columns(named: name)[0]) {
             case .number(let index), .code(let index, _): index
             case .mac, .text: fatalError("BUG: a port metric is not a number")
             }
         }
+        table = Catalogue.standard.columns(named: PortReading.metrics[0])[0].table
+        numbers = PortReading.metrics.map(number)
+        counters = PortReading.metrics.map { 1 << number(of: PortColumns.countersOfFormulas[$0] ?? $0) }
     }
 
     /// nil unless the data source is an interface whose row was updated at this time.
@@ -59,11 +64,11 @@ struct PortColumns {
         var values = SIMD16<Float>(repeating: .nan)
         let first = row * agent.tables[index].numberCount
         for metric in numbers.indices { values[metric] = Float(agent.tables[index].numbers[first + numbers[metric]]) }
-        func isOutdated(_ metric: Int) -> Bool {
-            agent.tables[index].unmeasuredNumbers >> numbers[metric] & 1 == 1 && !values[metric].isNaN
-        }
+        let outdated = agent.tables[index].unmeasuredNumbers
+        var unmeasured: UInt16 = 0
+        for metric in counters.indices where outdated & counters[metric] != 0 { unmeasured |= 1 << metric }
         return PortReading(
             ifIndex: name.index, interval: agent.tables[index].rows[row].interval, values: values,
-            isMeasured: !isOutdated(0) && !isOutdated(1))
+            unmeasured: unmeasured)
     }
 }

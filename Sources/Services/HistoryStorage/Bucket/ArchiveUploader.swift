@@ -89,7 +89,7 @@ struct ArchiveUploader {
                 let parts = ArchiveObject.all(of: segment, partBytes: configuration.partBytes)
                 for part in parts where !isIntact(part) {
                     if isOverdue() { return false }
-                    try put(part, contents(of: part, segment, in: files))
+                    try put(part, contents(of: part, segment, in: files)) { segment.isIntact(of: layer, in: files) }
                 }
                 segments.append(segment)
             } catch is DamagedSegment {
@@ -185,7 +185,7 @@ struct ArchiveUploader {
             return published.details.first { if case .detail(file, _, _) = $0 { true } else { false } }
         }
         let object = ArchiveObject.detail(file, checksum: checksum(bytes.dropLast(4)), byteCount: bytes.count)
-        if !isIntact(object) { try put(object, bytes) }
+        if !isIntact(object) { try put(object, bytes) { (try? VersionedFile(bytes, path: file.rawValue)) != nil } }
         return object
     }
 
@@ -194,10 +194,11 @@ struct ArchiveUploader {
         return tag == verified[object]
     }
 
-    private mutating func put(_ object: ArchiveObject, _ bytes: [UInt8]) throws {
+    /// - Parameter isFileIntact: decides which side is right if the bucket has other bytes.
+    private mutating func put(_ object: ArchiveObject, _ bytes: [UInt8], isFileIntact: () -> Bool) throws {
         let key = object.key(in: claim.archive)
         // Copying or encrypting a bucket changes its ETags too.
-        if let listed = stored?[object], (try? objects.get(key, bytesMax: bytes.count)) == bytes {
+        if let listed = stored?[object], (try? objects.get(key, bytesMax: bytes.count)) == bytes || !isFileIntact() {
             verified[object] = listed
             return
         }
@@ -205,7 +206,7 @@ struct ArchiveUploader {
         verified[object] = tag
         guard stored?.updateValue(tag, forKey: object) != nil else { return }
         logger.warning(
-            "Replaced an object in the bucket that differed from the history directory", metadata: ["key": "\(key)"])
+            "Replaced an object in the bucket that was overwritten or unreadable", metadata: ["key": "\(key)"])
     }
 
     @discardableResult

@@ -11,6 +11,7 @@ extension CountingRules {
         }
         let inference = CountingInference(evidence, known)
         self = RuleCompiler(inference.traffic, verdicts: inference.verdicts, isFrequent: inference.isFrequent).rules
+        allowForSparseSummaries(evidence)
     }
 }
 
