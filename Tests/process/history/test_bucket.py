@@ -143,6 +143,20 @@ def test_another_server_reads_the_archive(bucket, directory):
     equal("the other objects remain", bucket.request("GET", foreign), {200})
 
 
+def test_agents_that_share_a_source(directory):
+    """Without stored counting rules, a server infers them from other intervals than the one that recorded."""
+    datagrams = [(20 * n, "10.0.0.1", datagram("10.0.0.1", n + 1, packet(n + 1, n % 5))) for n in range(45)]
+    datagrams += [(3 * n, "10.0.0.3", datagram("10.0.0.3", n + 1, packet(n + 1))) for n in range(300)]
+    query = f"/history/flows/ALL/json?aggMode=dedup&from={START}&to={START + 890_000}"
+    arguments = ["--history-dir", directory / "history"]
+    with replayed(capture(directory / "a.pcap", sorted(datagrams)), *arguments) as server:
+        low, high = server.json(query)["flows"][0]["range"]
+        server.terminate(30)
+    with serving("--sflow-port", "0", *arguments) as server:
+        total = server.json(query)["flows"][0]["total"]
+    check("its total is within the first range", low <= total <= high, (low, total, high))
+
+
 class FullBucket(http.server.BaseHTTPRequestHandler):
     """SeaweedFS would accept requests without the hash of their body."""
 

@@ -24,7 +24,7 @@ struct CountingEvidenceRequest: HistoryRequest {
     func respond(_ context: ScanContext) -> Scanned<CountingEvidence> {
         var collector = EvidenceCollector(self, context.topology)
         var report = ScanReport()
-        readSummaries(context) { collector.add($0, sample: $1) }
+        report.summaries = readSummaries(context) { collector.add($0, sample: $1) }
         for part in selection.betweenSummaries {
             let scan = DatagramScan(part, context, for: .datagrams)
             report.merge(scan.run { collector.add($0.entry, $1, of: $0.agent, weight: $0.weight) })

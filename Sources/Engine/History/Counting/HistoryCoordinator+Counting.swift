@@ -52,12 +52,12 @@ extension ScanPlan {
         let plan = gaps.isEmpty || complete.isEmpty ? self : restricted(to: complete)
         let slots = TimeSlots(covering: held.bounds ?? 0..<0)
         var collected = CollectedEvidence(slots: slots, gap: complete.isEmpty ? gaps.last : nil)
-        _ = try await plan.scan {
+        let report = try await plan.scan {
             CountingEvidenceRequest(selection: $0, source: source, slotLength: Int(slots.length))
         } merge: {
             collected.evidence.merge($0)
         }
-        collected.evidence.hasSummaries = FlowSources(plan).hasSummaries
+        collected.evidence.hasDrawnRows = report.summaries.threshold > 0
         if let bounds = held.bounds {
             collected.lostShare = try await agentCoverage(Steps(bounds, step: nil)).lostShare
         }

@@ -21,8 +21,9 @@ extension CountingEvidenceRequest {
     /// See `TimeSlots`.
     private static let slotsMax = 32.0
 
-    func readSummaries(_ context: ScanContext, _ body: (EvidenceRow, _ sample: RawSpan) -> Void) {
-        guard !selection.summaries.all.isEmpty else { return }
+    func readSummaries(_ context: ScanContext, _ body: (EvidenceRow, _ sample: RawSpan) -> Void) -> SummaryReport {
+        var report = SummaryReport()
+        guard !selection.summaries.all.isEmpty else { return report }
         let snapshot = HistorySnapshot(context.store)
         let listed = context.addresses(selection.agents)
         let sampleRate = Self.samplesMax * ownShare(of: listed) / (Double(slotLength) * Self.slotsMax)
@@ -35,6 +36,7 @@ extension CountingEvidenceRequest {
                 guard let agent = agents[address], agent.times.contains(row.arrival - offset) else { return nil }
                 return agent.at(row.arrival - offset)
             }
+            report.merge(SummaryReport(threshold: Int(min(frame.threshold, FixedSum.termMax))))
             var frames = 0.0
             try frame.peek {
                 try frame.forEachRow { row, _, address in
@@ -62,6 +64,7 @@ extension CountingEvidenceRequest {
         for tier in SummaryTier.allCases {
             _ = snapshot.readSummaries(tier, at: selection.times(of: tier), isCancelled: context.isCancelled, read)
         }
+        return report
     }
 
     /// The share of the selected agents that this host reads.

@@ -70,8 +70,8 @@ package struct CountingEvidence: Sendable {
     /// Whether a part is from release 0.3, and so lacks networks and output ports.
     package private(set) var hasReleasedWorkers = false
 
-    /// Whether a part is from the rows of summaries. Set by the coordinator, and not sent.
-    package var hasSummaries = false
+    /// Whether a part is from summaries that left rows out. Set by the coordinator, and not sent.
+    package var hasDrawnRows = false
 
     /// Just below a size at which the dictionary doubles. Release 0.3 recognizes only `releasedLimit`.
     package static let observationsMax = 390_000
@@ -105,7 +105,7 @@ package struct CountingEvidence: Sendable {
 
     func restricted(toSlots slots: Set<UInt32>) -> CountingEvidence {
         var part = CountingEvidence()
-        part.hasSummaries = hasSummaries
+        part.hasDrawnRows = hasDrawnRows
         for (var observation, amount) in observations where slots.contains(observation.slot) {
             let point = points[Int(observation.point)]
             observation.point = part.index(of: point.id, scale: point.scale, point)

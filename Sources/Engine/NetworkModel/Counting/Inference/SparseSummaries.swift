@@ -4,15 +4,16 @@
 internal import Bytes
 
 extension CountingRules {
-    /// Generated networks with hypervisors are counted correctly from about half as many.
-    private static let observationsPerPointMin = 8
+    /// A generated network with hypervisors is counted correctly with three, and 74 % too high with two.
+    private static let conversationsPerPointMin = 4
     /// Of the counted packets, if each is counted twice.
     private static let repeatedShareMax = 0.5
 
     mutating func allowForSparseSummaries(_ evidence: CountingEvidence) {
-        guard evidence.hasSummaries, evidence.count < Self.observationsPerPointMin * evidence.points.count else {
-            return
-        }
+        guard evidence.hasDrawnRows else { return }
+        let conversations = Set(
+            evidence.observations.keys.lazy.map { SIMD3($0.point, $0.packet.source, $0.packet.destination) })
+        guard conversations.count < Self.conversationsPerPointMin * evidence.points.count else { return }
         func widened(_ verdict: CountingVerdict) -> CountingVerdict {
             verdict.isCounted ? verdict.uncertain(byAtLeast: Self.repeatedShareMax) : verdict
         }
