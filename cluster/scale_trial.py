@@ -194,8 +194,9 @@ class Trial:
             return
         flow = self.truth("flow")[0]
         path = f"path.html?source={flow['source']}&destination={flow['destination']}"
+        others = {name: f"{name.lower()}.html" for name in ("Topology", "Matrix", "Capacity")}
         with browsing() as browser:
-            for name, url in {"Overview": "index.html", "Path": path, "Topology": "topology.html"}.items():
+            for name, url in {"Overview": "index.html", "Path": path, **others}.items():
                 page = browser.page()
                 before = cpu_seconds(self.leader)
                 megabytes = None

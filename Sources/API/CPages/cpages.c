@@ -20,6 +20,9 @@ static const unsigned char applications_html[] = {
 static const unsigned char audit_html[] = {
 #embed "../WebUI/Pages/audit.html"
 };
+static const unsigned char capacity_html[] = {
+#embed "../WebUI/Pages/capacity.html"
+};
 static const unsigned char chart_js[] = {
 #embed "../WebUI/Pages/chart.js"
 };
@@ -40,6 +43,9 @@ static const unsigned char components_alert_form_js[] = {
 };
 static const unsigned char components_attack_banner_js[] = {
 #embed "../WebUI/Pages/components/attack-banner.js"
+};
+static const unsigned char components_choice_js[] = {
+#embed "../WebUI/Pages/components/choice.js"
 };
 static const unsigned char components_clipboard_js[] = {
 #embed "../WebUI/Pages/components/clipboard.js"
@@ -73,6 +79,9 @@ static const unsigned char components_explanation_js[] = {
 };
 static const unsigned char components_fabric_drawing_js[] = {
 #embed "../WebUI/Pages/components/fabric-drawing.js"
+};
+static const unsigned char components_fabric_map_js[] = {
+#embed "../WebUI/Pages/components/fabric-map.js"
 };
 static const unsigned char components_fabric_tiers_js[] = {
 #embed "../WebUI/Pages/components/fabric-tiers.js"
@@ -119,6 +128,9 @@ static const unsigned char components_path_verdict_js[] = {
 static const unsigned char components_permissions_js[] = {
 #embed "../WebUI/Pages/components/permissions.js"
 };
+static const unsigned char components_previous_period_js[] = {
+#embed "../WebUI/Pages/components/previous-period.js"
+};
 static const unsigned char components_problem_table_js[] = {
 #embed "../WebUI/Pages/components/problem-table.js"
 };
@@ -136,6 +148,9 @@ static const unsigned char components_sankey_js[] = {
 };
 static const unsigned char components_saved_views_js[] = {
 #embed "../WebUI/Pages/components/saved-views.js"
+};
+static const unsigned char components_scope_selector_js[] = {
+#embed "../WebUI/Pages/components/scope-selector.js"
 };
 static const unsigned char components_search_field_js[] = {
 #embed "../WebUI/Pages/components/search-field.js"
@@ -194,6 +209,9 @@ static const unsigned char data_incidents_js[] = {
 static const unsigned char data_jobs_js[] = {
 #embed "../WebUI/Pages/data/jobs.js"
 };
+static const unsigned char data_label_values_js[] = {
+#embed "../WebUI/Pages/data/label-values.js"
+};
 static const unsigned char data_link_js[] = {
 #embed "../WebUI/Pages/data/link.js"
 };
@@ -208,6 +226,9 @@ static const unsigned char data_neighbors_js[] = {
 };
 static const unsigned char data_past_tense_js[] = {
 #embed "../WebUI/Pages/data/past-tense.js"
+};
+static const unsigned char data_scope_js[] = {
+#embed "../WebUI/Pages/data/scope.js"
 };
 static const unsigned char data_search_js[] = {
 #embed "../WebUI/Pages/data/search.js"
@@ -224,8 +245,14 @@ static const unsigned char data_time_range_js[] = {
 static const unsigned char data_urls_js[] = {
 #embed "../WebUI/Pages/data/urls.js"
 };
+static const unsigned char data_usage_js[] = {
+#embed "../WebUI/Pages/data/usage.js"
+};
 static const unsigned char data_view_alerts_js[] = {
 #embed "../WebUI/Pages/data/view-alerts.js"
+};
+static const unsigned char data_warnings_js[] = {
+#embed "../WebUI/Pages/data/warnings.js"
 };
 static const unsigned char data_workloads_js[] = {
 #embed "../WebUI/Pages/data/workloads.js"
@@ -284,6 +311,9 @@ static const unsigned char login_html[] = {
 static const unsigned char login_js[] = {
 #embed "../WebUI/Pages/login.js"
 };
+static const unsigned char matrix_html[] = {
+#embed "../WebUI/Pages/matrix.html"
+};
 static const unsigned char metrics_html[] = {
 #embed "../WebUI/Pages/metrics.html"
 };
@@ -329,6 +359,9 @@ static const unsigned char views_applications_js[] = {
 static const unsigned char views_audit_js[] = {
 #embed "../WebUI/Pages/views/audit.js"
 };
+static const unsigned char views_capacity_js[] = {
+#embed "../WebUI/Pages/views/capacity.js"
+};
 static const unsigned char views_devices_js[] = {
 #embed "../WebUI/Pages/views/devices.js"
 };
@@ -358,6 +391,9 @@ static const unsigned char views_job_js[] = {
 };
 static const unsigned char views_jobs_js[] = {
 #embed "../WebUI/Pages/views/jobs.js"
+};
+static const unsigned char views_matrix_js[] = {
+#embed "../WebUI/Pages/views/matrix.js"
 };
 static const unsigned char views_metrics_js[] = {
 #embed "../WebUI/Pages/views/metrics.js"
@@ -448,6 +484,7 @@ static const struct cpages_file files[] = {
     FILE_OF("api.html", api_html),
     FILE_OF("applications.html", applications_html),
     FILE_OF("audit.html", audit_html),
+    FILE_OF("capacity.html", capacity_html),
     FILE_OF("chart.js", chart_js),
     FILE_OF("cluster.html", cluster_html),
     FILE_OF("cluster.js", cluster_js),
@@ -455,6 +492,7 @@ static const struct cpages_file files[] = {
     FILE_OF("components/actions.js", components_actions_js),
     FILE_OF("components/alert-form.js", components_alert_form_js),
     FILE_OF("components/attack-banner.js", components_attack_banner_js),
+    FILE_OF("components/choice.js", components_choice_js),
     FILE_OF("components/clipboard.js", components_clipboard_js),
     FILE_OF("components/collector-notice.js", components_collector_notice_js),
     FILE_OF("components/columns.js", components_columns_js),
@@ -466,6 +504,7 @@ static const struct cpages_file files[] = {
     FILE_OF("components/elements.js", components_elements_js),
     FILE_OF("components/explanation.js", components_explanation_js),
     FILE_OF("components/fabric-drawing.js", components_fabric_drawing_js),
+    FILE_OF("components/fabric-map.js", components_fabric_map_js),
     FILE_OF("components/fabric-tiers.js", components_fabric_tiers_js),
     FILE_OF("components/flow-panel.js", components_flow_panel_js),
     FILE_OF("components/heat-map.js", components_heat_map_js),
@@ -481,12 +520,14 @@ static const struct cpages_file files[] = {
     FILE_OF("components/pager.js", components_pager_js),
     FILE_OF("components/path-verdict.js", components_path_verdict_js),
     FILE_OF("components/permissions.js", components_permissions_js),
+    FILE_OF("components/previous-period.js", components_previous_period_js),
     FILE_OF("components/problem-table.js", components_problem_table_js),
     FILE_OF("components/protection-form.js", components_protection_form_js),
     FILE_OF("components/range-chart.js", components_range_chart_js),
     FILE_OF("components/refresh.js", components_refresh_js),
     FILE_OF("components/sankey.js", components_sankey_js),
     FILE_OF("components/saved-views.js", components_saved_views_js),
+    FILE_OF("components/scope-selector.js", components_scope_selector_js),
     FILE_OF("components/search-field.js", components_search_field_js),
     FILE_OF("components/setup-panels.js", components_setup_panels_js),
     FILE_OF("components/spans.js", components_spans_js),
@@ -506,17 +547,21 @@ static const struct cpages_file files[] = {
     FILE_OF("data/hosts.js", data_hosts_js),
     FILE_OF("data/incidents.js", data_incidents_js),
     FILE_OF("data/jobs.js", data_jobs_js),
+    FILE_OF("data/label-values.js", data_label_values_js),
     FILE_OF("data/link.js", data_link_js),
     FILE_OF("data/live-flows.js", data_live_flows_js),
     FILE_OF("data/names.js", data_names_js),
     FILE_OF("data/neighbors.js", data_neighbors_js),
     FILE_OF("data/past-tense.js", data_past_tense_js),
+    FILE_OF("data/scope.js", data_scope_js),
     FILE_OF("data/search.js", data_search_js),
     FILE_OF("data/services.js", data_services_js),
     FILE_OF("data/switch-commands.js", data_switch_commands_js),
     FILE_OF("data/time-range.js", data_time_range_js),
     FILE_OF("data/urls.js", data_urls_js),
+    FILE_OF("data/usage.js", data_usage_js),
     FILE_OF("data/view-alerts.js", data_view_alerts_js),
+    FILE_OF("data/warnings.js", data_warnings_js),
     FILE_OF("data/workloads.js", data_workloads_js),
     FILE_OF("dom.js", dom_js),
     FILE_OF("drops.html", drops_html),
@@ -536,6 +581,7 @@ static const struct cpages_file files[] = {
     FILE_OF("jobs.html", jobs_html),
     FILE_OF("login.html", login_html),
     FILE_OF("login.js", login_js),
+    FILE_OF("matrix.html", matrix_html),
     FILE_OF("metrics.html", metrics_html),
     FILE_OF("path.html", path_html),
     FILE_OF("port.html", port_html),
@@ -551,6 +597,7 @@ static const struct cpages_file files[] = {
     FILE_OF("topology.html", topology_html),
     FILE_OF("views/applications.js", views_applications_js),
     FILE_OF("views/audit.js", views_audit_js),
+    FILE_OF("views/capacity.js", views_capacity_js),
     FILE_OF("views/devices.js", views_devices_js),
     FILE_OF("views/drops.js", views_drops_js),
     FILE_OF("views/ecmp.js", views_ecmp_js),
@@ -561,6 +608,7 @@ static const struct cpages_file files[] = {
     FILE_OF("views/incidents.js", views_incidents_js),
     FILE_OF("views/job.js", views_job_js),
     FILE_OF("views/jobs.js", views_jobs_js),
+    FILE_OF("views/matrix.js", views_matrix_js),
     FILE_OF("views/metrics.js", views_metrics_js),
     FILE_OF("views/overview.js", views_overview_js),
     FILE_OF("views/path.js", views_path_js),

@@ -8,14 +8,59 @@ package import JSON
 /// PFC frames per second.
 package typealias PauseRates = [SwitchPort: (sent: Double?, received: Double?)]
 
+package struct JobSelection: Sendable {
+    let page: ListPage
+    /// Whether jobs are ordered by status.
+    package var isRanked = false
+    /// Whether addresses and hosts are omitted.
+    package var isBrief = false
+    /// Unless they are ranked, the jobs with exactly this ID, host or address come first.
+    package var preferredText: String?
+    /// Only the jobs with a NIC at such a port; nil for all.
+    package var includesPort: (@Sendable (SwitchPort) -> Bool)?
+
+    package init(page: ListPage = ListPage()) { self.page = page }
+}
+
 extension JobReport {
     package var survey: FabricSurvey { environment.report.survey }
 
-    package var json: JSONValue {
+    package func json(_ selection: JobSelection) -> JSONValue {
         let suspects = suspects
+        var matching = jobs.filter { isSelected($0, by: selection) }
+        if let text = selection.preferredText?.lowercased() {
+            func isExact(_ job: GPUJob) -> Bool { searchedTexts(of: job).contains { $0.lowercased() == text } }
+            matching = matching.filter(isExact) + matching.filter { !isExact($0) }
+        }
+        var statuses = JSONObject()
+        var ranked: [GPUJob] = []
+        for status in GPUJob.Status.allCases {
+            let found = matching.filter { $0.status == status }
+            statuses.set(status.rawValue, .count(found.count))
+            ranked += found.ordered { $0.id < $1.id }
+        }
+        let listed = selection.page.part(of: selection.isRanked ? ranked : matching).map { job -> JSONValue in
+            let summary = summary(of: job, suspects)
+            return .object(selection.isBrief ? summary.without("addresses").without("hosts") : summary)
+        }
         var object = coverage
-        object.set("jobs", .array(jobs.map { .object(summary(of: $0, suspects)) }))
+        object.set("count", .count(matching.count))
+        object.set("statuses", .object(statuses))
+        object.set("jobs", .array(listed))
         return .object(object)
+    }
+
+    private func isSelected(_ job: GPUJob, by selection: JobSelection) -> Bool {
+        if let includesPort = selection.includesPort, !job.nics.flatMap(\.ports).contains(where: includesPort) {
+            return false
+        }
+        return selection.page.matches(searchedTexts(of: job))
+    }
+
+    private func searchedTexts(of job: GPUJob) -> [String] {
+        let hosts = job.hosts.map(name(ofHost:))
+        let addresses = job.nics.map(\.address.description)
+        return [job.id, job.status.rawValue] + hosts + addresses
     }
 
     package func json(of job: GPUJob, pauses: PauseRates) -> JSONValue {
@@ -99,6 +144,7 @@ extension JobReport {
             "id": .string(job.id), "name": .string(job.id), "source": .string(job.isWorkload ? "workload" : "inferred"),
             "addresses": .array(job.nics.map { .string($0.address.description) }),
             "hosts": .array(job.hosts.map(name(ofHost:)).ordered().map(JSONValue.string)),
+            "addressCount": .count(job.nics.count), "hostCount": .count(job.hosts.count),
             "bitsPerSecond": .rounded(traffic.bitsPerSecond),
             "stepSeconds": .rounded(job.stepSeconds), "ecnPercent": .rounded(traffic.ecnPercent),
             "status": .string(job.status.rawValue),

@@ -95,14 +95,18 @@ private struct DefinitionResource: Sendable {
     var onlyOne: [Route] { [get(named: false), put(.put, named: false), put(.post, named: false), delete(named: false)] }
 
     private func get(named: Bool) -> Route {
-        route(.get, named: named, summary: "Get the \(kind.noun)", details: kind.details, answer: .json(schema: kind.schema)) {
-            request in
+        route(
+            .get, named: named, summary: "Get the \(kind.noun)", details: kind.details,
+            queryParameters: kind == .topology ? TopologyPage.parameters : [], answer: .json(schema: kind.schema)
+        ) { request in
             let set = await service.current,
                 name = kind == .neighbor ? set.neighborName(request.parameter("name")) : request.parameter("name")
             guard let definition = set.json(of: kind, name: name) else {
                 throw HTTPProblem.notFound("\(kind.noun) not found; see \(kind.path)/json")
             }
-            return json(await withState(definition, name: name, in: set))
+            let shown = await withState(definition, name: name, in: set)
+            guard kind == .topology, let page = try TopologyPage(of: shown, request) else { return json(shown) }
+            return json(.object(page.document)).counting(page.count)
         }
     }
 

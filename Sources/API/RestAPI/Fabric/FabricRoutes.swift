@@ -27,7 +27,7 @@ package struct FabricRoutes: Sendable {
         return [
             routes.discovered, routes.adopt, routes.problems, routes.links, routes.ecmp, routes.drops, routes.path,
         ]
-            + routes.inventory + [routes.roles, routes.link, routes.ports]
+            + routes.inventory + [routes.roles, routes.link, routes.ports, routes.map]
     }
 
     func response(_ value: JSONValue) -> HTTPResponse { .json(indent: context.indent) { $0.value(value) } }

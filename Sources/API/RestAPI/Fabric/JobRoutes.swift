@@ -1,9 +1,12 @@
 // Routes for GPU jobs.
 
+internal import Bytes
 internal import GPUJobs
 package import HTTPRouter
 internal import JSON
+internal import Labels
 package import Monitors
+internal import NetworkModel
 internal import QueryDistribution
 internal import ShardEngine
 internal import Transport
@@ -16,6 +19,11 @@ package enum JobRoutes {
             example: "-2m"),
         Route.Parameter("to", "End; by default now.", example: "-1s"),
     ]
+    private static let selection =
+        [
+            Route.Parameter("ranked", "true lists stalled and slowed jobs first.", example: "true"),
+            Route.Parameter("brief", "true omits `addresses` and `hosts`.", example: "true"), .label,
+        ] + Route.Parameter.paging(searching: "the ID, the status, a host or an address of a job")
 
     package static func routes(_ context: APIContext, _ monitor: GPUJobMonitor) -> [Route] {
         let list = Route(
@@ -23,10 +31,18 @@ package enum JobRoutes {
             details:
                 "Weir extension. The workloads and inferred groups of NICs that exchange RDMA, with their rate, "
                 + "training step, ECN marks and `status`: `running`, `slowed`, `stalled`, `ended`, or `unknown` while "
-                + "evidence is missing.",
-            queryParameters: interval, answer: FabricRoutes.object, problems: HistoryRoutes.problems
+                + "evidence is missing. `count` and `statuses` count the jobs on all pages.",
+            queryParameters: interval + selection, answer: FabricRoutes.object, problems: HistoryRoutes.problems
         ) { request in
-            let json = try await report(request, context, monitor).json
+            // An IPv6 address has many spellings.
+            let search = request.text("search").map { IPAddress($0)?.description ?? $0 }
+            var selection = JobSelection(page: ListPage(search: search ?? "", positions: try request.page().positions))
+            selection.preferredText = search
+            selection.isRanked = try request.isSet("ranked")
+            selection.isBrief = try request.isSet("brief")
+            let scope = try await context.labelScope(of: request)
+            if !scope.isEverything { selection.includesPort = { scope.contains($0.agent, port: $0.ifIndex) } }
+            let json = try await report(request, context, monitor).json(selection)
             return .json(indent: context.indent) { $0.value(json) }
         }
         let one = Route(

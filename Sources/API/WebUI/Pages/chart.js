@@ -287,7 +287,7 @@ export class TimeChart {
 
 /** Over more than a day, the time of day alone is ambiguous. */
 const tickTime = (time, window) => window <= 86_400_000 ? clockTime(time)
-  : new Date(time).toLocaleString('en-GB', {month: 'short', day: 'numeric', hour: '2-digit', minute: '2-digit'});
+  : new Date(time).toLocaleString('en-GB', {month: 'short', day: 'numeric', ...window < 10 * 86_400_000 && {hour: '2-digit', minute: '2-digit'}});
 
 /** Each series as `{kind, colour, low, high}`: areas stand on the sum of those before them. */
 function stacked(series, length) {

@@ -2,10 +2,12 @@
 
 import {make, setText} from './dom.js';
 import {base, listeners, curl, loginAddress, request, session} from './server.js';
+import {withScope} from './data/scope.js';
 import {attackBanner} from './components/attack-banner.js';
 import {copyButton} from './components/clipboard.js';
 import {pageMenu, taskMenu} from './components/navigation.js';
 import {applyPermissions} from './components/permissions.js';
+import {scopeSelector} from './components/scope-selector.js';
 import {searchField} from './components/search-field.js';
 import {timeControl} from './components/time-control.js';
 
@@ -15,9 +17,9 @@ const warnings = make('div', {id: 'warnings', role: 'alert'});
 const partial = make('p', {class: 'notice', role: 'status', hidden: true});
 
 const header = make('header', {class: 'site'},
-  make('a', {class: 'brand', href: new URL('html/index.html', base).href},
+  make('a', {class: 'brand', href: new URL(withScope('html/index.html'), base).href},
     make('img', {src: new URL('html/icon.svg', base).href, alt: '', width: 20, height: 20}), 'Weir'),
-  taskMenu, searchField(), health, account);
+  taskMenu, scopeSelector(), searchField(), health, account);
 const views = make('button', {type: 'button', id: 'saved-views', class: 'end', onclick: async () => (await import('./components/saved-views.js')).showViews()}, 'Saved');
 const toolbar = make('div', {class: 'toolbar'}, pageMenu, views, 'timed' in document.body.dataset && timeControl());
 

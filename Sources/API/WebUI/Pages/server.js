@@ -1,5 +1,8 @@
 // The REST API as the pages use it: relative to the folder above the page, so that any path prefix in front of it works.
 
+import {scopedRequest} from './data/scope.js';
+import {recordWarnings} from './data/warnings.js';
+
 /** Where the server's paths begin: pages lie in one folder below it (html/ or api/). */
 export const base = new URL('..', location.href);
 
@@ -49,11 +52,11 @@ export async function request(path, options) {
 }
 
 /** An answer's JSON, or null for an answer without content. `path` has no leading slash. `onHeaders` gets the response headers. */
-export async function ask(path, {method = 'GET', body, signal, patience = patienceMilliseconds, onHeaders} = {}) {
+export async function ask(path, {method = 'GET', body, signal, patience = patienceMilliseconds, onHeaders, isUnscoped} = {}) {
   const limit = AbortSignal.timeout(patience);
   let response, text;
   try {
-    response = await request(path, {
+    response = await request(isUnscoped ? path : scopedRequest(path), {
       method, body: body === undefined ? undefined : JSON.stringify(body),
       headers: body === undefined ? {} : {'content-type': 'application/json'},
       signal: signal ? AbortSignal.any([signal, limit]) : limit,
@@ -69,6 +72,7 @@ export async function ask(path, {method = 'GET', body, signal, patience = patien
   const isRecorded = /^(history\/|fabric\/(drops|path|host)\/)/.test(path);
   listeners.answer({shards: isRecorded ? null : response.headers.get('weir-shards'), warming: Number(response.headers.get('weir-warming'))});
   onHeaders?.(response.headers);
+  if (signal) recordWarnings(signal, response.headers);
   if (!response.ok) throw new ServerError(response.status, refusal(text, response.status));
   try {
     return response.status === 204 ? null : JSON.parse(text);
@@ -91,7 +95,7 @@ export function curl(path, {method = 'GET', body} = {}) {
   const parts = ['curl'];
   if (method !== 'GET') parts.push('-X', method);
   if (body !== undefined) parts.push('-d', quoted(typeof body === 'string' ? body : JSON.stringify(body)));
-  parts.push(quoted(new URL(path, base).href));
+  parts.push(quoted(new URL(scopedRequest(path), base).href));
   return parts.join(' ');
 }
 

@@ -3,7 +3,8 @@
 
 import { duration, plain } from '../format.js';
 import { get } from '../data/api.js';
-import { filterText, listText, parseFilter, scopeFilter } from '../data/form-text.js';
+import { filterText, listText, parseFilter } from '../data/form-text.js';
+import { scope as pageScope } from '../data/scope.js';
 import { pageURL } from '../data/urls.js';
 import { viewPresets } from '../data/view-alerts.js';
 import { change } from './actions.js';
@@ -188,7 +189,7 @@ export function showAlerts() {
     field.select();
   };
   byId('new-alert').onclick = async () => {
-    await open({ timeout: resolveAfter, filter: scopeFilter() });
+    await open({ timeout: resolveAfter, filter: pageScope });
     select(fields.addsDestination.checked ? fields.url : fields.value);
   };
   form.ariaBusy = 'true';

@@ -5,7 +5,7 @@ import { name } from '../dom.js';
 import { counted, scaled } from '../format.js';
 import { addressText, isIP } from '../data/addresses.js';
 import { shortKey } from '../data/flow-language.js';
-import { isGroupable, symbolOf, unknownShareMin } from '../data/flows.js';
+import { isGroupable, symbolOf, topFlows, totalPoints, unknownShareMin } from '../data/flows.js';
 import { groupedAddresses, hostOf, hostText, loadHosts, namesOf, pathEnd } from '../data/hosts.js';
 import { loadNames } from '../data/names.js';
 import { range } from '../data/time-range.js';
@@ -50,6 +50,39 @@ const fallbackReasons = {
 /** In a live range, a flow matters if it is large now or has been large. @param {Flow} flow */
 const sizeOf = (flow) => Math.max(flow.mean ?? 0, range.isLive && flow.latest || 0);
 
+/**
+ * Why the rates are not those of each packet once; empty if they are, or if the user chose so.
+ * @param {FlowResult} result
+ */
+export function aggregationNote(
+  { query, flows, otherMean, fallback, isLowerBound, unknownShare = 0, truncated, meanRange },
+) {
+  const format = (/** @type {number} */ rate) => scaled(rate, symbolOf(query));
+  if (flows.length === 0) return '';
+  if (fallback) return `Each flow is measured at its busiest port, because ${fallbackReasons[fallback]}.`;
+  if (meanRange) {
+    const [low, high] = meanRange.map((bound) => format(bound));
+    return `Some packets may count twice, as after NAT. The mean total is between ${low} and ${high}.`;
+  }
+  if (!isLowerBound || unknownShare < unknownShareMin) return '';
+  const total = flows.reduce((sum, flow) => sum + (flow.mean ?? 0), otherMean);
+  const bounds = truncated || unknownShare > boundedShareMax
+    ? `at least ${format(total)}`
+    : `between ${format(total)} and ${format(total / (1 - unknownShare))}`;
+  return `Rates are lower bounds: ${
+    Math.round(100 * unknownShare)
+  } % of the traffic was at ports that may be edge or transit ports. The mean total is ${bounds}.`;
+}
+
+/**
+ * The total of the same query at another time.
+ * @param {FlowResult} result @returns {import('./range-chart.js').Loader}
+ */
+const totalLoader = ({ query, mode }) => async (interval, signal) => {
+  const timeline = await topFlows({ ...query, mode, ...interval, count: 1 }, signal);
+  return { timeline, points: totalPoints(timeline) };
+};
+
 export class FlowPanel {
   #options;
   #chart;
@@ -86,7 +119,7 @@ export class FlowPanel {
       this.#chart?.show(result, [...this.#series(result, keys), ...overlays], {
         flows: { ...result.query, mode: result.mode },
         ...this.#options.subject,
-      });
+      }, result.isRecorded && result.other ? totalLoader(result) : undefined);
       return flows;
     };
     // The first chart does not wait for names.
@@ -103,28 +136,7 @@ export class FlowPanel {
     const recording = result.isRecorded
       ? caveats(result)
       : 'The history is disabled, so counting began when this page was opened.';
-    render(this.#note, [this.#aggregationNote(result), recording].filter(Boolean).join(' '));
-  }
-
-  /**
-   * Why the rates are not those of each packet once; empty if they are, or if the user chose so.
-   * @param {FlowResult} result
-   */
-  #aggregationNote({ flows, otherMean, fallback, isLowerBound, unknownShare = 0, truncated, meanRange }) {
-    if (flows.length === 0) return '';
-    if (fallback) return `Each flow is measured at its busiest port, because ${fallbackReasons[fallback]}.`;
-    if (meanRange) {
-      const [low, high] = meanRange.map((bound) => this.format(bound));
-      return `Some packets may count twice, as after NAT. The mean total is between ${low} and ${high}.`;
-    }
-    if (!isLowerBound || unknownShare < unknownShareMin) return '';
-    const total = flows.reduce((sum, flow) => sum + (flow.mean ?? 0), otherMean);
-    const bounds = truncated || unknownShare > boundedShareMax
-      ? `at least ${this.format(total)}`
-      : `between ${this.format(total)} and ${this.format(total / (1 - unknownShare))}`;
-    return `Rates are lower bounds: ${
-      Math.round(100 * unknownShare)
-    } % of the traffic was at ports that may be edge or transit ports. The mean total is ${bounds}.`;
+    render(this.#note, [aggregationNote(result), recording].filter(Boolean).join(' '));
   }
 
   /** The CSS class with the colour of a flow. @param {Flow} flow */

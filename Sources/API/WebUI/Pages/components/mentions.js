@@ -62,7 +62,7 @@ export function hostLink(address, others) {
 
 /** @param {string | undefined} status of a port or link */
 export const statusBadge = (status = 'unknown') =>
-  badge(status, status === 'up' ? 'good' : /down/i.test(status) ? 'bad' : '');
+  badge(status, status === 'up' ? 'good' : /down/i.test(status) ? 'bad' : status === 'degraded' ? 'warn' : '');
 
 /** A value as engineers know it: `tcp` for 6, and `443 https`. @param {string} key @param {string} value */
 export function valueText(key, value) {

@@ -2,7 +2,8 @@
 // Mutes for a scope and a time, which need no incident.
 
 import { dateTime } from '../format.js';
-import { filterText, listText, parseFilter, parseList, scopeFilter } from '../data/form-text.js';
+import { filterText, listText, parseFilter, parseList } from '../data/form-text.js';
+import { scope as pageScope } from '../data/scope.js';
 import { sentenceColumn, viewColumn, wide } from './columns.js';
 import { addDefinition, definitionSection, suggestLabels } from './definition-editor.js';
 import { badge, button, byId, formById, render } from './elements.js';
@@ -91,6 +92,6 @@ export function showMutes() {
     Object.entries(lengths).map(([title, length]) => button(title, () => setLength(length))),
   );
   render(byId('time-zone'), `Time zone: ${Intl.DateTimeFormat().resolvedOptions().timeZone}`);
-  byId('new-mute').onclick = () => open({ filter: scopeFilter(), end: Date.now() + hour });
-  byId('mute-tonight').onclick = () => open({ filter: scopeFilter(), ...tonight() });
+  byId('new-mute').onclick = () => open({ filter: pageScope, end: Date.now() + hour });
+  byId('mute-tonight').onclick = () => open({ filter: pageScope, ...tonight() });
 }

@@ -13,10 +13,14 @@ import { element, render } from './elements.js';
 const tasks = [
   { title: 'Overview', pages: { index: 'Overview' } },
   { title: 'Incidents', pages: { incidents: 'Incidents' }, details: ['incident'] },
-  { title: 'Traffic', pages: { flows: 'Flows', path: 'Path', metrics: 'Metrics' }, details: ['host'] },
+  {
+    title: 'Traffic',
+    pages: { flows: 'Flows', matrix: 'Matrix', path: 'Path', metrics: 'Metrics' },
+    details: ['host'],
+  },
   {
     title: 'Fabric',
-    pages: { topology: 'Topology', agents: 'Devices', ecmp: 'ECMP', drops: 'Drops' },
+    pages: { topology: 'Topology', agents: 'Devices', ecmp: 'ECMP', drops: 'Drops', capacity: 'Capacity' },
     details: ['switch', 'port'],
   },
   { title: 'Jobs', pages: { jobs: 'Jobs' }, details: ['job'] },

@@ -7,11 +7,13 @@ import { TimeChart } from '../chart.js';
 import { count, dateTime, duration } from '../format.js';
 import { isRate } from '../data/flows.js';
 import { bandsWithin, onBands } from '../data/incidents.js';
+import { withAppliedScope } from '../data/scope.js';
 import { range } from '../data/time-range.js';
 import { parameter } from '../data/urls.js';
 import { alertURL } from '../data/view-alerts.js';
 import { button, element, render } from './elements.js';
 import { explain } from './explanation.js';
+import { PreviousPeriod } from './previous-period.js';
 
 /** @typedef {import('../data/history.js').Timeline} Timeline */
 /**
@@ -19,6 +21,7 @@ import { explain } from './explanation.js';
  *   boolean}} Series
  */
 /** @typedef {import('../data/view-alerts.js').Subject} Subject */
+/** @typedef {import('./previous-period.js').Loader} Loader */
 
 /** Less loss is within the sampling error. */
 const lostShareMin = 0.01;
@@ -26,15 +29,16 @@ const lostShareMin = 0.01;
 export class RangeChart {
   #chart;
   #place;
-  #tools = element('div', { class: 'chart-tools' });
+  #tools = element('span');
   /** @type {(() => void) | undefined} */
   #redraw;
+  #previous = new PreviousPeriod(() => this.#redraw?.());
 
   /** @param {HTMLElement} place @param {string} label @param {(value: number) => string} format */
   constructor(place, label, format) {
     this.#place = place;
     this.#chart = new TimeChart(place, /** @type {any} */ ({ label, format, time: dateTime, onZoom: this.#select }));
-    place.append(this.#tools);
+    place.append(element('div', { class: 'chart-tools' }, this.#previous.control, this.#tools));
   }
 
   /** @param {import('../data/time-range.js').Interval} interval */
@@ -43,12 +47,24 @@ export class RangeChart {
     write({ explain: this.#place.id }, { explain: '' });
   };
 
-  /** @param {Timeline} timeline @param {Series[]} series @param {Subject} [subject] what to explain and to alert on */
-  show({ from, to, step, times, gaps }, series, subject = {}) {
+  /**
+   * @param {Timeline} timeline @param {Series[]} series @param {Subject} [subject] what to explain and to alert on
+   * @param {Loader} [loader] offers the previous period as an overlay
+   */
+  show({ from, to, step, times, gaps }, series, subject = {}, loader = undefined) {
     // By now the page has set the scope.
     if (!this.#redraw) onBands(() => this.#redraw?.());
     this.#chart.gap = 3 * step;
-    this.#redraw = () => this.#chart.show({ times, series, gaps, start: from, end: to, events: bandsWithin(from, to) });
+    this.#previous.follow({ from, to }, JSON.stringify(subject), loader);
+    this.#redraw = () =>
+      this.#chart.show({
+        times,
+        series: [...series, ...this.#previous.series(times)],
+        gaps,
+        start: from,
+        end: to,
+        events: bandsWithin(from, to),
+      });
     this.#redraw();
     const flows = subject.flows && isRate(subject.flows) ? subject.flows : undefined, url = alertURL(subject, series);
     if (flows && parameter('explain') === this.#place.id) explain(this.#place, flows);
@@ -58,7 +74,7 @@ export class RangeChart {
         this.#select(range.interval);
         explain(this.#place, flows);
       }, { class: 'link', title: 'Compare this range with the time before. To explain a spike, drag across it.' }),
-      url && element('a', { href: url, 'data-needs': 'write' }, 'Alert on this'),
+      url && element('a', { href: withAppliedScope(url), 'data-needs': 'write' }, 'Alert on this'),
     );
   }
 }

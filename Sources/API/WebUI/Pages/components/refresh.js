@@ -3,12 +3,13 @@
 
 import { Poll, ServerError } from '../server.js';
 import { range } from '../data/time-range.js';
-import { element, render } from './elements.js';
+import { warningsOf } from '../data/warnings.js';
+import { element, render, sentence } from './elements.js';
 
 /** A slow query waits this many times its duration, so that an open page takes a bounded share of the server's time. */
 const restFactor = 5;
 /** Unit: milliseconds. */
-const never = 2 ** 31 - 1, retryInterval = 3_000;
+const never = 2 ** 31 - 1, retryMin = 3_000, retryMax = 15_000;
 
 /** @param {ServerError} error */
 const failureText = ({ status, message }) =>
@@ -27,6 +28,7 @@ export function refresh(place, task, { interval = 3_000, isTimed = true } = {}) 
   // Below a long table, nobody would see it.
   if (heading) heading.after(failure);
   else place.prepend(failure);
+  const warnings = element('div', { class: 'accuracy', role: 'status' });
   place.ariaBusy = 'true';
   const poll = new Poll(interval, async (/** @type {AbortSignal} */ signal) => {
     const started = performance.now();
@@ -46,7 +48,10 @@ export function refresh(place, task, { interval = 3_000, isTimed = true } = {}) 
     place.ariaBusy = 'false';
     place.classList.toggle('outdated', message !== '');
     render(failure, message || null);
-    if (message) return Math.max(interval, retryInterval);
+    render(warnings, warningsOf(signal).map((text) => element('p', {}, 'Warning: ', sentence(text))));
+    if (!warnings.hasChildNodes()) warnings.remove();
+    else if (!warnings.isConnected) failure.after(warnings);
+    if (message) return Math.min(Math.max(interval, retryMin), retryMax);
     if (isTimed && !range.isOpen) return never;
     return Math.max(interval, restFactor * (performance.now() - started), isTimed ? range.length / 300 : 0);
   });

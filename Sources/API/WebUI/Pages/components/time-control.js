@@ -5,7 +5,16 @@ import { clockTime, dateTime, duration } from '../format.js';
 import { range, serverTime } from '../data/time-range.js';
 import { button, element, render } from './elements.js';
 
-const lengths = Object.entries({ '5 min': 300, '15 min': 900, '1 h': 3_600, '6 h': 21_600, '24 h': 86_400 });
+const lengths = Object.entries({
+  '5 min': 300,
+  '15 min': 900,
+  '1 h': 3_600,
+  '6 h': 21_600,
+  '24 h': 86_400,
+  '7 d': 604_800,
+  '30 d': 2_592_000,
+  '1 y': 31_536_000,
+});
 
 /** In the format of a `datetime-local` field. @param {number} time */
 const localText = (time) => new Date(time - 60_000 * new Date(time).getTimezoneOffset()).toISOString().slice(0, 19);

@@ -6,7 +6,7 @@ import { ask, ServerError } from '../server.js';
 /** @typedef {Record<string, string | number | boolean | string[] | undefined>} Parameters */
 /**
  * @typedef {{method?: string, body?: unknown, signal?: AbortSignal, patience?: number, onHeaders?: (headers: Headers)
- *   => void}} Options
+ *   => void, isUnscoped?: boolean}} Options
  */
 
 /** @type {(path: string, options?: Options) => Promise<any>} */
@@ -28,11 +28,18 @@ export function withQuery(path, parameters) {
 const scanTimeout = 90_000;
 
 /** @param {string} path @param {Parameters} [parameters] @param {AbortSignal} [signal] */
-export const get = (path, parameters = {}, signal = undefined) =>
+export const get = (path, parameters = {}, signal = undefined, isUnscoped = false) =>
   send(withQuery(path, parameters), {
     signal,
+    isUnscoped,
     patience: /^(history|fabric|jobs?)\//.test(path) ? scanTimeout : undefined,
   });
+
+/**
+ * For what must be found outside the scope too.
+ * @param {string} path @param {Parameters} [parameters] @param {AbortSignal} [signal]
+ */
+export const getUnscoped = (path, parameters = {}, signal = undefined) => get(path, parameters, signal, true);
 
 /**
  * One page of an object that is keyed by name, and the number of its members on all pages.

@@ -12,7 +12,7 @@ import { range, setServerTime } from './time-range.js';
  *   device. A LAG without a name has a `label`.
  */
 /**
- * @typedef {Location & {status?: string, server?: boolean, members?: Location[], inUtilization?: number | null,
+ * @typedef {Location & {status?: string, server?: boolean, members?: End[], inUtilization?: number | null,
  *   outUtilization?: number | null}} End
  */
 /** @typedef {{name: string, ends: End[]}} Link An end that no agent monitors is missing. */
@@ -79,6 +79,12 @@ export async function linksAround(ports, signal, agents = []) {
 }
 
 /**
+ * The far end of a link, or a member of a group, may be outside the scope.
+ * @param {string} agents @param {string[]} metrics @param {AbortSignal} signal
+ */
+const unscopedMeans = (agents, metrics, signal) => portMeans(agents, metrics, signal, undefined, true);
+
+/**
  * Like `portMeans`, for single ports. The history selects one ifIndex of many agents at a time.
  * @param {Location[]} ports @param {string[]} metrics @param {AbortSignal} signal
  */
@@ -87,7 +93,7 @@ async function meansAt(ports, metrics, signal) {
   for (const [ifindex, group] of Map.groupBy(ports, (port) => port.ifindex)) {
     const agents = [...new Set(group.map((port) => port.agent))].join(';');
     const names = metrics.map((metric) => `${ifindex}.${metric}`);
-    for (const [key, { means }] of await portMeans(agents, names, signal)) {
+    for (const [key, { means }] of await unscopedMeans(agents, names, signal)) {
       const entries = Object.entries(means).map(([name, mean]) => [name.replace(`${ifindex}.`, ''), mean]);
       found.set(key, { means: Object.fromEntries(entries) });
     }
@@ -99,6 +105,9 @@ async function meansAt(ports, metrics, signal) {
 export const peersOf = (all) =>
   new Map(all.flatMap(({ ends }) => ends.map((end, index) => [keyOf(end), ends[1 - index]])));
 
+/** @param {number | null | undefined} up the share of the time */
+const recordedStatus = (up) => !isNumber(up) ? 'unknown' : up === 1 ? 'up' : 'down';
+
 /**
  * Links with their state in the time range.
  * @param {Link[]} all @param {boolean} isPart whether the fabric has many more @param {AbortSignal} signal
@@ -108,7 +117,7 @@ export async function linksInRange(all, isPart, signal) {
   if (range.isLive) return all;
   const metrics = ['ifoperstatus', 'ifinutilization', 'ifoututilization'];
   const ends = all.flatMap((link) => link.ends).flatMap((end) => end.members ?? [end]);
-  const ports = await (isPart ? meansAt(ends, metrics, signal) : portMeans('ALL', metrics, signal));
+  const ports = await (isPart ? meansAt(ends, metrics, signal) : unscopedMeans('ALL', metrics, signal));
   return all.map(({ name, ends }) => ({
     name,
     ends: ends.map((end) => {
@@ -123,7 +132,11 @@ export async function linksInRange(all, isPart, signal) {
         );
       return {
         ...end,
-        status: !isNumber(up) ? 'unknown' : up === 1 ? 'up' : 'down',
+        members: end.members?.map((member) => ({
+          ...member,
+          status: recordedStatus(ports.get(keyOf(member))?.means.ifoperstatus),
+        })),
+        status: recordedStatus(up),
         inUtilization: ifinutilization,
         outUtilization: ifoututilization,
       };
@@ -135,6 +148,13 @@ export async function linksInRange(all, isPart, signal) {
 export function statusOf({ ends }) {
   const statuses = ends.map((end) => end.status).filter(Boolean);
   return ['disabled', 'down', 'unknown', 'up'].find((status) => statuses.includes(status)) ?? 'unknown';
+}
+
+/** Like `statusOf`, but `degraded` for a LAG that is up without some of its members. @param {Link} link */
+export function conditionOf(link) {
+  const members = link.ends.flatMap((end) => end.members ?? []);
+  const lacksMember = members.some(({ status }) => status === 'down' || status === 'disabled');
+  return statusOf(link) === 'up' && lacksMember ? 'degraded' : statusOf(link);
 }
 
 /** Of the busier direction, in percent. @param {Link} link */
@@ -177,7 +197,7 @@ async function groupsInRange(groups, signal) {
   if (range.isLive) return loadHostsOf(groups.flatMap((group) => group.flows ?? [])).then(() => groups);
   if (groups.length === 0) return groups;
   const agents = [...new Set(groups.map((group) => group.agent))];
-  const ports = await portMeans(agents.join(';'), ['ifoututilization'], signal);
+  const ports = await unscopedMeans(agents.join(';'), ['ifoututilization'], signal);
   return groups.map((group) => {
     const members = group.members.map((member) => ({
       ...member,

@@ -13,14 +13,14 @@ import {
   translated,
   unitOf,
 } from './flow-language.js';
-import { historyPath, queryHistory } from './history.js';
+import { historyPath, queryHistory, representativeSteps } from './history.js';
 import { liveFlows } from './live-flows.js';
 import { range as timeRange } from './time-range.js';
 
 /** @typedef {import('./history.js').Points} Points */
 /**
  * @typedef {{keys: string[], agents?: string, filter?: string, unit?: string, mode?: string, dropped?: boolean, count?:
- *   number, byHost?: boolean}} FlowQuery
+ *   number, byHost?: boolean, hasOneStep?: boolean, from?: number, to?: number}} FlowQuery
  */
 /**
  * @typedef {object} Flow
@@ -106,6 +106,9 @@ const request = (query) => [`flows/${segment(query.agents ?? 'ALL')}`, {
   aggMode: modeOf(query),
   n: query.count ?? 30,
   ...(timeRange.length >= summarizedLengthMin && { step: '' }),
+  // A live range is somewhat longer than its length.
+  ...(query.hasOneStep && { step: 2 * timeRange.length }),
+  ...(query.to && { from: query.from, to: query.to }),
 }];
 
 /** @param {FlowQuery} query */
@@ -164,9 +167,10 @@ async function aggregated(query, mode, signal, fallback) {
       signal,
     );
   const { scale } = unitOf(query.unit);
+  const isShown = representativeSteps(response);
   /** @param {Points} points */
   const scaled = (points) =>
-    points.slice(0, response.times.length).map((point) => point === null ? null : scale * point);
+    points.slice(0, isShown.length).map((point, index) => point !== null && isShown[index] ? scale * point : null);
   /** @param {any} flow @returns {Flow} */
   const converted = (flow) => {
     const points = scaled(flow.points), mean = isRate(query) || !recorded ? flow.rate : flow.total;
@@ -187,6 +191,10 @@ async function aggregated(query, mode, signal, fallback) {
   const meanRange = rangeIfTooHigh(response)?.map((bound) => scale * bound / response.recordedSeconds);
   const isUncounted = fallback ? fallback !== 'keys' : response.unknownShare >= unknownShareMin;
   const isLowerBound = isRate(query) && !meanRange && (isUncounted || response.lostShare >= unknownShareMin);
+  const flows = response.flows.map(converted);
+  const hasSilentAgent = response.agentGaps?.some((/** @type {{to: number}} */ gap) =>
+    gap.to >= response.to - latestLength
+  );
   return {
     ...response,
     query,
@@ -194,12 +202,22 @@ async function aggregated(query, mode, signal, fallback) {
     fallback,
     isLowerBound,
     meanRange,
-    flows: response.flows.map(converted),
+    flows: hasSilentAgent ? flows.map(withUnknownSilence) : flows,
     other,
     otherMean: scale * (response.other?.rate ?? 0),
     isRecorded: Boolean(recorded),
   };
 }
+
+/** Without its switch, a flow that has no recent samples may or may not have ended. @param {Flow} flow */
+export const withUnknownSilence = (flow) => ({ ...flow, latest: flow.latest || null });
+
+/** The sum of all flows in each step. @param {FlowResult} result @returns {Points} */
+export const totalPoints = ({ flows, other }) =>
+  other?.map((rest, index) => {
+    const known = [rest, ...flows.map((flow) => flow.points[index])].filter((point) => point !== null);
+    return known.length > 0 ? known.reduce((sum, point) => sum + point) : null;
+  }) ?? [];
 
 /** @param {any} response @returns {number[] | undefined} */
 function rangeIfTooHigh({ range, flows, other }) {

@@ -42,10 +42,3 @@ export const filterText = (filter = {}, prefix = '') =>
       [values].flat().map((value) => `${name.slice(prefix.length)}=${value}`)
     ),
   );
-
-/** The labels that the page's URL selects. @returns {Filter} */
-export function scopeFilter() {
-  const query = new URLSearchParams(location.search);
-  const names = [...query.keys()].filter((name) => name.startsWith('label.'));
-  return Object.fromEntries(names.map((name) => [name, query.getAll(name)]));
-}

@@ -15,7 +15,7 @@ import { range, setServerTime } from './time-range.js';
  * @property {number[]} times the middle of each step
  * @property {{from: number, to: number, missingShards: number, shards: number}[]} gaps
  * @property {number} [lostShare] the estimated share of the traffic that the samples lack
- * @property {{agent: string}[]} [agentGaps]
+ * @property {{agent: string, from: number, to: number}[]} [agentGaps]
  * @property {number} [oneIn]
  * @property {string[]} [basedOn]
  * @property {number} [resolution]
@@ -37,9 +37,11 @@ export const historyPath = (path, parameters = {}) =>
  * @param {string} path @param {Parameters} parameters @param {AbortSignal} signal
  * @returns {Promise<any>} a `Timeline` with the members of the response; null if the history is disabled
  */
-export async function queryHistory(path, parameters, signal) {
-  const isLive = range.isLive;
-  const response = isDisabled ? null : await unlessMissing(get(historyPath(path, parameters), {}, signal));
+export async function queryHistory(path, { isUnscoped, ...parameters }, signal) {
+  const isLive = range.isLive && !parameters.to;
+  const response = isDisabled
+    ? null
+    : await unlessMissing(get(historyPath(path, parameters), {}, signal, Boolean(isUnscoped)));
   isDisabled = response === null;
   if (!response) return null;
   const { from, to, step } = response;
@@ -48,6 +50,28 @@ export async function queryHistory(path, parameters, signal) {
   const length = Math.max(1, Math.round((to - from) / step));
   return { ...response, times: Array.from({ length }, (_, index) => Math.min(to, from + (index + 0.5) * step)) };
 }
+
+/**
+ * Whether each step was recorded for at least half of its time. The rate of a shorter part may be that of one burst.
+ * @param {Timeline} timeline
+ */
+export function representativeSteps({ from, step, times, gaps }) {
+  const outages = gaps.filter((gap) => gap.missingShards === gap.shards);
+  const steps = times.map((_, index) => {
+    const start = from + index * step;
+    const overlaps = outages.map((gap) => Math.max(0, Math.min(gap.to, start + step) - Math.max(gap.from, start)));
+    return overlaps.reduce((sum, overlap) => sum + overlap, 0) <= step / 2;
+  });
+  // A history that is shorter than a step has nothing better.
+  return steps.includes(true) ? steps : steps.map(() => true);
+}
+
+/**
+ * The points of a series at the times of another.
+ * @param {Timeline} timeline @param {Points} points @param {number[]} times
+ */
+export const pointsAt = ({ from, step }, points, times) =>
+  times.map((time) => points[Math.floor((time - from) / step)] ?? null);
 
 /**
  * @param {string} agents @param {string[]} metrics @param {Parameters} parameters @param {AbortSignal} signal
@@ -65,9 +89,12 @@ export const portKey = (agent, ifindex) => `${agent} ${ifindex}`;
  * @returns {Promise<Map<string, {agent: string, ifindex: string, port?: string, means: Record<string, number |
  *   null>}>>}
  */
-export async function portMeans(agents, metrics, signal, count = 10_000) {
+export async function portMeans(agents, metrics, signal, count = 10_000, isUnscoped = false) {
   const ports = new Map();
-  for (const series of (await portHistory(agents, metrics, { n: count, step: range.length }, signal))?.series ?? []) {
+  for (
+    const series
+      of (await portHistory(agents, metrics, { n: count, step: range.length, isUnscoped }, signal))?.series ?? []
+  ) {
     const key = portKey(series.agent, series.dataSource);
     if (!ports.has(key)) {
       ports.set(key, { agent: series.agent, ifindex: series.dataSource, port: series.ifname, means: {} });

@@ -13,7 +13,7 @@ import { range } from './time-range.js';
  * @typedef {GPUs & {id: string, source: string, status: string, reason?: string, addresses: string[], hosts: string[],
  *   problems: string[], bitsPerSecond: number | null, stepSeconds: number | null, baselineSeconds: number | null,
  *   ecnPercent: number | null, cnpPerSecond: number | null, nakSamples: number, samples: number, timestamps: boolean,
- *   lastSeen: number}} Job
+ *   lastSeen: number, addressCount: number, hostCount: number}} Job
  */
 /**
  * @typedef {{from: number, to: number, current: boolean, oneIn: number, truncated: boolean, gaps:
@@ -32,13 +32,17 @@ import { range } from './time-range.js';
  */
 
 /** Unit: milliseconds. */
-const defaultLength = 300_000, lifetime = 15_000;
+const defaultLength = 300_000;
+const foundMax = 20;
 
-/** The server has the default interval ready, and analyzes any other on request. @param {string} [id] of one job */
-export const jobsPath = (id) =>
+/**
+ * The server has the default interval ready, and analyzes any other on request.
+ * @param {string} [id] of one job @param {import('./api.js').Parameters} [selection] of the list
+ */
+export const jobsPath = (id, selection) =>
   withQuery(
     id ? `job/${segment(id)}/json` : 'jobs/json',
-    range.isLive && range.length === defaultLength ? {} : range.parameters,
+    range.isLive && range.length === defaultLength ? { ...selection } : { ...selection, ...range.parameters },
   );
 
 /** The location of such a problem or incident is the job's ID. @param {{kind: string}} problem */
@@ -50,20 +54,16 @@ export const pathProblems = (job) => job.problems.filter((id) => !isOfJob({ kind
 /** A stalled job takes no steps, whatever was last measured. @param {Job} job */
 export const stepOf = (job) => job.status === 'stalled' ? null : job.stepSeconds;
 
-/** @type {{time: number, jobs: Job[]} | null} */
-let directory = null;
-
 /**
  * The current jobs with this text in their ID, or with this host or address.
  * @param {string} text
  * @param {AbortSignal} signal
  */
 export async function findJobs(text, signal) {
-  if (!directory || performance.now() - directory.time > lifetime) {
-    directory = { jobs: (await lookUp('jobs/json', {}, signal))?.jobs ?? [], time: performance.now() };
-  }
+  /** @type {Job[]} */
+  const jobs = (await lookUp('jobs/json', { search: text, limit: foundMax }, signal))?.jobs ?? [];
   const wanted = text.toLowerCase(), address = addressText(text);
-  return directory.jobs.filter(({ id, hosts, addresses }) =>
+  return jobs.filter(({ id, hosts, addresses }) =>
     id.toLowerCase().includes(wanted) || hosts.some((host) => host.toLowerCase() === wanted) ||
     addresses.some((own) => addressText(own) === address)
   );

@@ -3,7 +3,7 @@
 
 import { segment, ServerError } from '../server.js';
 import { isIP } from './addresses.js';
-import { get } from './api.js';
+import { get, getUnscoped } from './api.js';
 
 const batchSize = 50, entriesMax = 2_000;
 
@@ -12,7 +12,7 @@ const batchSize = 50, entriesMax = 2_000;
  * @param {string} path @param {import('./api.js').Parameters} parameters @param {AbortSignal} [signal]
  */
 export const lookUp = (path, parameters, signal) =>
-  get(path, parameters, signal).catch((error) => {
+  getUnscoped(path, parameters, signal).catch((error) => {
     if (error instanceof ServerError) return null;
     throw error;
   });
@@ -62,7 +62,7 @@ const hostNames = new AddressCache(async (agents) =>
 /** @type {AddressCache<Map<string, string>>} */
 const portNames = new AddressCache(async (agents) => {
   const found = new Map(agents.map((agent) => [agent, new Map()]));
-  for (const [cell] of await get(`table/${segment(agents.join(';'))}/ifname/json`)) {
+  for (const [cell] of await getUnscoped(`table/${segment(agents.join(';'))}/ifname/json`)) {
     found.get(cell.agent)?.set(cell.dataSource, cell.metricValue);
   }
   return found;

@@ -5,7 +5,7 @@
 import { dateTime, natural } from '../format.js';
 import { segment } from '../server.js';
 import { addressText, isIP, isMAC, isPrefix } from './addresses.js';
-import { get } from './api.js';
+import { getUnscoped } from './api.js';
 import { narrowed } from './flow-language.js';
 import { addressesNamed, findHosts } from './hosts.js';
 import { findJobs } from './jobs.js';
@@ -26,7 +26,7 @@ const serverSourcesMax = 5;
 
 /** Exact matches first, with or without the domain. @param {string} text @param {AbortSignal} signal */
 async function matchingAgents(text, signal) {
-  const found = await get(
+  const found = await getUnscoped(
     'agents/json',
     { search: text.slice(0, 60), sort: 'relevance', limit: 4 * resultsMax },
     signal,
@@ -83,7 +83,9 @@ async function matchingPorts(selector, text, signal) {
   const path = `table/${segment(selector)}/sort:ifindex:${resultsMax},null:ifname,null:ifalias/json`;
   /** @type {any[][][]} */
   const tables = await Promise.all(
-    [{ ifname: spellings }, { ifname: partial }, { ifalias: partial }].map((filter) => get(path, filter, signal)),
+    [{ ifname: spellings }, { ifname: partial }, { ifalias: partial }].map((filter) =>
+      getUnscoped(path, filter, signal)
+    ),
   );
   await loadHostNames(tables.flat().map(([cell]) => cell.agent));
   return tables.flat().map(([{ agent, dataSource }, name, alias]) => ({

@@ -1,16 +1,17 @@
 // @ts-check
-// The URL of each page. Links retain the current time range unless they have their own.
+// The URL of each page. Links retain the scope, and the time range unless they have their own.
 
 import { base } from '../server.js';
 import { addressText } from './addresses.js';
 import { withQuery } from './api.js';
+import { withScope } from './scope.js';
 import { range } from './time-range.js';
 
 /** @typedef {{from?: string | number, to?: number}} Range */
 
 /** @param {string} page @param {import('./api.js').Parameters} [query] @param {Range} [times] */
 export const pageURL = (page, query = {}, times = range.query) =>
-  new URL(withQuery(`html/${page}.html`, { ...query, ...times }), base).href;
+  new URL(withScope(withQuery(`html/${page}.html`, { ...query, ...times })), base).href;
 
 /** Other data sources are those of a host ("2.1") or of a whole agent ("0"). @param {string | undefined} source */
 export const isPort = (source) => /^[1-9]\d*$/.test(source ?? '');

@@ -6,6 +6,7 @@ import { isIP } from './addresses.js';
 import { get } from './api.js';
 import { allOf, expandKey, loadTranslation, splitKeys, unitOf } from './flow-language.js';
 import { definitionOf, isRate, isWholeHostKey, modeOf, symbolOf } from './flows.js';
+import { scope as pageScope } from './scope.js';
 import { pageURL, parameter } from './urls.js';
 
 /**
@@ -105,14 +106,6 @@ async function selectedAgents() {
   return [...found, ...silent.map((address) => ({ address: address.toUpperCase() }))];
 }
 
-/** The scope of the page, as the filter of a threshold. @returns {Record<string, string[]>} */
-function labelFilter() {
-  const all = new URLSearchParams(location.search);
-  return Object.fromEntries(
-    [...all.keys()].filter((name) => name.startsWith('label.')).map((name) => [name, all.getAll(name)]),
-  );
-}
-
 /** @param {Record<string, string[]>} filter */
 const unlessEmpty = (filter) => Object.keys(filter).length > 0 ? filter : undefined;
 
@@ -131,7 +124,7 @@ function metricPreset(agents, place) {
     metrics,
     value: Number(parameter('above')) || undefined,
     unit: metricUnit(metrics[0]) || (/errors|discards/.test(metrics[0]) ? 'per second' : 'value'),
-    threshold: { aggMode, filter: unlessEmpty({ ...filter, ...labelFilter() }) },
+    threshold: { aggMode, filter: unlessEmpty({ ...filter, ...pageScope }) },
     note: aggMode
       ? `Fires when the ${aggMode} of ${names} over all data sources${place}${conditions} is above the threshold.`
       : `Fires when ${names} is above the threshold at any data source${place}${conditions}.`,
@@ -158,7 +151,7 @@ function totalQuery(query) {
  * @param {boolean} byFlow
  */
 async function flowRule(query, agents, byFlow) {
-  const labels = labelFilter(), isOneFlow = byFlow || query.keys.length === 0;
+  const labels = pageScope, isOneFlow = byFlow || query.keys.length === 0;
   const isSumOfSwitch = query.mode === 'sum' && agents.length === 1 && !unlessEmpty(labels);
   const isPerSwitch = query.mode === 'agent' || isSumOfSwitch;
   const mode = isPerSwitch || query.mode === 'ports' ? 'max' : query.mode;
@@ -221,7 +214,7 @@ async function flowPresets(agents, place) {
 export async function viewPresets() {
   if (!parameter('above')) return {};
   const agents = await selectedAgents();
-  const labels = Object.entries(labelFilter()).map(([name, values]) => ` with ${name}=${values.join(' or ')}`);
+  const labels = Object.entries(pageScope).map(([name, values]) => ` with ${name}=${values.join(' or ')}`);
   const names = agents.map((agent) => agent.name ?? agent.address).join(', ');
   const place = (names && ` of ${names}`) + labels.join(',');
   return parameter('metrics') ? { view: metricPreset(agents, place) } : await flowPresets(agents, place);

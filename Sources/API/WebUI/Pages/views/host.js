@@ -8,7 +8,7 @@ import { addressText, isIP, isMAC } from '../data/addresses.js';
 import { get, withQuery } from '../data/api.js';
 import { keyOf } from '../data/fabric.js';
 import { addressCondition } from '../data/flow-language.js';
-import { flowsPath, flowsThrough, topFlows } from '../data/flows.js';
+import { flowsPath, flowsThrough, topFlows, withUnknownSilence } from '../data/flows.js';
 import { hostOf, loadHosts, loadHostsOf, namesOf } from '../data/hosts.js';
 import { lastPortTowards } from '../data/neighbors.js';
 import { range } from '../data/time-range.js';
@@ -42,6 +42,22 @@ let observations = [];
 /** @param {Observation} row */
 const rowKey = (row) => `${keyOf(row.location)} ${row.mac} ${row.vlan}`;
 
+/** The server reports a silent switch only after it has missed two polls. Unit: milliseconds. */
+const suspectSilence = 20_000;
+
+/**
+ * The flows at the host's own switches, or at the others if those have stopped sending sFlow.
+ * @param {string[]} switches @param {import('../data/flows.js').FlowQuery} query @param {AbortSignal} signal
+ */
+async function flowsBehind(switches, query, signal) {
+  const result = await flowsThrough(switches, query, signal);
+  if (result.agentGaps?.length) return topFlows(query, signal);
+  if (!range.isLive || result.flows.every((flow) => flow.latest !== 0)) return result;
+  const agents = Object.values(await get('agents/json', { agent: switches }, signal));
+  const mayBeSilent = agents.some((agent) => agent.lastSeen >= suspectSilence);
+  return mayBeSilent ? { ...result, flows: result.flows.map(withUnknownSilence) } : result;
+}
+
 /**
  * @param {string} id
  * @param {string} label
@@ -61,7 +77,7 @@ function showFlows(id, label, query, ends) {
     // A packet of one NIC may also pass the switch of another.
     const hasOneNIC = new Set(observations.flatMap((row) => row.mac ?? [])).size <= 1;
     const result =
-      await (switches.length > 0 && hasOneNIC ? flowsThrough(switches, query, signal) : topFlows(query, signal));
+      await (switches.length > 0 && hasOneNIC ? flowsBehind(switches, query, signal) : topFlows(query, signal));
     const { keys, filter, mode, agents } = result.query;
     render(
       byId(`${id}-note`),

@@ -1,24 +1,30 @@
 // @ts-check
 // The GPU jobs of the time range, the stalled and slowed ones first.
 
-import { count, dateTime, natural, percent, scaled } from '../format.js';
+import { count, dateTime, percent, scaled } from '../format.js';
 import { showCurl } from '../frame.js';
-import { addressText } from '../data/addresses.js';
 import { get, unlessMissing } from '../data/api.js';
 import { currentProblems } from '../data/fabric.js';
 import { withIncidentSeverity } from '../data/incidents.js';
 import { jobsPath, pathProblems, stepOf } from '../data/jobs.js';
-import { jobURL, pageURL } from '../data/urls.js';
+import { hasScope } from '../data/scope.js';
+import { jobURL, pageURL, parameter } from '../data/urls.js';
 import { exported, numberColumn, table, viewColumn, wide } from '../components/columns.js';
 import { byId, element, notice, render, sentence } from '../components/elements.js';
 import { jobBadge, jobCaveats, statuses, stepText } from '../components/job-verdict.js';
+import { pager } from '../components/pager.js';
 import { problemTable } from '../components/problem-table.js';
 import { refresh } from '../components/refresh.js';
 import { textFilter } from '../components/text-filter.js';
 
 /** @typedef {import('../data/jobs.js').Job} Job */
 
-/** null without the history. @type {import('../data/jobs.js').Coverage & {jobs: Job[]} | null} */
+const pageSize = 100;
+
+/**
+ * null without the history.
+ * @type {import('../data/jobs.js').Coverage & {jobs: Job[], count: number, statuses?: Record<string, number>} | null}
+ */
 let report = null;
 /** @type {import('../data/fabric.js').Problem[]} */
 let problems = [];
@@ -27,7 +33,7 @@ function emptyState() {
   if (!report) {
     return notice('Jobs are not available.', 'They require the history, and in a cluster this release on every node.');
   }
-  if (report.jobs.length > 0) return notice('Nothing matches the filter.');
+  if (hasScope || parameter('find')) return notice('Nothing matches the filter or the scope.');
   return notice(
     'No GPU jobs were found in this time range.',
     'Weir finds jobs in the RoCEv2 or Ultra Ethernet packets that switches sample.',
@@ -58,7 +64,7 @@ const urgency = (/** @type {Job} */ job) => statuses.indexOf(job.status);
 const jobs = table(byId('jobs'), {
   label: 'Jobs',
   key: (job) => job.id,
-  limit: 25,
+  limit: pageSize,
   empty: emptyState,
   columns: [
     viewColumn('Job', (job) => job.id, (job) => element('a', { href: jobURL(job.id) }, sentence(job.id))),
@@ -72,8 +78,8 @@ const jobs = table(byId('jobs'), {
       (job) => report?.current && job.status !== 'ended' ? pathProblems(job).length : null,
       count,
     ),
-    wide(numberColumn('Hosts', (job) => job.hosts.length || null, count)),
-    wide(numberColumn('NICs', (job) => job.addresses.length, count)),
+    wide(numberColumn('Hosts', (job) => job.hostCount || null, count)),
+    wide(numberColumn('NICs', (job) => job.addressCount, count)),
     wide(numberColumn('Traffic', (job) => job.bitsPerSecond, (rate) => scaled(rate, 'bit/s'), 'bit/s')),
     wide(numberColumn('ECN marks', (job) => job.ecnPercent, percent, '%')),
     wide(numberColumn('GPU load', (job) => job.gpuUtilization, percent, '%')),
@@ -81,33 +87,34 @@ const jobs = table(byId('jobs'), {
   ],
 });
 const problemList = problemTable(byId('problem-table'), { label: 'Problems' });
-const matches = textFilter(byId('find'), show);
+const pages = pager(byId('jobs'), () => reload());
+textFilter(byId('find'), pages.restart);
 
 function show() {
-  const shown = (report?.jobs ?? []).filter((job) =>
-    matches([job.id, job.status, ...job.hosts, ...job.addresses.map(addressText)].join(' '))
-  );
+  const shown = report?.jobs ?? [];
   const ids = new Set(shown.flatMap((job) => job.problems)),
     relevant = problems.filter((problem) => ids.has(problem.id));
-  jobs.show(shown.sort((a, b) => urgency(a) - urgency(b) || natural.compare(a.id, b.id)));
+  jobs.show(shown);
+  pages.show(pageSize, report?.count ?? 0);
   problemList.show(relevant);
   byId('problems').hidden = relevant.length === 0;
 }
 
-refresh(byId('list'), async (signal) => {
-  report = await unlessMissing(get(jobsPath(), {}, signal));
+const reload = refresh(byId('list'), async (signal) => {
+  const selection = { search: parameter('find'), ranked: true, brief: true, offset: pages.offset, limit: pageSize };
+  report = await unlessMissing(get(jobsPath(undefined, selection), {}, signal));
   problems = await withIncidentSeverity((await currentProblems(signal)).problems, signal);
   show();
-  const groups = Map.groupBy(report?.jobs ?? [], (job) => job.status);
+  const counts = report?.statuses ?? {};
   render(
     byId('summary'),
-    statuses.flatMap((status) => groups.has(status) ? `${count(groups.get(status)?.length)} ${status}` : []).join(', '),
+    statuses.flatMap((status) => counts[status] ? `${count(counts[status])} ${status}` : []).join(', '),
     report?.current === false && ` as of ${dateTime(report.to)}`,
   );
   render(
     byId('caveats'),
     report?.truncated && 'Only the jobs with the most samples are listed. ',
-    report && groups.size > 0 && jobCaveats(report),
+    report && report.jobs.length > 0 && jobCaveats(report),
   );
   showCurl([['Jobs', jobsPath()]]);
 }, { interval: 5_000 });

@@ -122,6 +122,13 @@ function seriesOf(points) {
   ];
 }
 
+/** @type {import('../components/range-chart.js').Loader} */
+async function earlierStatistic(interval, signal) {
+  const statistic = state.statistic === 'quartiles' ? 'avg' : state.statistic;
+  const timeline = await portHistory(state.agents, [`${statistic}:${state.metric}`], interval, signal);
+  return timeline && { timeline, points: timeline.series[0].points };
+}
+
 const chart = new RangeChart(byId('chart'), 'Metric', format);
 
 const reloadChart = refresh(byId('statistic'), async (signal) => {
@@ -141,7 +148,7 @@ const reloadChart = refresh(byId('statistic'), async (signal) => {
     where: state.filter,
     flows,
     statistic: state.statistic,
-  });
+  }, recorded ? earlierStatistic : undefined);
   render(byId('what'), state.statistic === 'quartiles' ? state.metric : `${state.statistic}:${state.metric}`);
   const now = state.statistic === 'quartiles' && quartiles ? [quartiles.q1, metricValue, quartiles.q3] : [metricValue];
   render(

@@ -9,7 +9,7 @@ import { isIP } from '../data/addresses.js';
 import { get, withQuery } from '../data/api.js';
 import { isSilent, keyOf } from '../data/fabric.js';
 import { firstWithSamples, flowsPath } from '../data/flows.js';
-import { historyPath, portHistory } from '../data/history.js';
+import { historyPath, pointsAt, portHistory } from '../data/history.js';
 import { linkAt, statusInRange } from '../data/link.js';
 import { loadNames } from '../data/names.js';
 import { neighborsOf } from '../data/neighbors.js';
@@ -78,9 +78,9 @@ function showDirection(direction) {
     const [octets, utilization] = metrics.map((metric) =>
       counters?.series.find((series) => series.metricName === metric)
     );
-    const values = flows.times.map((_, index) =>
-      isNumber(octets?.points[index]) ? 8 * Number(octets?.points[index]) : null
-    );
+    // In a long range, the flows may have the step of the summaries.
+    const points = counters && octets ? pointsAt(counters, octets.points, flows.times) : [];
+    const values = points.map((point) => isNumber(point) ? 8 * Number(point) : null);
     const { agents, filter } = flows.query;
     render(
       byId(`${direction}-note`),

@@ -4,12 +4,14 @@
 import { count, counted, percent } from '../format.js';
 import { showCurl } from '../frame.js';
 import { get } from '../data/api.js';
-import { currentProblems, linkPage, linksInRange, linksMax, statusOf, utilizationOf } from '../data/fabric.js';
+import { conditionOf, currentProblems, linkPage, linksInRange, linksMax, utilizationOf } from '../data/fabric.js';
+import { hasScope } from '../data/scope.js';
 import { range } from '../data/time-range.js';
 import { linkURL, parameter, portURL } from '../data/urls.js';
 import { exported, locationColumn, table, utilizationColumn, viewColumn } from '../components/columns.js';
 import { badge, byId, element, notice, render } from '../components/elements.js';
 import { FabricDrawing } from '../components/fabric-drawing.js';
+import { fabricMap } from '../components/fabric-map.js';
 import { legendEntry, shadeLegend, shadeOf } from '../components/heat-map.js';
 import { statusBadge } from '../components/mentions.js';
 import { pager } from '../components/pager.js';
@@ -50,7 +52,7 @@ function withUnmonitored(monitored, configured) {
 
 /** @param {Link} link @param {Problem | undefined} problem */
 function lookOf(link, problem) {
-  const status = statusOf(link), utilization = utilizationOf(link);
+  const status = conditionOf(link), utilization = utilizationOf(link);
   if (status === 'down') return { classes: 'down', text: 'down', rank: 5 };
   if (problem) {
     return {
@@ -59,6 +61,7 @@ function lookOf(link, problem) {
       rank: problem.severity === 'critical' ? 4 : 3,
     };
   }
+  if (status === 'degraded') return { classes: 'warning', text: 'a member is not up', rank: 3 };
   if (utilization === null) {
     return { classes: 'unknown', text: status === 'disabled' ? 'disabled' : 'no data', rank: 1 };
   }
@@ -70,10 +73,11 @@ function lookOf(link, problem) {
   };
 }
 
+const isFiltered = () => hasScope || parameter('find') !== '';
 const urlOf = (/** @type {Row} */ row) =>
   row.ends.flatMap(({ agent, ifindex }) => agent ? linkURL(agent, ifindex) : [])[0];
 const stateText = (/** @type {Row} */ row) =>
-  statusOf(row) === 'up' && row.problem ? row.problem.kind.replace('_', ' ') : statusOf(row);
+  conditionOf(row) === 'up' && row.problem ? row.problem.kind.replace('_', ' ') : conditionOf(row);
 /** @type {import('../components/columns.js').Table<Row>} */
 const linkTable = table(byId('links'), {
   label: 'Links',
@@ -90,15 +94,15 @@ const linkTable = table(byId('links'), {
         element(
           'a',
           { href: urlOf(row), title: 'Open this link' },
-          statusOf(row) === 'up' && row.problem
+          conditionOf(row) === 'up' && row.problem
             ? badge(stateText(row), row.problem.severity === 'critical' ? 'bad' : 'warn')
-            : statusBadge(statusOf(row)),
+            : statusBadge(conditionOf(row)),
         ),
     ),
     utilizationColumn('Utilization', utilizationOf),
   ],
   empty: () =>
-    parameter('find') ? notice('No link matches the filter.') : notice(
+    isFiltered() ? notice('No link matches the filter or the scope.') : notice(
       'No links are known yet.',
       'Weir discovers links from sampled LLDP, LACP and routed packets, which takes a few minutes. ',
       'You can also import a topology file.',
@@ -114,7 +118,11 @@ render(
 );
 
 const pages = pager(byId('links'), () => reload());
-textFilter(byId('find'), pages.restart);
+const reloadMap = fabricMap();
+textFilter(byId('find'), () => {
+  pages.restart();
+  reloadMap();
+});
 
 /** All links that match, or one page of them if there are many. @param {boolean} isLarge @param {AbortSignal} signal */
 async function selectedLinks(isLarge, signal) {
@@ -130,7 +138,7 @@ const reload = refresh(byId('topology'), async (signal) => {
     selectedLinks(isLarge, signal),
     isLarge ? null : get('topology/json', {}, signal),
   ]);
-  const isPaged = links.length < total, shown = parameter('find') ? {} : configured ?? {};
+  const isPaged = links.length < total, shown = isFiltered() ? {} : configured ?? {};
   const all = withUnmonitored(await linksInRange(links, isLarge, signal), shown.links ?? {});
   pages.show(isPaged ? pageSize : total, total);
   // Links of version 0.1 select a link by name.
@@ -150,22 +158,21 @@ const reload = refresh(byId('topology'), async (signal) => {
     Object.keys(shown.nodes ?? {}).map((node) => [node, /** @type {string | undefined} */ (undefined)]),
   );
   for (const { node = '', agent } of all.flatMap((link) => link.ends)) agents.set(node, agent ?? agents.get(node));
-  drawing.show(agents, all, (link) => /** @type {Row} */ (rows.get(link.name)).look, (node) => {
+  drawing.show(isPaged ? new Map() : agents, all, (link) => /** @type {Row} */ (rows.get(link.name)).look, (node) => {
     const problem = atNode.get(node);
     return problem
       ? { classes: problem.severity === 'critical' ? 'bad' : 'warn', text: problem.summary.slice(0, 300), rank: 0 }
       : null;
   });
   linkTable.show([...rows.values()].sort((a, b) => b.look.rank - a.look.rank));
-  byId('legend').hidden = all.length === 0;
-  const counts = Map.groupBy(all, statusOf), source = report.coverage.topology;
+  const counts = Map.groupBy(all, conditionOf), source = report.coverage.topology;
   render(
     byId('summary'),
-    isPaged && `${counted(total, `${source} link`)}. The drawing has those of this page, the failed and busiest first`,
+    isPaged && `${counted(total, `${source} link`)}. To draw them, open a group of the map or use the filter`,
     isPaged && !range.isLive && '. Pages are in the order of the current state',
     !isPaged && all.length > 0 && [
       `${counted(agents.size, 'node')}, ${counted(all.length, `${source} link`)}: `,
-      ['up', 'down', 'disabled', 'unknown'].flatMap((status) =>
+      ['up', 'degraded', 'down', 'disabled', 'unknown'].flatMap((status) =>
         counts.has(status) ? `${count(counts.get(status)?.length)} ${status}` : []
       ).join(', '),
       !range.isLive && '. The links at the end of the range, with their state and mean load in it',

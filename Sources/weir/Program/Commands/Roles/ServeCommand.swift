@@ -169,6 +169,7 @@ struct ServeCommand {
         if settings.demo != .no, await service.current.topology.isEmpty {
             let fabric = try demoFabric(settings, pastSeconds: 0, start: 0).topology()
             try await service.apply(.put(name: "", .topology(of: fabric)))
+            for (name, rule) in try settings.demo.labelRules() { try await service.apply(.put(name: name, rule)) }
         }
         return service
     }

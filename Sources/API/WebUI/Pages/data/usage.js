@@ -1,0 +1,71 @@
+// @ts-check
+// The volume, the 95th percentile and the growth of ports, for calendar months and other periods.
+
+import { ServerError } from '../server.js';
+import { get, withQuery } from './api.js';
+import { serverTime } from './time-range.js';
+
+/** @typedef {import('./time-range.js').Interval} Interval */
+/** @typedef {'bytes' | 'mean' | 'p95' | 'peak' | 'utilization' | 'growth'} Figure */
+/** @typedef {Record<'in' | 'out', Record<Figure, number | null>> & {coverage: number}} Figures */
+/**
+ * @typedef {Figures & {agent?: string, dataSource?: string, ifname?: string, labels?: Record<string, string>, ports?:
+ *   number, steps?: (Figures & Interval)[]}} Row
+ */
+/** @typedef {Interval & {rows: Row[], truncated: boolean, gaps: import('./history.js').Timeline['gaps']}} Usage */
+/** @typedef {Interval & {previous: Interval}} Period */
+
+/** The percentile is that of rates over this time. Unit: milliseconds. */
+export const slot = 300_000;
+const day = 86_400_000, monthsListed = 13;
+const steps = [1, 2, 3, 6, 12, 24, 48, 72, 144, 288, 576].map((slots) => slots * slot), pointsMax = 200;
+
+/** Values and titles, beginning with this month. Months are in UTC, so that everybody gets the same bill. */
+export function periodChoices() {
+  const now = new Date(serverTime());
+  const months = Array.from({ length: monthsListed }, (_, age) => {
+    const start = new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - age));
+    const title = start.toLocaleDateString('en-GB', { month: 'long', year: 'numeric', timeZone: 'UTC' });
+    return [start.toISOString().slice(0, 7), title];
+  });
+  return [...months, ['1d', 'Last 24 hours'], ...[7, 30, 90, 365].map((days) => [`${days}d`, `Last ${days} days`])];
+}
+
+/** @param {string} text a month such as `2026-01`, or the last days, such as `30d` @returns {Period} */
+export function periodOf(text) {
+  const now = serverTime();
+  if (/^[1-9]\d{0,2}d$/.test(text)) {
+    const length = parseInt(text) * day, from = Math.ceil((now - length) / slot) * slot;
+    return { from, to: now, previous: { from: from - length, to: from } };
+  }
+  const [, year, month] = text.match(/^(\d{4})-(0[1-9]|1[0-2])$/)?.map(Number) ?? [];
+  const [before, from, end] = [-2, -1, 0].map((offset) => Date.UTC(year, month + offset));
+  if (!(from < now)) throw new ServerError(400, 'the period must be a month that has begun, such as 2026-01, or 30d');
+  return { from, to: Math.min(end, now), previous: { from: before, to: from } };
+}
+
+/** @param {Interval} interval */
+export const stepFor = ({ from, to }) =>
+  steps.find((step) => (to - from) / step <= pointsMax) ?? steps[steps.length - 1];
+
+/** @param {Interval} interval @param {import('./api.js').Parameters} parameters */
+export const usagePath = ({ from, to }, { agent = 'ALL', ...parameters }, format = 'json') =>
+  withQuery(`history/usage/${agent}/${format}`, { from: Math.max(0, from), to: Math.max(1, to), ...parameters });
+
+/**
+ * @param {Interval} interval @param {import('./api.js').Parameters} parameters @param {AbortSignal} signal
+ * @returns {Promise<Usage>}
+ */
+export const usage = (interval, parameters, signal) => get(usagePath(interval, parameters), {}, signal);
+
+/** The part of a result's interval since the history begins. @param {Usage} result @returns {Interval} */
+export function recordedPart({ from, to, gaps }) {
+  const before = gaps.find((gap) => gap.from <= from && gap.to < to && gap.missingShards === gap.shards);
+  return { from: before ? Math.floor(before.to / slot) * slot : from, to };
+}
+
+/** Of the two directions. @param {Figures | undefined} figures @param {Figure} figure */
+export function larger(figures, figure) {
+  const known = [figures?.in[figure] ?? [], figures?.out[figure] ?? []].flat();
+  return known.length > 0 ? Math.max(...known) : null;
+}

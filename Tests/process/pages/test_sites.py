@@ -1,0 +1,222 @@
+"""The jobs of a fabric with sites and pods, each in at most three clicks, and the agreement of all pages with the
+simulator's truth."""
+
+import json
+import re
+import subprocess
+
+import pytest
+from weirtest import check, equal, wait_until, weir
+from weirtest.console import Console
+from weirtest.faults import simulate_faults
+from weirtest.switches import replayed
+
+pytestmark = pytest.mark.timeout(400)
+
+SECONDS = 640
+HOST_SPEED = 25e9
+PREFIXES = {"": 1, "k": 1e3, "M": 1e6, "G": 1e9, "T": 1e12}
+RULES = {
+    "amsterdam": {"switches": ["pod1-*", "pod2-*", "core*"], "labels": {"site": "ams1"}},
+    "frankfurt": {"switches": ["pod3-*"], "labels": {"site": "fra1"}},
+    # For the hosts that send too little to be located.
+    "amsterdam-hosts": {"prefixes": ["10.128.0.0/16"], "labels": {"site": "ams1"}},
+    "frankfurt-hosts": {"prefixes": ["10.128.6.0/23"], "labels": {"site": "fra1"}},
+    "pods": {"name": "^(pod[0-9]+)-", "labels": {"pod": "$1"}},
+    # The two busiest ports. The value must survive HTML, URLs and filters.
+    "transit": {"ports": ["pod1-leaf1:swp2", "pod1-leaf2:swp2"], "labels": {"provider": "<b>AT&T, Inc."}},
+}
+
+
+class Truth:
+    """Of three pods with constant traffic, in bit/s."""
+
+    def __init__(self, path):
+        options = f"--pods 3 --leaves 4 --spines 2 --hosts 4 --rate 500000 --duration {SECONDS}"
+        command = [weir(), "simulate", "--write", path, "--fault", "link-down:start=560", *options.split()]
+        text = subprocess.run(command, check=True, capture_output=True, text=True).stdout
+        self.total = 8 * int(re.search(r"bytesPerSecond=(\d+)", text)[1])
+        self.first, self.second = [8 * int(rate) for rate in re.findall(r"ifinoctets=(\d+)", text)[:2]]
+
+
+def number(text, unit="bit/s"):
+    """The first quantity with this unit."""
+    digits, prefix = re.search(rf"([\d.]+) ([kMGT]?){unit}", text).groups()
+    return float(digits) * PREFIXES[prefix]
+
+
+def near(what, value, truth, tolerance=0.01):
+    check(what, abs(value - truth) <= tolerance * truth, (value, truth))
+
+
+def column(console, selector, title, row=""):
+    """The cells of a column, in the rows that have a text."""
+    index = [text.strip() for text in console.text(f"{selector} th").split("\n")].index(title)
+    return [cells[index] for cells in console.rows(selector) if row in " ".join(cells)]
+
+
+def done(console, job):
+    check(f"{job}: at most three clicks", console.clicks <= 3, console.clicks)
+    equal(f"{job}: no errors in the browser", console.page.console, [])
+
+
+def where_is_the_trouble(console):
+    console.open()
+    console.click("nav a", "Fabric", leads_to="topology.html")
+    equal("the sites", console.text("#map h3 a").split(), ["ams1", "fra1"])
+    equal("only one pod is marked", console.text("#map .card:is(.bad, .warn) h4 a"), "pod1")
+    check("its link counts once", "Failed links\n1\n" in console.text("#map-figures"), console.text("#map-figures"))
+    console.click("#map h4 a", "pod1", leads_to="topology.html")
+    equal("the pod's switches", len(console.text("#map .cells .name").split()), 6)
+    equal("both ends", console.text(".cells :is(.critical, .warning) .name").split(), ["pod1-spine1", "pod1-leaf1"])
+    console.click("#map .cells a", "pod1-leaf1", leads_to="switch.html")
+    equal("the switch", console.parameter("agent"), "10.0.0.1")
+    done(console, "Where is the trouble")
+
+
+def scope_applies_everywhere(console):
+    console.open()
+    console.click("#scope")
+    console.click("#scope-dialog dd button", "fra1", leads_to="index.html")
+    check("no incident or port of another site", "pod1" not in console.text("main"), console.text("main"))
+    for title, page in [("Fabric", "topology"), ("Devices", "agents"), ("ECMP", "ecmp"), ("Capacity", "capacity")]:
+        console.click("nav a", title, leads_to=f"{page}.html")
+        equal(f"{title} has only that site", set(re.findall(r"(pod\d)-", console.text("main"))), {"pod3"})
+    console.search("pod1-leaf1", leads_to="switch.html")
+    console.wait_text("main", "swp5", "down")
+    console.click(".scope .chip", leads_to="switch.html")
+    equal("the scope is removed", console.parameter("label.site"), None)
+    equal("no errors in the browser", console.page.console, [])
+
+
+def who_talks_to_whom(console, truth):
+    console.open()
+    console.click("nav a", "Traffic", leads_to="flows.html")
+    console.click("nav a", "Matrix", leads_to="matrix.html")
+    near("the matrix has all traffic", number(console.text("#summary")), truth.total, 0.04)
+    rows = console.rows("#matrix")
+    equal("between the sites", [row[0] for row in rows][:2], ["ams1", "fra1"])
+    near("half of a pod's traffic leaves it", number(rows[1][1]), number(rows[1][-1]) / 2, 0.1)
+    console.click("#matrix tbody a", row="fra1", leads_to="flows.html")
+    near("a cell's conversations", sum(map(number, column(console, "#flows", "Mean"))), number(rows[1][1]), 0.05)
+    done(console, "Who talks to whom")
+
+    console.open("matrix.html?rows=provider&columns=site")
+    near("a label of ports", number(console.rows("#matrix")[0][-1]), truth.first + truth.second, 0.06)
+    console.click("#matrix tbody a", leads_to="flows.html")
+    equal("its hosts", {row[0].rstrip("↗") for row in console.rows("#flows")}, {"10.128.0.2", "10.128.0.130"})
+
+
+def what_do_we_owe(console, truth, directory):
+    console.open()
+    console.click("nav a", "Fabric", leads_to="topology.html")
+    console.click("nav a", "Capacity", leads_to="capacity.html")
+    equal("the month of the capture", console.text("#period option:checked"), "November 2023")
+    equal("the link to upgrade", console.rows("#link-usage")[0][0], "pod1-leaf1 swp2")
+    [bill] = console.download("#label-usage", directory)
+    equal("the provider", (bill["Name"], bill["Ports"]), (RULES["transit"]["labels"]["provider"], "2"))
+    rate = truth.first + truth.second
+    near("its 95th percentile", float(bill["95th in (bit/s)"]), rate)
+    near("also above the chart", number(console.text("#figures")), rate)
+    near("its volume, except before the first poll", float(bill["Volume in (bytes)"]), rate / 8 * SECONDS, 0.05)
+    check("the bill is marked as partial", float(bill["Coverage (%)"]) < 1, bill)
+    done(console, "What do we owe")
+
+
+def pages_agree(console, truth):
+    """The busiest host's rate, as counters and as samples, and the total."""
+    port, address, utilization = "pod1-leaf1 swp2", "10.128.0.2", 100 * truth.first / HOST_SPEED
+
+    def cell(selector, title, row="", unit="bit/s"):
+        return number(column(console, selector, title, row)[0], unit)
+
+    def total(selector):
+        if console.text(f"{selector} .table-footer button:not(.csv, [hidden])"):
+            console.click(f"{selector} button", "more row")
+        return sum(map(number, column(console, selector, "Mean")))
+
+    console.open()
+    near("Overview: port", cell("#ports", "In", port, "%"), utilization)
+    near("Overview: host", cell("#talkers", "Mean", address), truth.first, 0.06)
+    near("Overview: total", total("#talkers"), truth.total, 0.04)
+    console.open("flows.html?keys=source")
+    near("Flows: host", cell("#flows", "Mean", address), truth.first, 0.06)
+    near("Flows: total", total("#flows"), truth.total, 0.04)
+    console.open(f"host.html?address={address}")
+    near("Host", total("#sent-flows"), truth.first, 0.06)
+    console.open("port.html?agent=10.0.0.1&ifindex=2")
+    near("Port: counters", number(console.text("#in-note"), "%"), utilization)
+    near("Port: samples", total("#in-flows"), truth.first, 0.06)
+    console.open("switch.html?agent=10.0.0.1")
+    near("Switch", cell("#ports", "In", "swp2", "%"), utilization)
+    console.open("metrics.html?metric=ifinutilization&statistic=max")
+    near("Metrics", number(console.text("main tbody tr"), "%"), utilization)
+    console.open("topology.html")
+    near("Topology", number(console.text("#map-figures"), "%"), utilization)
+    console.open("capacity.html?period=365d")
+    near("Capacity: rate", cell("#link-usage", "95th in", port), truth.first)
+    near("Capacity: utilization", cell("#link-usage", "95th of speed", port, "%"), utilization)
+
+    console.open("metrics.html?metric=ifinutilization&statistic=max&from=-5m")
+    console.click("button.previous")
+    console.wait_text(".chart-tools", "dashed")
+    console.click("#chart canvas")
+    console.wait_text(".reading", "previous period")
+    near("the previous period", number(console.text(".reading"), "%"), utilization)
+    console.open("flows.html?keys=source&from=-365d")
+    near("a year", total("#flows"), truth.total, 0.04)
+
+
+def lists_are_bounded(server):
+    found = server.json("/fabric/map/json?groupBy=label.pod&maxSwitches=2&limit=2")
+    equal("the map counts everything", (found["count"], found["total"]["switchCount"]), (4, 20))
+    equal("but lists only the most urgent", [len(group["switches"]) for group in found["groups"]], [1, 1])
+    equal("with the incident first", found["groups"][0]["labels"], {"pod": "pod1"})
+    equal("before the fault", server.json("/fabric/map/json?to=-5m")["total"]["states"], {"unknown": 20})
+    equal("an invalid grouping", server.ask("/fabric/map/json?groupBy=site").status, 400)
+
+    server.ask("/topology/discovered/json", "POST")
+    names = [name for name in server.json("/topology/json")["links"] if "pod2" in name]
+    page = server.ask("/topology/json?search=pod2&offset=1&limit=1")
+    equal("a page of the topology", (list(page.json["links"]), len(page.json["nodes"])), (names[1:2], 2))
+    equal("and its count", page.headers["weir-count"], str(len(names)))
+
+
+def test_sites(browser, directory):
+    truth = Truth(directory / "pods.pcap")
+    with replayed(directory / "pods.pcap") as server:
+        equal("the rules", server.ask("/label/json", "PUT", body=json.dumps(RULES)).status, 204)
+        wait_until("they apply", lambda: server.json("/fabric/map/json?groupBy=label.site")["count"] == 2)
+        console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
+        where_is_the_trouble(console)
+        scope_applies_everywhere(console)
+        who_talks_to_whom(console, truth)
+        what_do_we_owe(console, truth, directory)
+        pages_agree(console, truth)
+        lists_are_bounded(server)
+
+
+def test_partial_data(browser, directory):
+    path = directory / "faults.pcap"
+    faults = "switch-silent:start=60,link-down:start=60"
+    silent, _ = simulate_faults(path, "--lag", 2, "--rate", 4000, "--duration", 180, "--fault", faults)
+    with replayed(path) as server:
+        console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
+        console.open("topology.html")
+        check("a LAG without a member is not just up", "1 degraded" in console.text("#summary"), console.text("main"))
+
+        console.open(f"host.html?address=10.1.{silent['node'].removeprefix('leaf')}.1")
+        latest = column(console, "#services-flows", "Latest")
+        check("other switches see a host behind a silent leaf", any("bit/s" in text for text in latest), latest)
+        check("and no rate is known to be 0", "0 bit/s" not in latest, latest)
+
+        start = int(silent["begin"]) - 60_000
+        console.open(f"flows.html?keys=transport&mode=edge&from={start - 8_000}&to={start + 892_000}")
+        console.wait_text("#results .accuracy", "needs a topology")
+        points = console.page.value("""import('./data/flows.js')
+            .then(flows => flows.topFlows({keys: []})).then(result => result.flows[0].points)""")
+        check("a step of which a fifth was recorded has no point", points[0] is None and points[1] > 0, points)
+        console.page.value("history.pushState(null, '', '?mode=max'); dispatchEvent(new PopStateEvent('popstate'))")
+        console.settle()
+        check("a warning ends with its cause", "topology" not in console.text(".accuracy"))
+        equal("no errors in the browser", console.page.console, [])
