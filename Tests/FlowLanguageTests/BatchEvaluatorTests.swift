@@ -70,6 +70,13 @@ struct BatchEvaluatorTests {
         #expect(try compare(definitions, batches: 6, seed: seed) > 5000)
     }
 
+    @Test("every key of an inner header", arguments: [1, 2])
+    func everyInnerKey(_ occurrence: Int) throws {
+        let definitions = FlowKeys.all.map { FlowDefinition(keys: ["\($0.name).\(occurrence)"], value: "bytes") }
+            .filter { (try? CompiledFlow($0, environment: environment)) != nil }
+        #expect(try compare(definitions, batches: 12, seed: 8) >= (occurrence == 1 ? 1000 : 0))
+    }
+
     @Test("functions, filters and values", arguments: [1, 2, 3, 4] as [UInt64])
     func expressions(_ seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
@@ -205,7 +212,8 @@ struct BatchEvaluatorTests {
     private func sample(_ random: inout SeededGenerator) -> Sample {
         let other = KeyCatalogue.all.randomElement(using: &random)?.sample ?? Sample()
         guard !random.chance(4) else { return other }
-        var sample = Sample(packet: random.chance(6) ? randomPacket(&random) : commonPacket(&random))
+        let common = random.chance(3) ? tunnelledPacket(&random) : commonPacket(&random)
+        var sample = Sample(packet: random.chance(6) ? randomPacket(&random) : common)
         if random.chance(2) { sample.records += other.records.filter { $0.tag != Tag(0, 1) } }
         let ports: [UInt32] = [0, 3, 7]
         sample.agent = IPAddress(v4: .random(in: 1...3, using: &random))
@@ -215,6 +223,22 @@ struct BatchEvaluatorTests {
         sample.flow.output = Interface(plain: ports[.random(in: 0..<3, using: &random)])
         sample.flow.samplingRate = .random(in: 0...1000, using: &random)
         return sample
+    }
+
+    private func tunnelledPacket(_ random: inout SeededGenerator) -> Octets {
+        let inner = commonPacket(&random)
+        let network = Int.random(in: 0..<1 << 20, using: &random)
+        var type = 0x8847
+        var packet = label(network, bottom: true, Octets(inner.dropFirst(inner[12] == 0x81 ? 18 : 14)))
+        if random.chance(2) { packet = label(7, bottom: false, packet) }
+        if !random.chance(3) {
+            let options = zeros(4 * .random(in: 0...2, using: &random))
+            let datagram =
+                random.chance(2)
+                ? udp(9, 4789, vxlan(network, inner)) : udp(9, 6081, geneve(network, 0x6558, options: options, inner))
+            (type, packet) = random.chance(3) ? (0x86DD, ipv6(17, datagram)) : (0x0800, ipv4(17, datagram))
+        }
+        return random.chance(2) ? ethernet(0x8100, vlan(9, type, packet)) : ethernet(type, packet)
     }
 
     private func commonPacket(_ random: inout SeededGenerator) -> Octets {

@@ -32,8 +32,14 @@ public struct FastPathShape: Hashable, Sendable, BitwiseCopyable {
 
 public struct FastPathPacket: Sendable, BitwiseCopyable {
     public let shape: FastPathShape
-    /// Length of the IP packet according to its header, and of the TCP or UDP header. Unit: bytes.
-    @usableFromInline let ipBytes: Int, transportBytes: Int
+    /// Length of the IP packet according to its header, plus any MPLS labels. Unit: bytes.
+    @usableFromInline var ipBytes: Int
+    /// Length of the TCP or UDP header. Unit: bytes.
+    @usableFromInline let transportBytes: Int
+
+    /// The layers that may follow UDP.
+    @usableFromInline
+    enum Payload { case noLayer, dnsOrRoCE, unexamined }
 
     /// The shortest headers of a plain packet: Ethernet, IPv4 and UDP. Unit: bytes.
     @inlinable static var headerBytesMin: Int { 42 }
@@ -45,13 +51,27 @@ public struct FastPathPacket: Sendable, BitwiseCopyable {
     @inlinable
     @inline(always)
     public init?(_ header: RawSpan, allowsPayloadLayer: Bool = false) {
-        // Checked once, so that the compiler knows it at each read below.
-        guard header.byteCount >= FastPathPacket.headerBytesMin else { return nil }
+        guard let (type, isTagged) = FastPathPacket.etherType(header) else { return nil }
+        self.init(header, type: type, isTagged: isTagged, payload: allowsPayloadLayer ? .dnsOrRoCE : .noLayer)
+    }
+
+    /// The type behind at most one VLAN tag; nil if the packet is too short for the fast path.
+    @inlinable
+    @inline(always)
+    static func etherType(_ header: RawSpan) -> (type: UInt16, isTagged: Bool)? {
+        // Checked once, so that the compiler knows it at each later read.
+        guard header.byteCount >= headerBytesMin else { return nil }
+        let isTagged = (try? header.uint16(at: 12)) == 0x8100
+        guard let type = try? header.uint16(at: isTagged ? 16 : 12) else { return nil }
+        return (type, isTagged)
+    }
+
+    /// Reads from the IP header on.
+    @inlinable
+    @inline(always)
+    init?(_ header: RawSpan, type: UInt16, isTagged: Bool, payload allowed: Payload) {
         do throws(OutOfBounds) {
-            var type = try header.uint16(at: 12)
-            let isTagged = type == 0x8100
             let network = isTagged ? 18 : 14
-            if isTagged { type = try header.uint16(at: 16) }
             let start = try header.uint64(at: network)
             let isIPv6 = type == 0x86DD
             let number: UInt8
@@ -74,9 +94,10 @@ public struct FastPathPacket: Sendable, BitwiseCopyable {
                 ipBytes >= headerBytes + length, transport + length <= header.byteCount
             else { return nil }
             var payload: UInt8 = 0
-            if number == 17, let layer = UDPPort.layer(ports: try header.uint32(at: transport)) {
+            if number == 17, allowed != .unexamined, let layer = UDPPort.layer(ports: try header.uint32(at: transport))
+            {
                 // The layer exists if its first byte is within all lengths.
-                guard allowsPayloadLayer, layer == .dns || layer == .infinibandBTH,
+                guard allowed == .dnsOrRoCE, layer == .dns || layer == .infinibandBTH,
                     min(ipBytes - headerBytes, header.byteCount - transport, Int(try header.uint16(at: transport + 4)))
                         > length
                 else { return nil }

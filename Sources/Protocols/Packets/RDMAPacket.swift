@@ -22,6 +22,7 @@ package struct RDMAPacket: Sendable {
 
     package static func isCarried(by frame: RawSpan) -> Bool {
         guard FastPathPacket(frame) == nil else { return false }
+        if let tunnel = FastPathTunnel(frame, frameLength: 0), !tunnel.kinds.contains(.infinibandBTH) { return false }
         let stack = LayerStack()
         stack.dissect(frame, headerProtocol: 1, frameLength: 0)
         return (try? RDMAPacket(frame, stack)) != nil

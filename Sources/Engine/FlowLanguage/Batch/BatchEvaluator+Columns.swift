@@ -86,17 +86,26 @@ extension BatchEvaluator {
     // MARK: Keys
 
     private func read(_ key: CommonKey, _ column: Int, _ rows: RowSet) -> Selection {
-        let found = rows & samples.rows(with: key.presence)
+        let (outer, inner) = samples.rows(with: key)
+        let found = rows & (outer | inner)
+        let innerFrame = PerRow(samples.innerFrames)
         let sample = PerRow(samples.rows)
         let cache = cache(of: column)
         var outcome: Selection
         switch key.reading {
         case .field(let kind, let bit, let width):
-            outcome = readField(kind, bit: Int(bit), width: width, key.presence, column, found)
+            let header = key.presence.header
+            readField(kind, bit: Int(bit), width: width, column, rows & outer) { sample[$0].headers[header] }
+            readField(kind, bit: Int(bit), width: width, column, rows & inner) { innerFrame[$0].headers[header] }
+            outcome = Selection(present: found)
         case .etherType:
-            outcome = set(column, found) {
-                .number(samples.bytes.bigEndianWord(at: Int(sample[$0].headers[1]) &- 2) >> 48)
+            // It follows the addresses and the tag. Only in an inner frame does it always precede the IP header.
+            let tagged = samples.outer.rows(with: .tagged)
+            readField(.number, bit: 96, width: 16, column, rows & outer) {
+                sample[$0].headers[0] &+ (tagged & RowSet(row: $0) == 0 ? 0 : 4)
             }
+            readField(.number, bit: 0, width: 16, column, rows & inner) { innerFrame[$0].headers[1] &- 2 }
+            outcome = Selection(present: found)
         case .agent: outcome = set(column, found) { .address(sample[$0].agent) }
         case .input: outcome = set(column, found) { .number(sample[$0].input) }
         case .output: outcome = set(column, found) { .number(sample[$0].output) }
@@ -105,7 +114,7 @@ extension BatchEvaluator {
         case .samplingRate: outcome = set(column, found) { .number(sample[$0].scale) }
         case .byShape:
             outcome = set(column, found) { row in
-                cache.result(for: .number(sample[row].shape)) { interpret(column, row) }
+                cache.result(for: .number(samples.layout(of: row))) { interpret(column, row) }
             }
         case .byDirection:
             outcome = set(column, found) { row in
@@ -120,25 +129,23 @@ extension BatchEvaluator {
         return outcome
     }
 
-    @inline(never)
+    /// - Parameter header: returns the offset from which the bits are counted.
+    @inline(always)
     private func readField(
-        _ kind: Value.Kind, bit: Int, width: UInt8, _ presence: CommonKey.Presence, _ column: Int, _ rows: RowSet
-    ) -> Selection {
-        let header = presence == .ipv4 || presence == .ipv6 ? 1 : presence == .tcp || presence == .udp ? 2 : 0
+        _ kind: Value.Kind, bit: Int, width: UInt8, _ column: Int, _ rows: RowSet, header: (_ row: Int) -> Int32
+    ) {
         let skipped = UInt64(bit & 7)
         let unused = 64 &- UInt64(width)
         let digits = kind == .bits ? width : 0
-        let sample = PerRow(samples.rows)
-        func word(_ row: Int, _ offset: Int = 0) -> UInt64 {
-            samples.bytes.bigEndianWord(at: Int(sample[row].headers[header]) &+ bit >> 3 &+ offset)
-        }
         let results = values(of: column)
-        if kind == .ipv6 {
-            rows.forEachRow { results[$0] = Value(.ipv6, low: word($0, 8), high: word($0)) }
-        } else {
-            rows.forEachRow { results[$0] = Value(kind, width: digits, low: (word($0) &<< skipped) &>> unused) }
+        rows.forEachRow { row in
+            let offset = Int(header(row)) &+ bit >> 3
+            let word = samples.bytes.bigEndianWord(at: offset)
+            results[row] =
+                kind == .ipv6
+                ? Value(.ipv6, low: samples.bytes.bigEndianWord(at: offset &+ 8), high: word)
+                : Value(kind, width: digits, low: (word &<< skipped) &>> unused)
         }
-        return Selection(present: rows)
     }
 
     @inline(never)

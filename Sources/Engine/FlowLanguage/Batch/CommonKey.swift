@@ -6,11 +6,23 @@ internal import SFlow
 
 struct CommonKey: BitwiseCopyable {
     /// The samples that have the key without a record.
-    enum Presence: BitwiseCopyable { case always, tagged, ipv4, ipv6, tcp, udp, payloadLayer, never }
+    enum Presence: BitwiseCopyable {
+        case always, tagged, ipv4, ipv6, tcp, udp, vxlan, geneve, never
+        /// DNS, RoCEv2 or a tunnel.
+        case furtherLayer
+
+        /// The header from which fields are counted, as an index into a row's `headers`.
+        var header: Int {
+            switch self {
+            case .always, .tagged, .furtherLayer, .never: 0
+            case .ipv4, .ipv6: 1
+            case .tcp, .udp, .vxlan, .geneve: 2
+            }
+        }
+    }
 
     enum Reading: BitwiseCopyable {
-        /// Bits of the packet, counted from the start of the header that `presence` names, or else of the Ethernet
-        /// header.
+        /// Bits of the packet, counted from the start of `presence.header`.
         case field(Value.Kind, bit: Int16, width: UInt8)
         case etherType, agent, input, output, bytes, frames, samplingRate
         /// The value depends only on the packet's layers, or only on the direction: the interpreter's results are
@@ -21,11 +33,17 @@ struct CommonKey: BitwiseCopyable {
 
     private(set) var presence: Presence
     private(set) var reading: Reading
+    /// The number of headers of the same kind that precede the key's.
+    private(set) var occurrence: UInt8 = 0
     /// Records that may have the key if the packet does not.
     private(set) var records = FlowLayoutSet()
 
     static let byShape = CommonKey(.always, .byShape), interpreted = CommonKey(.always, .interpreted)
     private static let absent = CommonKey(.never, .interpreted)
+    private static let inFurtherLayer = CommonKey(.furtherLayer, .interpreted)
+
+    /// Whether packets that end with their first TCP or UDP header lack the key.
+    var needsFurtherLayer: Bool { occurrence > 0 || [.vxlan, .geneve, .furtherLayer, .never].contains(presence) }
 
     private init(_ presence: Presence, _ reading: Reading) { (self.presence, self.reading) = (presence, reading) }
 
@@ -39,9 +57,11 @@ struct CommonKey: BitwiseCopyable {
         while next >= 0 {
             let op = program.ops[Int(next)]
             let alternative = CommonKey(op.origin, occurrence: op.occurrence)
-            if alternative.presence != .never, alternative.presence != .payloadLayer || presence != .payloadLayer {
-                self = .interpreted
+            let earlierRecords = records
+            if alternative.presence != .never {
+                self = needsFurtherLayer && alternative.needsFurtherLayer ? .inFurtherLayer : .interpreted
             }
+            records = earlierRecords
             records.formUnion(alternative.records)
             next = op.next
         }
@@ -54,15 +74,26 @@ struct CommonKey: BitwiseCopyable {
         case .routing(let attribute) where !attribute.isLearned: records.insert(attribute.layout.index)
         case .routing, .socket: self = .interpreted
         case .fabric(.isTrimmed): self = CommonKey(.udp, .interpreted)
-        case .overlay, .fabric: self = CommonKey(.payloadLayer, .interpreted)
-        // A common packet has no header twice.
-        case _ where occurrence > 0, .unknown: break
+        // Behind the UDP header: RFC 7348 section 5, RFC 8926 section 3.4.
+        case .overlay(.vxlanVNI) where occurrence == 0: self = CommonKey(.vxlan, bit: 96, width: 24)
+        case .overlay(.geneveVNI) where occurrence == 0: self = CommonKey(.geneve, bit: 96, width: 24)
+        case .overlay, .fabric, .link(.mplsLabel), .link(.mplsLabels), .link(.mplsTrafficClass), .link(.mplsTTL):
+            self = .inFurtherLayer
+        // A common packet has no other header more than twice.
+        case _ where occurrence > 1, .unknown: break
+        // Like the interpreter, regardless of the occurrence.
         case .sample(let attribute): self = CommonKey.key(attribute)
-        case .link(let attribute): self = CommonKey.key(attribute)
-        case .ipv4(let attribute): self = CommonKey.key(attribute)
-        case .ipv6(let attribute): self = CommonKey.key(attribute)
-        case .transport(let attribute): self = CommonKey.key(attribute)
+        case .link(let attribute): self = CommonKey.key(attribute).at(occurrence)
+        case .ipv4(let attribute): self = CommonKey.key(attribute).at(occurrence)
+        case .ipv6(let attribute): self = CommonKey.key(attribute).at(occurrence)
+        case .transport(let attribute): self = CommonKey.key(attribute).at(occurrence)
         }
+    }
+
+    private func at(_ occurrence: UInt8) -> CommonKey {
+        var key = self
+        key.occurrence = occurrence
+        return key
     }
 
     private static func key(_ attribute: SampleAttribute) -> CommonKey {
@@ -150,18 +181,17 @@ struct CommonKey: BitwiseCopyable {
 }
 
 extension SampleRows {
-    /// The common samples that have a key without a record.
+    /// The common samples that have a key without a record, in their outer or in their encapsulated frame.
     @inline(__always)
-    func rows(with presence: CommonKey.Presence) -> RowSet {
-        switch presence {
-        case .always: common
-        case .tagged: tagged
-        case .ipv4: common & ~ipv6
-        case .ipv6: ipv6
-        case .tcp: common & ~udp
-        case .udp: udp
-        case .payloadLayer: withPayloadLayer
-        case .never: 0
+    func rows(with key: CommonKey) -> (outer: RowSet, inner: RowSet) {
+        switch key.presence {
+        case .furtherLayer: return (withFurtherLayer, 0)
+        case .vxlan: return (inner.all & ~geneve, 0)
+        case .geneve: return (geneve, 0)
+        default:
+            let outside = outer.rows(with: key.presence)
+            let inside = inner.rows(with: key.presence)
+            return key.occurrence == 0 ? (outside, inside & ~outside) : (0, inside & outside)
         }
     }
 

@@ -1,7 +1,8 @@
 // A batch of samples, from any datagrams and agents, as input for `BatchEvaluator`.
 //
-// A common sample (`FastPathSample` with a `FastPathPacket`) is stored as one row with the offsets of its headers. Its
-// facts are read only if an expression needs the interpreter. All other samples are stored with their facts.
+// A common sample (`FastPathSample` with a `FastPathPacket` or `FastPathTunnel`) is stored as one row with the offsets
+// of its headers. Its facts are read only if an expression needs the interpreter. All other samples are stored with
+// their facts.
 
 package import BGP
 package import Bytes
@@ -30,6 +31,17 @@ extension RowSet {
     }
 }
 
+extension FastPathShape {
+    /// The offsets of the Ethernet, network and transport headers.
+    @inline(__always)
+    fileprivate func headers(from ethernet: Int, labelBytes: Int) -> InlineArray<3, Int32> {
+        [
+            Int32(truncatingIfNeeded: ethernet), Int32(truncatingIfNeeded: ethernet &+ labelBytes &+ networkOffset),
+            Int32(truncatingIfNeeded: ethernet &+ labelBytes &+ transportOffset),
+        ]
+    }
+}
+
 ///     rows.beginDatagram(of: agent, weight: 1, byteCount: datagram.byteCount)
 ///     if !rows.prepare(sample, at: offset, in: datagram).isEmpty { rows.appendPrepared(in: datagram) }   // or:
 ///     rows.nextFacts.with { … }; rows.appendFacts(in: datagram)
@@ -49,17 +61,27 @@ package final class SampleRows {
         /// The number of its `FastPathShape`.
         var shape: UInt8 = 0
         var direction = Direction.unknown
+        /// The kind of its `FastPathTunnel`.
+        var tunnel: LayerKind?
+    }
+
+    /// The encapsulated frame of a row with VXLAN or Geneve.
+    struct InnerFrame: BitwiseCopyable {
+        var headers = InlineArray<3, Int32>(repeating: 0)
+        var shape: UInt8 = 0
     }
 
     package static let capacity = RowSet.bitWidth
 
     package private(set) var count = 0
     private(set) var rows = Slab(repeating: Row(), count: capacity)
+    private(set) var innerFrames = Slab(repeating: InnerFrame(), count: capacity)
     /// Copies of the datagrams.
     private(set) var bytes = FixedBytes(capacity: 64 << 10)
-    /// The common samples, and those of them with a VLAN tag, IPv6, UDP, and DNS or RoCEv2.
-    private(set) var common: RowSet = 0, tagged: RowSet = 0, ipv6: RowSet = 0, udp: RowSet = 0,
-        withPayloadLayer: RowSet = 0
+    private(set) var outer = HeaderRows(), inner = HeaderRows()
+    /// The common samples with DNS, RoCEv2 or a tunnel, and those with Geneve.
+    private(set) var withFurtherLayer: RowSet = 0, geneve: RowSet = 0
+    var common: RowSet { outer.all }
     /// The formats of all records of the common samples.
     private(set) var records = FlowLayoutSet()
     private(set) var notifications: RowSet = 0, named: RowSet = 0
@@ -105,11 +127,10 @@ package final class SampleRows {
 
     package func removeAll() {
         count = 0
-        common = 0
-        tagged = 0
-        ipv6 = 0
-        udp = 0
-        withPayloadLayer = 0
+        outer = HeaderRows()
+        inner = HeaderRows()
+        withFurtherLayer = 0
+        geneve = 0
         notifications = 0
         named = 0
         withFacts = 0
@@ -125,27 +146,44 @@ package final class SampleRows {
     ///   facts.
     package func prepare(_ sample: FastPathSample, at offset: Int32, in datagram: RawSpan) -> SampleContents {
         let range = sample.packetRange
-        guard range.upperBound <= datagram.byteCount,
-            let packet = FastPathPacket(datagram.extracting(range), allowsPayloadLayer: true)
-        else {
-            return SampleContents()
+        guard range.upperBound <= datagram.byteCount else { return SampleContents() }
+        guard let packet = FastPathPacket(datagram.extracting(range), allowsPayloadLayer: true) else {
+            return prepareTunnel(sample, at: offset, in: datagram)
         }
+        setRow(sample, packet, at: offset, in: datagram)
+        return SampleContents(.flowSample, packet.shape.kinds, sample.layouts)
+    }
+
+    @inline(never)
+    private func prepareTunnel(_ sample: FastPathSample, at offset: Int32, in datagram: RawSpan) -> SampleContents {
+        let header = datagram.extracting(sample.packetRange)
+        guard let tunnel = FastPathTunnel(header, frameLength: sample.frameLength) else { return SampleContents() }
+        setRow(sample, tunnel.outer, labelBytes: tunnel.labelBytes, at: offset, in: datagram)
+        rows[count].tunnel = tunnel.kind
+        if let shape = tunnel.inner {
+            let ethernet = Int(rows[count].headers[0]) &+ tunnel.innerOffset
+            innerFrames[count] = InnerFrame(headers: shape.headers(from: ethernet, labelBytes: 0), shape: shape.number)
+        }
+        return SampleContents(.flowSample, tunnel.kinds, sample.layouts)
+    }
+
+    @inline(always)
+    private func setRow(
+        _ sample: FastPathSample, _ packet: FastPathPacket, labelBytes: Int = 0, at offset: Int32, in datagram: RawSpan
+    ) {
+        let range = sample.packetRange
         let shape = packet.shape
         let start = copy?.lowerBound ?? bytes.count
         let ethernet = start &+ range.lowerBound
         rows[count] = Row(
             datagramStart: Int32(truncatingIfNeeded: start),
             datagramEnd: Int32(truncatingIfNeeded: start &+ datagram.byteCount),
-            headers: [
-                Int32(truncatingIfNeeded: ethernet), Int32(truncatingIfNeeded: ethernet &+ shape.networkOffset),
-                Int32(truncatingIfNeeded: ethernet &+ shape.transportOffset),
-            ], sample: offset, input: sample.input,
+            headers: shape.headers(from: ethernet, labelBytes: labelBytes), sample: offset, input: sample.input,
             output: sample.output, scale: SampleFacts.weighted(max(sample.samplingRate, 1), by: weight), weight: weight,
             frameBytes: packet.frameBytes(frameLength: sample.frameLength, capturedLength: range.count),
             records: sample.layouts,
             arrival: arrival, agent: agent, shape: shape.number, direction: sample.direction)
         withFacts &= ~RowSet(row: count)
-        return SampleContents(.flowSample, shape.kinds, sample.layouts)
     }
 
     /// The facts of the prepared sample.
@@ -153,18 +191,22 @@ package final class SampleRows {
 
     /// - Parameter header: that of the prepared sample.
     package func preparedFloodPacket(_ header: RawSpan) -> FloodPacket? {
-        try? FloodPacket(
-            header, FastPathShape(number: rows[count].shape), bytes: UInt32(clamping: rows[count].frameBytes))
+        let shape = FastPathShape(number: rows[count].shape)
+        let labelBytes = Int(rows[count].headers[1] &- rows[count].headers[0]) &- shape.networkOffset
+        return try? FloodPacket(
+            header.extracting(droppingFirst: labelBytes), shape, bytes: UInt32(clamping: rows[count].frameBytes))
     }
 
     package func appendPrepared(in datagram: RawSpan) {
         let row = RowSet(row: count)
         let shape = FastPathShape(number: rows[count].shape)
-        common |= row
-        tagged |= shape.isTagged ? row : 0
-        ipv6 |= shape.isIPv6 ? row : 0
-        udp |= shape.isUDP ? row : 0
-        withPayloadLayer |= shape.hasPayloadLayer ? row : 0
+        outer.insert(row, shape)
+        withFurtherLayer |= shape.hasPayloadLayer ? row : 0
+        if let tunnel = rows[count].tunnel {
+            withFurtherLayer |= row
+            geneve |= tunnel == .geneve ? row : 0
+            if tunnel != .mpls { inner.insert(row, FastPathShape(number: innerFrames[count].shape)) }
+        }
         records.formUnion(rows[count].records)
         _ = keep(datagram)
         count &+= 1
@@ -206,6 +248,18 @@ package final class SampleRows {
     // MARK: Reading
 
     var all: RowSet { isFull ? .max : RowSet(row: count) &- 1 }
+
+    /// A number that determines the kinds and offsets of a common sample's headers.
+    @inline(__always)
+    func layout(of row: Int) -> UInt64 {
+        let shape = UInt64(rows[row].shape)
+        guard let tunnel = rows[row].tunnel else { return shape }
+        let network = tunnel == .mpls ? rows[row].headers[1] : innerFrames[row].headers[1]
+        let innerShape = tunnel == .mpls ? 0 : UInt64(innerFrames[row].shape)
+        // The innermost IP header's offset reflects labels and Geneve options. The other parts take a byte each.
+        let networkOffset = UInt64(truncatingIfNeeded: network &- rows[row].headers[0])
+        return networkOffset << 24 | UInt64(tunnel.rawValue) << 16 | innerShape << 8 | shape
+    }
 
     /// Calls `body` with a row's facts and its datagram.
     @inline(__always)

@@ -11,6 +11,7 @@ package struct HeaderProjection: Sendable {
     package init?(_ flow: CompiledFlow) {
         for op in flow.program.ops where op.code == .key {
             let key = CommonKey(op, of: flow.program)
+            guard !key.needsFurtherLayer else { continue }
             for number in bytes.indices {
                 let shape = FastPathShape(number: UInt8(number))
                 guard let start = key.presence.offset(in: shape) else { continue }
@@ -39,7 +40,7 @@ extension CommonKey.Presence {
         case .tagged: shape.isTagged ? 0 : nil
         case .ipv4, .ipv6: shape.isIPv6 == (self == .ipv6) ? shape.networkOffset : nil
         case .tcp, .udp: shape.isUDP == (self == .udp) ? shape.transportOffset : nil
-        case .payloadLayer, .never: nil
+        case .vxlan, .geneve, .furtherLayer, .never: nil
         }
     }
 }
