@@ -20,7 +20,7 @@ package enum PrometheusText {
 
     /// - Parameter quotes: whether to escape quotation marks as well, as in label values.
     package static func escaped(_ value: String, quotes: Bool = true) -> String {
-        guard value.utf8.contains(where: { $0 == 0x5C || $0 == 0x22 || $0 == 0x0A }) else { return value }
+        guard value.utf8.contains(where: needsEscape) else { return value }
         return value.unicodeScalars.reduce(into: "") { text, scalar in
             switch scalar {
             case "\\": text += "\\\\"
@@ -30,6 +30,8 @@ package enum PrometheusText {
             }
         }
     }
+
+    static func needsEscape(_ byte: UInt8) -> Bool { byte == 0x5C || byte == 0x22 || byte == 0x0A }
 
     private static func isNameByte(_ byte: UInt8) -> Bool {
         (0x30...0x39).contains(byte) || (0x41...0x5A).contains(byte) || (0x61...0x7A).contains(byte) || byte == 0x5F

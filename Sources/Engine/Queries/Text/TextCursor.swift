@@ -15,7 +15,7 @@ package struct TextCursor: Sendable {
 
     /// Size from which a page is complete. A thread writes about as much in a millisecond, and its datagrams wait
     /// meanwhile.
-    private static let pageBytes = 64 << 10
+    private var pageBytes: Int { if case .lines = query.form { 256 << 10 } else { 64 << 10 } }
     /// Number of agents after which a page is complete, whatever they have: few may match the filter.
     private static let pageAgents = 2_048
     /// Number of agents that are prefetched together.
@@ -43,9 +43,8 @@ package struct TextCursor: Sendable {
         var writer = empty
         var blocks: [TextPage.Block] = []
         var seenCount = 0
-        // Below 128 KB, from where the allocator gives pages back to the system each time.
-        writer.reserve(TextCursor.pageBytes * 3 / 2)
-        while section < query.sectionCount, writer.byteCount < TextCursor.pageBytes, seenCount < TextCursor.pageAgents {
+        writer.reserve(pageBytes * 3 / 2)
+        while section < query.sectionCount, writer.byteCount < pageBytes, seenCount < TextCursor.pageAgents {
             guard doneCount < agents.count else {
                 (section, doneCount) = (section + 1, 0)
                 continue

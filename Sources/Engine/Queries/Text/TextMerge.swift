@@ -31,7 +31,7 @@ package struct TextMerge: Sendable {
             defer { parts[0] = Part() }
             return parts[0].page
         }
-        var text = TextPage()
+        var pieces: [(block: TextPage.Block, text: ArraySlice<UInt8>)] = []
         while !parts.contains(where: \.isStarving) {
             var first: (part: Int, block: TextPage.Block)?
             for part in parts.indices {
@@ -39,13 +39,13 @@ package struct TextMerge: Sendable {
                 if let best = first, !(block < best.block) { continue }
                 first = (part, block)
             }
-            guard let (part, block) = first else { return text.blocks.isEmpty ? nil : text }
+            guard let (part, block) = first else { return pieces.isEmpty ? nil : TextPage(joining: pieces) }
             let end = parts[part].byte + block.byteCount
-            text.append(block, parts[part].page.bytes[parts[part].byte..<end])
+            pieces.append((block, parts[part].page.bytes[parts[part].byte..<end]))
             parts[part].block += 1
             parts[part].byte = end
         }
-        return text
+        return TextPage(joining: pieces)
     }
 }
 

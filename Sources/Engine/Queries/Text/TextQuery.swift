@@ -89,8 +89,10 @@ package struct TextPage: Hashable, Sendable {
         self.bytes = bytes
     }
 
-    mutating func append(_ block: Block, _ text: ArraySlice<UInt8>) {
-        blocks.append(block)
-        bytes += text
+    init(joining pieces: [(block: Block, text: ArraySlice<UInt8>)]) {
+        blocks = pieces.map(\.block)
+        bytes = []
+        bytes.reserveCapacity(blocks.reduce(0) { $0 + $1.byteCount })
+        for piece in pieces { bytes += piece.text }
     }
 }

@@ -33,8 +33,8 @@ protocol TextWriter {
 struct LineWriter: TextWriter {
     private let query: TextQuery
     private let families: [MetricFamily]
-    private var bytes: [UInt8] = []
-    /// The values of one metric by data source; NaN for none. Kept to save its allocation.
+    private let bytes = LineBuffer()
+    /// The values of one metric by data source; NaN for none.
     private var numbers: [Double] = []
     private var interfaceNames: [String?] = []
 
@@ -44,12 +44,8 @@ struct LineWriter: TextWriter {
     }
 
     var byteCount: Int { bytes.count }
-    mutating func reserve(_ byteCount: Int) { bytes.reserveCapacity(byteCount) }
-
-    mutating func take() -> [UInt8] {
-        defer { bytes = [] }
-        return bytes
-    }
+    mutating func reserve(_ byteCount: Int) { bytes.reserve(byteCount) }
+    mutating func take() -> [UInt8] { bytes.take() }
 
     mutating func write(_ view: AgentView, _ text: AgentText, section: Int) {
         guard readNumbers(of: families[section], view) else { return }
@@ -62,81 +58,97 @@ struct LineWriter: TextWriter {
             guard selectsAll || query.agents.selects(view, source: source) && query.filter.selects(view, source: source)
             else { continue }
             let name = sources[source]
-            var labels = RowLabels()
-            if case .numbered(let number) = name {
-                if number.classNumber == 0, !interfaceNames.isEmpty { labels.interfaceName = interfaceNames[source] }
-                if number.classNumber == 3 { labels.guestName = view.guestName(ofSource: source) }
+            if case .numbered(let port) = name, port.classNumber == 0 {
+                bytes.beginLine(
+                    start, port: port.index, text, name: interfaceNames.isEmpty ? nil : interfaceNames[source])
+                if hasAliases, let alias = view.interfaceAlias(ofSource: source) {
+                    bytes.append(label: "ifalias", alias)
+                }
+                bytes.endLine(numbers[source])
+            } else {
+                writeLine(start, text, name, guestName: view.guestName(ofSource: source), numbers[source])
             }
-            writeLine(
-                start, text, name, labels, alias: hasAliases ? view.interfaceAlias(ofSource: source) : nil,
-                numbers[source])
         }
     }
 
     /// Returns whether the agent has any value.
     private mutating func readNumbers(of family: MetricFamily, _ view: AgentView) -> Bool {
-        var hasAny = false
+        guard family.metrics.contains(where: { view.mayHave($0.metric) }) else { return false }
+        numbers = Array(repeating: .nan, count: view.agent.sources.count)
         for reference in family.metrics {
-            let wanted = reference.source.map { view.agent.source(named: $0) ?? -1 }
-            view.forEachReading(of: reference.metric) { source, reading in
-                guard case .number(let number) = reading.value, number.isFinite, wanted == nil || wanted == source
-                else { return }
-                if !hasAny {
-                    numbers.removeAll(keepingCapacity: true)
-                    numbers += repeatElement(.nan, count: view.agent.sources.count)
-                    hasAny = true
-                }
-                if numbers[source].isNaN { numbers[source] = number }
+            guard let name = reference.source else {
+                view.fillNumbers(of: reference.metric, into: &numbers)
+                continue
             }
+            guard let source = view.agent.source(named: name) else { continue }
+            var all = numbers
+            view.fillNumbers(of: reference.metric, into: &all)
+            numbers[source] = all[source]
         }
-        return hasAny
+        return numbers.contains { !$0.isNaN }
     }
 
     mutating func write(_ row: Row, _ text: AgentText, section: Int) {
         for case let cell? in row.cells {
             guard case .number(let number) = cell.reading.value, number.isFinite else { continue }
-            return writeLine(
-                families[section].name.utf8 + text.labels, text, row.place.source, row.labels ?? RowLabels(), number)
+            let start = families[section].name.utf8 + text.labels
+            guard case .numbered(let port) = row.place.source, port.classNumber == 0 else {
+                return writeLine(start, text, row.place.source, guestName: row.labels?.guestName, number)
+            }
+            bytes.beginLine(start, port: port.index, text, name: row.labels?.interfaceName)
+            return bytes.endLine(number)
         }
     }
 
-    /// - Parameter start: the line up to the name of the data source.
-    private mutating func writeLine(
-        _ start: [UInt8], _ text: AgentText, _ source: SourceName, _ labels: RowLabels, alias: String? = nil,
+    /// For a data source that is not a port.
+    private func writeLine(
+        _ start: [UInt8], _ text: AgentText, _ source: SourceName, guestName: @autoclosure () -> String?,
         _ number: Double
     ) {
-        var more: [(String, String)] = alias.map { [("ifalias", $0)] } ?? []
-        if case .numbered(let source) = source, source.classNumber == 3, let name = labels.guestName {
+        var labels: [(String, String)] = []
+        if case .numbered(let source) = source, source.classNumber == 3, let name = guestName() {
             guard let guest = GuestLabels(name) else { return }
-            more = guest.labels
+            labels = guest.labels
         }
-        bytes += start
+        bytes.append(start)
         switch source {
-        case .numbered(let source) where source.classNumber == 0: bytes.append(decimal: source.index)
-        case .numbered(let source): bytes += source.description.utf8
-        case .named(let name): bytes += PrometheusText.escaped(name).utf8
+        case .numbered(let source): bytes.append(source.description)
+        case .named(let name): bytes.append(escaping: name)
         }
-        if !text.host.isEmpty { bytes += text.host }
-        if case .numbered(let source) = source, source.classNumber == 0, let name = labels.interfaceName {
-            bytes += "\",ifname=\"".utf8
-            bytes += PrometheusText.escaped(name).utf8
-        }
-        for (name, value) in more { bytes += "\",\(name)=\"\(PrometheusText.escaped(value))".utf8 }
-        for byte in "\"} ".utf8 { bytes.append(byte) }
-        if let whole = UInt32(exactly: number) {
-            bytes.append(decimal: whole)
-        } else {
-            bytes += number.decimalText.utf8
-        }
-        bytes.append(UInt8(ascii: "\n"))
+        bytes.append(text.host)
+        for (name, value) in labels { bytes.append(label: name, value) }
+        bytes.endLine(number)
     }
 }
 
-extension [UInt8] {
-    /// Most numbers of a scrape have one or two digits, for which a string would cost more than the rest of the line.
-    fileprivate mutating func append(decimal number: UInt32) {
-        if number >= 10 { append(decimal: number / 10) }
-        append(UInt8(ascii: "0") + UInt8(number % 10))
+// Between these calls, the last label lacks its closing quotation mark.
+extension LineBuffer {
+    /// - Parameter start: the line up to the name of the data source.
+    @inline(always)
+    fileprivate func beginLine(_ start: [UInt8], port: UInt32, _ text: AgentText, name: String?) {
+        append(start)
+        append(decimal: UInt64(port))
+        if !text.host.isEmpty { append(text.host) }
+        guard let name else { return }
+        append(literal: "\",ifname=\"")
+        append(escaping: name)
+    }
+
+    fileprivate func append(label: String, _ value: String) {
+        append(literal: "\",")
+        append(label)
+        append(literal: "=\"")
+        append(escaping: value)
+    }
+
+    fileprivate func endLine(_ number: Double) {
+        append(literal: "\"} ")
+        if number < 0x1p53, let integer = UInt64(exactly: number) {
+            append(decimal: integer)
+        } else {
+            append(number.decimalText)
+        }
+        append(literal: "\n")
     }
 }
 

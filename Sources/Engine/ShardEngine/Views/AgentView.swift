@@ -189,17 +189,47 @@ package struct AgentView {
     /// - Parameter number: the column's index among the numbers of a row; nil for formulas and texts.
     private func forEachReading(_ column: Catalogue.ColumnReference, number: Int?, _ body: (Int, Reading) -> Void) {
         guard let place = agent.table(column.table) else { return }
+        guard let number else { return forEachReading(shard.catalogue.storage(of: column), in: agent.tables[place], body) }
         // Access the table in place, as in `Agent.prefetchRows`.
         for row in agent.tables[place].rows.indices where agent.tables[place].isVisible(row, asOf: instant.nanoseconds, expiry: expiry) {
             let state = agent.tables[place].rows[row]
-            if let number {
-                // Each row's number is in another cache line.
-                agent.tables[place].numbers.prefetch((row + 8) * agent.tables[place].numberCount + number)
-                let value = agent.tables[place].numbers[row * agent.tables[place].numberCount + number]
-                if !value.isNaN { body(Int(state.source), Reading(value: .number(value), arrival: state.arrival)) }
-            } else if let value = agent.tables[place].value(shard.catalogue.storage(of: column), row) {
-                body(Int(state.source), Reading(value: value, arrival: state.arrival))
+            // Each row's number is in another cache line.
+            agent.tables[place].numbers.prefetch((row + 8) * agent.tables[place].numberCount + number)
+            let value = agent.tables[place].numbers[row * agent.tables[place].numberCount + number]
+            if !value.isNaN { body(Int(state.source), Reading(value: .number(value), arrival: state.arrival)) }
+        }
+    }
+
+    private func forEachReading(_ storage: CompiledStructure.Column.Storage, in table: StructureTable, _ body: (Int, Reading) -> Void) {
+        for row in table.rows.indices where isVisible(table, row) {
+            guard let value = table.value(storage, row) else { continue }
+            body(Int(table.rows[row].source), Reading(value: value, arrival: table.rows[row].arrival))
+        }
+    }
+
+    /// The agent's table with a metric, and the index of the column among the metric's; nil unless all values come from there.
+    func soleTable(of metric: MetricName) -> (table: Int, column: Int)? {
+        guard agent.custom.isEmpty, shard.flow(named: metric.name) == nil, polledNames == nil else { return nil }
+        var found: (table: Int, column: Int)?
+        for column in metric.columns.indices {
+            guard let table = agent.table(metric.columns[column].table) else { continue }
+            guard found == nil else { return nil }
+            found = (table, column)
+        }
+        return found
+    }
+
+    /// Sets those elements of an array by data source that are NaN to the metric's finite values.
+    package func fillNumbers(of metric: MetricName, into numbers: inout [Double]) {
+        guard let (index, column) = soleTable(of: metric), let number = metric.numbers[column] else {
+            return forEachReading(of: metric) { source, reading in
+                if case .number(let value) = reading.value, value.isFinite, numbers[source].isNaN { numbers[source] = value }
             }
+        }
+        let table = agent.tables[index]
+        for row in table.rows.indices where isVisible(table, row) {
+            let source = Int(table.rows[row].source), value = table.numbers[row * table.numberCount + number]
+            if value.isFinite, numbers[source].isNaN { numbers[source] = value }
         }
     }
 

@@ -42,11 +42,20 @@ extension AgentView {
 
     /// The names of all interfaces, by data source; empty if there are none.
     package func readInterfaceNames(into names: inout [String?]) {
-        names.removeAll(keepingCapacity: true)
-        forEachReading(of: .interfaceName) { source, reading in
-            guard case .text(let name) = reading.value else { return }
-            if names.isEmpty { names += repeatElement(nil, count: agent.sources.count) }
+        names = []
+        func set(_ name: String, source: Int) {
+            if names.isEmpty { names = Array(repeating: nil, count: agent.sources.count) }
             names[source] = name
+        }
+        guard let (index, column) = soleTable(of: .interfaceName),
+            case .text(let text) = shard.catalogue.storage(of: MetricName.interfaceName.columns[column])
+        else {
+            return forEachReading(of: .interfaceName) { if case .text(let name) = $1.value { set(name, source: $0) } }
+        }
+        let table = agent.tables[index]
+        for row in table.rows.indices where table.isVisible(row, asOf: instant.nanoseconds, expiry: expiry) {
+            let name = table.texts[row * table.textCount + text]
+            if !name.isEmpty { set(name, source: Int(table.rows[row].source)) }
         }
     }
 
