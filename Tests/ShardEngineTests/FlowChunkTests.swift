@@ -33,6 +33,7 @@ import Testing
     @Test(arguments: seeds(8)) func placesAreFoundTogether(seed: UInt64) {
         var random = SeededGenerator(seed: seed), chunks = FlowChunks()
         for _ in 0..<3 { chunks.append() }
+        for chunk in 0..<3 { chunks.widen(chunk) }
         for place in chunks.allPlaces {
             chunks[tag: place] = UInt16.random(in: 0..<4, using: &random) &* 0x4001
             chunks[estimate: place] = Float(Int.random(in: 0..<9, using: &random)) / 8
@@ -83,9 +84,34 @@ import Testing
         }
     }
 
+    @Test(arguments: seeds(8)) func wideningRetainsEntriesAndWastesNoSlot(seed: UInt64) {
+        var random = SeededGenerator(seed: seed), chunks = FlowChunks()
+        var used: [Int] = []
+        func fill(_ chunk: Int, _ indices: Range<Int>) {
+            for place in indices.map({ chunk * FlowChunks.places + $0 }) {
+                #expect(chunks[tag: place] == 0 && chunks[entry: place].keyEnd == 0)
+                (chunks[tag: place], chunks[entry: place].keyEnd) = (UInt16(place + 1), UInt64(place))
+                used.append(place)
+            }
+        }
+        for step in 0..<200 {
+            if step < 20 || random.chance(4) {
+                chunks.append()
+                fill(chunks.count - 1, 0..<FlowChunks.narrowPlaces)
+            } else if case let chunk = Int.random(in: 0..<chunks.count, using: &random), chunks.isNarrow(chunk) {
+                chunks.widen(chunk)
+                fill(chunk, FlowChunks.narrowPlaces..<FlowChunks.places)
+            }
+            let (slotCount, slotsMax) = (chunks.slotCount, step < 20 ? step / 2 + 1 : chunks.count)
+            #expect(slotCount <= slotsMax, "seed \(seed)")
+        }
+        for place in used { #expect(chunks[tag: place] == place + 1 && chunks[entry: place].keyEnd == place, "seed \(seed)") }
+    }
+
     @Test func placesAreApart() {
         var chunks = FlowChunks()
         for _ in 0..<20 { chunks.append() }
+        for chunk in 0..<20 { chunks.widen(chunk) }
         for place in chunks.allPlaces {
             chunks[tag: place] = UInt16(place) + 1
             chunks[estimate: place] = Float(place) + 2

@@ -227,8 +227,9 @@ final class FlowBatch {
         let items = PerHit(hits.items)
         let updates = PerHit(updates)
         for hit in group where items[hit].key.byteCount > FlowTable.keyBytesInEntry {
-            guard let entry = updates[hit].lines?[entry: Int(updates[hit].entry)] else { continue }
-            updates[hit].state?.with { $0.table.prefetchRest(ofKeyIn: entry) }
+            updates[hit].state?.with {
+                $0.table.prefetchRest(ofKeyAt: Int(updates[hit].entry), source: Int(updates[hit].source))
+            }
         }
     }
 

@@ -19,7 +19,10 @@ extension FlowTable {
 
     /// Prefetches the rest of a long key, or of the key that it will replace. The entry must be in the cache.
     @inline(__always)
-    mutating func prefetchRest(ofKeyIn entry: Entry) { if entry.isKeyLong { keys.prefetch(entry.run) } }
+    mutating func prefetchRest(ofKeyAt index: Int, source: Int) {
+        guard let lines = self[source]?.lines, lines[tag: index] != 0, lines[entry: index].isKeyLong else { return }
+        keys.prefetch(lines[entry: index].run)
+    }
 
     /// Prefetches the flows of a data source.
     func prefetchFlows(_ source: Int) {

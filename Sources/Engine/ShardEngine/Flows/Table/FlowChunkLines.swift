@@ -1,8 +1,7 @@
 // The cache lines of one chunk of a flow table. A sample accesses its chunk some twenty times, and finding it through the
 // table's blocks costs more than the access itself, so this pointer is looked up once per sample.
 //
-// Chunks never move and live as long as their table, so the pointer is valid for that long. It is used only by the table's own
-// functions.
+// The pointer is valid until the chunk is widened, which inserting a flow may do. After that it is good only for prefetching.
 
 internal import CPrefetch
 
@@ -26,8 +25,8 @@ extension InlineArray<16, Double> {
     }
 }
 
-/// Places are given by their index in the table or in the chunk alike: only the lowest four bits count, so none is outside the
-/// chunk.
+/// Places are given by their index in the table or in the chunk alike: only the lowest four bits count, so none is outside a
+/// wide chunk. A narrow one lacks the entries of its last places, which are free.
 @safe
 struct FlowChunkLines {
     private let start: UnsafeMutableRawPointer
@@ -92,7 +91,7 @@ struct FlowChunkLines {
     /// The `count` heaviest of the given places, and more if weights are equal.
     @inline(__always)
     func largest(_ count: Int, among places: UInt32) -> UInt32 {
-        // In bounds: sixteen entries are read; an entry begins with its weight.
+        // In bounds: only the entries of these places are read; an entry begins with its weight.
         unsafe lanes_largest_f64(start + FlowChunkLines.entries, MemoryLayout<FlowTable.Entry>.stride, places, Int64(count))
     }
 

@@ -6,22 +6,27 @@
 // byte 0      32            64                 128                              640
 //      | head | 16 × 2 tags | 16 × 4 estimates | 16 × 32 entries              |
 // ```
-// Chunks never move: all agents grow at the same time when a collector starts, and memory freed by moving would have the wrong size
+// Many data sources have only a few flows, so a chunk begins narrow: it has only the first six entries, and shares a slot of 640
+// bytes with another chunk. Flows take the lowest free place, and the seventh widens the chunk: it moves to a new slot, unless
+// the other chunk has left already. So a table never has more slots than chunks. In a narrow chunk, the entries of the other ten
+// places must not be accessed.
+//
+// Slots never move: all agents grow at the same time when a collector starts, and memory freed by moving would have the wrong size
 // for the next table. The first eight have a block each, because most hosts have one data source. The others are allocated eight at a
-// time, so that a query reads few pages. Every access checks that the chunk's block exists.
+// time, so that a query reads few pages. Every access checks that the slot's block exists.
 
 internal import Bytes
 internal import CPrefetch
 
 extension FlowTable {
-    /// A chunk's index and address in one 64-bit word, valid as long as its table exists: a cache line holds those of eight
-    /// definitions. Addresses have 48 bits, of which the lowest seven are 0; a data source has at most 188 chunks, a table
+    /// A chunk's index and address in one 64-bit word, valid until the chunk is widened: a cache line holds those of eight
+    /// definitions. Addresses have 48 bits, of which the lowest six are 0; a data source has at most 188 chunks, a table
     /// 2^22.
     @safe
     struct ChunkAtHand: BitwiseCopyable {
         /// The packed index and address; never 0.
         let word: UInt64
-        private static let numberBits: UInt64 = 23, freeBits: UInt64 = 7
+        private static let numberBits: UInt64 = 22, freeBits: UInt64 = 6
 
         fileprivate init(_ number: Int, at start: UnsafeMutableRawPointer) {
             let address = UInt64(UInt(bitPattern: start)), number = UInt64(number)
@@ -55,13 +60,23 @@ extension FlowTable {
 struct FlowChunks: ~Copyable, @unchecked Sendable {
     /// Places in a chunk.
     static let places = 16
+    /// Those that a narrow chunk has entries for.
+    static var narrowPlaces: Int { (byteCount / 2 - FlowChunkLines.entries) / MemoryLayout<FlowTable.Entry>.stride }
     private static let byteCount = FlowChunkLines.byteCount
-    /// Chunks in a large block, and the number of small blocks before the first large one.
+    /// Slots in a large block, and the number of small blocks before the first large one.
     static let blockChunks = 1 << blockShift
     private static let blockShift = 3
 
     private var blocks = unsafe Slab<UnsafeMutableRawPointer>()
-    private(set) var count = 0
+    /// For each chunk, the index of the half slot at which it begins.
+    private var halves = Slab<Int32>()
+    /// For each slot, the number of narrow chunks in it.
+    private var narrowCounts = Slab<UInt8>()
+    /// A slot whose second half has not been used yet.
+    private var openSlot: Int?
+
+    var count: Int { halves.count }
+    var slotCount: Int { narrowCounts.count }
 
     init() {}
 
@@ -72,7 +87,7 @@ struct FlowChunks: ~Copyable, @unchecked Sendable {
     /// Indices of all places, free ones included.
     var allPlaces: Range<Int> { 0..<count * FlowChunks.places }
 
-    /// The address of a chunk, valid as long as this object exists.
+    /// The address of a chunk, valid until it is widened.
     @inline(__always)
     func lines(of chunk: Int) -> FlowChunkLines { unsafe FlowChunkLines(at: start(of: chunk)) }
 
@@ -109,16 +124,38 @@ struct FlowChunks: ~Copyable, @unchecked Sendable {
         if UInt(bitPattern: chunk) < UInt(bitPattern: count) { lines(of: chunk).prefetch() }
     }
 
-    /// Adds a chunk with sixteen free places.
+    /// Adds a narrow chunk with sixteen free places.
     mutating func append() {
-        let isLarge = count >= FlowChunks.blockChunks
-        if !isLarge || count % FlowChunks.blockChunks == 0 { unsafe blocks.append(FlowBlocks.takeShared(isLarge: isLarge)) }
-        count += 1
+        let slot = openSlot ?? takeSlot()
+        halves.append(Int32(2 * slot + (openSlot == nil ? 0 : 1)))
+        openSlot = openSlot == nil ? slot : nil
+        narrowCounts[slot] += 1
         let lines = lines(of: count - 1)
         lines.head = FlowTable.Chunk()
-        for index in 0..<FlowChunks.places {
-            (lines[tag: index], lines[estimate: index], lines[entry: index]) = (0, FlowTable.noWeight, FlowTable.Entry())
-        }
+        for index in 0..<FlowChunks.places { (lines[tag: index], lines[estimate: index]) = (0, FlowTable.noWeight) }
+        for index in 0..<FlowChunks.narrowPlaces { lines[entry: index] = FlowTable.Entry() }
+    }
+
+    func isNarrow(_ chunk: Int) -> Bool { narrowCounts[Int(halves[chunk]) / 2] > 0 }
+
+    /// Gives a chunk all sixteen entries. Its address may change.
+    mutating func widen(_ chunk: Int) {
+        guard isNarrow(chunk) else { return }
+        let old = unsafe start(of: chunk), slot = Int(halves[chunk]) / 2
+        narrowCounts[slot] -= 1
+        if openSlot == slot { openSlot = nil }
+        let own = narrowCounts[slot] == 0 ? slot : takeSlot()
+        halves[chunk] = Int32(2 * own)
+        unsafe start(of: chunk).copyMemory(from: old, byteCount: FlowChunks.byteCount / 2)
+        let lines = lines(of: chunk)
+        for index in FlowChunks.narrowPlaces..<FlowChunks.places { lines[entry: index] = FlowTable.Entry() }
+    }
+
+    private mutating func takeSlot() -> Int {
+        let isLarge = slotCount >= FlowChunks.blockChunks
+        if !isLarge || slotCount % FlowChunks.blockChunks == 0 { unsafe blocks.append(FlowBlocks.takeShared(isLarge: isLarge)) }
+        narrowCounts.append(0)
+        return slotCount - 1
     }
 
     /// Marks a place as free.
@@ -128,11 +165,12 @@ struct FlowChunks: ~Copyable, @unchecked Sendable {
         lines[estimate: place] = FlowTable.noWeight
     }
 
-    /// In bounds: the subscript checks that the block exists, and every block has all of its chunks.
+    /// In bounds: the subscript checks that the block exists, and every block has all of its slots.
     @inline(__always)
     private func start(of chunk: Int) -> UnsafeMutableRawPointer {
-        guard chunk >= FlowChunks.blockChunks else { return unsafe blocks[chunk] }
-        let block = unsafe blocks[FlowChunks.blockChunks &- 1 &+ chunk >> FlowChunks.blockShift]
-        return unsafe block + (chunk & (FlowChunks.blockChunks - 1)) &* FlowChunks.byteCount
+        let half = Int(halves[chunk]), slot = half >> 1, halfBytes = FlowChunks.byteCount / 2
+        guard slot >= FlowChunks.blockChunks else { return unsafe blocks[slot] + (half & 1) &* halfBytes }
+        let block = unsafe blocks[FlowChunks.blockChunks &- 1 &+ slot >> FlowChunks.blockShift]
+        return unsafe block + (half & (2 * FlowChunks.blockChunks - 1)) &* halfBytes
     }
 }

@@ -14,9 +14,9 @@ extension FlowTable {
         let arrival = moment.arrival
         if !moment.isValid(since: start, shape) || arrival &- newest > shape.lifetime { moment = begin(arrival) }
         newest = max(newest, arrival)
-        let first = advance(source, to: moment) ?? open(source, at: moment)
+        var first = advance(source, to: moment) ?? open(source, at: moment)
         let gained = min(max(0, value), FlowTable.valueMax) * growth(at: moment, since: first.lines.head.period)
-        let found = find(key, bytes, first), flow = found ?? insert(key, bytes, first, at: arrival)
+        let found = find(key, bytes, first), flow = found ?? insert(key, bytes, &first, at: arrival)
         let (lines, place) = (flow.lines, flow.place)
         let isNew = found == nil || arrival &- lines[entry: place].arrival > shape.lifetime
         if isNew, found != nil { clear(flow, first) }
@@ -203,9 +203,10 @@ extension FlowTable {
     }
 
     /// Gives the key a free place, or that of the smallest flow, which is evicted.
+    /// - Parameter first: follows the chunk if it moves.
     @inline(always)
-    mutating func insert(_ key: FlowKeyHead, _ bytes: RawSpan, _ first: ChunkAtHand, at arrival: Int64) -> PlaceAtHand {
-        let (room, inherited) = makeRoom(first)
+    mutating func insert(_ key: FlowKeyHead, _ bytes: RawSpan, _ first: inout ChunkAtHand, at arrival: Int64) -> PlaceAtHand {
+        let (room, inherited) = makeRoom(&first)
         let (lines, place) = (room.lines, room.place)
         lines[tag: place] = FlowTable.tag(key.hash)
         lines[estimate: place] = inherited
@@ -217,10 +218,13 @@ extension FlowTable {
     /// Finds a place for a new flow, and the estimate that it inherits: 0 from an expired flow, so that the result does not
     /// depend on the time of the last clean-up.
     @inline(always)
-    private mutating func makeRoom(_ first: ChunkAtHand) -> (PlaceAtHand, inherited: Float) {
+    private mutating func makeRoom(_ first: inout ChunkAtHand) -> (PlaceAtHand, inherited: Float) {
         let lines = first.lines, least = lines.leastPlaces, index = least.trailingZeroBitCount & 15, room = PlaceAtHand(index, of: first)
         let estimate = lines[estimate: index]
-        if estimate < 0 { return (room, 0) }
+        if estimate < 0 {
+            if index == FlowChunks.narrowPlaces { first = widen(first) }
+            return (PlaceAtHand(index, of: first), 0)
+        }
         guard shape.chunkCount == 1 else { return makeRoom(from: first) }
         if lines.head.ages[index] < FlowAges.limit, least & (least &- 1) != 0 || lines.head.ages.mayHaveExpired(besides: index) {
             return makeRoom(from: first)
@@ -241,9 +245,20 @@ extension FlowTable {
         return chunkCount < shape.chunkCount ? (PlaceAtHand(0, of: extend(first)), 0) : evict(first)
     }
 
+    /// Makes sure that the first chunk of a data source has all its entries.
+    @inline(never)
+    private mutating func widen(_ first: ChunkAtHand) -> ChunkAtHand {
+        chunks.widen(first.number)
+        let wide = chunks.atHand(first.number)
+        self[Int(sourceOfChunk[first.number])] = wide
+        return wide
+    }
+
     /// Adds another chunk to a data source.
     private mutating func extend(_ first: ChunkAtHand) -> ChunkAtHand {
-        let new = takeChunk(Int(sourceOfChunk[first.number]))
+        let number = takeChunk(Int(sourceOfChunk[first.number])).number
+        chunks.widen(number)
+        let new = chunks.atHand(number)
         new.lines.head.next = first.lines.head.next
         first.lines.head.next = Int32(truncatingIfNeeded: new.number)
         return new

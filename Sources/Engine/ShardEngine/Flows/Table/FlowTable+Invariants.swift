@@ -28,6 +28,9 @@ extension FlowTable {
             isKnown[chunk.number] = true
             precondition(
                 self.source(of: chunk.number * FlowChunks.places) == source, "a chunk is of another data source")
+            precondition(
+                !chunks.isNarrow(chunk.number) || chunk.lines.usedPlaces >> FlowChunks.narrowPlaces == 0,
+                "a narrow chunk has a flow without an entry")
             chunkCount += 1
         }
         precondition(chunkCount <= shape.chunkCount, "a data source has more chunks than its definition allows")

@@ -54,11 +54,11 @@ extension FlowTable {
             guard flows > 0, period <= (newestThere - start) / shape.landmarkStep, let period = Int32(exactly: period),
                 period >= shape.period(of: 0, since: start)
             else { throw reader.fault(.badValue) }
-            let chunk = open(source, at: Moment(newestThere, since: start, shape))
+            var chunk = open(source, at: Moment(newestThere, since: start, shape))
             chunk.lines.head.period = period
             for _ in 0..<flows {
                 flow.fill(scratch, key: try reader.flowKey())
-                try readValues(try readFlow(&reader, chunk, scratch), &reader)
+                try readValues(try readFlow(&reader, &chunk, scratch), &reader)
             }
             findTop(chunk)
         }
@@ -66,7 +66,7 @@ extension FlowTable {
 
     /// Reads a flow whose key has been read, and returns its index.
     private mutating func readFlow(
-        _ reader: inout WireReader, _ chunk: ChunkAtHand, _ match: FlowMatch
+        _ reader: inout WireReader, _ chunk: inout ChunkAtHand, _ match: FlowMatch
     ) throws(WireError) -> Int {
         let weight = try reader.amount(), estimate = try reader.amount(), outward = try reader.amount()
         let arrival = try reader.time(until: chunk.lines.head.newest)
@@ -75,7 +75,7 @@ extension FlowTable {
         }
         let key = match.head
         let flow = match.withKey { bytes in
-            find(key, bytes, chunk) == nil ? insert(key, bytes, chunk, at: arrival) : nil
+            find(key, bytes, chunk) == nil ? insert(key, bytes, &chunk, at: arrival) : nil
         }
         guard let flow else { throw reader.fault(.badValue) }
         note(arrival, of: flow, chunk)
