@@ -120,6 +120,34 @@ import Testing
         #expect(outcome.log.count == 1)
     }
 
+    @Test(arguments: [1, 3, 7], [true, false])
+    func datagramsOutOfOrderAreNotSteps(agents: Int, hasUptime: Bool) async throws {
+        let stamps = [Int64](0..<520).map { $0 > 20 && $0 % 3 == 1 ? $0 - 3 - $0 % 8 : $0 }
+        let outcome = try await replay(stamps.map { ($0, hasUptime ? 1_000 + UInt32($0) : 0) }, agents: agents)
+        #expect(outcome.arrivals == stamps && outcome.clock == 519 && outcome.log == [])
+    }
+
+    /// The uptimes are in order here, so the first such stamp looks like a step.
+    @Test(arguments: [3, 50] as [Int64]) func laggingStampsDoNotAddUp(period: Int64) async throws {
+        let moments = [Int64](0..<520).map { second -> Moment in
+            let lag = second > 20 && second % period == 1 ? 3 + second % 8 : 0
+            return (second - lag, 1_000 + UInt32(second))
+        }
+        #expect(try await replay(moments).clock == 519)
+    }
+
+    @Test func theUptimeRevealsASmallStep() async throws {
+        let outcome = try await replay(CaptureClockTests.minute { $0 < 30 ? 0 : -5 })
+        #expect(outcome.arrivals == CaptureClockTests.seconds && outcome.log.count == 1)
+    }
+
+    @Test func aDatagramWithoutUptimeDoesNotHideAStep() async throws {
+        var moments = CaptureClockTests.minute { $0 < 30 ? 0 : -10 }
+        moments[30].uptime = 0
+        let outcome = try await replay(moments, agents: 2)
+        #expect(outcome.arrivals[31...] == CaptureClockTests.seconds[31...] && outcome.log.count == 1)
+    }
+
     /// Two machines capture, and one clock is an hour behind: time follows the clock that was seen first.
     @Test func twoClocksInOneCapture() async throws {
         let outcome = try await replay(CaptureClockTests.minute(isTold: false) { $0 % 2 == 0 ? 0 : -3_600 }, agents: 2)

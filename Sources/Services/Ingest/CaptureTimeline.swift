@@ -19,6 +19,8 @@ struct CaptureTimeline {
 
     /// Frames of several interfaces or queues may be out of order in a capture by up to this much.
     private static let disorderNanoseconds: Int64 = 1_000_000_000
+    /// Merged captures may be out of order by this much. Only an agent's uptime can show such a small step.
+    private static let latenessNanoseconds: Int64 = 15_000_000_000
     /// Longest pause in the traffic that is accepted without checking the agents' uptimes.
     private static let pauseNanoseconds: Int64 = 10_000_000_000
     /// Time between two passes. Without it a capture of a single moment would be repeated without any pause.
@@ -31,6 +33,10 @@ struct CaptureTimeline {
     private var formerShift: Int64?
     /// The latest time returned so far.
     private(set) var latest: Int64?
+    /// Whether the previous frame was taken to be out of order. The next one may still reveal a step.
+    private var isLagging = false
+    /// The value of `latest` at the last step, or when frames last proved to be out of order.
+    private var lastDisorder: Int64?
     private var beginsRound = true
     private var uptimes = AgentUptimes()
 
@@ -53,17 +59,23 @@ struct CaptureTimeline {
         }
         var time = stamp.saturatingAdding(shift)
         var step: Step?
-        if !beginsRound, let latest, !isExpected(time, after: latest) {
-            if let formerShift, case let undone = stamp.saturatingAdding(formerShift), isExpected(undone, after: latest)
+        if !beginsRound, let latest {
+            if let formerShift, case let undone = stamp.saturatingAdding(formerShift),
+                fits(undone, betterThan: time, after: latest, header)
             {
                 (shift, self.formerShift) = (formerShift, shift)
                 time = undone
-            } else if let corrected = corrected(time, after: latest, header) {
+            } else if !isExpected(time, after: latest), !isOutOfOrder(time, after: latest, header),
+                let corrected = corrected(time, after: latest, header)
+            {
                 step = Step(nanoseconds: time.saturatingSubtracting(corrected))
                 formerShift = shift
                 shift = corrected.saturatingSubtracting(stamp)
                 time = corrected
             }
+            let lags = latest.saturatingSubtracting(time) > Self.disorderNanoseconds
+            if step != nil || isLagging && !lags { lastDisorder = latest }
+            isLagging = lags
         }
         beginsRound = false
         latest = max(latest ?? time, time)
@@ -74,6 +86,22 @@ struct CaptureTimeline {
     private func isExpected(_ time: Int64, after latest: Int64) -> Bool {
         let ahead = time.saturatingSubtracting(latest)
         return ahead >= -CaptureTimeline.disorderNanoseconds && ahead <= CaptureTimeline.pauseNanoseconds
+    }
+
+    private func fits(_ other: Int64, betterThan time: Int64, after latest: Int64, _ header: DatagramHeader?) -> Bool {
+        guard isExpected(other, after: latest) else { return false }
+        guard isExpected(time, after: latest) else { return true }
+        guard let byUptime = header.flatMap(uptimes.time(of:)) else { return false }
+        return other.saturatingSubtracting(byUptime).magnitude < time.saturatingSubtracting(byUptime).magnitude
+    }
+
+    /// Whether a frame is merely out of order. Taken for a step, each such frame would add its lag to all later times.
+    private func isOutOfOrder(_ time: Int64, after latest: Int64, _ header: DatagramHeader?) -> Bool {
+        guard time < latest, latest.saturatingSubtracting(time) <= Self.latenessNanoseconds else { return false }
+        // Nobody sets a clock back again and again.
+        if let lastDisorder, latest.saturatingSubtracting(lastDisorder) <= Self.latenessNanoseconds { return true }
+        guard let byUptime = header.flatMap(uptimes.time(of:)) else { return true }
+        return byUptime.saturatingSubtracting(time) <= Self.disorderNanoseconds
     }
 
     /// The corrected time of a frame whose stamp is far from the latest time; nil if the stamp is right and the traffic
