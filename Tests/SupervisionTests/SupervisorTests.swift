@@ -129,6 +129,24 @@ private final class Election: Sendable {
         await supervisor.stop()
     }
 
+    @Test func anIdleJobIsOmittedButRetainsItsSchedule() async {
+        let supervisor = supervisor(isStepping: true)
+        let producer = Job("producer", every: .milliseconds(1000), .followsData) { _ in trace.add("work") }
+        var consumer = Job("consumer", every: .milliseconds(400), .followsData) {
+            trace.add("done \($0.dataTime() / 1_000_000)")
+        }
+        consumer.isIdle = { trace.all.last != "work" }
+        supervisor.start([producer, consumer])
+        var steps: [Int64] = []
+        for milliseconds in stride(from: Int64(0), through: 2000, by: 200)
+        where !supervisor.skipStep(to: milliseconds * 1_000_000) {
+            steps.append(milliseconds)
+            await supervisor.step(to: milliseconds * 1_000_000)
+        }
+        #expect(steps == [0, 1000, 1200, 2000])
+        #expect(trace.all == ["work", "done 0", "work", "done 1200", "work", "done 2000"])
+    }
+
     @Test func aSignalEndsAWaitAndSoDoTheLimitAndCancellation() async throws {
         let signal = ChangeSignal()
         func waiting(for count: Int) async throws -> Task<Bool, Never> {

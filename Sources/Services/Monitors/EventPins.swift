@@ -7,10 +7,13 @@ internal import Queries
 package import QueryDistribution
 internal import ShardEngine
 package import Supervision
+internal import Synchronization
 
 package actor EventPins {
     private let events: EventLog
     private let history: HistoryCoordinator
+    /// The ID of the log's next event at the last poll.
+    private let polledID = Mutex<Int64?>(nil)
     private var lastID: Int64 = -1
 
     /// Time before and after an event. Unit: nanoseconds.
@@ -23,11 +26,14 @@ package actor EventPins {
     package init(events: EventLog, queries: QueryCoordinator) { (self.events, history) = (events, queries.history) }
 
     package nonisolated var job: Job {
-        Job("history-pins", every: .milliseconds(500), .followsData) { _ in await self.poll() }
+        var job = Job("history-pins", every: .milliseconds(500), .followsData) { _ in await self.poll() }
+        job.isIdle = { [self] in polledID.withLock { $0 } == events.events.nextID }
+        return job
     }
 
     /// Pins the events since the last call. Every coordinator that has the events does so; pinning twice has no effect.
     private func poll() async {
+        polledID.withLock { [next = events.events.nextID] in $0 = next }
         guard events.events.nextID != lastID + 1 else { return }
         // The log starts again from lower IDs when a coordinator follows another leader.
         let all = events.events.kept

@@ -51,6 +51,8 @@ package actor FabricThresholds {
     private var watches: [String: ThresholdState] = [:]
     /// The definitions that `watches` were derived from.
     private var followed = (DefinitionSet.empty.flows, DefinitionSet.empty.thresholds)
+    /// The version of the definitions, if they have no fabric-wide threshold.
+    private let idleVersion = Mutex<UInt64?>(nil)
     /// Whether the last events were this coordinator's to log. Then the log has none that it does not know.
     private var wasLeading = false
 
@@ -71,9 +73,11 @@ package actor FabricThresholds {
     }
 
     package nonisolated var job: Job {
-        Job("fabric-thresholds", every: .milliseconds(200), .followsData) {
+        var job = Job("fabric-thresholds", every: .milliseconds(200), .followsData) {
             await self.evaluate(at: Instant(nanoseconds: $0.dataTime()))
         }
+        job.isIdle = { [self] in idleVersion.withLock { $0 } == queries.definitions().version }
+        return job
     }
 
     /// These take a query each, which may scan the history, so they have a slower job of their own.
@@ -120,7 +124,9 @@ package actor FabricThresholds {
     }
 
     private func evaluate(at instant: Instant) async {
-        follow(queries.definitions())
+        let set = queries.definitions()
+        follow(set)
+        idleVersion.withLock { [isIdle = watches.isEmpty] in $0 = isIdle ? set.version : nil }
         guard !watches.isEmpty else { return }
         let ofFlows = watches.mapValues(\.threshold).filter { $0.value.aggregation == nil }
         for (flow, watching) in Dictionary(grouping: ofFlows, by: \.value.metric) {

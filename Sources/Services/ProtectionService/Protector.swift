@@ -17,6 +17,7 @@ internal import QueryDistribution
 internal import SFlow
 internal import ShardEngine
 package import Supervision
+internal import Synchronization
 internal import Timestamps
 
 package actor Protector {
@@ -39,6 +40,8 @@ package actor Protector {
     private var hasTakenOver = false, hasFollowed = false
     /// The version of the definitions from which the detector has its policy.
     private var policyVersion: UInt64?
+    /// The version of the definitions, if they protect nothing and have nothing that may need to be withdrawn.
+    private let idleVersion = Mutex<UInt64?>(nil)
     private var serial = UInt64.random(in: .min ... .max), lastPoll: Int64 = 0
     private var datagrams: UInt64 = 0
     private var followerLosses = 0
@@ -65,6 +68,7 @@ package actor Protector {
         var job = Job("ddos-detection", every: .milliseconds(200), [.leaderOnly, .followsData]) {
             await self.poll(on: $0)
         }
+        job.isIdle = { [self] in idleVersion.withLock { $0 } == dependencies.definitions.active.version }
         job.onStandby = { await self.standBy() }
         job.onStop = { for change in await self.busy.values { await change.value } }
         return job
@@ -72,6 +76,8 @@ package actor Protector {
 
     private func standBy() {
         detector = nil
+        policyVersion = nil
+        idleVersion.withLock { $0 = nil }
         hasTakenOver = false
         hasFollowed = true
         dependencies.notifier.report([], isComplete: false, entry: entry)
@@ -170,13 +176,15 @@ package actor Protector {
     /// The detector with the current policy; nil if nothing is protected.
     private func currentDetector(at now: Double) -> Detector? {
         let set = dependencies.definitions.active
-        guard set.version != policyVersion || detector == nil else { return detector }
+        guard set.version != policyVersion else { return detector }
         policyVersion = set.version
         let policy = set.protectionPolicy
         if let detector {
             detector.policy = policy
         } else if !policy.groups.allSatisfy(\.prefixes.isEmpty) {
             detector = resumedDetector(policy, set, at: now)
+        } else if set.rules.isEmpty, set.routes.isEmpty {
+            idleVersion.withLock { $0 = set.version }
         }
         return detector
     }

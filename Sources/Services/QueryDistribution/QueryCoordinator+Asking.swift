@@ -78,7 +78,9 @@ extension QueryCoordinator {
     func askAll<Asked: Sendable, Answer: Sendable>(
         _ asked: [Asked], _ question: @escaping @Sendable (Asked) async throws -> Answer
     ) async throws -> [Answer] {
-        try await withThrowingTaskGroup(of: (Int, Answer).self) { group in
+        // A single server needs no further task.
+        if asked.count == 1 { return [try await question(asked[0])] }
+        return try await withThrowingTaskGroup(of: (Int, Answer).self) { group in
             for (place, one) in asked.enumerated() {
                 group.addTask { (place, try await question(one)) }
             }

@@ -185,20 +185,26 @@ extension PersistentService {
         in term: Persistence.Term, _ operation: @escaping @Sendable (isolated Self) async throws -> Void
     ) -> Task<Void, any Error> {
         let previous = persistence.queue
-        let task = Task {
+        let task = Task(executorPreference: ReservedExecutor.ofStep) {
             await previous?.value
-            do {
-                try confirm(term)
-                try await operation(self)
-                try confirm(term)
-                persistence.current?.error = nil
-            } catch {
-                if persistence.term == term { persistence.current?.error = error }
-                throw error is CancellationError ? Persistence.interrupted : error
-            }
+            try await self.perform(in: term, operation)
         }
-        persistence.queue = Task { _ = await task.result }
+        persistence.queue = Task(executorPreference: ReservedExecutor.ofStep) { _ = await task.result }
         return task
+    }
+
+    private func perform(
+        in term: Persistence.Term, _ operation: @Sendable (isolated Self) async throws -> Void
+    ) async throws {
+        do {
+            try confirm(term)
+            try await operation(self)
+            try confirm(term)
+            persistence.current?.error = nil
+        } catch {
+            if persistence.term == term { persistence.current?.error = error }
+            throw error is CancellationError ? Persistence.interrupted : error
+        }
     }
 
     private func restore(in term: Persistence.Term) async throws {

@@ -36,12 +36,23 @@ package struct LocalShardHost: ShardHost {
 
     /// Runs `body` on all executors concurrently.
     func gather<Part: Sendable>(_ body: @escaping @Sendable ([Shard]) -> Part) async -> [Part] {
-        await withTaskGroup(of: (Int, Part).self) { group in
-            for executor in executors { group.addTask { (executor.index, await executor.run(on: wanted, body)) } }
-            var parts: [(Int, Part)] = []
-            for await part in group { parts.append(part) }
-            return parts.ordered { $0.0 < $1.0 }.map(\.1)
+        guard !executors.isEmpty else { return [] }
+        // The last executor resumes the caller. A task for each would cost more than most queries of a small fabric.
+        let gathered = Mutex((parts: [Part?](repeating: nil, count: executors.count), count: 0))
+        await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
+            for (index, executor) in executors.enumerated() {
+                executor.enqueue(on: wanted) { shards in
+                    let part = body(shards)
+                    let isLast = gathered.withLock { gathered in
+                        gathered.parts[index] = part
+                        gathered.count += 1
+                        return gathered.count == gathered.parts.count
+                    }
+                    if isLast { continuation.resume() }
+                }
+            }
         }
+        return gathered.withLock { exchange(&$0.parts, with: []) }.compactMap { $0 }
     }
 }
 

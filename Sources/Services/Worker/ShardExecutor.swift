@@ -122,10 +122,16 @@ package final class ShardExecutor: Sendable {
     package func run<Result: Sendable>(
         on wanted: ShardSet?, _ body: @escaping @Sendable ([Shard]) -> Result
     ) async -> Result {
-        guard let wanted else { return await run(body) }
-        return await run { [self] shards in
-            body(shards.indices.filter { wanted.contains(index + $0 * executorCount) }.map { shards[$0] })
+        await withCheckedContinuation { continuation in enqueue(on: wanted) { continuation.resume(returning: body($0)) } }
+    }
+
+    /// The same without waiting.
+    func enqueue(on wanted: ShardSet?, _ body: @escaping @Sendable ([Shard]) -> Void) {
+        let job = Job.work { [self] owned in
+            guard let wanted else { return body(owned.shards) }
+            body(owned.shards.indices.filter { wanted.contains(index + $0 * executorCount) }.map { owned.shards[$0] })
         }
+        queue.add(job, isDeferrable: false)
     }
 
     /// Runs `body` on the executor's thread, after everything queued before.

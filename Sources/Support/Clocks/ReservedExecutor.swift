@@ -13,6 +13,10 @@ package final class ReservedExecutor: TaskExecutor {
     package static let membership = ReservedExecutor("weir-membership")
     /// Sends events to standby coordinators, and confirms them.
     package static let replication = ReservedExecutor("weir-replication")
+    /// Runs the steps of a replay. Their many short tasks would each wake another thread of the pool.
+    package static let replay = ReservedExecutor("weir-steps")
+    /// For the unstructured tasks that a step of a replay awaits, which do not inherit its preference.
+    @TaskLocal package static var ofStep: ReservedExecutor?
 
     private let serial: QueueExecutor
 

@@ -23,6 +23,8 @@ package struct Job: Sendable {
     package var onStandby: @Sendable () async -> Void = {}
     /// Called after the last run. It waits for work that the runs have left in progress.
     package var onStop: @Sendable () async -> Void = {}
+    /// Whether a run would certainly do nothing. A replay then omits it, and saves the switches between threads.
+    package var isIdle: @Sendable () -> Bool = { false }
     package let run: @Sendable (JobClock) async throws -> Void
 
     /// A job that runs at the start and then after each pause, also if it has failed.

@@ -3,6 +3,7 @@
 // A request never joins a computation that has begun, whose result might not reflect a change that the client has just
 // made. So any number of simultaneous equal requests cost two computations.
 
+internal import Clocks
 internal import Synchronization
 
 package final class SharedComputation<Request: Equatable & Sendable>: Sendable {
@@ -45,7 +46,7 @@ package final class SharedComputation<Request: Equatable & Sendable>: Sendable {
 
     private func startFirst(_ queue: inout [Computation]) {
         guard let first = queue.first, first.task == nil else { return }
-        queue[0].task = Task { [body = first.body] in
+        queue[0].task = Task(executorPreference: ReservedExecutor.ofStep) { [self, body = first.body] in
             let result: Result<Void, any Error>
             do { result = .success(try await body()) } catch { result = .failure(error) }
             let waiters = self.queue.withLock { queue in

@@ -15,8 +15,14 @@ package final class Supervisor: Sendable {
         var task: Task<Void, Never>?
         /// The leader term of the latest run.
         var term: Int?
-        /// The data time of the latest step that ran the job.
-        var lastStep: Int64?
+        /// The data times at which the job is not due. Earlier ones are possible: a replay at its recorded pace follows
+        /// the machine's clock when that is set back.
+        var pauseAfterStep: Range<Int64> = 0..<0
+
+        mutating func beginPause(at time: Int64) {
+            let (end, overflows) = time.addingReportingOverflow(max(0, job.pause?(status).nanoseconds ?? .max))
+            pauseAfterStep = time..<(overflows ? .max : end)
+        }
     }
 
     private struct State {
@@ -59,21 +65,33 @@ package final class Supervisor: Sendable {
     /// Runs the jobs that are due at this time of the data. Calls must not overlap.
     /// - Parameter time: nanoseconds since the Unix epoch.
     package func step(to time: Int64) async {
-        let due = state.withLock { state in
-            state.entries.indices.filter { index in
-                let entry = state.entries[index]
-                guard state.isStepping, !state.isStopping, entry.task == nil, let pause = entry.job.pause else {
-                    return false
+        for (index, isIdle) in dueJobs(at: time) {
+            // An earlier job of this step may have given it work.
+            if !isIdle() { await runOnce(index, on: clock.stepped(to: time)) }
+            change(index) { $0.beginPause(at: time) }
+        }
+    }
+
+    /// Takes a step at once if all jobs that are due are idle.
+    /// - Returns: false if the caller must call `step(to:)`.
+    package func skipStep(to time: Int64) -> Bool {
+        let due = dueJobs(at: time)
+        guard due.allSatisfy({ $0.isIdle() }) else { return false }
+        for job in due { change(job.index) { $0.beginPause(at: time) } }
+        return true
+    }
+
+    private func dueJobs(at time: Int64) -> [(index: Int, isIdle: @Sendable () -> Bool)] {
+        state.withLock { state in
+            guard state.isStepping, !state.isStopping else { return [] }
+            return state.entries.indices.compactMap { index in
+                let isStepped = state.entries[index].task == nil && state.entries[index].job.pause != nil
+                guard isStepped, !state.entries[index].pauseAfterStep.contains(time) else {
+                    return nil
                 }
-                // The time of a replay at its recorded pace follows the machine's clock when that is set back.
-                if let last = entry.lastStep, time >= last, time - last < pause(entry.status).nanoseconds {
-                    return false
-                }
-                state.entries[index].lastStep = time
-                return true
+                return (index, state.entries[index].job.isIdle)
             }
         }
-        for index in due { await runOnce(index, on: clock.stepped(to: time)) }
     }
 
     /// From now on the clock schedules all jobs.

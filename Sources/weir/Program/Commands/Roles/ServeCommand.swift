@@ -73,11 +73,13 @@ struct ServeCommand {
         let sources = DatagramSources(settings, hasHistory: history != nil, logger: logger)
         func openSource() throws -> (source: any DatagramSource, sflow: String) {
             try sources.open(clock: clock, counters: counters, collectors: collectors) { time in
+                let settling = settling(pool, definitions.active)
+                if settling == .unneeded, supervisor.skipStep(to: time) { return }
                 // The replay has its own thread, and continues when the jobs have run.
                 let hasStepped = Semaphore()
-                Task {
-                    await settle(pool, at: time, order, definitions.active)
-                    await supervisor.step(to: time)
+                Task(executorPreference: ReservedExecutor.replay) {
+                    await settle(pool, at: time, order, settling)
+                    await ReservedExecutor.$ofStep.withValue(.replay) { await supervisor.step(to: time) }
                     hasStepped.signal()
                 }
                 hasStepped.wait()
@@ -174,15 +176,21 @@ struct ServeCommand {
         return service
     }
 
+    /// What a step of a replay must wait for. Waiting for the shards slows a fast replay.
+    private enum Settling { case reports, history, unneeded }
+
+    private func settling(_ pool: ExecutorPool, _ set: DefinitionSet) -> Settling {
+        if !set.thresholds.isEmpty || !set.flows.isEmpty && set.flows.contains(where: { $0.value.log }) { return .reports }
+        // Otherwise the shards may process a backlog faster than the history is written, and evict it first.
+        return pool.history?.service.isPersistent == true ? .history : .unneeded
+    }
+
     /// Brings all shards to a moment of the capture, and logs what they have reported until then.
-    private func settle(_ pool: ExecutorPool, at time: Int64, _ order: ReplayOrder?, _ set: DefinitionSet) async {
-        // Waiting for the shards slows a fast replay, and without these they report nothing.
-        if !set.thresholds.isEmpty || set.flows.contains(where: { $0.value.log }) {
-            await pool.drain()
-            await pool.advance(to: settings.replayPace == .fast ? time : time - arrivalDelayNanoseconds)
-        } else if pool.history?.service.isPersistent == true {
-            // Otherwise the shards may process a backlog faster than the history is written, and evict it first.
-            await pool.drain()
+    private func settle(_ pool: ExecutorPool, at time: Int64, _ order: ReplayOrder?, _ settling: Settling) async {
+        switch settling {
+        case .reports: await pool.advance(to: settings.replayPace == .fast ? time : time - arrivalDelayNanoseconds)
+        case .history: await pool.drain()
+        case .unneeded: break
         }
         order?.release()
     }
