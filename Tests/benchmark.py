@@ -3,18 +3,21 @@ root on an idle machine. The load generator and the definitions are in Tests/Loa
 the PATH."""
 
 import argparse
+import collections
 import contextlib
 import ctypes
 import json
 import os
 import pathlib
 import re
+import resource
 import shutil
 import statistics
 import subprocess
 import sys
 import tempfile
 import time
+import unittest.mock
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
@@ -31,6 +34,8 @@ PORT = 6343
 ROUNDS = 3
 SITE = "--leaves 200 --spines 16 --hosts 24 --elephants 600 --mice 1500 --rate 4000"
 FABRIC = "--spines 16 --hosts 16 --rate 5000 --polling 10 --duration 25"
+QUIET_FABRIC = "--leaves 2 --spines 4 --hosts 1 --polling 20 --rate 10000000"
+TUNNELS = {"VXLAN": "--vxlan", "Geneve": "--geneve", "MPLS": "--mpls"}
 QUERIES = {
     "A maximum and a median": "/metric/ALL/max:ifinutilization,med:ifinutilization/json",
     "The first ten rows of a sorted table": "/table/ALL/ifname,sort:ifinutilization:-10/json",
@@ -57,6 +62,8 @@ class Cost(NamedTuple):
     rate: float
     loss: float
     megabytes: float
+    # CPU seconds since the start, by the name of the thread.
+    threads: dict[str, float]
 
     @property
     def cores(self) -> float:
@@ -97,6 +104,10 @@ def run(*command: object) -> list[dict[str, str]]:
     ]
 
 
+def version(executable: str) -> str:
+    return subprocess.check_output([executable, "--version"], text=True).split()[1]
+
+
 def proc(path: str) -> str:
     return pathlib.Path("/proc", path).read_text()
 
@@ -105,6 +116,35 @@ def cpu_seconds(pids: list[int]) -> float:
     return sum(
         int(ticks) for pid in pids for ticks in proc(f"{pid}/stat").rpartition(")")[2].split()[11:13]
     ) / os.sysconf("SC_CLK_TCK")
+
+
+def thread_seconds(pids: list[int]) -> dict[str, float]:
+    seconds: dict[str, float] = collections.defaultdict(float)
+    for path in (path for pid in pids for path in pathlib.Path(f"/proc/{pid}/task").iterdir()):
+        # A thread may end meanwhile.
+        with contextlib.suppress(OSError):
+            name = (path / "comm").read_text().strip()
+            nanoseconds = int((path / "schedstat").read_text().split()[0])
+            is_own = name.startswith("weir-") and int(path.name) not in pids
+            seconds[f"`{name}`" if is_own else "Background jobs and HTTP"] += nanoseconds / 1e9
+    return seconds
+
+
+def command_seconds(*command: object) -> float:
+    """The CPU time of a command."""
+    before = resource.getrusage(resource.RUSAGE_CHILDREN)
+    run(*command)
+    after = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
+
+
+def innermost_flows(is_nested: bool) -> dict[str, object]:
+    """IPv4 pairs and five-tuples. VXLAN and Geneve have an outer IPv4 and UDP header."""
+    inner = ".1" if is_nested else ""
+    pair = f"ipsource{inner},ipdestination{inner}"
+    ports = f"or:tcpsourceport:udpsourceport{inner},or:tcpdestinationport:udpdestinationport{inner}"
+    keys = {"pair": pair, "tuple": f"{pair},ipprotocol{inner},{ports}"}
+    return {"flows": {name: {"keys": text, "value": "bytes"} for name, text in keys.items()}}
 
 
 def udp_counter(name: str) -> int:
@@ -129,8 +169,8 @@ class Benchmark:
         self.one = work / "one.json"
         self.one.write_text(json.dumps({"flows": {"pair": {"keys": "ipsource,ipdestination", "value": "bytes"}}}))
 
-    def capture(self, datagrams: int, rate: int) -> pathlib.Path:
-        path = self.captures / f"load-{datagrams}-{rate}.pcap"
+    def capture(self, datagrams: int, rate: int, *options: str) -> pathlib.Path:
+        path = self.captures / f"load-{datagrams}-{rate}{''.join(options)}.pcap"
         if not path.exists():
             print(f"Generating {path}", file=sys.stderr)
             self.captures.mkdir(parents=True, exist_ok=True)
@@ -143,6 +183,7 @@ class Benchmark:
                 datagrams,
                 "--rate",
                 rate,
+                *options,
             )
             path.with_suffix(".partial").rename(path)
         return path
@@ -170,7 +211,8 @@ class Benchmark:
             time.sleep(0.3)
         peak = sum(int(re.findall(r"VmHWM:\s*(\d+)", proc(f"{pid}/status"))[0]) for pid in pids) / 1024
         rate = sent / (seconds - warm_up if warm_up else load.seconds)
-        return Cost(1e6 * (cpu_seconds(pids) - cpu) / (last - count), rate, 1 - (last - count) / sent, peak)
+        microseconds = 1e6 * (cpu_seconds(pids) - cpu) / (last - count)
+        return Cost(microseconds, rate, 1 - (last - count) / sent, peak, thread_seconds(pids))
 
     def server(self, load: Load, *options: object) -> Cost:
         with serving("--sflow-port", PORT, *options) as server:
@@ -324,6 +366,52 @@ class Benchmark:
             production._replace(ddos_pairs=8_000),
         )
 
+    def threads(self) -> Table:
+        seconds = self.production(self.replay(100_000, 10), "10.128.0.0/16").threads
+        yield ["Thread", "Share of CPU time, %"]
+        for name in sorted(seconds, key=lambda name: -seconds[name]):
+            yield [name, f"{100 * seconds[name] / sum(seconds.values()):.1f}"]
+
+    def tunnels(self) -> Table:
+        def rate(*options: str) -> float:
+            definitions = self.work / "inner.json"
+            definitions.write_text(json.dumps(innermost_flows(is_nested=options in [("--vxlan",), ("--geneve",)])))
+            capture = self.capture(int(100_000 * self.scale), 10_000, *options)
+            arguments = ["--replay", capture, "--define", definitions, "--seconds", max(0.1, 3 * self.scale)]
+            (result,) = run(weir(), "bench", "aggregate", *arguments)
+            return int(result["datagrams"]) / float(result["cpu_s"])
+
+        yield ["Encapsulation", "× the same packets without it"]
+        for name, option in TUNNELS.items():
+            yield [name, spread([rate() / rate(option) for _ in range(ROUNDS)], 2)]
+
+    def release_round(self, quiet_capture: pathlib.Path) -> Iterator[tuple[str, float]]:
+        replay = ["--replay", quiet_capture, "--replay-pace", "fast", "--replay-end", "exit", "--http-port", 0]
+        yield "Fast replay of 2¼ hours of six switches, CPU s", command_seconds(weir(), "serve", *replay)
+        with serving() as server:
+            before = sum(thread_seconds([server.process.pid]).values())
+            time.sleep(seconds := 20 * self.scale)
+            used = sum(thread_seconds([server.process.pid]).values()) - before
+        yield "Idle server, CPU ms per second", 1000 * used / seconds
+        ports = run(sys.executable, TOOLS / "scale.py", weir(), int(10_000 * self.scale))[0]
+        yield "A million ports, MB", float(ports["rss_mb"])
+        yield "Scrape of nine metrics of these ports, CPU s", float(ports["scrape_cpu"]) / 1000
+        cost = self.production(self.replay(100_000, 10), "10.128.0.0/16")
+        yield "Production, µs per datagram", cost.microseconds
+        yield "Production, MB", cost.megabytes
+        yield "Production, loss in %", 100 * cost.loss
+
+    def releases(self, others: list[str]) -> Table:
+        capture = self.work / "quiet.pcap"
+        run(weir(), "simulate", "--write", capture, "--duration", int(8100 * self.scale), *QUIET_FABRIC.split())
+        yield ["Measurement", "This build", *map(version, others)]
+        columns = []
+        for executable in weir(), *others:
+            with unittest.mock.patch.dict(os.environ, WEIR=executable):
+                columns.append(dict(self.release_round(capture)))
+        for name in columns[0]:
+            yield [name, *(f"{column[name]:,.1f}" for column in columns)]
+
     def history(self) -> Table:
         capture = self.capture(int(200_000 * self.scale), 10_000)
         size, *queries = run(weir(), "bench", "history", "--replay", capture, "--seconds", max(1, int(20 * self.scale)))
@@ -365,9 +453,8 @@ def replace_table(page: str, name: str, table: Table) -> str:
         print(lines[-1], flush=True)
         if len(lines) == 1:
             lines.append("| --- " * len(cells) + "|")
-    version = subprocess.check_output([weir(), "--version"], text=True).split()[1]
     processor = next(iter(re.findall(r"model name\s*: (.*)", proc("cpuinfo"))), os.uname().machine)
-    lines += ["", f"Weir {version} on {os.cpu_count()} cores of {processor}."]
+    lines += ["", f"Weir {version(weir())} on {os.cpu_count()} cores of {processor}."]
     start = page.index(f"<!-- {name} -->")
     return page[:start] + "\n".join([f"<!-- {name} -->", *lines, ""]) + page[page.index("<!-- end -->", start) :]
 
@@ -375,13 +462,17 @@ def replace_table(page: str, name: str, table: Table) -> str:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("executable")
-    parser.add_argument("--only", choices=["live", "sizing", "history", "queries"], help="measure one table")
+    live_tables = ["live", "threads", "sizing", "releases"]
+    parser.add_argument("--only", choices=[*live_tables, "tunnels", "history", "queries"], help="measure one table")
+    parser.add_argument(
+        "--beside", action="append", default=[], metavar="EXECUTABLE", help="another release to compare"
+    )
     parser.add_argument("--smoke", action="store_true", help="use a fiftieth of the load, and leave the page unchanged")
     parser.add_argument(
         "--captures",
         type=pathlib.Path,
         default=CACHE / "benchmark",
-        help="where 1.5 GB of generated captures are cached",
+        help="where 2 GB of generated captures are cached",
     )
     arguments = parser.parse_args()
     os.environ["WEIR"] = shutil.which(arguments.executable) or parser.error(f"{arguments.executable} is not executable")
@@ -392,12 +483,15 @@ def main() -> None:
         for name, measure in {
             "live": benchmark.live,
             "sizing": benchmark.sizing,
+            "threads": benchmark.threads,
+            "tunnels": benchmark.tunnels,
+            "releases": lambda: benchmark.releases(arguments.beside),
             "history": benchmark.history,
             "queries": benchmark.queries,
         }.items():
             if arguments.only not in (None, name):
                 continue
-            if name in ("live", "sizing") and not is_isolated:
+            if name in live_tables and not is_isolated:
                 print(f"Skipped the table {name}: no permission to create a network namespace.", file=sys.stderr)
             else:
                 page = replace_table(PAGE.read_text(), name, measure())

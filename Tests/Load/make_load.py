@@ -27,7 +27,6 @@ SAMPLING_RATES = [1000, 1000, 2000, 4000]
 TCP_SHARE = 0.8
 SAMPLES_MAX = 7
 HOSTS_PER_VTEP = 48
-VXLAN_OVERHEAD = 50
 
 
 class Pair(NamedTuple):
@@ -65,14 +64,15 @@ def mac(kind: int, number: int) -> bytes:
     return bytes([2, kind]) + words(number)
 
 
-def tunnel_headers(pair: Pair, ports: tuple[int, int], vlan: int, inner_bytes: int) -> bytes:
+def tunnel_headers(pair: Pair, ports: tuple[int, int], vlan: int, inner_bytes: int, kind: str) -> bytes:
     source = pair.source // HOSTS_PER_VTEP
     destination = pair.destination // HOSTS_PER_VTEP
+    port, header = (packets.VXLAN_PORT, packets.vxlan) if kind == "vxlan" else (packets.GENEVE_PORT, packets.geneve)
     return (
         packets.ethernet(mac(3, source), mac(3, destination))
         + packets.ipv4(words(0x0AFF0000 + source, 0x0AFF0000 + destination), UDP, 16 + inner_bytes, ttl=62)
-        + packets.udp((49152 + sum(ports) % 16384, packets.VXLAN_PORT), 8 + inner_bytes)
-        + packets.vxlan(10_000 + vlan)
+        + packets.udp((49152 + sum(ports) % 16384, port), 8 + inner_bytes)
+        + header(10_000 + vlan)
     )
 
 
@@ -119,11 +119,14 @@ class Load:
         else:
             ip_id = self.random.getrandbits(16)
             network = packets.with_checksum(packets.ipv4(addresses, protocol, payload_bytes, ttl=63, ip_id=ip_id))
-        frame = link + network + transport + self.random.randbytes(packets.SAMPLED_BYTES)
         frame_bytes = overhead + payload_bytes
-        if self.options.vxlan:
-            frame = tunnel_headers(pair, ports, vlan, frame_bytes - packets.FCS_BYTES) + frame
-            frame_bytes += VXLAN_OVERHEAD
+        headers = link
+        if self.options.tunnel == "mpls":
+            headers = link[:-2] + packets.mpls(16_000 + pair.destination // HOSTS_PER_VTEP, 10_000 + vlan)
+        elif self.options.tunnel:
+            headers = tunnel_headers(pair, ports, vlan, frame_bytes - packets.FCS_BYTES, self.options.tunnel) + link
+        frame = headers + network + transport + self.random.randbytes(packets.SAMPLED_BYTES)
+        frame_bytes += len(headers) - len(link)
         return Flow(frame_bytes, packets.header_record(frame, frame_bytes), packets.switch_record(vlan, 0, vlan, 0))
 
     def flow_sample(self, agent: Agent, rank: int, has_switch_record: bool) -> bytes:
@@ -208,7 +211,9 @@ def main() -> None:
     parser.add_argument("--zipf", type=float, default=1.0, help="exponent of the pairs' distribution")
     parser.add_argument("--ipv6", type=float, default=0.15, help="share of pairs with IPv6")
     parser.add_argument("--vlan-tagged", type=float, default=0.1, help="share of flows with a VLAN tag")
-    parser.add_argument("--vxlan", action="store_true", help="tunnel every packet; the truth has the inner addresses")
+    for tunnel in "vxlan", "geneve", "mpls":
+        description = "tunnel every packet; the truth has the inner addresses"
+        parser.add_argument(f"--{tunnel}", dest="tunnel", action="store_const", const=tunnel, help=description)
     parser.add_argument("--counter-every", type=int, default=5, help="datagrams per counter sample; 0 for none")
     parser.add_argument("--seed", type=int, default=20240607, help="seed of the random numbers")
     options = parser.parse_args()

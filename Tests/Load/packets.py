@@ -18,6 +18,7 @@ DONT_FRAGMENT = 0x4000
 ACK = 0x10
 PSH = 0x08
 VXLAN_PORT = 4789
+GENEVE_PORT = 6081
 
 FLOW_SAMPLE = 1
 COUNTER_SAMPLE = 2
@@ -127,6 +128,16 @@ def udp(ports: tuple[int, int], payload_bytes: int) -> bytes:
 
 def vxlan(vni: int) -> bytes:
     return words(1 << 27, vni << 8)
+
+
+def geneve(vni: int) -> bytes:
+    """Without options, for an Ethernet frame."""
+    return words(0x6558, vni << 8)
+
+
+def mpls(transport_label: int, service_label: int) -> bytes:
+    """The EtherType and two labels."""
+    return b"\x88\x47" + words(transport_label << 12 | 64, service_label << 12 | 0x100 | 64)
 
 
 def write_pcap(path: pathlib.Path, frames: Iterable[tuple[int, bytes]]) -> None:
