@@ -43,7 +43,7 @@ extension Agent {
 
 extension FlowState {
     /// Bytes that samples read, and bytes that queries read.
-    static let sampledBytes = 176, queriedBytes = 208
+    static let sampledBytes = 176, queriedBytes = 264
 }
 
 extension FlowDirectory {
