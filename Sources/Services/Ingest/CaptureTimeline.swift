@@ -44,6 +44,7 @@ struct CaptureTimeline {
     mutating func beginRound() {
         beginsRound = true
         formerShift = nil
+        isLagging = false
         uptimes = AgentUptimes()
     }
 
@@ -79,7 +80,7 @@ struct CaptureTimeline {
         }
         beginsRound = false
         latest = max(latest ?? time, time)
-        if let header { uptimes.note(header, at: time) }
+        if let header, !isLagging { uptimes.note(header, at: time) }
         return (time, step)
     }
 
@@ -90,9 +91,14 @@ struct CaptureTimeline {
 
     private func fits(_ other: Int64, betterThan time: Int64, after latest: Int64, _ header: DatagramHeader?) -> Bool {
         guard isExpected(other, after: latest) else { return false }
-        guard isExpected(time, after: latest) else { return true }
+        let lag = latest.saturatingSubtracting(time)
+        guard (-Self.pauseNanoseconds...Self.latenessNanoseconds).contains(lag) else { return true }
+        // Both are plausible.
         guard let byUptime = header.flatMap(uptimes.time(of:)) else { return false }
-        return other.saturatingSubtracting(byUptime).magnitude < time.saturatingSubtracting(byUptime).magnitude
+        func matches(_ time: Int64) -> Bool {
+            time.saturatingSubtracting(byUptime).magnitude <= Self.disorderNanoseconds
+        }
+        return matches(other) && !matches(time)
     }
 
     /// Whether a frame is merely out of order. Taken for a step, each such frame would add its lag to all later times.
