@@ -1,7 +1,7 @@
 """Measures ClickHouse on the flow samples of a capture from make_load.py. It needs the PyPI package chdb.
 
 Fifteen columns are loaded into a MergeTree that is ordered and compressed as flow collectors commonly do. The output
-has the stored bytes per sample, and the CPU milliseconds of three queries on one thread, as medians of five.
+has the stored bytes per sample, and the CPU milliseconds of four queries on one thread, as medians of five.
 """
 
 import argparse
@@ -34,11 +34,14 @@ COLUMNS = {
     "flags": "UInt8",
 }
 ROW = struct.Struct("<I16sIIQQ16s16sQQHBHHB")
+# An ordinary host of the default capture.
+HOST = "10.128.1.9"
 # The keys and the filter of each query.
 QUERIES = {
     "pairs": ("source, destination", ""),
     "sources": ("source", ""),
     "ports": ("destination_port", "WHERE protocol = 6"),
+    "host": ("destination", f"WHERE source = toIPv6('::ffff:{HOST}')"),
 }
 # The fields that are needed from each structure; `x` skips a byte.
 PCAP_HEADER_BYTES = 24

@@ -17,6 +17,11 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case evidenceBGPAgents = 41
     case countingSchedule = 42
     case countingMargins = 43
+    case keptCell = 44
+    case retainsLog = 45
+    case sharedShards = 46
+    case discardedSamples = 47
+    case firstScan = 48
     case summaryNeeds = 80
     case offeredSummaries = 81
     case selectedSummaries = 82

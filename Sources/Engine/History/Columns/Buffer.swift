@@ -124,6 +124,11 @@ struct Buffer: ~Copyable {
         return unsafe base + count
     }
 
+    /// Memory that is never written takes no pages.
+    mutating func reserve(_ byteCount: Int) {
+        if byteCount > capacity { grow(by: byteCount - count) }
+    }
+
     @inline(never)
     private mutating func grow(by added: Int) {
         precondition(added > 0, "BUG: a negative size")

@@ -51,20 +51,23 @@ struct TableColumns: ~Copyable {
         }
     }
 
-    /// Whether any row has these consecutive bytes. The table must not be empty.
-    func hasRow(with bytes: [UInt8], at start: Int) -> Bool {
+    /// The rows that have these consecutive bytes, up to a number. The table must not be empty.
+    func rows(with bytes: [UInt8], at start: Int, countMax: Int) -> [Int] {
         var varying: [(cells: BufferView<UInt8>, wanted: UInt8)] = []
         for (offset, byte) in zip(start..., bytes) {
             if let column = offsets.firstIndex(of: offset) {
                 varying.append((cells.view(from: column * count, count: count), byte))
             } else if firstRow[offset, as: UInt8.self] != byte {
-                return false
+                return []
             }
         }
-        guard let last = varying.popLast() else { return true }
-        return (0..<count).contains { row in
-            last.cells[row] == last.wanted && varying.allSatisfy { $0.cells[row] == $0.wanted }
+        guard let last = varying.popLast() else { return Array(0..<min(count, countMax)) }
+        var rows: [Int] = []
+        for row in last.cells.indices where last.cells[row] == last.wanted {
+            if varying.allSatisfy({ $0.cells[row] == $0.wanted }) { rows.append(row) }
+            if rows.count == countMax { break }
         }
+        return rows
     }
 
     /// Appends a 32-bit number for each row. The loops are vectorized, which makes this much cheaper than rows.

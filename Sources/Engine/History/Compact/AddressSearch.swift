@@ -26,10 +26,20 @@ final class AddressSearch {
         let offsets = fragments.map { self.offsets(of: $0, in: format) }
         let wanted = Set(offsets.joined().flatMap { $0..<$0 + RequiredAddresses.Fragment.byteCount })
         guard try reader.readColumns(width: format.width, isWanted: wanted.contains) > 0 else { throw DamagedFrame() }
-        return zip(fragments, offsets).contains { fragment, offsets in
+        return rows(of: reader.columns, format, countMax: 0) == nil
+    }
+
+    /// The rows of a table of headers that may have an address; nil if there are too many.
+    func rows(of columns: borrowing TableColumns, _ format: StringFormat, countMax: Int) -> Set<Int>? {
+        var rows: Set<Int> = []
+        for fragment in fragments {
             let bytes = [fragment.first, fragment.second, fragment.third]
-            return offsets.contains { reader.columns.hasRow(with: bytes, at: $0) }
+            for offset in offsets(of: fragment, in: format) {
+                rows.formUnion(columns.rows(with: bytes, at: offset, countMax: countMax + 1))
+                guard rows.count <= countMax else { return nil }
+            }
         }
+        return rows
     }
 
     /// Where a header can have the fragment.

@@ -25,7 +25,7 @@ final class ProjectedFrame {
     struct HeaderTable {
         /// With a shape, only the bytes that the query reads are valid, and those that determine the layers.
         let shape: FastPathShape?
-        let length: Int
+        let format: StringFormat
         /// By row.
         let headers: BufferView<UInt32>
     }
@@ -71,7 +71,7 @@ final class ProjectedFrame {
             else { throw DamagedFrame() }
             body(
                 HeaderTable(
-                    shape: shape, length: length,
+                    shape: shape, format: format,
                     headers: layout.numbers.view(from: 4 * rows.lowerBound, count: rows.count)))
         }
     }

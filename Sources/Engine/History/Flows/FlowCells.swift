@@ -15,10 +15,13 @@ struct FlowCells: Sendable {
     var margins: CountingMargins?
     /// One tally of the flows that hosts have not sent; nil if they have sent all. See ``CellExcerpt``.
     var omitted: Tallies?
-    private let countMax: Int
+    /// Of the cells that cannot represent their key; see ``FlowScan/keptCell``.
+    var discardedSamples = 0
+    let countMax: Int
 
     /// A cell takes about 200 bytes, so this is 50 MB.
     static let countMax = 1 << 18
+    static let keyBytesPerCell = 64
 
     init(_ function: ValueFunction, countMax: Int = FlowCells.countMax) {
         (tallies, self.countMax) = (Tallies(function), countMax)
@@ -46,6 +49,7 @@ struct FlowCells: Sendable {
 
     mutating func merge(_ other: FlowCells) {
         isTruncated = isTruncated || other.isTruncated
+        discardedSamples &+= other.discardedSamples
         if var sum = other.margins {
             if let margins { sum.merge(margins) }
             margins = sum
@@ -89,10 +93,14 @@ struct FlowCells: Sendable {
         tallies.merge(other.tallies, number, into: own)
     }
 
-    var samples: Int { tallies.items.reduce(omitted?.items[0].samples ?? 0) { $0 &+ $1.samples } }
+    var samples: Int { tallies.items.reduce(omitted?.items[0].samples ?? 0) { $0 &+ $1.samples } &+ discardedSamples }
     /// From 0 to 1.
-    var fullness: Double { Double(max(index.count, (index.keyBytes + tallies.sketchBytes) / 64)) / Double(countMax) }
-    var isFull: Bool { index.count >= countMax || index.keyBytes + tallies.sketchBytes >= 64 * countMax }
+    var fullness: Double {
+        Double(max(index.count, (index.keyBytes + tallies.sketchBytes) / Self.keyBytesPerCell)) / Double(countMax)
+    }
+    var isFull: Bool {
+        index.count >= countMax || index.keyBytes + tallies.sketchBytes >= Self.keyBytesPerCell * countMax
+    }
 
     @inline(never)
     private mutating func shrink() {
@@ -117,6 +125,7 @@ extension FlowCells: WireCodable {
         writer.write(tallies)
         writer.write(isTruncated)
         writer.write(margins, tag: .countingMargins)
+        writer.write(discardedSamples == 0 ? nil : discardedSamples, tag: .discardedSamples)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -124,6 +133,7 @@ extension FlowCells: WireCodable {
         tallies = try reader.value()
         isTruncated = try reader.value()
         margins = try reader.value(CountingMargins.self, tag: .countingMargins)
+        discardedSamples = try reader.value(Int.self, tag: .discardedSamples) ?? 0
         countMax = FlowCells.countMax
         guard index.count == tallies.items.count else { throw reader.fault(.badValue) }
     }

@@ -1,5 +1,5 @@
 // The two scans of a flow query in one process. The first finds the largest flows. The second counts those again step
-// by step, which needs little memory however many keys there are.
+// by step, which needs little memory however many keys there are. It reads the first one's log if it can.
 
 internal import Bytes
 internal import FlowLanguage
@@ -20,6 +20,8 @@ struct FlowScan: Sendable {
         case role
     }
 
+    enum KeptCell: UInt8, Sendable, WireCodable { case largest, smallest }
+
     let definition: FlowDefinition
     var grouping: Grouping
     /// Restricts the query to the edge ports, or to the core ports.
@@ -32,11 +34,13 @@ struct FlowScan: Sendable {
     var roles = PortRoles()
     /// nil for all keys. Not part of the message; see ``CellsRequest``.
     var partition: KeyPartition?
+    /// Set if the query uses only one cell of each key. Hosts may then discard the others.
+    var keptCell: KeptCell?
+    /// Whether a request for points follows the first scan.
+    var retainsLog = false
 
     /// The first scan, for several queries at once.
-    static func totals(of scans: [FlowScan], _ selection: Selection, _ context: ScanContext) throws -> [Scanned<
-        FlowCells
-    >] {
+    static func totals(of scans: [FlowScan], _ selection: Selection, _ context: ScanContext) throws -> [ScanTotals] {
         let countMax = min(max(context.ownStore.bytesMax / 2048, 1 << 14), FlowCells.countMax)
         // The companions together get the memory of two scans.
         let companionCountMax = 2 * countMax / max(2, scans.count - 1)
@@ -47,7 +51,7 @@ struct FlowScan: Sendable {
             return CountedFlow(scan: scan, compiled: compiled, counter: counter)
         }
         let report = flows.count(selection, context)
-        return flows.map { Scanned(report: report, result: $0.counter.cells) }
+        return flows.map { $0.counter.finish(selection, report) }
     }
 
     fileprivate func compiled(for context: ScanContext) throws -> CompiledFlow {
@@ -73,7 +77,8 @@ struct FlowTotalsRequest: HistoryRequest {
     var contentVersion: Int { scan.definition.protocolVersion }
 
     func respond(_ context: ScanContext) throws -> Scanned<FlowCells> {
-        try FlowScan.totals(of: [scan], selection, context)[0]
+        let totals = try FlowScan.totals(of: [scan], selection, context)[0]
+        return Scanned(report: totals.report, result: totals.cells)
     }
 }
 
@@ -90,6 +95,8 @@ struct FlowSeriesRequest: HistoryRequest {
     let selection: Selection
     let scan: FlowScan
     let layout: SeriesLayout
+    /// The ID of the ticket of a scan that has counted the same cells.
+    var firstScan: UInt64?
 
     static let number: UInt8 = 2
     var contentVersion: Int { scan.definition.protocolVersion }
@@ -98,7 +105,12 @@ struct FlowSeriesRequest: HistoryRequest {
     func respond(_ context: ScanContext) throws -> Scanned<Tallies> {
         let compiled = try scan.compiled(for: context)
         let selection = selection.clamped(to: layout.steps.interval)
+        let first = firstScan.flatMap { context.ownStore.retainedTotals.take(RetainedTotals.Key($0, selection)) }
         let counter = FlowCounter(scan, selection, cells: FlowCells(compiled.valueFunction), series: layout)
+        if let first, let log = first.log {
+            counter.count(log, of: first.cells.index)
+            return Scanned(report: first.report, result: counter.points)
+        }
         let report = [CountedFlow(scan: scan, compiled: compiled, counter: counter)].count(selection, context)
         return Scanned(report: report, result: counter.points)
     }
@@ -106,12 +118,14 @@ struct FlowSeriesRequest: HistoryRequest {
 
 extension ScanPlan {
     /// Runs the second scan on all hosts.
-    func series(_ flows: FlowScan, _ layout: SeriesLayout, _ function: ValueFunction) async throws -> (
-        points: Tallies, report: ScanReport
-    ) {
+    func series(_ flows: FlowScan, _ layout: SeriesLayout, _ function: ValueFunction, after first: ScanTicket? = nil)
+        async throws -> (
+            points: Tallies, report: ScanReport
+        )
+    {
         var points = Tallies(function, count: (layout.count + 1) * layout.steps.count)
         let report = try await scan {
-            FlowSeriesRequest(selection: $0, scan: flows, layout: layout)
+            FlowSeriesRequest(selection: $0, scan: flows, layout: layout, firstScan: first?.id)
         } merge: { part in
             guard part.function == function, part.items.count == points.items.count else {
                 throw HistoryError.invalidResponse
@@ -138,6 +152,8 @@ extension FlowScan: WireCodable {
         writer.write(ignoresDownsampling)
         if grouping == .role { writer.write(roles) }
         writer.write(schedule, tag: .countingSchedule)
+        writer.write(keptCell, tag: .keptCell)
+        writer.write(flag: retainsLog, tag: .retainsLog)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -151,6 +167,8 @@ extension FlowScan: WireCodable {
             source: try reader.value(), ignoresDownsampling: try reader.value())
         if grouping == .role { roles = try reader.value() }
         schedule = try reader.value(CountingSchedule.self, tag: .countingSchedule)
+        keptCell = try reader.value(KeptCell.self, tag: .keptCell)
+        retainsLog = try reader.flag(tag: .retainsLog)
     }
 }
 
@@ -173,6 +191,7 @@ extension FlowSeriesRequest {
         writer.write(layout.cells)
         writer.write(layout.count)
         writer.write(layout.restHasAll)
+        writer.write(firstScan, tag: .firstScan)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -181,5 +200,6 @@ extension FlowSeriesRequest {
         layout = SeriesLayout(
             steps: steps, cells: try reader.value(), count: try reader.integer(in: 0...Steps.pointsMax / steps.count),
             restHasAll: try reader.value())
+        firstScan = try reader.value(UInt64.self, tag: .firstScan)
     }
 }

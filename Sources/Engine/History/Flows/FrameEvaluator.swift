@@ -121,7 +121,7 @@ final class FrameEvaluator: HitConsumer {
 
     private func finish(_ frame: SampleFrame, _ evaluator: inout DatagramEvaluator<FrameEvaluator>) {
         evaluator.flush()
-        if !counter.readsSource { findCells() }
+        if !counter.readsSource || counter.numbersKeys { findCells() }
         let last = resultOfSample.count / 4 - 1
         func result(at position: Int) -> Int { Int(resultOfSample[row: min(position, last), as: Int32.self]) }
         var position = 0
@@ -131,6 +131,7 @@ final class FrameEvaluator: HitConsumer {
             counter.begin(datagrams[index].datagram)
             for sample in datagrams[index].samples {
                 results.prefetch(result(at: position &+ 24) &* MemoryLayout<Result>.size &+ 16)
+                packets.prefetch(result(at: position &+ 24) &* MemoryLayout<PacketIdentity>.size)
                 counter.prefetch(cell: Int(results[row: max(0, result(at: position &+ 12)), as: Result.self].cell))
                 if result(at: position) >= 0 {
                     count(frame[sample], as: result(at: position), agent: agent, anyOperand)
@@ -201,16 +202,18 @@ final class FrameEvaluator: HitConsumer {
         } else {
             (source, isIngress) = (sample.flowSample.portOrDataSource, sample.flowSample.direction == .ingress)
         }
-        if readsPackets {
+        if readsPackets || counter.numbersKeys {
             let hit = SampleHit(
                 source: source, sourceName: nil, isIngress: isIngress, operand: operand, scale: sample.scale,
                 input: sample.flowSample.input.ifIndex ?? 0, output: sample.flowSample.output.ifIndex ?? 0,
-                packet: packets[row: number])
-            return keys.withBytes { counter.consume(hit, key: $0.extracting(key), label: 0) }
+                packet: readsPackets ? packets[row: number] : PacketIdentity())
+            let isNumbered = result.context == context(isIngress: false) && result.cell >= 0
+            let keyNumber = isNumbered ? Int(result.cell) : nil
+            return keys.withBytes { counter.consume(hit, key: $0.extracting(key), number: keyNumber) }
         }
         if result.context != context(isIngress: isIngress) || result.agent != agent || result.source != source {
             let cell = keys.withBytes {
-                counter.cell(of: $0.extracting(key), source: source, named: nil, isIngress: isIngress)
+                counter.cell(of: $0.extracting(key), source: source, isIngress: isIngress)
             }
             (result.cell, result.context, result.agent, result.source) = (
                 Int32(cell ?? -1), context(isIngress: isIngress), agent, source

@@ -96,6 +96,9 @@ private struct FlowQueryRun {
         scan.grouping =
             mode == .sum
             ? .none : mode == .edge ? .direction : mode == .agent ? .agent : mode == .dedup ? .role : .source
+        if [.max, .min, .core, .agent].contains(mode) { scan.keptCell = mode == .min ? .smallest : .largest }
+        // The points of `avg` have other cells than its totals.
+        scan.retainsLog = steps.count > 1 && mode != .avg
         scan.roles = query.roles
         if mode == .dedup { scan.schedule = query.schedule }
     }
@@ -111,7 +114,7 @@ private struct FlowQueryRun {
         if let finer = refined(plan, after: cells) { return try await result(finer) }
         let combinable = plan.combinable(in: steps.interval)
         var counts = FlowCounts(scan, mode: mode, function: function, steps: steps, count: query.count, plan)
-        let ranking = try await counts.rank(cells, isExact: query.isExact, needsOther: query.needsOther)
+        let ranking = try await counts.rank(first, isExact: query.isExact, needsOther: query.needsOther)
         let points = counts.points
         let combined = counts.combinablePoints
         report.merge(counts.report)

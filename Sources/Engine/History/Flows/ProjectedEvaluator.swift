@@ -14,6 +14,7 @@ final class ProjectedEvaluator {
     private let frame: ProjectedFrame
     /// By shape.
     private let caches: [HeaderCache]
+    private let search: AddressSearch?
     private let bytesFactor: Double?, function: ValueFunction
     private var datagrams = Slab<Datagram>()
     /// By header: the number of a selected sample plus one, and the result.
@@ -23,6 +24,9 @@ final class ProjectedEvaluator {
     private var header = Buffer(), restored = Buffer(), terms = Buffer()
     private let matches = Matches()
     private var evaluator: DatagramEvaluator<Matches>
+
+    /// Of one header, in lookups of a cached result.
+    private static let evaluationCost = 16
 
     /// nil if the query reads more than headers.
     init?(_ definition: CompiledFlow, _ context: ScanContext, counter: FlowCounter) {
@@ -34,6 +38,7 @@ final class ProjectedEvaluator {
         (self.counter, frame) = (counter, ProjectedFrame(projection))
         (bytesFactor, function) = (inputs.bytesFactor, definition.valueFunction)
         evaluator = DatagramEvaluator(definition, context, consumer: matches)
+        search = RequiredAddresses(filter: definition.definition.filter).map(AddressSearch.init)
         caches = FastPathShape.all.map { HeaderCache(offsets: projection.offsets(of: $0)) }
     }
 
@@ -79,6 +84,10 @@ final class ProjectedEvaluator {
         let headers = table.headers
         let examples = examples.view(of: UInt32.self)
         let results = results.view(of: HeaderResult.self)
+        if let rows = search?.rows(of: columns, table.format, countMax: headers.count / Self.evaluationCost) {
+            for row in rows where examples[Int(headers[row])] != 0 { missed.append(row) }
+            return evaluateMissed(of: table, columns, nil)
+        }
         cache?.begin(columns)
         for start in stride(from: 0, to: headers.count, by: 32) {
             let rows = start..<min(start + 32, headers.count)
@@ -106,7 +115,7 @@ final class ProjectedEvaluator {
             header.removeAll()
             restored.removeAll()
             columns.appendRow(missed[index], to: &header)
-            SampleFrame.restore(sample.compact, header: 0..<table.length, of: header, to: &restored)
+            SampleFrame.restore(sample.compact, header: 0..<Int(table.format.length), of: header, to: &restored)
             restored.withBytes { evaluator.add(sample: $0, isInferredEgress: false, label: number) }
         }
         evaluator.flush()
@@ -134,7 +143,9 @@ final class ProjectedEvaluator {
         for start in stride(from: 0, to: datagrams.count, by: 16) {
             let group = start..<min(start + 16, datagrams.count)
             let first = datagrams[start].firstSample
-            let terms = terms.reset(to: datagrams[group.upperBound - 1].endSample - first, of: RateTerm.self)
+            let end = datagrams[group.upperBound - 1].endSample
+            guard (first..<end).contains(where: { results[Int(samples[$0].header)].cell >= 0 }) else { continue }
+            let terms = terms.reset(to: end - first, of: RateTerm.self)
             for index in terms.indices {
                 let sample = samples[first &+ index]
                 let result = results[Int(sample.header)]

@@ -15,6 +15,8 @@ struct CountedDatagram {
     var clusterFactor = 0.0
     /// Number of its samples so far.
     var samples = 0
+
+    mutating func accountForDownsampling() { clusterFactor = Double(weight) * Double(weight - 1) }
 }
 
 /// A sample for `Tallies.addRates`.

@@ -99,6 +99,8 @@ struct ScanPlan: Sendable {
             let summaries = one.survey.summaries
             parts.append((one.host, Selection(agents: agents, times: times[index], level: level, summaries: summaries)))
         }
+        let shared = (0..<shardCount).filter { shard in times.count { !$0[shard].isEmpty } > 1 }
+        for index in parts.indices { parts[index].selection.sharedShards = shared }
     }
 
     /// The primary comes first, because a replica may lag. Otherwise the holding that began last does: a worker knows

@@ -12,13 +12,17 @@ struct Selection: Sendable {
     var level = 0
     /// The times at which summaries are read instead of samples.
     var summaries = SummaryTimes()
+    /// Those of which other hosts read other times.
+    var sharedShards: [Int] = []
 
     var bounds: Range<Int64>? {
         times.reduce(into: Intervals()) { all, one in one.bounds.map { all.insert($0) } }.bounds
     }
 
     func clamped(to interval: Range<Int64>) -> Selection {
-        Selection(agents: agents, times: times.map { $0.clamped(to: interval) }, level: level, summaries: summaries)
+        var clamped = self
+        clamped.times = times.map { $0.clamped(to: interval) }
+        return clamped
     }
 
     static func shard(of agent: IPAddress, count: Int) -> Int { Int(agent.stableHash % UInt64(count)) }
@@ -29,6 +33,7 @@ extension Selection: WireCodable {
         writer.write(agents)
         writer.write(times)
         writer.write(level)
+        writer.write(sharedShards.isEmpty ? nil : sharedShards, tag: .sharedShards)
         writer.write(summaries.all.isEmpty ? nil : summaries, tag: .selectedSummaries)
     }
 
@@ -36,6 +41,7 @@ extension Selection: WireCodable {
         self.init(
             agents: try reader.value(), times: try reader.value(),
             level: try reader.integer(in: 0...Layer.ranks.upperBound - 1))
+        sharedShards = try reader.value([Int].self, tag: .sharedShards) ?? []
         summaries = try reader.value(SummaryTimes.self, tag: .selectedSummaries) ?? SummaryTimes()
         guard !times.isEmpty, bounds?.upperBound ?? 0 <= historyTimeMax else { throw reader.fault(.badValue) }
     }

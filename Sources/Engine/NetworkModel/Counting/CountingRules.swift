@@ -11,6 +11,11 @@ package struct CountingRules: Equatable, Sendable {
         var port: UInt64?
         var source: UInt32?
 
+        /// One word takes a third of the time of five values.
+        func hash(into hasher: inout Hasher) {
+            hasher.combine((port ?? 0) ^ UInt64(source ?? 0) << 32 ^ UInt64(classNumber) << 27)
+        }
+
         static func < (a: Selector, b: Selector) -> Bool {
             func key(_ one: Selector) -> (Int, Int, UInt64, Int) {
                 (one.classNumber, one.port == nil ? 0 : 1, one.port ?? 0, one.source.map(Int.init) ?? -1)

@@ -62,6 +62,13 @@ package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
     /// Bridges preserve it, and routers replace it.
     var macPair: UInt64 { UInt64(sourceMAC) << 32 | UInt64(destinationMAC) }
 
+    /// Whether both agree in all that counting rules read.
+    package func hasSameRule(as other: PacketIdentity) -> Bool {
+        (source, sourceNetwork, position, isMulticast) == (
+            other.source, other.sourceNetwork, other.position, other.isMulticast
+        )
+    }
+
     private mutating func read(_ header: RawSpan, _ stack: LayerStack) throws(OutOfBounds) {
         var inner: Layer?
         var ports: UInt32 = 0

@@ -8,7 +8,7 @@ struct CellCollection {
     private(set) var cells: FlowCells
     private(set) var report = ScanReport()
     private let scan: FlowScan
-    private var ticket: ScanTicket
+    private(set) var ticket: ScanTicket
     /// The hosts that have omitted cells, and what the others have sent.
     private var pending: [ScanPlan.Part]
     private var complete: FlowCells

@@ -28,16 +28,16 @@ struct CellsRequest: HistoryRequest {
         let retained = context.ownStore.retainedTotals
         let key = RetainedTotals.Key(ticket.id, selection)
         let totals = try retained.take(key) ?? count(context)
-        let excerpt = CellExcerpt(of: totals.result, choice)
+        let excerpt = CellExcerpt(of: totals.cells, choice)
         let isLast = if case .listed = choice { true } else { excerpt.isComplete }
-        if !isLast, !context.isCancelled() { retained.retain(totals, as: key) }
+        if !isLast || totals.log != nil, !context.isCancelled() { retained.retain(totals, as: key) }
         return Scanned(report: totals.report, result: excerpt)
     }
 
-    private func count(_ context: ScanContext) throws -> Scanned<FlowCells> {
+    private func count(_ context: ScanContext) throws -> ScanTotals {
         let all = try FlowScan.totals(of: [scan] + ticket.companions, selection, context)
         // A cancelled scan is incomplete, and a truncated companion has more room in a scan of its own.
-        for index in all.indices.dropFirst() where !context.isCancelled() && !all[index].result.isTruncated {
+        for index in all.indices.dropFirst() where !context.isCancelled() && !all[index].cells.isTruncated {
             let key = RetainedTotals.Key(ticket.following(by: index).id, selection)
             context.ownStore.retainedTotals.retain(all[index], as: key)
         }

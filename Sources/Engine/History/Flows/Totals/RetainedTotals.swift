@@ -3,6 +3,15 @@
 internal import Synchronization
 internal import Wire
 
+struct ScanTotals: Sendable {
+    let report: ScanReport
+    let cells: FlowCells
+    /// nil unless it was requested, and has all samples.
+    let log: RateLog?
+
+    var fullness: Double { cells.fullness + (log?.fullness ?? 0) }
+}
+
 final class RetainedTotals: Sendable {
     struct Key: Equatable {
         private let id: UInt64
@@ -15,14 +24,14 @@ final class RetainedTotals: Sendable {
     }
 
     /// The oldest first.
-    private let entries = Mutex<[(key: Key, totals: Scanned<FlowCells>)]>([])
+    private let entries = Mutex<[(key: Key, totals: ScanTotals)]>([])
 
     /// For queries that were cancelled.
     private static let lifetime = Duration.seconds(10)
     private static let fullScansMax = 4.0
     private static let entriesMax = 64
 
-    func take(_ key: Key) -> Scanned<FlowCells>? {
+    func take(_ key: Key) -> ScanTotals? {
         entries.withLock { entries in
             entries.firstIndex { $0.key == key }.map { entries.remove(at: $0).totals }
         }
@@ -36,10 +45,10 @@ final class RetainedTotals: Sendable {
         }
     }
 
-    func retain(_ totals: Scanned<FlowCells>, as key: Key) {
+    func retain(_ totals: ScanTotals, as key: Key) {
         entries.withLock { entries in
             entries = entries.suffix(Self.entriesMax - 1) + [(key, totals)]
-            while entries.reduce(0, { $0 + $1.totals.result.fullness }) > Self.fullScansMax { entries.removeFirst() }
+            while entries.reduce(0, { $0 + $1.totals.fullness }) > Self.fullScansMax { entries.removeFirst() }
         }
         Task { [weak self] in
             try? await Task.sleep(for: Self.lifetime)
