@@ -199,7 +199,10 @@ package actor CountingMonitor: PersistentService {
             try await self.load()
             do {
                 // The time of a fast replay runs ahead of its workers.
-                if !self.isReplay() { try await self.updateTimeline() }
+                if !self.isReplay(), await self.fabric.hasPolled {
+                    try await self.updateTimeline()
+                    try await self.preparePresent()
+                }
             } catch is HistoryError {
                 // The history is disabled or busy, or a worker runs release 0.2. Queries report that.
             }
@@ -208,6 +211,12 @@ package actor CountingMonitor: PersistentService {
         }
         job.onStandby = { await self.endOutdatedTerm() }
         return job
+    }
+
+    /// In a huge fabric an inference takes seconds, for which no page should wait.
+    private func preparePresent() async throws {
+        guard await fabric.report.survey.portCount > FabricMonitor.hugeFabric else { return }
+        _ = try await inference(.network, CountingTimeline.windows(at: now)[0])
     }
 
     private var unexaminedEpochs: [Range<Int64>] {

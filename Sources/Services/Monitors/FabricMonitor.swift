@@ -90,6 +90,9 @@ package actor FabricMonitor: PersistentService {
     /// The last evaluation.
     package var report: FabricReport { tracker.report }
 
+    /// Other jobs wait for this, so that their catching up does not delay a new leader's first checks.
+    var hasPolled: Bool { report.time > 0 }
+
     /// One second per thousand ports.
     var surveySeconds: Int { min(max(report.survey.portCount / 1_000, FabricMonitor.intervalSeconds), 300) }
 

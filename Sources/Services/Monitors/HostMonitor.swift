@@ -61,7 +61,9 @@ package actor HostMonitor {
     }
 
     package nonisolated var job: Job {
-        var job = Job("hosts", every: Self.period, [.leaderOnly, .followsData]) { _ in try await self.refresh() }
+        var job = Job("hosts", every: Self.period, [.leaderOnly, .followsData]) { _ in
+            if await self.fabric.hasPolled { try await self.refresh() }
+        }
         job.onStandby = { await self.reset() }
         return job
     }
