@@ -36,10 +36,14 @@ extension RawSpan {
     @inlinable
     @inline(__always)
     public func bigEndianWord(at offset: Int) -> UInt64 {
-        if let word = try? uint64(at: offset) { return word }
+        if offset <= byteCount &- 8, let word = try? uint64(at: offset) { return word }
         guard offset < byteCount else { return 0 }
-        // Fewer than eight bytes are left: shift a word that ends with them, or read byte by byte.
-        if let word = try? uint64(at: byteCount - 8) { return word << UInt64(8 * (8 - (byteCount - offset))) }
+        // Fewer than eight bytes are left: shift a word that ends with them, overlap two halves, or read byte by byte.
+        let padding = UInt64(truncatingIfNeeded: 8 &* (8 &- (byteCount &- offset)))
+        if byteCount >= 8, let word = try? uint64(at: byteCount - 8) { return word &<< padding }
+        if padding <= 32, let high = try? uint32(at: offset), let low = try? uint32(at: byteCount - 4) {
+            return UInt64(high) << 32 | UInt64(low) &<< padding
+        }
         var word: UInt64 = 0
         for place in 0..<byteCount - offset {
             word |= UInt64((try? uint8(at: offset + place)) ?? 0) << UInt64(56 - 8 * place)
