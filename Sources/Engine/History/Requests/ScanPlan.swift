@@ -46,7 +46,7 @@ struct ScanPlan: Sendable {
     /// The work of each level that is finer than the one that is read.
     private var finerCosts: [Double] = []
 
-    /// The work of one scan, as a number of bytes in memory. A query has two scans and should take less than a second.
+    /// The work of one scan, as a number of bytes in memory. A query should take less than a second.
     static let costMax = 96 << 20
     /// Passing over a sample costs a small part of evaluating it.
     static let selectiveCostMax = 32 * costMax
