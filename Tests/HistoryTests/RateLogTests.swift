@@ -64,15 +64,15 @@ import Testing
         return Set(byKey.values.compactMap { $0.min { rank($0).lexicographicallyPrecedes(rank($1)) } })
     }
 
-    /// A limit of 4 is below the number of keys and of agents. With 16, the log holds 256 samples.
-    @Test(arguments: [(4, 200), (16, 256), (16, 257), (16, 900)], [FlowScan.KeptCell.largest, .smallest])
+    /// A limit of 4 is below the number of keys and of agents. With 16, the log holds 160 samples.
+    @Test(arguments: [(4, 200), (16, 160), (16, 161), (16, 900)], [FlowScan.KeptCell.largest, .smallest])
     func limitsChangeNoResult(size: (countMax: Int, samples: Int), kept: FlowScan.KeptCell) {
         for seed in 0..<20 as Range<UInt64> {
             let samples = samples(size.samples, seed: seed)
             let cells = cells(of: samples, countMax: size.countMax, keeping: kept)
             #expect(flows(cells, kept) == reference(samples, kept))
             #expect(cells.samples == samples.count)
-            #expect((cells.index.count == Self.keyCount) == (size == (16, 256)))
+            #expect((cells.index.count == Self.keyCount) == (size == (16, 160)))
         }
     }
 

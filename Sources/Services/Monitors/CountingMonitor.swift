@@ -215,7 +215,9 @@ package actor CountingMonitor: PersistentService {
 
     /// In a huge fabric an inference takes seconds, for which no page should wait.
     private func preparePresent() async throws {
-        guard await fabric.report.survey.portCount > FabricMonitor.hugeFabric else { return }
+        guard await fabric.report.isComplete, await fabric.report.survey.portCount > FabricMonitor.hugeFabric else {
+            return
+        }
         _ = try await inference(.network, CountingTimeline.windows(at: now)[0])
     }
 

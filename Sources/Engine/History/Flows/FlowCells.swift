@@ -19,8 +19,9 @@ struct FlowCells: Sendable {
     var discardedSamples = 0
     let countMax: Int
 
-    /// A cell takes about 200 bytes, so this is 50 MB.
+    /// About 50 MB.
     static let countMax = 1 << 18
+    static let bytesPerCell = 200
     static let keyBytesPerCell = 64
 
     init(_ function: ValueFunction, countMax: Int = FlowCells.countMax) {
@@ -94,9 +95,9 @@ struct FlowCells: Sendable {
     }
 
     var samples: Int { tallies.items.reduce(omitted?.items[0].samples ?? 0) { $0 &+ $1.samples } &+ discardedSamples }
-    /// From 0 to 1.
-    var fullness: Double {
-        Double(max(index.count, (index.keyBytes + tallies.sketchBytes) / Self.keyBytesPerCell)) / Double(countMax)
+    /// An estimate.
+    var byteCount: Int {
+        max(index.count, (index.keyBytes + tallies.sketchBytes) / Self.keyBytesPerCell) * Self.bytesPerCell
     }
     var isFull: Bool {
         index.count >= countMax || index.keyBytes + tallies.sketchBytes >= Self.keyBytesPerCell * countMax

@@ -99,14 +99,11 @@ final class FlowCounter: HitConsumer {
     /// - Parameter sample: returns a negative cell for one that is not counted.
     @inline(always)
     func addRates(_ samples: Range<Int>, _ sample: (Int) -> RateTerm) {
+        if log?.isFull == true { log = nil }
         if let log {
             for index in samples {
                 let term = sample(index)
                 guard term.cell >= 0, !term.value.isNaN else { continue }
-                guard !log.isFull else {
-                    self.log = nil
-                    break
-                }
                 log.append(term.value, scale: UInt32(term.scale), nil, of: datagram, to: term.cell)
             }
         }
@@ -252,6 +249,7 @@ final class FlowCounter: HitConsumer {
                 let key = keys.extracting(ranges[index])
                 found(index, isInPartition(key, CellOrigin()) ? deferred.number(of: key, &cells) : nil)
             }
+            return
         }
         guard !readsSource else { return }
         if cells.index.count > 1024 { cells.index.prefetch(ranges, of: keys, origin) }

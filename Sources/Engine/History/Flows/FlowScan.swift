@@ -41,7 +41,7 @@ struct FlowScan: Sendable {
 
     /// The first scan, for several queries at once.
     static func totals(of scans: [FlowScan], _ selection: Selection, _ context: ScanContext) throws -> [ScanTotals] {
-        let countMax = min(max(context.ownStore.bytesMax / 2048, 1 << 14), FlowCells.countMax)
+        let countMax = context.cellCountMax
         // The companions together get the memory of two scans.
         let companionCountMax = 2 * countMax / max(2, scans.count - 1)
         let flows = try scans.enumerated().map { index, scan in
@@ -66,6 +66,11 @@ struct FlowScan: Sendable {
             throw QueryError(error.description)
         }
     }
+}
+
+extension ScanContext {
+    /// Of one scan.
+    var cellCountMax: Int { min(max(ownStore.bytesMax / 2048, 1 << 14), FlowCells.countMax) }
 }
 
 /// What releases before 0.4 use instead of ``CellsRequest``.

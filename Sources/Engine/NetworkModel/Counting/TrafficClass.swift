@@ -73,6 +73,7 @@ struct TrafficClass: Hashable, Sendable, BitwiseCopyable {
 }
 
 extension TrafficClass {
+    /// `PacketIdentity.hasSameRule` must compare all that this reads.
     init(of packet: PacketIdentity, _ sampling: Inlet.Sampling, localNetworks: Set<UInt32>) {
         let position = packet.position
         self.sampling = sampling

@@ -30,7 +30,7 @@ struct CellsRequest: HistoryRequest {
         let totals = try retained.take(key) ?? count(context)
         let excerpt = CellExcerpt(of: totals.cells, choice)
         let isLast = if case .listed = choice { true } else { excerpt.isComplete }
-        if !isLast || totals.log != nil, !context.isCancelled() { retained.retain(totals, as: key) }
+        if !isLast || totals.log != nil, !context.isCancelled() { retained.retain(totals, as: key, context) }
         return Scanned(report: totals.report, result: excerpt)
     }
 
@@ -39,7 +39,7 @@ struct CellsRequest: HistoryRequest {
         // A cancelled scan is incomplete, and a truncated companion has more room in a scan of its own.
         for index in all.indices.dropFirst() where !context.isCancelled() && !all[index].cells.isTruncated {
             let key = RetainedTotals.Key(ticket.following(by: index).id, selection)
-            context.ownStore.retainedTotals.retain(all[index], as: key)
+            context.ownStore.retainedTotals.retain(all[index], as: key, context)
         }
         return all[0]
     }

@@ -26,20 +26,21 @@ final class RateLog: @unchecked Sendable {
     /// By the position after some rows: the times among which they are divided.
     private(set) var spreads: [(end: Int, times: Intervals)] = []
     private var lastDatagram = 0
-    let countMax: Int
+    private let bytesMax: Int
 
-    /// - Parameter cellCountMax: the log takes about as much memory as so many cells.
+    /// - Parameter cellCountMax: the log takes up to twice the memory of so many cells.
     init(cellCountMax: Int) {
-        countMax = 16 * cellCountMax
-        termBuffer.reserve(countMax * MemoryLayout<Term>.size)
+        bytesMax = 2 * FlowCells.bytesPerCell * cellCountMax
+        termBuffer.reserve(bytesMax)
     }
 
     var terms: BufferView<Term> { termBuffer.view() }
     var runs: BufferView<Run> { runBuffer.view() }
     var count: Int { terms.count }
     var rowCount: Int { relativeVariances.count / MemoryLayout<Double>.size }
-    var isFull: Bool { count >= countMax }
-    var fullness: Double { Double(count) / Double(countMax) }
+    var countMax: Int { bytesMax / MemoryLayout<Term>.size }
+    var byteCount: Int { termBuffer.count &+ runBuffer.count &+ relativeVariances.count }
+    var isFull: Bool { byteCount >= bytesMax }
 
     func positions(ofRun index: Int) -> Range<Int> {
         Int(runs[index].start)..<(index + 1 < runs.count ? Int(runs[index + 1].start) : count)

@@ -7,9 +7,9 @@ struct ScanTotals: Sendable {
     let report: ScanReport
     let cells: FlowCells
     /// nil unless it was requested, and has all samples.
-    let log: RateLog?
+    var log: RateLog?
 
-    var fullness: Double { cells.fullness + (log?.fullness ?? 0) }
+    var byteCount: Int { cells.byteCount + (log?.byteCount ?? 0) }
 }
 
 final class RetainedTotals: Sendable {
@@ -28,7 +28,7 @@ final class RetainedTotals: Sendable {
 
     /// For queries that were cancelled.
     private static let lifetime = Duration.seconds(10)
-    private static let fullScansMax = 4.0
+    private static let fullScansMax = 4
     private static let entriesMax = 64
 
     func take(_ key: Key) -> ScanTotals? {
@@ -45,10 +45,17 @@ final class RetainedTotals: Sendable {
         }
     }
 
-    func retain(_ totals: ScanTotals, as key: Key) {
+    func retain(_ totals: ScanTotals, as key: Key, _ context: ScanContext) {
+        let bytesMax = Self.fullScansMax * context.cellCountMax * FlowCells.bytesPerCell
         entries.withLock { entries in
             entries = entries.suffix(Self.entriesMax - 1) + [(key, totals)]
-            while entries.reduce(0, { $0 + $1.totals.fullness }) > Self.fullScansMax { entries.removeFirst() }
+            while entries.reduce(0, { $0 + $1.totals.byteCount }) > bytesMax {
+                if let oldest = entries.firstIndex(where: { $0.totals.log != nil }) {
+                    entries[oldest].totals.log = nil
+                } else {
+                    entries.removeFirst()
+                }
+            }
         }
         Task { [weak self] in
             try? await Task.sleep(for: Self.lifetime)
