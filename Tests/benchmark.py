@@ -6,6 +6,7 @@ import argparse
 import collections
 import contextlib
 import ctypes
+import importlib.util
 import json
 import os
 import pathlib
@@ -22,7 +23,7 @@ from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "process"))
-from weirtest import CACHE, ROOT, Rest, serving, wait_until, weir
+from weirtest import CACHE, ROOT, Rest, Server, serving, wait_until, weir
 from weirtest.clusters import clustered
 
 PAGE = ROOT / "deploy/docs/performance.md"
@@ -55,6 +56,17 @@ class Load(NamedTuple):
     networks: str
     # The first part of the seconds, which is not measured.
     warm_up: float = 0
+
+
+# The parameters of each query, and the figure of clickhouse.py for it.
+HISTORY_QUERIES = {
+    "Address pairs": ("keys=or:ipsource:ip6source,or:ipdestination:ip6destination&aggMode=sum", "pairs_ms"),
+    "Sources": ("keys=or:ipsource:ip6source&aggMode=sum", "sources_ms"),
+    "TCP destination ports": ("keys=tcpdestinationport&aggMode=sum", "ports_ms"),
+    "Destinations of one host": ("keys=ipdestination&filter=ipsource%3D10.128.1.9&aggMode=sum", "host_ms"),
+    "Sources with `aggMode=max`": ("keys=or:ipsource:ip6source&aggMode=max", None),
+    "Sources with `aggMode=dedup`": ("keys=or:ipsource:ip6source&aggMode=dedup", None),
+}
 
 
 class Cost(NamedTuple):
@@ -161,6 +173,18 @@ def median_latency(server: Rest, path: str) -> str:
         if responding != total:
             sys.exit(f"{path}: only {responding} of {total} shards responded")
     return f"{1000 * statistics.median(times):,.0f} ms"
+
+
+def request_seconds(server: Server, path: str) -> float:
+    """The median CPU time of five requests."""
+    # The CPU clock of another process, as in clock_getcpuclockid(3). /proc counts only in steps of 10 ms.
+    clock = ~server.process.pid << 3 | 2
+    times = []
+    for _ in range(5):
+        start = time.clock_gettime(clock)
+        server.json(path)
+        times.append(time.clock_gettime(clock) - start)
+    return statistics.median(times)
 
 
 class Benchmark:
@@ -414,13 +438,25 @@ class Benchmark:
 
     def history(self) -> Table:
         capture = self.capture(int(200_000 * self.scale), 10_000)
-        size, *queries = run(weir(), "bench", "history", "--replay", capture, "--seconds", max(1, int(20 * self.scale)))
+        size, *_ = run(weir(), "bench", "history", "--replay", capture, "--seconds", max(1, int(20 * self.scale)))
         yield ["Measurement", "Result"]
         yield ["Bytes per sample, as received", f"{float(size['original_bytes_per_sample']):.0f}"]
         yield ["Bytes per sample, stored", size["bytes_per_sample"]]
-        exact = [query for query in queries if "exact=true" in query.get("query", "")]
-        for name, query in zip(["address pairs", "source addresses", "TCP destination ports"], exact, strict=True):
-            yield [f"Top ten {name}, CPU time", f"{float(query['cpu_ms']):,.0f} ms"]
+
+    def history_queries(self) -> Table:
+        capture = self.capture(int(200_000 * self.scale), 10_000)
+        peer: dict[str, str] = {}
+        if importlib.util.find_spec("chdb"):
+            [peer] = run(sys.executable, TOOLS / "clickhouse.py", capture)
+        else:
+            print("Skipped ClickHouse: run pip install chdb.", file=sys.stderr)
+        yield ["Top ten, CPU time", "Totals", "With points", "ClickHouse, totals"]
+        with serving("--replay", capture, "--replay-pace", "fast", "--replay-end", "hold") as server:
+            server.wait_line("replayed ", 300)
+            for name, (parameters, figure) in HISTORY_QUERIES.items():
+                path = f"/history/flows/ALL/json?{parameters}&exact=true&from=-1m&step="
+                times = [f"{1000 * request_seconds(server, path + step):,.0f} ms" for step in ("2m", "1s")]
+                yield [name, *times, f"{peer[figure]} ms" if figure in peer else ""]
 
     def queries(self) -> Table:
         capture = self.work / "fabric.pcap"
@@ -487,6 +523,7 @@ def main() -> None:
             "tunnels": benchmark.tunnels,
             "releases": lambda: benchmark.releases(arguments.beside),
             "history": benchmark.history,
+            "scans": benchmark.history_queries,
             "queries": benchmark.queries,
         }.items():
             if arguments.only not in (None, name):
