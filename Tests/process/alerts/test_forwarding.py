@@ -1,6 +1,7 @@
 """Faults that take both samples and counters to judge. Traffic runs from swp1 to swp2 of the switches a, b and c."""
 
 import struct
+from itertools import pairwise
 
 import pytest
 from weirtest import check, equal, framed, opaque
@@ -36,7 +37,7 @@ def sample(network, switch, rate, output=2, port=1, host=1, per_second=3):
 
 def chain(network):
     names = list(network.agents)
-    links = {a + b: {"node1": a, "port1": "swp2", "node2": b, "port2": "swp1"} for a, b in zip(names, names[1:])}
+    links = {a + b: {"node1": a, "port1": "swp2", "node2": b, "port2": "swp1"} for a, b in pairwise(names)}
     return {"topology": {"nodes": {name: {"agent": agent} for name, agent in network.agents.items()}, "links": links}}
 
 

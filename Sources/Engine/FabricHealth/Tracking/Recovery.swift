@@ -92,7 +92,7 @@ extension FabricReport {
             max($0.outputRate + $0.previousOutputRate, 2 * $0.inputRate) > 2 * 0.75 * $0.speed
         }
         if kind == .saturation, isNearlySaturated, polled - observedSince < 10 * interval { return .unknown }
-        if kind == .silentLoss, let lastLoss = survey.lastLoss(towards: end) {
+        if kind == .silentLoss, value != nil, let lastLoss = survey.lastLoss(towards: end) {
             // Interpolation spreads the last lost packets until the next poll.
             return .ok(since: lastLoss - interval)
         }
