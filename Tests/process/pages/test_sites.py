@@ -205,7 +205,7 @@ def test_partial_data(browser, directory):
         console.open("topology.html")
         check("a LAG without a member is not just up", "1 degraded" in console.text("#summary"), console.text("main"))
 
-        console.open(f"host.html?address=10.1.{silent['node'].removeprefix('leaf')}.1")
+        console.open(f"host.html?address=10.1.{silent['node'].removeprefix('leaf')}.2")
         latest = column(console, "#services-flows", "Latest")
         check("other switches see a host behind a silent leaf", any("bit/s" in text for text in latest), latest)
         check("and no rate is known to be 0", "0 bit/s" not in latest, latest)

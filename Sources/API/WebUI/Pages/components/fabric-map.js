@@ -88,7 +88,12 @@ const groupURL = (group, labels) =>
   rescopedURL(Object.fromEntries(labels.map((label) => [labelPrefix + label, [valueOf(group, label)]])), ['by']);
 
 /** @param {Group} group @param {string} label */
-const groupTitle = (group, label) => valueOf(group, label) || `no ${label}`;
+function groupTitle(group, label) {
+  const value = valueOf(group, label);
+  if (!value) return `no ${label}`;
+  // An inferred pod may be named after one of its switches.
+  return label === 'pod' && !/pod/i.test(value) ? `pod ${value}` : value;
+}
 
 /** @param {Group} group @param {string[]} labels @param {boolean} isNamed */
 function card(group, labels, isNamed) {

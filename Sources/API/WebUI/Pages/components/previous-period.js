@@ -61,6 +61,7 @@ export class PreviousPeriod {
   async #load(loader, interval) {
     this.#abort = new AbortController();
     const { signal } = this.#abort;
+    if (!this.#line) render(this.control, muted('loading:'), this.#button());
     let line = null, note;
     try {
       line = await loader(interval, signal);
