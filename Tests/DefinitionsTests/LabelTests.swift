@@ -77,6 +77,26 @@ import Wire
     ])
     func invalid(text: String, message: String) { #expect(refusal(.label, text).contains(message)) }
 
+    @Test func onlyWhatARuleHasAssignedIsWithdrawn() throws {
+        let lab = try LabelRule(json: json("{switches:'lab*',labels:{site:'ams1'}}"))
+        let rack = try LabelRule(json: json("{name:'leaf(.)',labels:{rack:'r$1'}}"))
+        let transit = try LabelRule(json: json("{description:'T (.*)',labels:{provider:'$1'}}"))
+        let edited = try LabelRule(json: json("{description:'^T (.*)',labels:{provider:'$1'}}"))
+        let former = DeviceLabels(
+            name: "a", labels: ["site": "ams1", "rack": "r7"],
+            ports: [1: ["provider": "a", "old": "x"], 2: ["provider": "b"]])
+        var retention = LabelRetention()
+        retention.replace(["lab": lab, "rack": rack, "transit": transit], by: ["transit": edited])
+        func merged(isSettled: Bool, lacksSNMP: Bool) -> DeviceLabels {
+            retention.merge(device(descriptions: [""]), with: former, .init(isSettled: isSettled, lacksSNMP: lacksSNMP))
+        }
+        #expect(merged(isSettled: false, lacksSNMP: false).labels == ["site": "ams1"])
+        let unpolled = merged(isSettled: true, lacksSNMP: true)
+        #expect(unpolled.labels.isEmpty && unpolled.ownLabels(ofPort: 1) == ["provider": "a"])
+        let polled = merged(isSettled: true, lacksSNMP: false).ports.map(\.labels)
+        #expect(polled == [[:], ["provider": "b"]])
+    }
+
     @Test func tableIsReplicated() throws {
         var table = LabelTable()
         let ports: [UInt32: LabelSet] = [1: ["site": "remote"], 2: [:], .max: ["site": "remote"]]

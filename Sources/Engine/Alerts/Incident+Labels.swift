@@ -7,7 +7,11 @@ extension AlertLocation {
     fileprivate var address: IPAddress? { agent.flatMap { IPAddress($0) } }
     fileprivate var portNumber: UInt32? { ifIndex.flatMap { UInt32($0) } }
 
-    func labels(in table: LabelTable) -> LabelSet? { address.map { table.labels(of: $0, port: portNumber) } }
+    /// nil if they are unknown.
+    func labels(in table: LabelTable) -> LabelSet? {
+        guard let address, table.device(address) != nil else { return nil }
+        return table.labels(of: address, port: portNumber)
+    }
 }
 
 extension AlertCondition {
@@ -28,7 +32,8 @@ extension AlertCondition {
         return scope.isEmpty ? nil : scope
     }
 
-    /// Empty if it has no location.
+    fileprivate var hasLocation: Bool { labels["target"] != nil || ends.contains { $0.address != nil } }
+
     fileprivate func labelSets(in table: LabelTable) -> [LabelSet] {
         ([targetLabels(in: table)] + ends.map { $0.labels(in: table) }).compactMap(\.self)
     }
@@ -51,7 +56,7 @@ extension Incident {
 
     /// An incident without a location, such as an outage of Weir, concerns everybody.
     package func matches(_ selector: LabelSelector, in table: LabelTable) -> Bool {
-        if selector.isEmpty || symptoms[0].condition.labelSets(in: table).isEmpty { return true }
+        if selector.isEmpty || !symptoms[0].condition.hasLocation { return true }
         return symptoms.contains { $0.condition.matches(selector, in: table) }
     }
 

@@ -26,14 +26,17 @@ extension FabricSurvey {
             found[device] = SwitchPlacement(tier: leafCablings.contains(Set(neighbors[device])) ? .leaf : upperTier)
         }
         let pods = Self.components(of: switches.filter { found[$0]?.tier != .superspine }, neighbors)
-        let stems = pods.map { Self.commonStem(of: $0.map { inventory.names[$0] }) }
-        let stemCounts = Dictionary(stems.map { ($0, 1) }, uniquingKeysWith: +)
-        for (members, stem) in zip(pods, stems) {
+        let candidates = pods.map { members in
+            let leaves = members.filter { found[$0]?.tier == .leaf }.map { inventory.names[$0] }
+            let spines = members.filter { found[$0]?.tier == .spine }.map { inventory.names[$0] }
             // Spines are added and replaced less often than leaves.
-            let spines = members.filter { found[$0]?.tier == .spine }
-            let firstSwitch = (spines.isEmpty ? members : spines).map { inventory.names[$0] }.min()
-            let name = !stem.isEmpty && stemCounts[stem] == 1 ? stem : firstSwitch
-            for member in members { found[member]?.pod = name }
+            let first = spines.min() ?? leaves.min() ?? ""
+            return (firstSwitch: first, stem: Self.stem(of: first, sharedWith: leaves))
+        }
+        let stemCounts = Dictionary(candidates.map { ($0.stem, 1) }, uniquingKeysWith: +)
+        for (members, names) in zip(pods, candidates) {
+            let isDistinctive = !names.stem.isEmpty && stemCounts[names.stem] == 1
+            for member in members { found[member]?.pod = isDistinctive ? names.stem : names.firstSwitch }
         }
         return switches.reduce(into: [:]) { $0[devices[$1].agent] = found[$1] }
     }
@@ -53,10 +56,11 @@ extension FabricSurvey {
         return components
     }
 
-    /// `ams1-p2` for `ams1-p2-leaf1` and `ams1-p2-spine1`.
-    private static func commonStem(of names: [String]) -> String {
-        let words = names.map { $0.split(separator: "-") }
-        let common = words.reduce(words[0]) { zip($0, $1).prefix { $0.0 == $0.1 }.map(\.0) }
-        return common.joined(separator: "-")
+    /// `ams1-p2` for `ams1-p2-spine1`, if at least half of the leaves begin like that. So a border leaf with another
+    /// name does not rename its pod.
+    private static func stem(of name: String, sharedWith leaves: [String]) -> String {
+        let words = name.split(separator: "-")
+        let lengths = leaves.map { zip(words, $0.split(separator: "-")).prefix { $0.0 == $0.1 }.count }.ordered()
+        return words.prefix(lengths.isEmpty ? 0 : lengths[lengths.count / 2]).joined(separator: "-")
     }
 }

@@ -84,7 +84,9 @@ package struct DeviceLabels: Equatable, Sendable {
     package func withoutRepeatedLAGs(_ ports: PortSet) -> PortSet {
         var distinct = ports
         for (lag, members) in lags where members.contains(where: ports.contains) {
-            distinct.set(lag...lag, isMember: false)
+            // Members change over time, so the LAG is preferred.
+            let isEntire = ports.contains(lag) && members.allSatisfy(ports.contains)
+            for port in isEntire ? members : [lag] { distinct.set(port...port, isMember: false) }
         }
         return distinct
     }

@@ -12,6 +12,7 @@ package import Clocks
 internal import Definitions
 internal import Labels
 package import Logging
+internal import Monitors
 package import Notifications
 internal import QueryDistribution
 package import RecordStorage
@@ -158,8 +159,7 @@ package actor AlertService: PersistentService {
 
         let observation = await sources.observe(set, firstEvent: nextEvent ?? sources.nextEvent, at: instant)
         await checkRestoredSymptoms(in: set, at: instant, now: now)
-        if let labels = await sources.labels() { tracker.labels = labels }
-        tracker.selectors = set.notifications.dictionary.mapValues(\.selector)
+        follow(await sources.labels(), for: set)
         try Task.checkCancellation()
         nextEvent = observation.nextEvent
         for (condition, end) in observation.pastOutages { tracker.record(outage: condition, end: end) }
@@ -185,6 +185,12 @@ package actor AlertService: PersistentService {
         writeBehind()
         dispatch()
         try await reportStoreFailure(on: clock)
+    }
+
+    /// While labels are unknown, a notification to the wrong destination is better than none.
+    private func follow(_ labels: LabelMonitor.Snapshot?, for set: DefinitionSet) {
+        tracker.labels = labels?.table ?? LabelTable()
+        tracker.selectors = labels?.isProvisional == false ? set.notifications.dictionary.mapValues(\.selector) : [:]
     }
 
     private func followDeletions(in set: DefinitionSet) {

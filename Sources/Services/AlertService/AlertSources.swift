@@ -6,7 +6,6 @@ internal import Bytes
 internal import Definitions
 package import EventLogs
 internal import FabricHealth
-package import Labels
 package import Monitors
 package import QueryDistribution
 internal import ShardEngine
@@ -40,7 +39,7 @@ package struct AlertSources: Sendable {
     /// Those that are enabled.
     package var dependencies: @Sendable () async -> [Dependency] = { [] }
     /// nil while they are not loaded.
-    package var labels: @Sendable () async -> LabelTable? = { nil }
+    package var labels: @Sendable () async -> LabelMonitor.Snapshot? = { nil }
     let queries: QueryCoordinator
     private let thresholds: ThresholdRules
     private let fabricMonitor: FabricMonitor

@@ -100,7 +100,7 @@ def check_queries(server):
 def test_selectors_and_keys(directory):
     busy = {"busy": {"metric": "ifinoctets", "value": 1, "filter": {"label.tenant": ["red"]}}}
     options = define(directory, labels=RULES, flows=FLOWS, thresholds=busy)
-    with replayed(two_sites(directory), *options) as server:
+    with replayed(two_sites(directory), *options, "--http-hostname", "127.0.0.1") as server:
         check_queries(server)
         devices = [device["labels"] for device in server.json("/labels/ALL/json").values()]
         equal("tiers", [one["tier"] for one in devices], ["leaf", "spine", "superspine", "spine", "leaf"])
@@ -117,6 +117,7 @@ def test_selectors_and_keys(directory):
         check(
             "the info metric", re.search(r'sflow_port_info.*datasource="1".*site="ams",label_tenant="red"', info), info
         )
+        equal("a capture of ports", server.ask("/history/capture/ALL/pcapng?label.tenant=red").status, 400)
         equal("an invalid name", server.ask("/agents/json?label.a-b=1").status, 400)
         check_no_route_ignores_the_selector(server)
 
@@ -130,7 +131,7 @@ def check_no_route_ignores_the_selector(server):
             if any(one.get("name") == "label.site" for one in methods["get"].get("parameters", [])):
                 check(f"{path} selects", response.status < 500 and "10.9.0." not in response.text, response.text)
             else:
-                check(f"{path} refuses", response.status in (400, 403), response.status)
+                equal(f"{path} refuses", response.status, 400)
 
 
 def test_rules_and_a_restart(directory):
@@ -142,10 +143,12 @@ def test_rules_and_a_restart(directory):
         equal("the matches", rule["state"], {"switches": 0, "ports": 2, "prefixes": 0})
         check("no match", "matches nothing" in put(server, "/label/other/json", rule | {"switches": ["lon-*"]}))
         check("a port as a switch", "no known switch" in put(server, "/mute/m/json", {"switches": ["veth*"]}))
+        check("a misspelt switch", "no known switch" in put(server, "/mute/m/json", {"ports": ["laef:swp*"]}))
         check("an unknown value", "no switch" in put(server, "/mute/m/json", {"filter": {"label.site": "lon"}}))
         equal("a clean stop", server.terminate(), 0)
     with serving("--sflow-port", "0", *options) as server:
         query = f"keys=label:inputifindex:tenant&from={1000 * CAPTURE_START}&to={1000 * (CAPTURE_START + 120)}"
+        server.ask("/label/other/json", "DELETE")
         equal("silent switches have their labels", packets(server, query + "&label.pod=ams", "sum"), {"red": 200})
         server.ask("/label/servers/json", "DELETE")
         equal("until the rule is deleted", packets(server, query, "sum"), {})
@@ -162,9 +165,11 @@ def test_usage_by_label(directory):
     with replayed(net.write(directory / "usage.pcap"), *define(directory, labels=rules)) as server:
         text = server.get("/history/usage/ALL/csv?from=-30m&groupBy=label.provider").text
         rows = [(row["provider"], row["ports"], float(row["in.p95"])) for row in csv.DictReader(text.splitlines())]
-        equal("sums before percentiles", rows, [("b", "1", pytest.approx(16e6)), ("a", "2", pytest.approx(8e6))])
+        equal("a LAG counts once", rows, [("b", "1", pytest.approx(16e6)), ("a", "1", pytest.approx(8e6))])
         [row] = server.json("/history/usage/ALL/json?from=-30m&label.provider=a&sum=true")["rows"]
         equal("one provider", row["in"]["p95"], pytest.approx(8e6))
+        [row] = server.json("/history/usage/ALL/json?from=-30m&groupBy=label.provider&ifindex=1&ifindex=2&n=1")["rows"]
+        equal("the sum precedes the percentile", (row["ports"], row["in"]["p95"]), pytest.approx((2, 8e6)))
         for query in ["groupBy=provider", "groupBy=label.provider&n=-1", "groupBy=label.provider&sort=utilization"]:
             equal(query, server.ask(f"/history/usage/ALL/json?{query}").status, 400)
 

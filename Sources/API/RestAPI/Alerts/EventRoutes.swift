@@ -164,6 +164,7 @@ extension EventLog {
         repeat {
             let all = await events(after: after, thresholds: poll.names, limit: nil, timeout: max(.zero, deadline - .now))
             let selected = all.filter { event in
+                if event.record.agent == Place.fabric.agent { return true }
                 guard case .numbered(let source) = event.record.source, source.isInterface else {
                     return scope.contains(event.record.agent, port: 0)
                 }

@@ -188,6 +188,7 @@ package struct PrometheusHistory: Sendable {
             labels.append(
                 "agent=~\"\(addresses.ordered().map { $0.description.replacing(".", with: "[.]") }.joined(separator: "|"))\""
             )
+        case .restricted: throw Failure(description: "its series cannot be selected by the labels of ports")
         default: throw Failure(description: "select ALL, or agents by address")
         }
         return "\(metricPrefix)\(term.metricName){\(labels.joined(separator: ","))}"

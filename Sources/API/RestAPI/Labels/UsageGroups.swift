@@ -66,7 +66,7 @@ struct UsageGroups {
 }
 
 extension UsageQuery {
-    /// Members inherit the labels of their LAG, so the LAG is left out, unless a filter decides between them.
+    /// Members inherit the labels of their LAG, so one of the two is left out, unless a filter decides between them.
     func sum(of ports: [IPAddress: PortSet], in table: LabelTable) -> UsageQuery {
         var distinct = ports
         for (agent, selected) in ports where filter == .none {

@@ -59,6 +59,20 @@ package struct LabelRule: DefinitionValue {
         return labels.compactMapValues { Self.expand($0, with: groups) }.filter { !$0.value.isEmpty }
     }
 
+    /// Whether its conditions on the switch hold.
+    func applies(to device: LabeledDevice) -> Bool {
+        guard prefixes.isEmpty, switches.isEmpty || switches.matchesAny(of: device.spellings) else { return false }
+        guard let name else { return true }
+        var work = 0
+        return device.names.contains { name.groups(in: $0, work: &work) != nil }
+    }
+
+    func canAssign(_ label: LabelSet.Element) -> Bool {
+        let anyGroups = Array(repeating: "*", count: 9)
+        guard let pattern = labels[label.key].flatMap({ Self.expand($0, with: anyGroups) }) else { return false }
+        return Wildcards([pattern]).matches(label.value)
+    }
+
     /// Replaces `$1` to `$9`; nil if there is no such group.
     private static func expand(_ template: String, with groups: [String]) -> String? {
         var expanded = ""

@@ -19,6 +19,8 @@ package struct LabeledDevice: Hashable, Sendable {
     package let agent: IPAddress
     /// The preferred one first.
     package let names: [String]
+    /// What `switches` can match: also the names without their domains, and the address.
+    let spellings: [String]
     package var labels = LabelSet()
     /// By ifIndex.
     package var ports: [UInt32: Port] = [:]
@@ -28,6 +30,7 @@ package struct LabeledDevice: Hashable, Sendable {
     package init(agent: IPAddress, names: [String]) {
         self.agent = agent
         self.names = names
+        spellings = Set(names + names.map { HostName($0).label }).ordered() + ["\(agent)"]
     }
 }
 
@@ -81,7 +84,7 @@ package struct Labeler: Sendable {
         let modelLabels = device.ports.mapValues(\.labels)
         for ifIndex in modelLabels.keys { device.ports[ifIndex]?.labels = [:] }
         applyImport(to: &device)
-        let spellings = Array(Set(device.names + device.names.map { HostName($0).label })) + ["\(device.agent)"]
+        let spellings = device.spellings
         var outcomes: [String: RuleOutcome] = [:]
         var work = 0
         for (name, rule) in rules where rule.prefixes.isEmpty {

@@ -17,7 +17,8 @@ struct PortPatterns: Equatable, Sendable {
         var ports: [String: [String]] = [:]
         for text in texts {
             var readings = try Self.readings(of: text)
-            if !requiresSwitch || text.hasWildcard { readings.append(("*", text)) }
+            let isBarePattern = readings.isEmpty && text.hasWildcard
+            if !requiresSwitch || isBarePattern { readings.append(("*", text)) }
             guard !readings.isEmpty else {
                 throw DefinitionError(
                     .badValue, at: "ports",

@@ -18,6 +18,8 @@ package actor LabelMonitor: PersistentService {
         package let table: LabelTable
         /// False while some devices have yet to be labeled by the current rules.
         package let isCurrent: Bool
+        /// Whether labels may be missing everywhere, because an import is expected and none was stored.
+        package let isProvisional: Bool
     }
 
     package var persistence: Persistence
@@ -35,6 +37,7 @@ package actor LabelMonitor: PersistentService {
     /// nil while an import is expected.
     private var imported: ImportedLabels?
     private var stored = LabelTable()
+    private var hasRestored = false
     private var nextWrite = Duration.zero
     /// Readers do not wait for the actor, which may be applying rules.
     private let published = Mutex<Snapshot?>(nil)
@@ -83,6 +86,9 @@ package actor LabelMonitor: PersistentService {
         await clock.wait(for: Task { try? await refresh() }, atMost: Self.period)
         return latest
     }
+
+    /// nil while it is provisional.
+    package nonisolated var definiteTable: LabelTable? { latest.flatMap { $0.isProvisional ? nil : $0.table } }
 
     /// nil until the rule has been applied to all devices.
     package func outcome(ofRule name: String) -> RuleOutcome? {
@@ -136,7 +142,9 @@ package actor LabelMonitor: PersistentService {
             nextWrite = clock.elapsed() + Self.writePeriod
             writeBehind()
         }
-        await publish(Snapshot(table: tracker.table, isCurrent: tracker.isCurrent && report.time > 0))
+        let isProvisional = !hasRestored && !tracker.hasAppliedImport
+        let isCurrent = tracker.isCurrent && report.time > 0 && !isProvisional
+        await publish(Snapshot(table: tracker.table, isCurrent: isCurrent, isProvisional: isProvisional))
     }
 
     private func publish(_ snapshot: Snapshot) async {
@@ -153,6 +161,7 @@ package actor LabelMonitor: PersistentService {
         guard persistence.term == nil else { return }
         tracker = LabelTracker()
         accessPorts = AccessPortSearch()
+        hasRestored = false
         stored = LabelTable()
         published.withLock { $0 = nil }
     }
@@ -196,6 +205,7 @@ package actor LabelMonitor: PersistentService {
         let table = LabelTable(records: try await store.load())
         return { [self] in
             stored = table
+            hasRestored = !table.devices.isEmpty
             tracker = LabelTracker()
             tracker.table = table
         }
@@ -203,6 +213,8 @@ package actor LabelMonitor: PersistentService {
 
     /// Nothing is stored while no definition or import uses labels.
     package func writeChanges() async throws {
+        // A successor would take a provisional table for a complete one.
+        guard hasRestored || tracker.hasAppliedImport else { return }
         let isUsed = imported != ImportedLabels() || queries.definitions().usesLabels()
         var table = isUsed ? tracker.table : LabelTable()
         table.hosts = [:]

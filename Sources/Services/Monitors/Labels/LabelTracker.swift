@@ -29,13 +29,14 @@ struct LabelTracker {
     var table = LabelTable()
     /// Whether the current rules have been applied to all devices.
     private(set) var isCurrent = false
+    /// Whether a pass has ended for which no import was outstanding.
+    private(set) var hasAppliedImport = false
     private var rules: PersistentDictionary<String, LabelRule>?
     /// nil while an import is expected.
     private var imported: ImportedLabels?
     private var labeler = Labeler()
     private var records: [IPAddress: Record] = [:]
-    /// The labels that former rules and imports assigned. They are not retained.
-    private var withdrawn: Set<String> = []
+    private var retention = LabelRetention()
     private var placements: (revision: Int?, byAgent: [IPAddress: SwitchPlacement]) = (nil, [:])
     /// The devices that the current pass has yet to compare.
     private var pending: [IPAddress] = []
@@ -43,8 +44,6 @@ struct LabelTracker {
 
     /// Time in which an agent reports all of its ports. Unit: nanoseconds.
     private static let settlingTime: Int64 = 300_000_000_000
-    /// Of one device. Their labels remain for the history, and for agents that omit ports while they are down.
-    private static let formerPortsMax = 1_024
 
     var outcomes: [String: RuleOutcome] {
         var all = labeler.initialOutcomes
@@ -60,21 +59,13 @@ struct LabelTracker {
     /// - Returns: whether anything has changed.
     mutating func follow(_ newRules: PersistentDictionary<String, LabelRule>, _ newImport: ImportedLabels?) -> Bool {
         guard newRules != rules || newImport != imported else { return false }
-        for name in newRules.changedKeys(since: rules ?? newRules) {
-            if let former = rules?[name] { withdrawn.formUnion(former.labels.keys) }
-        }
-        if let imported, imported != newImport {
-            for device in imported.devices {
-                for labels in [device.labels] + device.ports.values { withdrawn.formUnion(labels.keys) }
-            }
-        }
+        retention.replace(rules ?? [:], by: newRules)
+        if let imported, let newImport, imported != newImport { retention.replace(imported, by: newImport) }
         rules = newRules
         imported = newImport
         labeler = Labeler(rules: newRules.dictionary, imported: newImport ?? ImportedLabels())
         var prefixes = labeler.prefixes
-        for (prefix, former) in table.prefixes.all where newImport == nil {
-            prefixes[prefix] = prefixes[prefix, default: [:]].inheriting(retained(former))
-        }
+        if newImport == nil { prefixes.merge(retention.retained(of: table.prefixes)) { $0.inheriting($1) } }
         table.prefixes = PrefixLabels(prefixes.filter { !$0.value.isEmpty })
         records = [:]
         pending = []
@@ -92,7 +83,8 @@ struct LabelTracker {
         }
         guard pending.isEmpty else { return }
         isCurrent = true
-        withdrawn = []
+        hasAppliedImport = imported != nil
+        retention.forgetFormerSources()
     }
 
     private mutating func beginPass(_ report: FabricReport) {
@@ -136,7 +128,13 @@ struct LabelTracker {
         defer { records[agent] = record }
         guard record.digest != previous?.digest || inputs.isSettled != previous?.inputs.isSettled else { return }
         record.outcomes = labeler.label(&device)
-        let labels = merged(device, isSettled: inputs.isSettled)
+        // Only a LAG with counters of its own can stand for its members in a sum.
+        let inventory = report.survey.inventory
+        device.lags = device.lags.filter {
+            inventory.endpoint(agent, $0.key).flatMap(inventory.counters)?.polled ?? 0 > 0
+        }
+        let known = LabelRetention.Knowledge(isSettled: inputs.isSettled, lacksSNMP: expectsSNMP && polled == nil)
+        let labels = retention.merge(device, with: table.devices[agent], known)
         if labels != table.devices[agent] { table.devices[agent] = labels }
     }
 
@@ -148,42 +146,12 @@ struct LabelTracker {
         let reported = [state?.node, state?.hostName, polled?.systemName].compactMap(\.self)
         let isReporting = state?.isSilent(at: report.time) == false
         let hasAllPorts = state.map { $0.hasPolledAllPorts || $0.lastArrival - $0.firstArrival > Self.settlingTime }
-        let hasAllSources = imported != nil && (polled != nil || !expectsSNMP)
+        let awaitsName = expectsSNMP && polled == nil && reported.isEmpty
         return Inputs(
             revision: index.map(report.survey.revision),
             names: reported.isEmpty ? [stored?.node, stored?.hostName].compactMap(\.self) : reported,
             polled: polled.map(ObjectIdentifier.init), placement: isReporting ? placements.byAgent[agent] : nil,
-            isSettled: isReporting && hasAllPorts == true && hasAllSources)
-    }
-
-    /// Adds the previous labels that still apply.
-    private func merged(_ device: LabeledDevice, isSettled: Bool) -> DeviceLabels {
-        let former = table.devices[device.agent]
-        var labels = device.labels
-        var ports = device.ports.mapValues(\.labels)
-        var lags = device.lags
-        for (ifIndex, own) in former?.ports ?? [] {
-            if let current = ports[ifIndex] {
-                if !isSettled { ports[ifIndex] = current.inheriting(retained(own)) }
-            } else if ports.count < device.ports.count + Self.formerPortsMax {
-                // The interfaces of containers come and go.
-                let isVirtual = own[ModelLabel.kind.rawValue] == PortKind.virtual.rawValue
-                if !isVirtual || !isSettled { ports[ifIndex] = retained(own) }
-            }
-        }
-        if let former, !isSettled {
-            var previous = retained(former.labels)
-            // With the tier it is also known whether there is a pod.
-            if labels[ModelLabel.tier.rawValue] != nil { previous[ModelLabel.pod.rawValue] = nil }
-            labels = labels.inheriting(previous)
-            lags.merge(former.lags) { current, _ in current }
-        }
-        let name = device.names.first ?? former?.name ?? device.agent.description
-        return DeviceLabels(name: name, labels: labels, ports: ports, lags: lags)
-    }
-
-    private func retained(_ labels: LabelSet) -> LabelSet {
-        withdrawn.isEmpty ? labels : labels.filter { !withdrawn.contains($0.key) }
+            isSettled: isReporting && hasAllPorts == true && imported != nil && !awaitsName)
     }
 }
 

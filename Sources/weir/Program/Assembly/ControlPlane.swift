@@ -143,7 +143,7 @@ struct ControlPlane: Sendable {
         var sources = AlertSources(
             queries: queries, events: node.events, fabricThresholds: fabricThresholds, fabricMonitor: fabricMonitor
         ) { attacks.conditions }
-        sources.labels = { [labels] in await labels.current()?.table }
+        sources.labels = { [labels] in await labels.current() }
         let storage = HistoryStorageMonitor(queries.history)
         sources.dependencies = { [pods, netBox, hostJob = workloadHosts.job.name] in
             var all = [Dependency(.workloadSource, "hosts", job: supervisor.statuses.first { $0.name == hostJob })]
@@ -162,7 +162,7 @@ struct ControlPlane: Sendable {
             workloads.job, workloadRetentionJob(settings, workloads, history: queries.history), workloadHosts.job,
             pods.job, storage.job, netBox?.job,
             TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job,
-            poller.job { [labels] in labels.latest?.table }, fabricMonitor.job,
+            poller.job { [labels] in labels.definiteTable }, fabricMonitor.job,
             adoption?.job, hosts.job, labels.job, counting.job,
             fabricMonitor.dropReasonsJob,
             fabricMonitor.trafficJob,
