@@ -32,7 +32,9 @@ extension AlertCondition {
         return scope.isEmpty ? nil : scope
     }
 
-    fileprivate var hasLocation: Bool { labels["target"] != nil || ends.contains { $0.address != nil } }
+    fileprivate func hasLocation(in table: LabelTable) -> Bool {
+        targetLabels(in: table) != nil || ends.contains { $0.address != nil }
+    }
 
     fileprivate func labelSets(in table: LabelTable) -> [LabelSet] {
         ([targetLabels(in: table)] + ends.map { $0.labels(in: table) }).compactMap(\.self)
@@ -56,7 +58,7 @@ extension Incident {
 
     /// An incident without a location, such as an outage of Weir, concerns everybody.
     package func matches(_ selector: LabelSelector, in table: LabelTable) -> Bool {
-        if selector.isEmpty || !symptoms[0].condition.hasLocation { return true }
+        if selector.isEmpty || !symptoms[0].condition.hasLocation(in: table) { return true }
         return symptoms.contains { $0.condition.matches(selector, in: table) }
     }
 
@@ -66,6 +68,7 @@ extension Incident {
             symptom.condition.labelSets(in: table).reduce(LabelSet()) { $0.inheriting($1) }
         }
         for (name, value) in each.first ?? [:] where each.allSatisfy({ $0[name] == value }) {
+            if name == ModelLabel.kind.rawValue, value == "unknown" { continue }
             labels[isBuiltIn(name) ? "label_\(name)" : name] = value
         }
     }

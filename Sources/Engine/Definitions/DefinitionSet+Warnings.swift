@@ -17,6 +17,12 @@ extension ThresholdDefinition {
         if let error = aggregationError(isFlow: scope.set.flows[metric] != nil) {
             return [DefinitionWarning(error, isRefusal: true)]
         }
+        let isOfFabricWideFlow = scope.set.flows[metric]?.isFabricWide == true
+        if isOfFabricWideFlow, aggregation == nil, filter.contains(where: \.isOfLabel) {
+            let message = "with a filter, each data source is tested; add aggMode to test the total of the labels"
+            return [DefinitionWarning(DefinitionError(.badValue, at: "filter", message), isRefusal: false)]
+                + scope.set.absentDestinations(notify)
+        }
         // `agent` selects by address.
         let names =
             [("metric", metric)]

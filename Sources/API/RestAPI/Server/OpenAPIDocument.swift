@@ -70,7 +70,8 @@ package enum OpenAPIDocument {
                     json.array { json in
                         for parameter in route.pathParameters { json.element { write(parameter, in: "path", &$0) } }
                         for parameter in route.queryParameters { json.element { write(parameter, in: "query", &$0) } }
-                        if route.takesFilters {
+                        // The names of parameters must be unique.
+                        if route.takesFilters, !route.queryParameters.contains(where: { $0.name == "filter" }) {
                             json.element { $0.object { $0.member("$ref", "#/components/parameters/filter") } }
                         }
                     }
