@@ -15,13 +15,13 @@ SECONDS = 90
 # For each view: the top of its stack, and its largest flow, in units of the flow of one host.
 VIEWS = {
     "keys=source": (4, 1),
-    "keys=destination": (4, 4),
     "keys=ipdestination&mode=sum": (8, 8),
     "keys=source&mode=max": (4, 1),
     "keys=destination&mode=agent": (4, 4),
     "keys=destination&agents=leaf1;spine": (4, 4),
     "keys=destination&agents=leaf1&mode=sum": (2, 2),
     "keys=destination&filter=not+10.1.1.1": (3, 3),
+    "keys=destination&label.site=ams1": (2, 2),
 }
 LABELS = {"ams": {"switches": ["leaf1"], "labels": {"site": "ams1"}}}
 
@@ -47,6 +47,11 @@ def presets(console, page):
     return console.page.value("import('./data/view-alerts.js').then(m => m.viewPresets()).then(JSON.stringify)")
 
 
+def watched_ports(server):
+    filters = [rule["filter"] for rule in server.json("/threshold/json").values()]
+    return {" ".join(one["agent"] + one["ifindex"]) for one in filters}
+
+
 def test_thresholds_agree_with_charts(browser, directory):
     capture, file = steady_traffic(directory / "steady.pcap"), directory / "define.json"
     interval = f"from={1000 * (CAPTURE_START + 20)}&to={1000 * (CAPTURE_START + 80)}"
@@ -69,6 +74,14 @@ def test_thresholds_agree_with_charts(browser, directory):
                 add(f"{kind}{number}", found[kind], f"{kind}{number}", truth * unit)
         found = json.loads(presets(console, "metrics.html?metric=ifspeed&statistic=sum&agents=leaf1;leaf2"))
         add("speed", found["view"], "ifspeed", 12 * 100e9)
+        link = {"node1": "leaf1", "port1": "swp6", "node2": "spine", "port2": "swp1"}
+        put(server, "/topology/json", links={"uplink": link})
+        console.open("port.html?agent=10.9.0.1&ifindex=6")
+        console.click("#errors-chart a", "Alert on this", leads_to="settings.html")
+        console.wait_text("#preset-note", "the other end")
+        console.page.value("document.querySelector('[name=addsDestination]').click()")
+        console.page.value("document.querySelector('#create').requestSubmit()")
+        wait_equal("a link is watched at both ends", lambda: watched_ports(server), {"10.9.0.1 6", "10.9.0.3 1"})
     file.write_text(json.dumps({"labels": LABELS, "flows": flows, "thresholds": thresholds}))
     with replayed(capture, "--define", file) as server:
         fired = {event["thresholdID"] for event in server.json("/events/json?maxEvents=1000")}

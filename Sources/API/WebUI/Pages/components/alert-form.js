@@ -132,7 +132,7 @@ async function withDestination(rule) {
 async function create(name, body) {
   const entered = await withDestination(body);
   if (fields.preset.value === 'custom') return createRule(name, entered);
-  const { metrics, flow, threshold, factor = 1 } = presets[fields.preset.value];
+  const { metrics, flow, threshold, peerFilter, factor = 1 } = presets[fields.preset.value];
   const rule = {
     ...entered,
     byFlow: undefined,
@@ -143,6 +143,8 @@ async function create(name, body) {
   for (const metric of metrics) {
     const ruleName = name && metrics.length > 1 ? `${name}-${metric}` : name;
     await createRule(ruleName, { ...rule, metric: flow ? await createFlow(metric, flow) : metric });
+    if (!peerFilter) continue;
+    await createRule(ruleName && `${ruleName}-peer`, { ...rule, metric, filter: { ...rule.filter, ...peerFilter } });
   }
 }
 

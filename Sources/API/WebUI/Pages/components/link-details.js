@@ -176,6 +176,7 @@ async function showRecorded({ ends }, signal) {
     metrics: counters,
     agents: agent,
     ifindex: members,
+    peer: ends[1] && { agent: ends[1].ports[0]?.agent, ifindex: ends[1].ports.map((port) => port.ifindex).join(',') },
     flows: { keys: [], agents: agent, filter: `inputifindex=${members}|outputifindex=${members}` },
   });
   render(

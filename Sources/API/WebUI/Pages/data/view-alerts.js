@@ -15,6 +15,7 @@ import { pageURL, parameter } from './urls.js';
  * @property {string[]} [metrics] preferred for alerts, because counters are exact
  * @property {string} [agents] of the metrics, as are `ifindex` and `where`
  * @property {string} [ifindex] separated by commas
+ * @property {{agent?: string, ifindex: string}} [peer] the ports at the other end of a link
  * @property {string} [statistic] how the chart combines the data sources of the metrics
  * @property {string} [where] a metric filter, as a query string
  */
@@ -28,6 +29,7 @@ import { pageURL, parameter } from './urls.js';
  * @property {string} [note]
  * @property {Record<string, unknown>} [flow]
  * @property {{byFlow?: boolean, aggMode?: string, filter?: Record<string, string[]>}} [threshold]
+ * @property {Record<string, string[]>} [peerFilter] each metric gets a second threshold with this filter
  */
 
 /** The suggested threshold is this far above the chart's peak. */
@@ -61,7 +63,7 @@ function suggestion(values) {
  * @param {{label: string, kind?: string, values?: (number | null)[], high?: (number | null)[]}[]} series
  * @returns {string | undefined}
  */
-export function alertURL({ flows, metrics, agents, ifindex, where, statistic = 'max' }, series) {
+export function alertURL({ flows, metrics, agents, ifindex, peer, where, statistic = 'max' }, series) {
   const above = suggestion(
     series.filter((one) => one.label !== 'other').flatMap((one) => one.values ?? one.high ?? []),
   );
@@ -74,6 +76,8 @@ export function alertURL({ flows, metrics, agents, ifindex, where, statistic = '
       agents,
       ifindex,
       where,
+      peer: peer?.agent,
+      peerIfindex: peer?.ifindex,
       mode,
       above: metricUnit(metrics[0]) === '%' && !mode ? 80 : above,
     });
@@ -119,15 +123,17 @@ function metricPreset(agents, place) {
   );
   if (agents.length > 0) filter.agent = agents.map((agent) => agent.address);
   const aggMode = parameter('mode') || undefined, names = metrics.join(' or ');
+  const peer = parameter('peer'), atPeer = peer && ', or at the other end of the link';
   return {
     title: 'This view',
+    peerFilter: peer ? { agent: [peer], ifindex: parameter('peerIfindex').split(',') } : undefined,
     metrics,
     value: Number(parameter('above')) || undefined,
     unit: metricUnit(metrics[0]) || (/errors|discards/.test(metrics[0]) ? 'per second' : 'value'),
     threshold: { aggMode, filter: unlessEmpty({ ...filter, ...pageScope }) },
     note: aggMode
       ? `Fires when the ${aggMode} of ${names} over all data sources${place}${conditions} is above the threshold.`
-      : `Fires when ${names} is above the threshold at any data source${place}${conditions}.`,
+      : `Fires when ${names} is above the threshold at any data source${place}${conditions}${atPeer}.`,
   };
 }
 
