@@ -2,7 +2,7 @@
 // A topology as a drawing. Nodes lead to their switches, and lines to their links.
 
 import { layout } from '../fabric-layout.js';
-import { linkURL, switchURL } from '../data/urls.js';
+import { portURL, switchURL } from '../data/urls.js';
 import { notice, render, svg } from './elements.js';
 import { locationText } from './mentions.js';
 
@@ -118,7 +118,7 @@ function line(path, size, { link: { ends }, classes, text, width }) {
   const [end] = ends.filter(({ agent }) => agent).sort((a, b) => (b.outUtilization ?? 0) - (a.outUtilization ?? 0));
   return svg(
     'a',
-    { href: end?.agent && linkURL(end.agent, end.ifindex), 'aria-label': title },
+    { href: end?.agent && portURL(end.agent, end.ifindex), 'aria-label': title },
     svg('title', {}, title),
     svg('path', { class: `link ${classes}`, d: path, 'stroke-width': width }),
     svg('path', { class: 'reach', d: path }),

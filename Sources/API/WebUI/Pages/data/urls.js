@@ -28,9 +28,6 @@ export const switchURL = (agent, times) => pageURL('switch', { agent }, times);
 export const portURL = (agent, ifindex, times) =>
   isPort(ifindex) ? pageURL('port', { agent, ifindex }, times) : switchURL(agent, times);
 
-/** A link is shown on the pages of its ports. */
-export const linkURL = portURL;
-
 /** @param {string} id @param {Range} [times] */
 export const jobURL = (id, times) => pageURL('job', { id }, times);
 

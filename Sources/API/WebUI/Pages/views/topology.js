@@ -7,7 +7,7 @@ import { get } from '../data/api.js';
 import { conditionOf, currentProblems, linkPage, linksInRange, linksMax, utilizationOf } from '../data/fabric.js';
 import { hasScope } from '../data/scope.js';
 import { range } from '../data/time-range.js';
-import { linkURL, parameter, portURL } from '../data/urls.js';
+import { parameter, portURL } from '../data/urls.js';
 import { exported, locationColumn, table, utilizationColumn, viewColumn } from '../components/columns.js';
 import { badge, byId, element, notice, render } from '../components/elements.js';
 import { FabricDrawing } from '../components/fabric-drawing.js';
@@ -75,7 +75,7 @@ function lookOf(link, problem) {
 
 const isFiltered = () => hasScope || parameter('find') !== '';
 const urlOf = (/** @type {Row} */ row) =>
-  row.ends.flatMap(({ agent, ifindex }) => agent ? linkURL(agent, ifindex) : [])[0];
+  row.ends.flatMap(({ agent, ifindex }) => agent ? portURL(agent, ifindex) : [])[0];
 const stateText = (/** @type {Row} */ row) =>
   conditionOf(row) === 'up' && row.problem ? row.problem.kind.replace('_', ' ') : conditionOf(row);
 /** @type {import('../components/columns.js').Table<Row>} */
