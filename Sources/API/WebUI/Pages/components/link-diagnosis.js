@@ -93,7 +93,8 @@ export function diagnosis({ ends, problems }, incidents) {
   if (!finding) return null;
   const [headline, advice] = finding;
   const isListed = (/** @type {typeof worst} */ fault) =>
-    fault.summary === headline || incidents.some(({ kind, end }) => kind === fault.kind && !end);
+    fault.summary === headline ||
+    incidents.some(({ kind, summary, end }) => !end && (kind === fault.kind || summary.includes(fault.summary)));
   return verdict(
     worst?.severity === 'critical' ? 'bad' : 'warn',
     headline,
