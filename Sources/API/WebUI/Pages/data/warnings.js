@@ -12,6 +12,7 @@ const statedElsewhere = [
   'samples match only after',
   'some traffic is unsampled',
   'some packets may count twice',
+  'the sum may be too low: the counters',
 ];
 
 /** @param {AbortSignal} signal @param {Headers} headers */

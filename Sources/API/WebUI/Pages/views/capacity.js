@@ -42,6 +42,8 @@ import { refresh } from '../components/refresh.js';
 /** @typedef {import('../components/columns.js').Column<Row>} Column */
 
 const portsMax = 100, groupsMax = 500, exportedMax = 10_000;
+/** The polls of the last seconds are always missing. */
+const completeCoverage = 0.98;
 const billedLabels = ['provider', 'customer', 'tenant'], noLabel = '-';
 const rankings = [['utilization'], ['p95', '95th percentile'], ['growth'], ['bytes', 'volume']];
 const directions = /** @type {const} */ (['in', 'out']);
@@ -77,7 +79,6 @@ const titleColumn = (title) =>
 
 /** @type {Column[]} */
 const figureColumns = [
-  utilizationColumn('95th of speed', (row) => larger(row, 'utilization')),
   ...directions.map((way) => numberColumn(`95th ${way}`, (/** @type {Row} */ row) => row[way].p95, rateText, 'bit/s')),
   wide(numberColumn('Peak', (row) => larger(row, 'peak'), rateText, 'bit/s')),
   ...directions.map((way) =>
@@ -101,7 +102,12 @@ const linkTable = table(byId('link-usage'), {
   label: 'Usage of links',
   key: (row) => row.id,
   limit: 15,
-  columns: [titleColumn('Port'), wide(locationColumn('Other end', (row) => row.peer)), ...figureColumns],
+  columns: [
+    titleColumn('Port'),
+    wide(locationColumn('Other end', (row) => row.peer)),
+    utilizationColumn('95th of speed', (row) => larger(row, 'utilization')),
+    ...figureColumns,
+  ],
   empty: () => notice('No port counters were recorded in this period.'),
 });
 
@@ -199,6 +205,7 @@ function showFigures(row, previous) {
   render(
     byId('figures'),
     figure('95th percentile', rateText(p95)),
+    figure('Coverage of the period', percent(100 * row.coverage), row.coverage < completeCoverage ? 'warn' : ''),
     figure('Previous period', [rateText(earlier), coverage]),
     figure('Change', signed(p95 !== null && earlier ? 100 * (p95 / earlier - 1) : null, percent)),
     directions.map((way) => figure(`Volume ${way}`, volumeText(row[way].bytes))),
