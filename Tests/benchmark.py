@@ -499,7 +499,9 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("executable")
     live_tables = ["live", "threads", "sizing", "releases"]
-    parser.add_argument("--only", choices=[*live_tables, "tunnels", "history", "queries"], help="measure one table")
+    parser.add_argument(
+        "--only", choices=[*live_tables, "tunnels", "history", "scans", "queries"], help="measure one table"
+    )
     parser.add_argument(
         "--beside", action="append", default=[], metavar="EXECUTABLE", help="another release to compare"
     )
