@@ -101,7 +101,7 @@ final class Coordinator: @unchecked Sendable {
     /// The response of `/jobs/json`; nil if the request fails.
     var jobReport: JSONValue? {
         nonisolated(unsafe) var report: JSONValue?
-        Task { report = try? await gpuJobs?.current().json }
+        Task { report = try? await gpuJobs?.current().json(JobSelection()) }
         RunQueue.drain()
         return report
     }
