@@ -19,13 +19,16 @@ extension AlertCondition {
 
     /// Precedes the names of the labels that all data sources of an aggregate have.
     package static let scopePrefix = "scope_"
+    /// The switch that has all of them.
+    package static let aggregatedAgentLabel = "aggregated_agent"
 
-    /// nil unless it is an attack, or an aggregate that selects by labels.
+    /// nil unless it is an attack, or an aggregate that selects by labels or has one switch.
     func targetLabels(in table: LabelTable) -> LabelSet? {
         if let target = labels["target"].flatMap({ AddressPrefix($0) }) {
             return table.labels(ofAddress: target.address)
         }
-        var scope = LabelSet()
+        let agent = labels[Self.aggregatedAgentLabel].flatMap { IPAddress($0) }
+        var scope = agent.map { table.labels(of: $0, port: nil) } ?? LabelSet()
         for (name, value) in labels where name.hasPrefix(Self.scopePrefix) {
             scope[String(name.dropFirst(Self.scopePrefix.count))] = value
         }

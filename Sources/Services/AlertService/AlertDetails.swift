@@ -35,6 +35,11 @@ struct AlertDetails: Sendable {
         return alert
     }
 
+    private func scope(of threshold: ThresholdDefinition) -> String {
+        let terms = threshold.filter.map { "\($0.name)=\($0.patterns.joined(separator: ","))" }
+        return terms.isEmpty ? "in the fabric" : "for " + terms.joined(separator: " and ").shortened(to: 256)
+    }
+
     private func describe(_ alert: inout Incident, _ threshold: ThresholdDefinition, _ rows: MetricRows?) {
         for index in alert.symptoms.indices.prefix(Incident.symptomsListedMax) {
             var condition = alert.symptoms[index].condition
@@ -49,11 +54,12 @@ struct AlertDetails: Sendable {
             }
             let labels = condition.labels
             let port = labels["port"] ?? labels["dataSource"].map { "data source \($0)" }
-            let location = (labels["node"] ?? labels["agent"]).map { "on \($0) \(port ?? "")" } ?? "in the fabric"
+            let location = (labels["node"] ?? labels["agent"]).map { "on \($0) \(port ?? "")" } ?? scope(of: threshold)
+            let flow = labels["flowKey"].flatMap { $0.isEmpty ? nil : " for flow \($0)" } ?? ""
             condition.summary =
                 "\(threshold.metric) is \(condition.value.map { "\(AlertMessage.scaled($0)), " } ?? "")"
                 + "above \(AlertMessage.scaled(threshold.value)) "
-                + "\(location)\(labels["flowKey"].map { " for flow \($0)" } ?? "")"
+                + "\(location)\(flow)"
             alert.symptoms[index].condition = condition
         }
         guard alert.labels["agent"] != nil else { return }

@@ -159,7 +159,7 @@ package actor AlertService: PersistentService {
 
         let observation = await sources.observe(set, firstEvent: nextEvent ?? sources.nextEvent, at: instant)
         await checkRestoredSymptoms(in: set, at: instant, now: now)
-        follow(await sources.labels(), for: set)
+        follow(observation.labels, for: set)
         try Task.checkCancellation()
         nextEvent = observation.nextEvent
         for (condition, end) in observation.pastOutages { tracker.record(outage: condition, end: end) }

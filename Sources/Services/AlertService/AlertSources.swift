@@ -17,6 +17,7 @@ package struct AlertSources: Sendable {
         let set: DefinitionSet
         let instant: Instant
         let report: FabricReport
+        let labels: LabelMonitor.Snapshot?
         let rules: [AlertRule]
         /// The `firstEvent` of the next observation.
         let nextEvent: Int64
@@ -64,7 +65,7 @@ package struct AlertSources: Sendable {
         let problems = report.rules(for: set.notifications.dictionary.compactMapValues(\.problems))
         let dependencyRules = Dependency.rules(for: await dependencies(), in: set)
         return Observation(
-            set: set, instant: instant, report: report,
+            set: set, instant: instant, report: report, labels: await labels(),
             rules: found.rules + problems + [attackRule(set)] + dependencyRules,
             nextEvent: found.nextEvent)
     }

@@ -5,6 +5,8 @@ internal import Alerts
 internal import Bytes
 internal import Definitions
 internal import FabricHealth
+internal import Labels
+internal import Monitors
 internal import Queries
 internal import QueryDistribution
 internal import ShardEngine
@@ -19,6 +21,8 @@ struct ThresholdRecovery: Sendable {
     let now: Int64
 
     private static let second: Int64 = 1_000_000_000
+    /// For how long the flows and counters of a silent switch can still be part of an aggregate.
+    private static let contributionLifetime = 600 * second
 
     private var report: FabricReport { observation.report }
 
@@ -32,6 +36,7 @@ struct ThresholdRecovery: Sendable {
             ? nil
             : await MetricRows(
                 threshold.metric, at: symptoms.map(\.condition.location), queries, at: observation.instant)
+        let arrivals = lastArrivalsOfAggregate
         var found: [Symptom.Key: Recovery] = [:]
         for (symptom, agent) in zip(symptoms, agents) {
             if let metric = symptom.condition.labels["metric"], metric != threshold.metric {
@@ -39,6 +44,9 @@ struct ThresholdRecovery: Sendable {
             } else if let reason = agent.flatMap(report.liveness.retirement) {
                 found[symptom.key] = Recovery(at: now, because: reason)
             } else if lacksRows {
+                let beforeDecline = symptom.lastFailing - Self.contributionLifetime...symptom.lastFailing
+                let mayBeDueToSilence = arrivals.contains(where: beforeDecline.contains)
+                guard !mayBeDueToSilence else { continue }
                 found[symptom.key] = report.recovery(ofTraffic: symptom, at: now)
             } else if let agent {
                 found[symptom.key] = rows.flatMap {
@@ -49,6 +57,16 @@ struct ThresholdRecovery: Sendable {
             }
         }
         return found
+    }
+
+    /// Of the switches that a threshold with `aggMode` combines.
+    private var lastArrivalsOfAggregate: [Int64] {
+        guard threshold.aggregation != nil else { return [] }
+        let listed = threshold.filter.compactMap(\.agents).first
+        let scope = observation.labels.map { LabelScope(Definition(threshold).labelSelector, in: $0.table) }
+        return report.liveness.inventory.switches.keys
+            .filter { listed?.contains($0) != false && scope?.contains($0) != false }
+            .compactMap { report.liveness.contacts[$0]?.lastArrival }
     }
 
     private func counterRecovery(of symptom: Symptom, _ agent: IPAddress, _ reading: (value: Double, arrival: Int64)?)

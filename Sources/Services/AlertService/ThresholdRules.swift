@@ -105,6 +105,7 @@ struct ThresholdRules: Sendable {
         (labels["metric"], labels["flowKey"]) = (threshold.metric, flowKey)
         for term in threshold.filter where place == .fabric && term.patterns.count == 1 {
             let value = term.patterns[0]
+            if term.agents != nil { labels[AlertCondition.aggregatedAgentLabel] = value }
             guard let name = LabelSelector.labelName(in: term.name), !value.isEmpty, !value.contains("*") else {
                 continue
             }
