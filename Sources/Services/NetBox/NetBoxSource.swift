@@ -7,7 +7,7 @@ internal import Clocks
 internal import Definitions
 internal import FabricHealth
 package import JSON
-package import Labels
+internal import Labels
 package import Monitors
 internal import NetworkModel
 internal import NetworkTopology
@@ -51,7 +51,7 @@ package actor NetBoxSource {
     private let schedule: Schedule
     private let fabric: FabricMonitor
     private let definitions: DefinitionService
-    private let publish: @Sendable (ImportedLabels?) async -> Void
+    private let labels: LabelMonitor
     private var state = State()
 
     /// Shorter than the time after which a failure opens an incident.
@@ -61,13 +61,13 @@ package actor NetBoxSource {
 
     package init(
         _ client: NetBoxClient, _ schedule: Schedule, fabric: FabricMonitor, definitions: DefinitionService,
-        publish: @escaping @Sendable (ImportedLabels?) async -> Void
+        labels: LabelMonitor
     ) {
         self.client = client
         self.schedule = schedule
         self.fabric = fabric
         self.definitions = definitions
-        self.publish = publish
+        self.labels = labels
     }
 
     package nonisolated var job: Job {
@@ -100,11 +100,13 @@ package actor NetBoxSource {
     /// Another leader may store a later read, which this one must not replace when it leads again.
     private func reset() async {
         state = State()
-        await publish(nil)
+        await labels.setImported(nil, readAt: nil)
     }
 
     private func run(on clock: JobClock) async throws {
         func isDue(_ time: Duration?) -> Bool { time.map { clock.elapsed() >= $0 } ?? true }
+        let storedTime = await labels.appliedImportTime
+        if state.lastSuccess == nil { state.lastSuccess = storedTime }
         if isDue(state.nextRead) { await read(on: clock) }
         try Task.checkCancellation()
         if isDue(state.nextMerge), let inventory = state.inventory { await mergeCables(of: inventory, on: clock) }
@@ -115,11 +117,12 @@ package actor NetBoxSource {
         do {
             let inventory = try await NetBoxInventory(reading: client, withCables: schedule.includesCables)
             try inventory.checkIsPlausible(after: state.inventory)
-            await publish(inventory.labels)
+            let time = clock.now()
+            await labels.setImported(inventory.labels, readAt: time)
             state.inventory = inventory
             state.linkInputs = nil
             state.readError = nil
-            state.lastSuccess = clock.now()
+            state.lastSuccess = time
             state.nextRead = clock.elapsed() + schedule.pause
         } catch {
             // A read that fails every time must not become a constant load on NetBox.

@@ -125,6 +125,8 @@ def test_failed_reads_change_nothing(netbox, options, fabric, directory):
         wait_error(server, "no devices")
         netbox.alter = lambda path, status, text: (status, '{"count":0,"results":[]}' if "/devices/" in path else text)
         wait_error(server, "no longer lists any devices")
+        (directory / "token").write_text("short")
+        wait_error(server, "copy the complete API token from NetBox")
         (directory / "token").write_text(TOKEN + "x")
         wait_error(server, "status 403")
         equal("nothing has changed", (server.json("/topology/json"), sites(server)), (before, SITES))
@@ -149,6 +151,7 @@ def test_restart_without_netbox(netbox, options, fabric, directory):
     with serving(*LOOPBACK, *options) as server:
         wait_error(server, "status 503")
         wait_imported(server)
+        wait_until("the time of the last read is restored", lambda: server.json("/netbox/json").get("lastSuccess"))
         wait_equal("the failure is an incident", incidents, ["failing"], 60)
         netbox.alter = lambda path, *response: response
         wait_equal("links stay while their switches are silent", lambda: server.json("/netbox/json").get("links"), 4)
@@ -165,4 +168,5 @@ def test_failover_without_netbox(netbox, options, fabric):
         leader.terminate()
         wait_until("the follower leads", lambda: follower.leads, 60)
         wait_error(follower, "status 503")
+        wait_until("the time of the last read is restored", lambda: follower.json("/netbox/json").get("lastSuccess"))
         wait_imported(follower)

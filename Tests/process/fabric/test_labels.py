@@ -150,6 +150,7 @@ def test_rules_and_a_restart(directory):
         query = f"keys=label:inputifindex:tenant&from={1000 * CAPTURE_START}&to={1000 * (CAPTURE_START + 120)}"
         server.ask("/label/other/json", "DELETE")
         equal("silent switches have their labels", packets(server, query + "&label.pod=ams", "sum"), {"red": 200})
+        equal("also by name", list(server.json("/labels/ams-leaf/json")), [AGENTS["ams-leaf"]])
         server.ask("/label/servers/json", "DELETE")
         equal("until the rule is deleted", packets(server, query, "sum"), {})
 

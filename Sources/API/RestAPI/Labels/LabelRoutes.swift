@@ -6,6 +6,7 @@ package import HTTPRouter
 internal import JSON
 package import Labels
 internal import NetworkModel
+internal import NetworkTopology
 internal import Queries
 internal import QueryDistribution
 
@@ -83,10 +84,26 @@ extension APIContext {
             throw HTTPProblem.badRequest("select ALL or a list of agents; label.kind selects ports by their kind")
         }
         let scope = LabelScope(try request.labelSelector(), in: try await labelTable(for: request))
-        let selected = scope.table.devices.filter { agents.mayInclude($0.key) && scope.contains($0.key) }
+        let silent = scope.table.silentAgents(namedBy: try request.agents, resolved: agents)
+        func isRequested(_ agent: IPAddress) -> Bool { agents.mayInclude(agent) || silent.contains(agent) }
+        let selected = scope.table.devices.filter { isRequested($0.key) && scope.contains($0.key) }
         return selected.ordered { $0.key < $1.key }.map {
             SelectedDevice(agent: "\($0.key)", device: $0.value, selection: scope.ports?[$0.key] ?? .all)
         }
+    }
+}
+
+extension LabelTable {
+    /// After a restart, no live agent has the name of a silent switch.
+    fileprivate func silentAgents(namedBy selector: AgentSelector, resolved: AgentSelector) -> Set<IPAddress> {
+        guard case .listed(_, let names) = selector, !names.isEmpty else { return [] }
+        let index = HostNameIndex<IPAddress>(devices.map { (name: $0.value.name, element: $0.key) })
+        var silent: Set<IPAddress> = []
+        for name in names {
+            let named = index.closest(to: HostName(name))
+            if !named.contains(where: resolved.mayInclude) { silent.formUnion(named) }
+        }
+        return silent
     }
 }
 

@@ -5,6 +5,7 @@ internal import Bytes
 package import Clocks
 package import Definitions
 internal import FabricHealth
+internal import JSON
 package import Labels
 package import Logging
 package import QueryDistribution
@@ -36,6 +37,10 @@ package actor LabelMonitor: PersistentService {
     private var accessPorts = AccessPortSearch()
     /// nil while an import is expected.
     private var imported: ImportedLabels?
+    /// When `imported` was read. Unit of both times: nanoseconds since the Unix epoch.
+    private var importTime: Int64?
+    /// When the import that the table reflects was read, possibly by an earlier leader.
+    package private(set) var appliedImportTime: Int64?
     private var stored = LabelTable()
     private var hasRestored = false
     private var nextWrite = Duration.zero
@@ -48,6 +53,7 @@ package actor LabelMonitor: PersistentService {
     private let confirmations = ChangeSignal()
     private var isStopped = false
 
+    private static let importTimeID = "import-time"
     private static let period = Duration.seconds(2)
     /// The time for which one run labels devices.
     private static let slice = Duration.milliseconds(500)
@@ -98,7 +104,10 @@ package actor LabelMonitor: PersistentService {
     }
 
     /// Replaces the previous import. With nil, the stored labels are retained until the next one.
-    package func setImported(_ labels: ImportedLabels?) { if labels != imported { imported = labels } }
+    package func setImported(_ labels: ImportedLabels?, readAt time: Int64?) {
+        if labels != imported { imported = labels }
+        importTime = time
+    }
 
     /// Returns when the current rules are in use on all workers that respond, unless that takes too long.
     package func applyRules() async {
@@ -138,6 +147,7 @@ package actor LabelMonitor: PersistentService {
         if tracker.follow(queries.definitions().labelRules, imported) { nextWrite = .zero }
         tracker.update(report, polled: polled, until: .now + Self.slice)
         cachedOutcomes = nil
+        if tracker.isCurrent, let importTime { appliedImportTime = importTime }
         if tracker.isCurrent, nextWrite <= clock.elapsed() || persistence.isFailing {
             nextWrite = clock.elapsed() + Self.writePeriod
             writeBehind()
@@ -162,6 +172,7 @@ package actor LabelMonitor: PersistentService {
         tracker = LabelTracker()
         accessPorts = AccessPortSearch()
         hasRestored = false
+        appliedImportTime = nil
         stored = LabelTable()
         published.withLock { $0 = nil }
     }
@@ -202,10 +213,13 @@ package actor LabelMonitor: PersistentService {
     // MARK: Storage
 
     package func readStored() async throws -> () -> Void {
-        let table = LabelTable(records: try await store.load())
+        let records = try await store.load()
+        let table = LabelTable(records: records)
+        let timeRecord: JSONValue? = records.first(where: { $0.id == Self.importTimeID })?.value
         return { [self] in
             stored = table
             hasRestored = !table.devices.isEmpty
+            if case .string(let text)? = timeRecord { appliedImportTime = Int64(text) }
             tracker = LabelTracker()
             tracker.table = table
         }
@@ -218,7 +232,9 @@ package actor LabelMonitor: PersistentService {
         let isUsed = imported != ImportedLabels() || queries.definitions().usesLabels()
         var table = isUsed ? tracker.table : LabelTable()
         table.hosts = [:]
-        let records = table.changedRecords(since: stored)
+        var records = table.changedRecords(since: stored)
+        let time: JSONValue? = appliedImportTime.map { JSONValue.string(String($0)) }
+        records.append((id: Self.importTimeID, value: isUsed ? time : nil))
         stored = table
         await store.apply(records)
         try await store.flush()

@@ -125,9 +125,7 @@ struct ControlPlane: Sendable {
         let schedule = NetBoxSource.Schedule(
             pause: .seconds(settings.netboxInterval), includesCables: settings.netboxCables)
         netBox = try netBoxClient(settings).map { [fabricMonitor, labels] client in
-            NetBoxSource(client, schedule, fabric: fabricMonitor, definitions: definitions) {
-                await labels.setImported($0)
-            }
+            NetBoxSource(client, schedule, fabric: fabricMonitor, definitions: definitions, labels: labels)
         }
 
         let notifications = try NotificationSettings(settings)

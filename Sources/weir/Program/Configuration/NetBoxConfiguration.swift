@@ -8,7 +8,9 @@ internal import Settings
 func netBoxClient(_ settings: Settings) throws -> NetBoxClient? {
     guard let url = settings.netbox else { return nil }
     @Sendable func readToken() throws -> String? {
-        try settings.netboxTokenFile.map { try token(at: $0, "NetBox token").text }
+        try settings.netboxTokenFile.map {
+            try token(at: $0, "NetBox token", advice: "copy the complete API token from NetBox").text
+        }
     }
     _ = try readToken()
     return try NetBoxClient(url: url, authoritiesFile: settings.netboxCAFile, token: readToken)

@@ -55,13 +55,16 @@ func allowLists(_ settings: Settings) -> AllowLists {
         isListening: settings.replay == nil && settings.demo == .no)
 }
 
-func token(at path: String, _ purpose: String) throws -> Secret {
+/// - Parameter advice: for a malformed token that another system issues, which a random one cannot replace.
+func token(at path: String, _ purpose: String, advice: String? = nil) throws -> Secret {
     do {
         let secrets = try Secret.list(in: try Descriptor.file(path: path).readAll(sizeMax: Secret.fileBytesMax))
         guard secrets.count == 1 else { throw CommandError("expected one line, found \(secrets.count)") }
         return secrets[0]
     } catch {
-        throw CommandError("cannot read the \(purpose) from \(path): \((error as? SystemError)?.text ?? "\(error)")")
+        var cause: String = (error as? SystemError)?.text ?? "\(error)"
+        if error is Secret.Malformed, let advice { cause = "it is too short or has invalid characters; \(advice)" }
+        throw CommandError("cannot read the \(purpose) from \(path): \(cause)")
     }
 }
 

@@ -28,11 +28,13 @@ function netBoxView({ state, url, error, lastSuccess, devices, prefixes, cables,
     );
   }
   if (state === 'reading') return verdict('', `Reading ${url} for the first time.`);
-  const counts = [counted(devices, 'device'), counted(prefixes, 'prefix', 'prefixes'), counted(cables, 'cable')];
+  // After a restart, only the time of the last read is known.
+  const counts = () => [counted(devices, 'device'), counted(prefixes, 'prefix', 'prefixes'), counted(cables, 'cable')];
   const imported = lastSuccess && element(
     'div',
     {},
-    `Last complete read at ${dateTime(lastSuccess)}: ${counts.join(', ')}.`,
+    `Last complete read at ${dateTime(lastSuccess)}`,
+    devices === undefined ? '.' : `: ${counts().join(', ')}.`,
     links > 0 && ` In the topology: ${counted(links, 'link')}.`,
     overriddenLinks > 0 && ` Overridden by configured links: ${counted(overriddenLinks, 'cable')}.`,
   );
