@@ -158,7 +158,7 @@ const reload = refresh(byId('topology'), async (signal) => {
     Object.keys(shown.nodes ?? {}).map((node) => [node, /** @type {string | undefined} */ (undefined)]),
   );
   for (const { node = '', agent } of all.flatMap((link) => link.ends)) agents.set(node, agent ?? agents.get(node));
-  drawing.show(isPaged ? new Map() : agents, all, (link) => /** @type {Row} */ (rows.get(link.name)).look, (node) => {
+  drawing.show(agents, all, (link) => /** @type {Row} */ (rows.get(link.name)).look, (node) => {
     const problem = atNode.get(node);
     return problem
       ? { classes: problem.severity === 'critical' ? 'bad' : 'warn', text: problem.summary.slice(0, 300), rank: 0 }
@@ -168,7 +168,7 @@ const reload = refresh(byId('topology'), async (signal) => {
   const counts = Map.groupBy(all, conditionOf), source = report.coverage.topology;
   render(
     byId('summary'),
-    isPaged && `${counted(total, `${source} link`)}. To draw them, open a group of the map or use the filter`,
+    isPaged && `${counted(total, `${source} link`)}. The drawing has those of this page, the failed and busiest first`,
     isPaged && !range.isLive && '. Pages are in the order of the current state',
     !isPaged && all.length > 0 && [
       `${counted(agents.size, 'node')}, ${counted(all.length, `${source} link`)}: `,
