@@ -134,23 +134,29 @@ let package = Package(
         module("Engine/NetworkTopology", ["Bytes", "JSON"], pure),
         module("Engine/Protection", ["Bytes", "FloodSampling", "Packets"], pure + busy),
         module(
-            "Engine/Definitions", ["BGP", "Bytes", "FlowLanguage", "JSON", "Labels", "NetworkTopology", "Packets", "Protection", "Timestamps"],
+            "Engine/Definitions",
+            ["BGP", "Bytes", "FlowLanguage", "JSON", "Labels", "NetworkTopology", "Packets", "Protection", "Timestamps"],
             pure + requests),
         module("Engine/Alerts", ["Bytes", "Definitions", "JSON", "Labels", "Timestamps"], pure + requests),
         module(
             "Engine/ShardEngine",
-            ["BGP", "Bytes", "CPrefetch", "FloodSampling", "FlowLanguage", "Labels", "NetworkTopology", "Packets", "SFlow", "Wire", "Workloads"],
+            [
+                "BGP", "Bytes", "CPrefetch", "FloodSampling", "FlowLanguage", "Labels", "NetworkTopology", "Packets", "SFlow", "Wire",
+                "Workloads",
+            ],
             pure + busy),
         module(
             "Engine/NetworkModel", ["Bytes", "JSON", "Labels", "NetworkTopology", "Packets", "SFlow", "ShardEngine", "Wire"], pure,
             exclude: ["README.md"]),
         module(
-            "Engine/Queries", ["Bytes", "ExactStatistics", "FloodSampling", "JSON", "Labels", "NetworkTopology", "SFlow", "ShardEngine", "Wire"], pure
+            "Engine/Queries",
+            ["Bytes", "ExactStatistics", "FloodSampling", "JSON", "Labels", "NetworkTopology", "SFlow", "ShardEngine", "Wire"], pure
         ),
         module(
             "Engine/History",
             [
-                "BGP", "Bytes", "CPrefetch", "CZstd", "FlowLanguage", "Labels", "NetworkModel", "NetworkTopology", "Packets", "Queries", "SFlow",
+                "BGP", "Bytes", "CPrefetch", "CZstd", "FlowLanguage", "Labels", "NetworkModel", "NetworkTopology", "Packets", "Queries",
+                "SFlow",
                 "ShardEngine", "Wire", "Workloads",
             ],
             pure),
@@ -198,7 +204,8 @@ let package = Package(
             "Services/Worker",
             [
                 "BGP", "Bytes", "Clocks", "ClusterRPC", "Datagrams", "ExactStatistics", "FlowLanguage", "History", "HistoryStorage",
-                "Labels", "Membership", "NetworkTopology", "Queries", "ShardEngine", "Supervision", "Transport", "Wire", "Workloads", nioCore,
+                "Labels", "Membership", "NetworkTopology", "Queries", "ShardEngine", "Supervision", "Transport", "Wire", "Workloads",
+                nioCore,
                 logging,
             ], common),
         module("Services/EventLogs", ["Bytes", "FlowExport", "ShardEngine"], common + requests),
@@ -219,13 +226,15 @@ let package = Package(
             "Services/ClusterLeadership",
             [
                 "ActiveDefinitions", "BGP", "BGPSpeaker", "Bytes", "Clocks", "ClusterRPC", "ClusterStore", "DataFiles", "Datagrams",
-                "Definitions", "EventLogs", "ExactStatistics", "History", "JSON", "Labels", "Membership", "NetworkTopology", "Queries", "ShardEngine",
+                "Definitions", "EventLogs", "ExactStatistics", "History", "JSON", "Labels", "Membership", "NetworkTopology", "Queries",
+                "ShardEngine",
                 "Transport", "Wire", nioCore, logging,
             ], common + requests),
         module(
             "Services/AlertService",
             [
-                "Alerts", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "JSON", "Labels", "Monitors",
+                "Alerts", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "JSON", "Labels",
+                "Monitors",
                 "NetworkTopology", "Notifications", "Protection", "Queries", "QueryDistribution", "RecordStorage",
                 "ShardEngine", "Supervision", logging,
             ], common + requests),
@@ -259,7 +268,8 @@ let package = Package(
         module(
             "Services/SNMPPolling",
             [
-                "Bytes", "Clocks", "Datagrams", "FabricHealth", "Labels", "Queries", "QueryDistribution", "ShardEngine", "SNMP", "Supervision",
+                "Bytes", "Clocks", "Datagrams", "FabricHealth", "Labels", "Queries", "QueryDistribution", "ShardEngine", "SNMP",
+                "Supervision",
                 logging,
             ],
             common + requests),
@@ -316,7 +326,8 @@ let package = Package(
                 "Access", "ActiveDefinitions", "AlertService", "Applications", "Benchmarks", "BGP", "BGPSpeaker", "Bytes", "Capture",
                 "Clocks",
                 "ClusterLeadership", "ClusterRPC", "ClusterStore", "CSocket", "DataFiles", "DatagramForwarding", "Datagrams", "Definitions",
-                "Diagnosis", "EventLogs", "FabricHealth", "FlowExport", "FlowLanguage", "History", "HistoryStorage", "Labels", "ObjectStorage",
+                "Diagnosis", "EventLogs", "FabricHealth", "FlowExport", "FlowLanguage", "History", "HistoryStorage", "Labels",
+                "ObjectStorage",
                 "HTTPRouter", "Ingest",
                 "JSON", "Membership", "Monitors", "NetBox", "NetworkTopology", "Notifications", "OutboundHTTP", "Prometheus",
                 "ProtectionService", "Queries", "QueryDistribution", "RecordStorage", "Resolver", "RestAPI", "ScriptRuntime", "Secrets",
@@ -384,7 +395,8 @@ let package = Package(
         .testTarget(
             name: "DefinitionsTests",
             dependencies: [
-                "BGP", "Bytes", "DatagramBuilding", "Definitions", "FlowLanguage", "JSON", "Labels", "NetworkTopology", "Protection", "SeededRandom",
+                "BGP", "Bytes", "DatagramBuilding", "Definitions", "FlowLanguage", "JSON", "Labels", "NetworkTopology", "Protection",
+                "SeededRandom",
                 "Timestamps", "Wire",
             ],
             swiftSettings: common),
@@ -402,7 +414,8 @@ let package = Package(
         .testTarget(
             name: "FlowLanguageTests",
             dependencies: [
-                "BGP", "Bytes", "Capture", "DatagramBuilding", "FlowLanguage", "Labels", "PacketBuilding", "Packets", "SeededRandom", "SFlow",
+                "BGP", "Bytes", "Capture", "DatagramBuilding", "FlowLanguage", "Labels", "PacketBuilding", "Packets", "SeededRandom",
+                "SFlow",
                 "Workloads",
             ],
             swiftSettings: common),

@@ -20,7 +20,8 @@ package struct Route: Sendable {
 
         /// Stands for the whole label selector. A route with `{agents}` in its path has it implicitly.
         package static let label = Parameter(
-            "label.site", "Only switches and ports with this value; likewise for any other label. May be repeated, and `*` matches any text.")
+            "label.site",
+            "Only switches and ports with this value; likewise for any other label. May be repeated, and `*` matches any text.")
 
         package init(_ name: String, _ help: String, example: String? = nil, isRequired: Bool = false) {
             self.isRequired = isRequired

@@ -20,7 +20,10 @@ package struct ClusterStreams: StreamAcceptor {
     }
 
     package func accepts(path: String) -> Bool {
-        [ClusterPath.member, ClusterPath.forward, ClusterPath.events, ClusterPath.time, ClusterPath.workloads, ClusterPath.labels, LossReport.path].contains(
+        [
+            ClusterPath.member, ClusterPath.forward, ClusterPath.events, ClusterPath.time, ClusterPath.workloads, ClusterPath.labels,
+            LossReport.path,
+        ].contains(
             path)
     }
 

@@ -1,4 +1,4 @@
-"""Replays the recorded responses of a real NetBox. Under Tests/NetBox/record.py it forwards to one instead."""
+"""Replays the recorded responses of a real NetBox. Under Tests/NetBox/record_responses.py it forwards to one instead."""
 
 import contextlib
 import http.server

@@ -146,7 +146,9 @@ private struct DefinitionResource: Sendable {
         ) { request in
             var document = JSONObject()
             document.set(kind.member, try request.json(bytesMax: configuration.bytesMax(of: kind)))
-            let response = try await answering { try await service.apply(DefinitionDocument(json: .object(document)), by: request.caller.script) }
+            let response = try await answering {
+                try await service.apply(DefinitionDocument(json: .object(document)), by: request.caller.script)
+            }
             await ruleMonitor?.applyRules(named: document[kind.member]?.object?.members.map(\.name) ?? [], for: request)
             return response
         }

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the NetBox tests against a real NetBox, and records the responses that they otherwise replay.
 
-Usage: python3 Tests/NetBox/record.py PATH/TO/weir
+Usage: python3 Tests/NetBox/record_responses.py PATH/TO/weir
 """
 
 import contextlib
