@@ -72,6 +72,8 @@ package struct BlackHoles: Sendable {
             guard let balance = deficits[agent]?.balance else { continue }
             deficits[agent]?.read = now
             let earlier = unsent.removeValue(forKey: agent) ?? []
+            // A switch always sends something, so without any output its counters do not work.
+            guard balance.sent > 0 else { continue }
             guard outputs.values.reduce(0, { $0 + $1.rate }) < Self.oversampling * balance.received else { continue }
             for (ifIndex, sampled) in outputs {
                 guard let end = survey.inventory.endpoint(agent, ifIndex) else { continue }
