@@ -88,7 +88,8 @@ def test_real_counters(directory):
         real = [
             p
             for p in report["problems"]
-            if p["kind"] == "ecmp_imbalance" or p["id"].startswith("discards:192.168.0.11:3")
+            if p["kind"] == "ecmp_imbalance"
+            or p["id"].startswith(("hash_collision:192.168.0.14:52:", "discards:192.168.0.11:3"))
         ]
         equal("no loss and no link problem", [p for p in report["problems"] if p not in real], [])
 
