@@ -491,7 +491,9 @@ def replace_table(page: str, name: str, table: Table) -> str:
             lines.append("| --- " * len(cells) + "|")
     processor = next(iter(re.findall(r"model name\s*: (.*)", proc("cpuinfo"))), os.uname().machine)
     lines += ["", f"Weir {version(weir())} on {os.cpu_count()} cores of {processor}."]
-    start = page.index(f"<!-- {name} -->")
+    start = page.find(f"<!-- {name} -->")
+    if start < 0:
+        return page
     return page[:start] + "\n".join([f"<!-- {name} -->", *lines, ""]) + page[page.index("<!-- end -->", start) :]
 
 
