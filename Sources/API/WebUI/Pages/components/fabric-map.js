@@ -106,7 +106,7 @@ function card(group, labels, isNamed) {
     { class: `card ${level}` },
     element(
       'h4',
-      { title: `${switchesText(group.switchCount)}; busiest port: ${percent(group.utilization)}` },
+      { title: `${title}: ${switchesText(group.switchCount)}; busiest port: ${percent(group.utilization)}` },
       link(title, label && url),
       group.utilization !== null && muted(percent(group.utilization)),
     ),

@@ -19,6 +19,11 @@ import { range, setServerTime } from './time-range.js';
 
 const incidentsMax = 500;
 
+/** It differs from the browser's in a replay. @param {AbortSignal} signal */
+export async function loadServerTime(signal) {
+  setServerTime((await get('incidents/json', { from: '-1s', maxIncidents: 0 }, signal)).time);
+}
+
 /** @param {Scope} scope */
 export const eventsPath = (scope) =>
   withQuery('incidents/json', { ...scope, ...range.parameters, brief: true, maxIncidents: incidentsMax });

@@ -9,10 +9,10 @@ import { showCurl } from '../frame.js';
 import { base } from '../server.js';
 import { get } from '../data/api.js';
 import { keyOf, linksAt, peersOf } from '../data/fabric.js';
+import { loadServerTime } from '../data/incidents.js';
 import { knownLabels } from '../data/label-values.js';
 import { loadHostNames } from '../data/names.js';
 import { labelPrefix, scope, scopedRequest } from '../data/scope.js';
-import { setServerTime } from '../data/time-range.js';
 import { parameter } from '../data/urls.js';
 import { larger, periodChoices, periodOf, recordedPart, slot, stepFor, usage, usagePath } from '../data/usage.js';
 import { choice } from '../components/choice.js';
@@ -79,6 +79,7 @@ const titleColumn = (title) =>
 
 /** @type {Column[]} */
 const figureColumns = [
+  utilizationColumn('95th of speed', (row) => larger(row, 'utilization')),
   ...directions.map((way) => numberColumn(`95th ${way}`, (/** @type {Row} */ row) => row[way].p95, rateText, 'bit/s')),
   wide(numberColumn('Peak', (row) => larger(row, 'peak'), rateText, 'bit/s')),
   ...directions.map((way) =>
@@ -105,7 +106,6 @@ const linkTable = table(byId('link-usage'), {
   columns: [
     titleColumn('Port'),
     wide(locationColumn('Other end', (row) => row.peer)),
-    utilizationColumn('95th of speed', (row) => larger(row, 'utilization')),
     ...figureColumns,
   ],
   empty: () => notice('No port counters were recorded in this period.'),
@@ -135,14 +135,13 @@ const withCoverageOf = (rows, period) =>
   rows.map((row) => ({ ...row, coverage: row.coverage * (row.to - row.from) / (period.to - period.from) }));
 
 const reload = refresh(byId('main'), async (signal) => {
-  setServerTime((await get('incidents/json', { from: '-1s', maxIncidents: 0 }, signal)).time);
+  await loadServerTime(signal);
   const byLink = { sort: rankingChoice(rankings, 'utilization'), n: portsMax };
   const period = periodOf(periodChoice(periodChoices(), periodChoices()[0][0]));
 
-  let ports = await usage(period, byLink, signal);
   // Growth compares the halves of an interval, so both must have data.
-  const recorded = recordedPart(ports), isShortened = recorded.from > period.from;
-  if (isShortened) ports = await usage(recorded, byLink, signal);
+  const recorded = await recordedPart(period, signal), isShortened = recorded.from > period.from;
+  const ports = await usage(recorded, byLink, signal);
   shown = { period, recorded, links: withCoverageOf(await linkRows(ports, signal), period), groups: [] };
   linkTable.show(shown.links);
   reloadGroups();

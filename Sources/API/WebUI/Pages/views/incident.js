@@ -10,7 +10,7 @@ import { currentProblems, keyOf } from '../data/fabric.js';
 import { allOf, explorerState } from '../data/flow-language.js';
 import { flowsThrough, topFlows } from '../data/flows.js';
 import { hostText } from '../data/hosts.js';
-import { setBandScope } from '../data/incidents.js';
+import { loadServerTime, setBandScope } from '../data/incidents.js';
 import { isOfJob } from '../data/jobs.js';
 import { withTense } from '../data/past-tense.js';
 import { around } from '../data/time-range.js';
@@ -193,8 +193,7 @@ function selectRange() {
 
 const reload = refresh(byId('incident'), async (signal) => {
   const isFirst = incident === undefined;
-  // The problems have the server's time.
-  const [found] = await Promise.all([id && unlessMissing(get(path, {}, signal)), isFirst && currentProblems(signal)]);
+  const [found] = await Promise.all([id && unlessMissing(get(path, {}, signal)), isFirst && loadServerTime(signal)]);
   byId('incident').hidden = !found;
   render(byId('missing'));
   if (!found) {
