@@ -1,0 +1,41 @@
+// A label selects a LAG together with its members, which inherit it. A sum of their counters must have only one of the
+// two. Queries without a selector add all data sources, as in sFlow-RT, and a port filter decides by itself.
+
+internal import Bytes
+internal import Definitions
+internal import History
+package import Labels
+internal import Monitors
+package import Queries
+internal import ShardEngine
+
+extension APIContext {
+    package func countingLAGsOnce(_ query: MetricQuery, selectedBy selector: LabelSelector) -> MetricQuery {
+        let hasSum = query.terms.contains { $0.statistic == .sum && isCounterOfAllPorts($0.reference) }
+        guard hasSum, query.filter == .none else { return query }
+        return MetricQuery(agents: withoutLAGs(query.agents, selector), terms: query.terms, filter: .none)
+    }
+
+    func countingLAGsOnce(_ query: HistoryMetricsQuery, selectedBy selector: LabelSelector) -> HistoryMetricsQuery {
+        let hasSum = query.terms.contains { $0.aggregation == .sum && $0.ifIndex == nil }
+        guard hasSum, query.filter == .none else { return query }
+        var distinct = query
+        distinct.agents = withoutLAGs(query.agents, selector)
+        return distinct
+    }
+
+    /// A flow is sampled either at a LAG or at its members, so its sum needs both.
+    private func isCounterOfAllPorts(_ reference: MetricReference) -> Bool {
+        reference.source == nil && definitions().flows[reference.metric.name] == nil
+    }
+
+    private func withoutLAGs(_ agents: AgentSelector, _ selector: LabelSelector) -> AgentSelector {
+        guard let table = labels?.latest?.table, let ports = LabelScope(selector, in: table).ports else {
+            return agents
+        }
+        var distinct = ports
+        for (agent, selected) in ports { distinct[agent] = table.devices[agent]?.withoutLAGsOfMembers(selected) }
+        guard distinct != ports else { return agents }
+        return agents.restricted(to: PortRestriction(ports: table.addingFormerAddresses(to: distinct)))
+    }
+}
