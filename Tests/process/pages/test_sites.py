@@ -73,6 +73,8 @@ def where_is_the_trouble(console):
     console.click("#map .cells a", "pod1-leaf1", leads_to="switch.html")
     equal("the switch", console.parameter("agent"), "10.0.0.1")
     done(console, "Where is the trouble")
+    console.open("agents.html")
+    equal("Devices marks the same", column(console, "#agents", "Device", "problem"), ["pod1-leaf1", "pod1-spine1"])
 
 
 def scope_applies_everywhere(console):

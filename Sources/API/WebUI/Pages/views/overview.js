@@ -136,13 +136,13 @@ refresh(byId('links'), async (signal) => {
       listed.add(keyOf(port)).add(peer && keyOf(peer));
       // A server's cable is listed by its switch port.
       if (peer && own?.server) {
-        return [{
-          port: { ...peer, inUtilization: port.outUtilization, outUtilization: port.inUtilization },
-          peer: own,
-        }];
+        const mirrored = { inUtilization: port.outUtilization, outUtilization: port.inUtilization };
+        // The two ends are polled at different times, and other pages show the switch's own counters.
+        const { inUtilization, outUtilization } = ports.find((one) => keyOf(one) === keyOf(peer)) ?? mirrored;
+        return [{ port: { ...peer, inUtilization, outUtilization }, peer: own }];
       }
       return [{ port, peer }];
-    }).slice(0, linksMax),
+    }).sort((a, b) => load(b.port) - load(a.port)).slice(0, linksMax),
   );
   render(byId('links-note'), range.isLive ? 'latest poll' : 'mean of the range');
 });
