@@ -95,12 +95,11 @@ function groupTitle(group, label) {
   return label === 'pod' && !/pod/i.test(value) ? `pod ${value}` : value;
 }
 
-/** @param {Group} group @param {string[]} labels @param {boolean} isNamed */
-function card(group, labels, isNamed) {
+/** @param {Group} group @param {string[]} labels @param {boolean} isNamed @param {boolean} hasCells */
+function card(group, labels, isNamed, hasCells) {
   const url = groupURL(group, labels), label = labels.at(-1), title = label ? groupTitle(group, label) : 'Switches';
   const level = group.criticalIncidents > 0 ? 'bad' : group.warningIncidents > 0 ? 'warn' : '';
   const omitted = group.switchCount - group.switches.length;
-  const hasCells = omitted === 0 || group.switches.length >= namedMax;
   return element(
     'div',
     { class: `card ${level}` },
@@ -119,6 +118,8 @@ function card(group, labels, isNamed) {
 function sections(groups, labels) {
   const size = (/** @type {Group[]} */ some) => some.reduce((sum, group) => sum + group.switchCount, 0);
   const isNamed = size(groups) <= namedMax, outer = labels.length > 1 ? labels[0] : '';
+  // All cards look alike, so that they can be compared.
+  const hasCells = groups.every((group) => group.switches.length >= Math.min(group.switchCount, namedMax));
   // By name, so that a group stays where it is.
   const path = (/** @type {Group} */ group) => labels.map((label) => valueOf(group, label)).join(' ');
   const ordered = groups.toSorted((a, b) => natural.compare(path(a), path(b)));
@@ -133,7 +134,7 @@ function sections(groups, labels) {
           link(groupTitle(some[0], outer), groupURL(some[0], [outer])),
           muted(switchesText(size(some))),
         ),
-      element('div', { class: 'groups' }, some.map((group) => card(group, labels, isNamed))),
+      element('div', { class: 'groups' }, some.map((group) => card(group, labels, isNamed, hasCells))),
     )
   );
 }

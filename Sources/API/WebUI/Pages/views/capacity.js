@@ -149,6 +149,8 @@ const reload = refresh(byId('main'), async (signal) => {
     byId('summary'),
     `${utcText(recorded.from)} to ${utcText(recorded.to)} UTC`,
     isShortened && '; nothing earlier was recorded in this period',
+    shown.links.some((row) => row.in.p95 === null) &&
+      '. A percentile is missing where there are too few five-minute rates',
   );
   const csvPath = usagePath(recorded, { ...byLink, n: exportedMax }, 'csv');
   render(
@@ -175,6 +177,7 @@ async function groupRows(interval, signal) {
   render(
     byId('label-note'),
     `${isLimitedToEdge ? 'host and external ports' : 'ports'} are added before the percentile is taken`,
+    isLimitedToEdge && '; ports of unknown kind are left out',
     rows.length === groupsMax && `; the largest ${groupsMax} values`,
   );
   return rows.map((row) => {
