@@ -7,7 +7,6 @@ import { name } from '../dom.js';
 import { count, dateTime, duration, nothing, percent, scaled } from '../format.js';
 import { showCurl } from '../frame.js';
 import { base } from '../server.js';
-import { get } from '../data/api.js';
 import { keyOf, linksAt, peersOf } from '../data/fabric.js';
 import { loadServerTime } from '../data/incidents.js';
 import { knownLabels } from '../data/label-values.js';
