@@ -151,7 +151,6 @@ def test_protection():
             ["active"],
         )
         if pictures:
-            page.pump(8)
             wait_for_traffic(console)
             for dark in (False, True):
                 page.look(1280, dark=dark)
