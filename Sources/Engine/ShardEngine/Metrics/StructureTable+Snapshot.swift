@@ -125,7 +125,7 @@ extension StructureTable {
         let parts = try reader.byte()
         guard parts < 16, parts & 2 == 0 || !rows[row].hasBaseline else { throw reader.fault(.badValue) }
         if parts & 8 != 0 {
-            rows[row].slowSeconds = try reader.integer()
+            rows[row].slowSeconds = try RowState.readSlowSeconds(&reader)
             guard rows[row].slowSeconds != 0 else { throw reader.fault(.badValue) }
         }
         if parts & 1 != 0 {

@@ -15,27 +15,6 @@ package struct StructureTable: Sendable {
         }
     }
 
-    /// State of a row beside its values.
-    struct RowState: Sendable, BitwiseCopyable {
-        /// The data source, as an index into the agent's `sources`.
-        var source: Int32
-        /// Whether `counterWords` has the values of an uninterrupted series.
-        var hasBaseline = false
-        /// Whether these values come from ``RestingCounters``: they are older than the row's lifetime.
-        var hasRested = false
-        /// The agent's uptime in the record's datagram. Unit: milliseconds.
-        var uptimeMilliseconds: UInt32 = 0
-        /// Interval between the last two records if the row expired in between, or would have without its extended lifetime;
-        /// else 0. Unit: seconds.
-        var slowSeconds: UInt32 = 0
-        /// Arrival of the last record. Unit: nanoseconds since the Unix epoch.
-        var arrival: Int64 = 0
-        /// Time between the last two records; 0 when there was only one. Unit: nanoseconds.
-        var interval: Int64 = 0
-
-        func isVisible(asOf: Int64, expiry: Expiry) -> Bool { asOf - arrival <= expiry.lifetime(interval: interval) }
-    }
-
     let key: Key
     let numberCount: Int, counterWordCount: Int, textCount: Int
     var rows: [RowState] = []
@@ -48,7 +27,7 @@ package struct StructureTable: Sendable {
     /// `textCount` texts per row; an empty one means absent.
     var texts: [String] = []
     /// Counters with an unexplained leap, by data source and number column. Usually empty.
-    var leaps: [Int32: [UInt16: CounterReading.Discontinuity]] = [:]
+    var leaps: [Int16: [UInt16: CounterReading.Discontinuity]] = [:]
     /// A bit for each of the first 64 numbers whose counter gave no rate in the latest update of any row, as after a
     /// reboot. The row retains the previous rate. Valid only until the next update, and not part of a snapshot.
     var unmeasuredNumbers: UInt64 = 0
@@ -82,7 +61,7 @@ package struct StructureTable: Sendable {
         }
         reserveForOneMore()
         rowOfSource[source] = Int32(truncatingIfNeeded: rows.count)
-        rows.append(RowState(source: Int32(truncatingIfNeeded: source)))
+        rows.append(RowState(source: Int16(source)))
         numbers.appendRow()
         counterWords.appendRow()
         texts += repeatElement("", count: textCount)
