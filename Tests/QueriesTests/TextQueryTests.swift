@@ -128,7 +128,7 @@ import Testing
         let families = MetricFamily.families(of: try ["hits", "misses"].map { try MetricReference($0) }, prefix: "")
         var cursor = TextCursor(TextQuery(agents: .all, filter: .none, form: .lines(families)), at: Fabric.instant)
         _ = cursor.next(in: fabric.shards)
-        fabric.gauge(1, "cache", "misses", 2)
+        fabric.gauge(1, "cache", "misses", 2, sequence: 2)
         let rest = try TextQueries.merged(1) { _ in cursor.next(in: fabric.shards) }
         #expect(rest.split(separator: "\n").last == #"misses{agent="0.0.0.1",datasource="cache"} 2"#)
     }
