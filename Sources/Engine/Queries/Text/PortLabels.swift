@@ -6,11 +6,9 @@ internal import SFlow
 internal import ShardEngine
 internal import Synchronization
 
-/// The labels of one agent's data sources, in the order of their lines.
+/// The labels of one agent's data sources, in the order of its `sortedSources`.
 struct PortLabels: Hashable, Sendable {
     struct Entry: Equatable {
-        /// In the agent's `sources`.
-        let source: Int
         /// In `bytes`: the ifIndex, and `",ifname="…` if the port has a name.
         let number: Range<Int>, name: Range<Int>
 
@@ -35,7 +33,7 @@ struct PortLabels: Hashable, Sendable {
                 middle = scratch.count
                 if !names.isEmpty { scratch.append(interfaceName: names[source]) }
             }
-            entries.append(Entry(source: source, number: start..<middle, name: middle..<scratch.count))
+            entries.append(Entry(number: start..<middle, name: middle..<scratch.count))
         }
         bytes = scratch.take()
     }
@@ -46,7 +44,7 @@ struct PortLabels: Hashable, Sendable {
 /// For one scrape on one executor.
 final class PortLabelCache: Sendable {
     private struct State {
-        var byAgent: [IPAddress: (firstArrival: Int64, labels: PortLabels)] = [:]
+        var byAgent: [IPAddress: (namesSince: Int64, labels: PortLabels)] = [:]
         var distinct: Set<PortLabels> = []
         var byteCount = 0
     }
@@ -59,19 +57,19 @@ final class PortLabelCache: Sendable {
     func labels(of agent: Agent) -> PortLabels? {
         let address = agent.address
         guard let cached = state.withLock({ $0.byAgent[address] }) else { return nil }
-        // Between two pages, an agent may get more data sources, or be evicted and return with others.
-        let isCurrent = cached.firstArrival == agent.firstArrival && cached.labels.entries.count == agent.sources.count
+        // Between two pages, an agent may get more data sources, restart, or be evicted and return.
+        let isCurrent = cached.namesSince == agent.namesSince && cached.labels.entries.count == agent.sources.count
         return isCurrent ? cached.labels : nil
     }
 
     func insert(_ labels: PortLabels, of agent: Agent) {
         let address = agent.address
-        let firstArrival = agent.firstArrival
+        let namesSince = agent.namesSince
         state.withLock { state in
-            guard state.byteCount < PortLabelCache.bytesMax else { return }
+            guard state.byteCount < PortLabelCache.bytesMax || state.distinct.contains(labels) else { return }
             let (isNew, shared) = state.distinct.insert(labels)
             if isNew { state.byteCount += labels.byteCount }
-            state.byAgent[address] = (firstArrival, shared)
+            state.byAgent[address] = (namesSince, shared)
         }
     }
 }

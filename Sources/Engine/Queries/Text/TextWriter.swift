@@ -56,8 +56,7 @@ struct LineWriter: TextWriter {
         let hasAliases = view.polledNames != nil
         let labels = portLabels(of: view, section: section)
         let bytes = bytes
-        for entry in labels.entries where !numbers[entry.source].isNaN {
-            let source = entry.source
+        for (source, entry) in zip(view.agent.sortedSources, labels.entries) where !numbers[source].isNaN {
             guard selectsAll || query.agents.selects(view, source: source) && query.filter.selects(view, source: source)
             else { continue }
             if entry.isPort {

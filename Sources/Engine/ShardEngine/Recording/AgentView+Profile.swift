@@ -64,7 +64,9 @@ extension AgentView {
             case .number(let column), .code(let column, _), .mac(let column):
                 digest.add(table.numbers[row, column].bitPattern)
             case .text(let column):
-                digest.add(text: table.texts[row * table.textCount + column])
+                let text = table.texts[row * table.textCount + column]
+                digest.add(UInt64(text.utf8.count))
+                digest.add(text: text)
             }
         }
     }
