@@ -195,6 +195,8 @@ def test_usage_by_label(directory):
         path = "/metric/ALL/sum:ifinoctets/json?label.provider=a"
         equal("a live sum", server.json(path)[0]["metricValue"], pytest.approx(1e6))
         equal("a filter decides", server.json(f"{path}&ifindex=3")[0]["metricValue"], pytest.approx(1e6))
+        mixed = server.json("/metric/ALL/sum:ifinoctets,3.ifinoctets/json?label.provider=a")
+        equal("a sum does not change other terms", mixed[1].get("metricValue"), pytest.approx(1e6))
         equal("a past sum", server.json(f"/history{path}")["series"][0]["mean"], pytest.approx(1e6))
         equal("thresholds on it", {event["thresholdID"] for event in server.json("/events/json")}, {"below"})
         for query in ["groupBy=provider", "groupBy=label.provider&n=-1"]:

@@ -1,5 +1,6 @@
 // A label selects a LAG together with its members, which inherit it. A sum of their counters must have only one of the
 // two. Queries without a selector add all data sources, as in sFlow-RT, and a port filter decides by itself.
+// The terms of a query share their ports, so one with other terms is left as it is, and gets the warning about LAGs.
 
 internal import Bytes
 internal import Definitions
@@ -11,16 +12,17 @@ internal import ShardEngine
 
 extension APIContext {
     package func countingLAGsOnce(_ query: MetricQuery, selectedBy selector: LabelSelector) -> MetricQuery {
-        let hasSum = query.terms.contains { $0.statistic == .sum && isCounterOfAllPorts($0.reference) }
-        guard hasSum, query.filter == .none else { return query }
-        return MetricQuery(agents: withoutLAGs(query.agents, selector), terms: query.terms, filter: .none)
+        let hasOnlySums = query.terms.allSatisfy { $0.statistic == .sum && isCounterOfAllPorts($0.reference) }
+        guard hasOnlySums, query.filter == .none else { return query }
+        let agents = narrow(query.agents, selector) { $0.withoutLAGsOfMembers($1) }
+        return MetricQuery(agents: agents, terms: query.terms, filter: .none)
     }
 
     func countingLAGsOnce(_ query: HistoryMetricsQuery, selectedBy selector: LabelSelector) -> HistoryMetricsQuery {
-        let hasSum = query.terms.contains { $0.aggregation == .sum && $0.ifIndex == nil }
-        guard hasSum, query.filter == .none else { return query }
+        let hasOnlySums = query.terms.allSatisfy { $0.aggregation == .sum && $0.ifIndex == nil }
+        guard hasOnlySums, query.filter == .none else { return query }
         var distinct = query
-        distinct.agents = withoutLAGs(query.agents, selector)
+        distinct.agents = narrow(query.agents, selector) { $0.withoutRepeatedLAGs($1) }
         return distinct
     }
 
@@ -29,12 +31,14 @@ extension APIContext {
         reference.source == nil && definitions().flows[reference.metric.name] == nil
     }
 
-    private func withoutLAGs(_ agents: AgentSelector, _ selector: LabelSelector) -> AgentSelector {
+    private func narrow(
+        _ agents: AgentSelector, _ selector: LabelSelector, to summands: (DeviceLabels, PortSet) -> PortSet
+    ) -> AgentSelector {
         guard let table = labels?.latest?.table, let ports = LabelScope(selector, in: table).ports else {
             return agents
         }
         var distinct = ports
-        for (agent, selected) in ports { distinct[agent] = table.devices[agent]?.withoutLAGsOfMembers(selected) }
+        for (agent, selected) in ports { distinct[agent] = table.devices[agent].map { summands($0, selected) } }
         guard distinct != ports else { return agents }
         return agents.restricted(to: PortRestriction(ports: table.addingFormerAddresses(to: distinct)))
     }

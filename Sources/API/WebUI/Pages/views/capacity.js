@@ -177,6 +177,7 @@ async function groupRows(interval, signal) {
     byId('label-note'),
     `${isLimitedToEdge ? 'host and external ports' : 'ports'} are added before the percentile is taken`,
     isLimitedToEdge && '; ports of unknown kind are left out',
+    rows.some((row) => row.in.p95 === null) && '; some have too few five-minute rates for a percentile',
     rows.length === groupsMax && `; the largest ${groupsMax} values`,
   );
   return rows.map((row) => {

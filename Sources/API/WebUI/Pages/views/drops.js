@@ -54,7 +54,7 @@ refresh(byId('counters'), async (signal) => {
     })),
     { metrics, where, statistic: 'sum', flows: { keys: ['reason'], unit: 'frames', dropped: true } },
   );
-  render(byId('counters-note'), 'Sum of all port counters. ', caveats(counters));
+  render(byId('counters-note'), `Sum of the counters of all ${where && 'current '}ports. `, caveats(counters));
 }, { interval: 10_000 });
 
 const reasons = dropReasonTable(byId('reasons')),
