@@ -202,6 +202,13 @@ struct CountingInference {
         }
     }
 
+    /// Where the same flows come from a known sender, unequal amounts show inexact sampling and not another entry.
+    private func mayHaveUnsampledEntry(_ index: Int) -> Bool {
+        let port = traffic.sightings[index].port
+        guard !verdicts[index].isCounted, traffic.sampling(at: port) != .egress else { return false }
+        return traits[port].neighbor == nil || !recurrence[index].isMatched
+    }
+
     /// A larger group of sources shows a smaller excess, but does not locate it.
     private mutating func checkConservation() {
         let conservation = Conservation(traffic, traits, outbound, verdicts)
@@ -215,8 +222,11 @@ struct CountingInference {
         }
         let bypassRatios = conservation.bypassRatios(of: Set(byEntryAgent.keys), verdicts)
         for (agent, sources) in byEntryAgent {
-            let excess = conservation.excess(ofSources: sources, verdicts)
-            conservation.check(sources.flatMap { $0 }, excess: excess, bypassRatio: bypassRatios[agent] ?? 0, &verdicts)
+            let sightings = sources.flatMap { $0 }
+            let unexplained = sightings.filter(mayHaveUnsampledEntry).map { traffic.sightings[$0].volume.packets }
+            let excess = min(conservation.excess(ofSources: sources, verdicts), unexplained.reduce(0, +))
+            let bypassRatio = unexplained.isEmpty ? 0 : bypassRatios[agent] ?? 0
+            conservation.check(sightings, excess: excess, bypassRatio: bypassRatio, &verdicts)
         }
         // Distant sources are compared together, by their destinations, which a NAT changes.
         if translation.exits == nil {
