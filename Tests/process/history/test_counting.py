@@ -78,7 +78,7 @@ def test_rules_follow_the_network(directory):
 
 HARD_SEEDS = {
     "an MLAG with one unsampled switch, hairpins, or hypervisors with agents": [20053, 20128, 20133, 20446, 20596],
-    "an unsampled switch or border router that only conversations show": [30309, 30326, 30357, 30445, 30833],
+    "an unsampled switch or border router that only conversations show": [30309, 30326, 30357, 30445],
     "the two ports of an MLAG resemble a link": [30402, 30835, 30894],
     "two hosts that talk only to each other": [30432],
     "a server that receives from one source": [30511],

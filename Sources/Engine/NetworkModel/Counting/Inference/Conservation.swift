@@ -98,7 +98,8 @@ struct Conservation {
         var passages: [Passage] = []
         for index in sightings {
             let start = passages.count
-            for number in traffic.sightings[index].rows {
+            // Switches replicate multicast packets.
+            for number in traffic.sightings[index].rows where !traffic.rows[number].packet.isMulticast {
                 let row = traffic.rows[number]
                 // Most destinations outside the site have one sample, so they are taken together.
                 let destination = outbound.isOutbound[number] ? 0 : row.packet.destination

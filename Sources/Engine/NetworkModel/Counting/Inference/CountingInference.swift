@@ -225,7 +225,8 @@ struct CountingInference {
             let sightings = sources.flatMap { $0 }
             let unexplained = sightings.filter(mayHaveUnsampledEntry).map { traffic.sightings[$0].volume.packets }
             let excess = min(conservation.excess(ofSources: sources, verdicts), unexplained.reduce(0, +))
-            let bypassRatio = unexplained.isEmpty ? 0 : bypassRatios[agent] ?? 0
+            let counted = sightings.filter { verdicts[$0].isCounted }.map { traffic.sightings[$0].volume.packets }
+            let bypassRatio = min(bypassRatios[agent] ?? 0, unexplained.reduce(0, +) / max(1, counted.reduce(0, +)))
             conservation.check(sightings, excess: excess, bypassRatio: bypassRatio, &verdicts)
         }
         // Distant sources are compared together, by their destinations, which a NAT changes.

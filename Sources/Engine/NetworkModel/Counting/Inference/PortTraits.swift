@@ -82,8 +82,8 @@ struct PortTraits {
         countSources()
         findReceivers()
         findUnsampledPorts()
-        twins = TwinPorts(traffic, ports: ports)
         addLinks(evidence, known)
+        twins = TwinPorts(traffic, ports: ports)
         addSampledLinks()
         addRoutersByMAC()
         findTrunksBetweenRouters()
@@ -129,12 +129,17 @@ struct PortTraits {
 
     /// A server sends its own packets, and forwards none.
     private mutating func findReceivers() {
+        var forwards = Array(repeating: false, count: traffic.agents.count)
+        for sighting in traffic.sightings where traffic.sampling(at: sighting.port) != .egress {
+            for row in traffic.rows[sighting.rows] where row.output != 0 { forwards[traffic.agent(of: row)] = true }
+        }
         for stream in traffic.streams where stream.trafficClass.sampling == .egress {
             let own = traffic.ports[stream.port]
             guard stream.trafficClass.origin == .attached, self[stream.port].hasOneHost else { continue }
             guard let input = own.inlet.ifIndex.flatMap({ traffic.port($0, of: own.agent) }) else { continue }
-            let hasOnlyUnknownOutputs = self[input].outputs == 1 << 0
-            if hasOnlyUnknownOutputs { ports[input].isReceiver = true }
+            // A switch that reports no outputs sends a few packets of its own too.
+            let isBusy = stream.volume.samples >= SampledTraffic.conclusiveSamples
+            if isBusy, !forwards[own.agent] { ports[input].isReceiver = true }
         }
     }
 

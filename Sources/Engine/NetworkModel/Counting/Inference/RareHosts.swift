@@ -77,7 +77,7 @@ struct RareHosts {
     func hasOwnHosts(_ index: Int) -> Bool {
         let stream = traffic.streams[index]
         guard stream.trafficClass.origin == .attached, !traits[stream.port].isInner else { return false }
-        return resamples[index].here >= resamples[index].earlier
+        return resamples[index].here > resamples[index].earlier
     }
 
     private mutating func countRecaptures(isFrequent: [Bool]) {

@@ -13,7 +13,7 @@ struct Volume {
     init(_ amount: CountingEvidence.Amount) {
         packets = Double(max(1, amount.packets))
         samples = max(1, Int(amount.samples))
-        // Sums of whole numbers do not depend on their order.
+        // Up to 2^53, sums of whole numbers do not depend on their order.
         variance = (packets * scale).rounded()
     }
 

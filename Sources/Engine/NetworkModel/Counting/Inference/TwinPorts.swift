@@ -41,18 +41,23 @@ struct TwinPorts {
     subscript(port: Int) -> [Int] { twins[port] ?? [] }
 
     private static func sharedSourceCounts(_ traffic: SampledTraffic, _ ports: [PortTraits.Port]) -> [Pair: Int] {
+        func follows(_ later: SampledTraffic.Sighting, _ earlier: SampledTraffic.Sighting) -> Bool {
+            earlier.position.isInitial && !later.position.isInitial && traffic.sampling(at: later.port) == .ingress
+        }
         var counts: [Pair: Int] = [:]
-        var nearby: [Int] = []
+        var nearby: [SampledTraffic.Sighting] = []
         for source in traffic.sources where source.count > 1 {
             nearby.removeAll(keepingCapacity: true)
-            for sighting in traffic.sightings[source] where sighting.port != nearby.last {
+            for sighting in traffic.sightings[source] where sighting.port != nearby.last?.port {
                 guard ports[sighting.port].isSmall, traffic.mayBeAtFirstSwitch(sighting) else { continue }
-                nearby.append(sighting.port)
+                guard !ports[sighting.port].isInner, ports[sighting.port].volume.samples > 1 else { continue }
+                nearby.append(sighting)
             }
             guard nearby.count <= portsPerSourceMax else { continue }
             for first in nearby {
-                for second in nearby where traffic.ports[first].agent < traffic.ports[second].agent {
-                    counts[Pair(first: first, second: second), default: 0] += 1
+                for second in nearby where traffic.agent(of: first) < traffic.agent(of: second) {
+                    guard !follows(first, second), !follows(second, first) else { continue }
+                    counts[Pair(first: first.port, second: second.port), default: 0] += 1
                 }
             }
         }
