@@ -36,6 +36,9 @@ extension Incident {
         let isSecondary = symptom.condition.isSecondary
         let former = symptoms.lastIndex { $0.key == symptom.key && $0.condition.isSecondary == isSecondary }
         if let former, isSecondary || symptoms.count >= Incident.symptomsListedMax / 2 {
+            // The previous occurrence remains, because a new leader derives the pause from it.
+            let older = symptoms[..<former].dropFirst().lastIndex { $0.key == symptom.key && !$0.condition.isSecondary }
+            if let older, !isSecondary { symptoms[older] = symptoms[former] }
             symptoms[former] = symptom
         } else {
             symptoms.append(symptom)
@@ -62,6 +65,7 @@ extension AlertCondition {
         }
         peer = current.peer ?? peer
         lags = current.lags
+        pollingCycle = current.pollingCycle
         if !current.bundles.isEmpty { bundles = current.bundles }
         areas = current.areas
         suspectedSubjects = current.suspectedSubjects
