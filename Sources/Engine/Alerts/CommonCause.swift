@@ -15,7 +15,9 @@ extension Incident {
 
     /// It names only its own switches: a mute can divide one event between two incidents.
     var summaryOfSilentSwitches: String {
-        let locations = listed.filter { $0.rule == rule && !$0.condition.isSecondary }.map(\.condition.location)
+        let members = listed.filter { $0.rule == rule && !$0.condition.isSecondary }
+        let stillSilent = members.filter(\.isActiveCause)
+        let locations = (stillSilent.isEmpty ? members : stillSilent).map(\.condition.location)
         let names = Set(locations.compactMap { $0.node ?? $0.agent }).ordered().prefix(Incident.namesMax)
         var text = "\(groupSize) switches have stopped sending sFlow together: \(names.joined(separator: ", "))"
         if groupSize > names.count { text += " and \(groupSize - names.count) more" }

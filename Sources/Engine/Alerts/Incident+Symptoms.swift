@@ -71,7 +71,9 @@ extension AlertCondition {
         suspectedSubjects = current.suspectedSubjects
         isDormant = current.isDormant
         if labels.count < current.labels.count { labels = current.labels }
-        guard !current.summary.isEmpty else { return }
+        // An outage still has both ends while the topology lacks its link.
+        let hasLostPeer = peer != nil && current.peer == nil && labels["direction"] == nil
+        guard !current.summary.isEmpty, !hasLostPeer else { return }
         summary = current.summary
         value = current.value
     }

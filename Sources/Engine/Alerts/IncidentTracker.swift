@@ -204,14 +204,16 @@ package struct IncidentTracker: Sendable {
         // A job takes longer to show its recovery than the network does.
         let former = active[position].cause.flatMap { !subjects.isEmpty && archive.contains($0) ? $0 : nil }
         let cause = current.map { active[$0].id } ?? former
+        let listing = current.flatMap {
+            !active[position].isMuted && active[$0].effects.count < IncidentTracker.effectsMax ? $0 : nil
+        }
         if cause != active[position].cause {
             active[position].cause = cause
             changed.insert(active[position].id)
-            if let current { announceEffect(active[position], of: current) }
+            if let listing { announceEffect(active[position], of: listing) }
         }
-        guard let current, active[current].effects.count < IncidentTracker.effectsMax else { return nil }
-        active[current].effects.append(active[position].summary)
-        return current
+        if let listing { active[listing].effects.append(active[position].summary) }
+        return listing
     }
 
     private mutating func announceEffect(_ effect: Incident, of cause: Int) {

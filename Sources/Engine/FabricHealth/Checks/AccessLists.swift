@@ -18,11 +18,14 @@ struct AccessLists: Sendable {
 
     /// How long a page waits for the reasons, and how long they may lack a known access list: samples are sparse.
     private static let patience = 60 * second
+    /// A further burst waits only for the next reading, or it would be over before it could page.
+    private static let readingTime = 6 * second
 
     func isFiltering(_ port: SwitchPort) -> Bool { filters[port] != nil }
 
-    func isUndecided(_ port: SwitchPort, since: Int64, at now: Int64) -> Bool {
-        !isFiltering(port) && !examined.contains(port) && abs(now - since) < Self.patience
+    func isUndecided(_ port: SwitchPort, sustained: Int64, recurred: Int64, at now: Int64) -> Bool {
+        guard !isFiltering(port), !examined.contains(port) else { return false }
+        return abs(now - sustained) < Self.patience || abs(now - recurred) < Self.readingTime
     }
 
     /// - Parameter examined: nil if the reading has failed or is partial.

@@ -151,8 +151,9 @@ struct Impact {
     /// An idle switch sends only counters, so a longer polling interval looks like silence. Its page can wait while
     /// its neighbors show that it is alive, and that no traffic depends on it.
     private func mayPollLessOften(_ silent: FabricProblem) -> Bool {
+        // Unknown rates are no evidence of idleness.
         func isBusy(_ poll: PortPoll) -> Bool {
-            Float.maximum(poll.inputRate, poll.outputRate) >= Impact.forwardingRateMin
+            poll.status == .up && !(Float.maximum(poll.inputRate, poll.outputRate) < Impact.forwardingRateMin)
         }
         guard report.time - silent.start < Impact.idleSilenceMax else { return false }
         guard let agent = silent.location.agent, let device = inventory.indexOfAgent[agent] else { return false }

@@ -109,7 +109,7 @@ struct PortProblems {
         if isBurst, problem.kind == .errors { problem.severity = .warning }
         if isBurst, problem.kind == .discards { return problem.postponed("they may be a single burst") }
         if fault.kind == .inputDiscards, let sustained = problem.episode?.sustainedSince,
-            report.memory.accessLists.isUndecided(port, since: max(sustained, fault.start), at: report.time)
+            report.memory.accessLists.isUndecided(port, sustained: sustained, recurred: fault.start, at: report.time)
         {
             return problem.postponed("their reason is not known yet")
         }
