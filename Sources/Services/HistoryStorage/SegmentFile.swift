@@ -57,13 +57,10 @@ struct SegmentFile {
 extension Segment {
     /// Whether all entries have the right checksums.
     func isIntact(of layer: Int, in files: any SegmentSource) -> Bool {
-        var isIntact = true
-        func fail(_: any Error) { isIntact = false }
-        _ = forEachBatch(of: layer, in: files, onError: fail) { file, batch, _ in
+        forEachBatch(of: layer, in: files) { file, batch, _ in
             for frame in try file.frames(of: batch) { _ = try file.contents(of: frame, in: batch) }
             return true
-        }
-        return isIntact
+        }.isEmpty
     }
 
     /// Calls `body` with each batch of entries.

@@ -110,9 +110,7 @@ extension LabelMonitor {
             if let error = outcome.error {
                 request.warnings.add("label rule '\(name)': \(error)")
             } else if outcome.counts == LabelCounts() {
-                let unknown = "matches no known port, but some switches have not reported all of theirs"
-                request.warnings.add(
-                    "label rule '\(name)' \(outcome.unknownSwitches > 0 ? unknown : "matches nothing")")
+                request.warnings.add("label rule '\(name)' matches nothing")
             }
         }
     }

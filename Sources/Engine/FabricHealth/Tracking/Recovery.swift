@@ -93,7 +93,8 @@ extension FabricReport {
         }
         if kind == .saturation, isNearlySaturated, polled - observedSince < 10 * interval { return .unknown }
         if kind == .silentLoss, value != nil, let lastLoss = survey.lastLoss(towards: end) {
-            return .ok(since: lastLoss)
+            // Interpolation spreads the last lost packets until the next poll.
+            return .ok(since: lastLoss - interval)
         }
         return .ok(since: polled - 2 * interval)
     }

@@ -98,8 +98,7 @@ const reload = refresh(byId('devices'), async (signal) => {
     getPage('agents/json', selection, signal),
     currentProblems(signal),
   ]);
-  const time = performance.now();
-  const faults = report.problems.filter((problem) => problem.severity !== 'info');
+  const time = performance.now(), problems = Map.groupBy(report.problems, (problem) => problem.location.agent);
   while (snapshots.length > 1 && time - snapshots[1].time > rateLength) snapshots.shift();
   snapshots.push({
     time,
@@ -112,7 +111,7 @@ const reload = refresh(byId('devices'), async (signal) => {
       ...agent,
       address,
       rate: increase >= 0 && time > first.time ? 1_000 * increase / (time - first.time) : null,
-      problems: faults.filter(({ location, peer }) => [location.agent, peer?.agent].includes(address)),
+      problems: problems.get(address) ?? [],
     };
   }).sort((a, b) => natural.compare(a.address, b.address));
   agents.show(rows);

@@ -10,8 +10,9 @@ import { currentProblems, keyOf } from '../data/fabric.js';
 import { allOf, explorerState } from '../data/flow-language.js';
 import { flowsThrough, topFlows } from '../data/flows.js';
 import { hostText } from '../data/hosts.js';
-import { loadServerTime, setBandScope } from '../data/incidents.js';
+import { setBandScope } from '../data/incidents.js';
 import { isOfJob } from '../data/jobs.js';
+import { withTense } from '../data/past-tense.js';
 import { around } from '../data/time-range.js';
 import { incidentURL, isPort, pageURL, parameter } from '../data/urls.js';
 import { copyButton } from '../components/clipboard.js';
@@ -192,7 +193,8 @@ function selectRange() {
 
 const reload = refresh(byId('incident'), async (signal) => {
   const isFirst = incident === undefined;
-  const [found] = await Promise.all([id && unlessMissing(get(path, {}, signal)), isFirst && loadServerTime(signal)]);
+  // The problems have the server's time.
+  const [found] = await Promise.all([id && unlessMissing(get(path, {}, signal)), isFirst && currentProblems(signal)]);
   byId('incident').hidden = !found;
   render(byId('missing'));
   if (!found) {
@@ -208,7 +210,7 @@ const reload = refresh(byId('incident'), async (signal) => {
   }
   const traffic = isFirst && await trafficOf(found, signal);
   render(byId('related'), await relatedView(found, signal));
-  incident = found;
+  incident = { ...withTense(found), symptoms: found.symptoms.map(withTense) };
   setTitle(incident.summary);
   render(byId('title'), sentence(incident.summary));
   render(byId('actions'), incidentButtons(incident, () => reload()));
