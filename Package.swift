@@ -369,7 +369,7 @@ let package = Package(
             name: "HistoryTests",
             dependencies: [
                 "Bytes", "Capture", "DataFiles", "DatagramBuilding", "FlowLanguage", "History", "HistoryStorage", "NetworkModel",
-                "NetworkTopology", "ObjectStorage",
+                "Labels", "NetworkTopology", "ObjectStorage",
                 "PacketBuilding", "Packets", "Queries", "SeededRandom", "SFlow", "ShardEngine", "Wire", logging,
             ], swiftSettings: common),
         .testTarget(

@@ -58,12 +58,13 @@ class Load(NamedTuple):
     warm_up: float = 0
 
 
+HOST_QUERY = "Destinations of one host"
 # The parameters of each query, and the figure of clickhouse.py for it.
 HISTORY_QUERIES = {
     "Address pairs": ("keys=or:ipsource:ip6source,or:ipdestination:ip6destination&aggMode=sum", "pairs_ms"),
     "Sources": ("keys=or:ipsource:ip6source&aggMode=sum", "sources_ms"),
     "TCP destination ports": ("keys=tcpdestinationport&aggMode=sum", "ports_ms"),
-    "Destinations of one host": ("keys=ipdestination&filter=ipsource%3D10.128.1.9&aggMode=sum", "host_ms"),
+    HOST_QUERY: ("keys=ipdestination&filter=ipsource%3D10.128.1.9&aggMode=sum", "host_ms"),
     "Sources with `aggMode=max`": ("keys=or:ipsource:ip6source&aggMode=max", None),
     "Sources with `aggMode=dedup`": ("keys=or:ipsource:ip6source&aggMode=dedup", None),
 }
@@ -411,6 +412,7 @@ class Benchmark:
 
     def release_round(self, quiet_capture: pathlib.Path) -> Iterator[tuple[str, float]]:
         replay = ["--replay", quiet_capture, "--replay-pace", "fast", "--replay-end", "exit", "--http-port", 0]
+        replay += ["--http-hostname", "127.0.0.1", "--log-level", "error"]
         yield "Fast replay of 2¼ hours of six switches, CPU s", command_seconds(weir(), "serve", *replay)
         with serving() as server:
             before = sum(thread_seconds([server.process.pid]).values())
@@ -434,7 +436,7 @@ class Benchmark:
             with unittest.mock.patch.dict(os.environ, WEIR=executable):
                 columns.append(dict(self.release_round(capture)))
         for name in columns[0]:
-            yield [name, *(f"{column[name]:,.1f}" for column in columns)]
+            yield [name, *(f"{column[name]:,.2f}" for column in columns)]
 
     def history(self) -> Table:
         capture = self.capture(int(200_000 * self.scale), 10_000)
@@ -443,19 +445,22 @@ class Benchmark:
         yield ["Bytes per sample, as received", f"{float(size['original_bytes_per_sample']):.0f}"]
         yield ["Bytes per sample, stored", size["bytes_per_sample"]]
 
-    def history_queries(self) -> Table:
-        capture = self.capture(int(200_000 * self.scale), 10_000)
+    def history_queries(self, datagrams: int, names: list[str], *options: object) -> Table:
+        capture = self.capture(int(datagrams * self.scale), 10_000)
         peer: dict[str, str] = {}
         if importlib.util.find_spec("chdb"):
             [peer] = run(sys.executable, TOOLS / "clickhouse.py", capture)
         else:
             print("Skipped ClickHouse: run pip install chdb.", file=sys.stderr)
         yield ["Top ten, CPU time", "Totals", "With points", "ClickHouse, totals"]
-        with serving("--replay", capture, "--replay-pace", "fast", "--replay-end", "hold") as server:
-            server.wait_line("replayed ", 300)
-            for name, (parameters, figure) in HISTORY_QUERIES.items():
-                path = f"/history/flows/ALL/json?{parameters}&exact=true&from=-1m&step="
-                times = [f"{1000 * request_seconds(server, path + step):,.0f} ms" for step in ("2m", "1s")]
+        with serving("--replay", capture, "--replay-pace", "fast", "--replay-end", "hold", *options) as server:
+            server.wait_line("replayed ", 600)
+            minutes = datagrams // 600_000 + 1
+            steps = f"{2 * minutes}m", f"{minutes}s"
+            for name in names:
+                parameters, figure = HISTORY_QUERIES[name]
+                path = f"/history/flows/ALL/json?{parameters}&exact=true&from=-{minutes}m&step="
+                times = [f"{1000 * request_seconds(server, path + step):,.0f} ms" for step in steps]
                 yield [name, *times, f"{peer[figure]} ms" if figure in peer else ""]
 
     def queries(self) -> Table:
@@ -502,7 +507,7 @@ def main() -> None:
     parser.add_argument("executable")
     live_tables = ["live", "threads", "sizing", "releases"]
     parser.add_argument(
-        "--only", choices=[*live_tables, "tunnels", "history", "scans", "queries"], help="measure one table"
+        "--only", choices=[*live_tables, "tunnels", "history", "scans", "search", "queries"], help="measure one table"
     )
     parser.add_argument(
         "--beside", action="append", default=[], metavar="EXECUTABLE", help="another release to compare"
@@ -512,7 +517,7 @@ def main() -> None:
         "--captures",
         type=pathlib.Path,
         default=CACHE / "benchmark",
-        help="where 2 GB of generated captures are cached",
+        help="where 6 GB of generated captures are cached",
     )
     arguments = parser.parse_args()
     os.environ["WEIR"] = shutil.which(arguments.executable) or parser.error(f"{arguments.executable} is not executable")
@@ -527,7 +532,9 @@ def main() -> None:
             "tunnels": benchmark.tunnels,
             "releases": lambda: benchmark.releases(arguments.beside),
             "history": benchmark.history,
-            "scans": benchmark.history_queries,
+            "scans": lambda: benchmark.history_queries(200_000, list(HISTORY_QUERIES)),
+            # 17.7 million samples, none of which may be downsampled.
+            "search": lambda: benchmark.history_queries(3_050_000, [HOST_QUERY], "--history-memory", 4 << 30),
             "queries": benchmark.queries,
         }.items():
             if arguments.only not in (None, name):

@@ -367,6 +367,10 @@ class Run:
                 "incident bench, properties",
                 self.sessions.run([str(INCIDENT_BENCH), "--properties", "0..<30"], 600, {}, low_priority=True),
             )
+            # Rare cases: Linux routers that a new shard takes for servers, and a single damaged frame.
+            for seed in ("9100367", "9100565", "9100599"):
+                command = [str(INCIDENT_BENCH), "--seed", seed]
+                self.report(f"incident bench, seed {seed}", self.sessions.run(command, 600, {}, low_priority=True))
             # GPU scenarios are expensive, so these are few: a failed NIC link, errors that a checkpoint interrupts, and
             # a successor job.
             for seeds in ("3..<4", "11..<12", "58..<59"):

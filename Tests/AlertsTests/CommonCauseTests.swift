@@ -29,19 +29,77 @@ extension Bench {
             try bench.failOver()
             bench.run([], seconds: 40)
         }
-        bench.run([], seconds: 30)
+        bench.run([], seconds: 70)
+        #expect(bench.sent.map(\.status) == [.firing], "it waits twice as long as the pause")
+        bench.run([], seconds: 20)
         #expect(bench.sent.map(\.status) == [.firing, .resolved])
     }
 
-    @Test func aSlowRecurrenceReopensItsIncidentOnce() throws {
-        var bench = Bench(kind: "errors")
+    @Test func aSlowlyRecurringOutageReopensItsIncidentOnce() throws {
+        var bench = Bench(kind: "link_down")
         for _ in 0..<8 {
             bench.run([cable(1, 1)], seconds: 10)
             bench.run([], seconds: 600, step: 10)
             try bench.failOver()
         }
-        #expect(bench.sent.map(\.status) == [.firing, .resolved, .firing])
+        let updates = Array(repeating: AlertStatus.firing, count: 6)
+        #expect(bench.sent.map(\.status) == [.firing, .resolved, .firing] + updates)
         #expect(bench.incidents.count == 1 && Set(bench.sent.map(\.alert.id)).count == 1)
+    }
+
+    @Test(arguments: [200, 600, 1500]) func slowlyRecurringBurstsAreNoPageForAnHour(pause: Int) throws {
+        var bench = Bench(kind: "errors")
+        func repeatBursts(for seconds: Int) throws {
+            for _ in 0...seconds / (pause + 40) {
+                bench.run([cable(1, 1)], seconds: 20)
+                try bench.failOver()
+                bench.run([cable(1, 1)], seconds: 20)
+                bench.run([], seconds: pause, step: 10)
+            }
+        }
+        try repeatBursts(for: 3600)
+        #expect(bench.sent.map(\.status) == [.firing, .resolved] && bench.incidents.map(\.end) == [nil])
+        try repeatBursts(for: 3600)
+        #expect(bench.sent.map(\.status) == [.firing, .resolved, .firing] && bench.incidents.count == 1)
+    }
+
+    @Test(arguments: [(AlertSeverity.warning, 5), (.critical, 95)])
+    func aRecurrenceThatIsWorseOrLastsPages(formerSeverity: AlertSeverity, seconds: Int) {
+        var bench = Bench(kind: "errors")
+        var former = cable(1, 1)
+        former.severity = formerSeverity
+        bench.run([former], seconds: 10)
+        bench.run([], seconds: 600, step: 10)
+        bench.run([cable(1, 1)], seconds: seconds)
+        #expect(bench.sent.map(\.status) == [.firing, .resolved, .firing] && bench.incidents.count == 1)
+    }
+
+    @Test(arguments: [(true, 60, 1), (false, 60, 2), (true, 700, 2)])
+    func anEffectUpdatesItsCauseWhileThatIsOpen(merges: Bool, delay: Int, alertCount: Int) {
+        var bench = Bench(kind: "errors")
+        if merges { bench.tracker.mergingDestinations = ["noc"] }
+        bench.run([cable(1, 1)], seconds: delay)
+        var job = condition(9, 9)
+        job.suspectedSubjects = cable(1, 1).subjects
+        bench.otherRules = [AlertRule(.problem, name: "job_slowed", destinations: ["noc": .warning])]
+        bench.otherRules[0].conditions = [job]
+        bench.run([cable(1, 1)], seconds: 30)
+        #expect(bench.sent.count == 2 && Set(bench.sent.map(\.alert.id)).count == alertCount)
+        bench.run([], seconds: 200)
+        #expect(Set(bench.sent.map(\.alert.id)).count == 2)
+    }
+
+    @Test(arguments: [
+        ("is-leaf1 swp1 is down; a has 1 of 2 uplinks left", "is-leaf1 swp1 was down; a had 1 of 2 uplinks left"),
+        ("a has stopped forwarding: check its MTU", "a stopped forwarding"), (": check", ""), (" ", " "),
+    ])
+    func aResolvedIncidentIsInThePastTense(present: String, past: String) {
+        var bench = Bench(kind: "link_down")
+        var fault = cable(1, 1)
+        fault.summary = present
+        bench.run([fault], seconds: 5)
+        bench.run([], seconds: 200)
+        #expect(bench.sent.map(\.alert.summary) == [present, past])
     }
 
     @Test(arguments: [false, true]) func anOldOrClosedIncidentIsNotReopened(isClosed: Bool) {
@@ -78,7 +136,9 @@ extension Bench {
         bench.run([faults[0]], seconds: 10)
         bench.run(faults, seconds: 10)
         try bench.failOver()
-        #expect(bench.incidents.map(\.summary) == ["2 occurrences in \(label) 7, including: port 1 of 1"])
+        let ofPorts = "2 occurrences in \(label) 7, including: port 1 of 1"
+        let ofSwitches = "In \(label) 7, 2 switches have stopped sending sFlow together: 1, 2"
+        #expect(bench.incidents.map(\.summary) == [kind == "link_down" ? ofPorts : ofSwitches])
     }
 
     @Test func anOutageThatStaysPagesAgain() {

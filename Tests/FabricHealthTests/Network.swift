@@ -26,6 +26,7 @@ struct Network {
     /// Totals. A frame has 1,000 bytes.
     struct Counters {
         var received: UInt64 = 0, sent: UInt64 = 0, errors: UInt64 = 0, discards: UInt64 = 0
+        var inputDiscards: UInt64 = 0
         var status = Status.up
     }
 
@@ -63,7 +64,7 @@ struct Network {
                 "ifIndex": UInt64(port), "ifType": 6, "ifSpeed": 100_000_000_000, "ifDirection": 1,
                 "ifStatus": counters.status.rawValue,
                 "ifInOctets": 1000 * counters.received, "ifInUcastPkts": counters.received,
-                "ifInErrors": counters.errors,
+                "ifInErrors": counters.errors, "ifInDiscards": counters.inputDiscards,
                 "ifOutOctets": 1000 * counters.sent, "ifOutUcastPkts": counters.sent,
                 "ifOutDiscards": counters.discards,
             ])

@@ -1,6 +1,7 @@
 // Archives in a bucket: who reads them, what is deleted, and failures. StorageModelTests has random sequences.
 
 import Bytes
+import DataFiles
 import DatagramBuilding
 import Glibc
 import Queries
@@ -29,6 +30,15 @@ extension BucketProcess {
         }
     }
 
+    fileprivate func idle(until seconds: Int64) {
+        history.recorder.clock.note(arrival: start + seconds * second)
+        history.recorder.clock.note(processed: start + seconds * second)
+    }
+
+    fileprivate var sampleFiles: [String] {
+        (history.store.disk as? SegmentReader)?.index.segments[DatagramForm.compact.layers].joined().map(\.name) ?? []
+    }
+
     fileprivate func read(_ seconds: Range<Int64>, needsPayload: Bool = false) async throws
         -> (count: Int, hasGaps: Bool)
     {
@@ -55,7 +65,11 @@ extension BucketProcess {
 
     @Test func replicasCountOnceAndHaveNoPayload() async throws {
         try archive(0..<100)
-        try archive(50..<150)
+        let replica = try BucketProcess(objects)
+        replica.history.store.endHolding([0])
+        replica.history.store.beginHolding([0], .at(start + 50 * second))
+        replica.record(50..<150)
+        replica.upload()
         let reader = try BucketProcess(objects)
         #expect(try await reader.read(0..<150) == (150, false))
         #expect(try await reader.read(0..<150, needsPayload: true) == (0, true))
@@ -129,8 +143,83 @@ extension BucketProcess {
         for _ in 0..<3 { #expect(process.upload() && !process.writer.hasFailed) }
         #expect(try await BucketProcess(objects).read(0..<200) == (200, false), "the bucket has everything")
         let restarted = try BucketProcess(MemoryBucket(), files: process.files())
-        #expect(try await restarted.read(100..<200) == (100, false))
-        #expect(try await restarted.read(0..<100).hasGaps)
+        #expect(try await restarted.read(0..<200) == (200, false), "and so has the directory")
+        #expect(try await restarted.read(0..<100, needsPayload: true).hasGaps)
+    }
+
+    @Test(arguments: [false, true]) func damagedSegmentsAreRestored(isDeleted: Bool) async throws {
+        let first = try BucketProcess(objects)
+        first.record(0..<100)
+        first.upload()
+        var files = try first.files()
+        for name in first.sampleFiles { if isDeleted { files[name] = nil } else { files[name]?[80] ^= 1 } }
+        let next = try BucketProcess(objects, files: files)
+        let disk = try #require(next.history.store.disk as? SegmentReader)
+        #expect((disk.error != nil) == isDeleted, "a deletion is found without a query")
+        #expect(try await next.read(0..<100).hasGaps)
+        #expect(disk.error != nil)
+        #expect(disk.damage?.error(in: disk.index, now: .max) == nil)
+        #expect(next.upload())
+        #expect(try await next.read(0..<100) == (100, false))
+        #expect(disk.error == nil)
+    }
+
+    @Test(arguments: [false, true]) func aRepairDestroysNothing(isReplicaDamaged: Bool) throws {
+        let process = try BucketProcess(objects)
+        process.record(0..<10)
+        process.upload()
+        let store = process.history.store
+        let disk = try #require(store.disk as? SegmentReader)
+        let name = try #require(process.sampleFiles.first)
+        let uploaded = try #require(try process.files()[name])
+        process.record(10..<50)
+        let intact = try #require(try process.files()[name])
+        #expect(intact.count > uploaded.count)
+        var damaged = intact
+        damaged[80] ^= 1
+        try process.writer.directory.replace(name, with: damaged)
+        disk.files.note(DamagedSegment(), reading: name)
+        for key in objects.keys where isReplicaDamaged {
+            try objects.put(key, try #require(try objects.get(key, bytesMax: .max)).reversed())
+        }
+        var repair = SegmentRepair(objects: objects, directory: process.writer.directory, logger: silentLogger)
+        let manifest = ArchiveManifest(index: disk.index, partBytes: process.bucket.configuration.partBytes)
+        try repair.run(store, from: manifest, of: process.bucket.ownArchive) { false }
+        #expect(try process.files()[name] == (isReplicaDamaged ? damaged : intact))
+    }
+
+    @Test(arguments: [false, true]) func trafficMovesBetweenConcurrentServers(isClone: Bool) async throws {
+        let old = try BucketProcess(objects)
+        old.record(0..<20)
+        old.upload()
+        let new = try BucketProcess(objects, files: isClone ? old.files() : [:])
+        new.idle(until: 30)
+        old.record(20..<50)
+        new.record(50..<100)
+        old.idle(until: 70)
+        #expect(old.upload() && new.upload())
+        #expect(try await new.read(0..<100) == (100, false))
+        #expect(try await BucketProcess(objects).read(0..<100) == (100, false))
+    }
+
+    @Test func trafficAtTwoServersIsAGap() async throws {
+        try archive(0..<100)
+        try archive(50..<150)
+        let reader = try BucketProcess(objects)
+        #expect(try await reader.read(0..<50) == (50, false))
+        #expect(try await reader.read(50..<100) == (50, true))
+        #expect(try await reader.read(100..<150) == (50, false))
+    }
+
+    @Test func aShortRetentionWaitsUntilAnArchiveIsIdle() throws {
+        try archive(0..<10)
+        let written = objects.keys
+        let process = try BucketProcess(objects, retention: 30 * second)
+        for (time, remaining) in [(Int64(900), written), (920, [])] {
+            setTime(time)
+            for _ in 0..<2 { process.upload() }
+            #expect(objects.keys.intersection(written) == remaining)
+        }
     }
 
     @Test func aRestoredBackupDeletesNothingNewer() async throws {

@@ -93,6 +93,7 @@ final class MemoryBucket: ObjectStore {
         configuration.partBytes = 4096
         configuration.deletionDelay = 0
         configuration.catalogLifetime = 0
+        if retention != nil { configuration.auditInterval = 0 }
         let bucket = HistoryBucket(
             configuration, directory: writer.directory, claim: writer.claim, retention: retention, logger: silentLogger
         ) { self.state.withLock { $0.now } + clockError }
@@ -101,7 +102,7 @@ final class MemoryBucket: ObjectStore {
     }
 }
 
-private let silentLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+let silentLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
 final class BucketProcess {
     let path = "/dev/shm/weir-bucket-\(UInt64.random(in: 0 ... .max))"

@@ -4,6 +4,7 @@ import Bytes
 import DataFiles
 import DatagramBuilding
 import Glibc
+import Labels
 import Logging
 import Queries
 import Synchronization
@@ -123,6 +124,21 @@ private func moved(slots: Int, ports: UInt32, rate: (UInt32, Int) -> Float = noi
             #expect(isNear(row.total.input.peak ?? 0, rates[99], within: 1e-3))
             #expect(isNear(row.total.input.mean ?? 0, rates.reduce(0, +) / 100, within: 1e-3))
             #expect(isNear(row.total.coverage, 1, within: 1e-6))
+        }
+    }
+
+    @Test func groupsInSeveralScansEqualSingleSums() async throws {
+        let coordinator = RecordedHistory.coordinator(moved(slots: 4, ports: 80).two, now: time(slot: 4))
+        let ports: [UInt32] = Array(30..<70)
+        var query = UsageQuery(agents: .all, interval: time(slot: -9_000)..<time(slot: 4))
+        #expect(UsageSumRequest.groupsMax(in: query.interval) < ports.count)
+        query.groups = ports.map { [IPAddress(v4: 1 + $0 / 64 * 64): PortSet([$0])] } + [[:]]
+        let rows = try await coordinator.usage(query).rows
+        #expect(rows.map(\.portCount) == ports.map { _ in 1 } + [0])
+        for (port, row) in zip(ports, rows) {
+            let peak = (0..<4).map { 8 * Double(noise(port, $0)) }.max() ?? 0
+            #expect(isNear(row.total.input.peak ?? 0, peak, within: 1e-3))
+            #expect(row.total.input.utilization == nil, "these ports have no speed")
         }
     }
 

@@ -9,7 +9,8 @@ extension Scenario {
         let time = period(event.start, event.end) + (event.lastEffect > event.end ? "+\(Int(event.delay))" : "")
         guard !event.kind.isOfSwitch else { return "\(event.kind) \(time) \(fabric.switches[event.target].name)" }
         let ends = fabric.cables[event.target].ports.sorted { a, _ in a == event.port }.map(fabric.name(ofPort:))
-        return "\(event.kind) \(time) \(ends.joined(separator: " - "))"
+        let removal = event.removal.isFinite ? ", removed at \(Int(event.removal))" : ""
+        return "\(event.kind) \(time) \(ends.joined(separator: " - "))" + removal
     }
 
     func describe(_ event: CollectorEvent) -> String {

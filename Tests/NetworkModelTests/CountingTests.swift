@@ -83,6 +83,33 @@ private func bounds(_ samples: [Sample]) -> ClosedRange<Double> {
         #expect(bounds(samples) == 100...200)
     }
 
+    /// The shared source has a small and a large share of the port.
+    @Test(arguments: [3, 12]) func aSharedSourceDoesNotHideTheOtherHostsOfItsPort(sharedSamples: Int) {
+        func samples(_ count: Int, agent: UInt32, source: UInt32) -> [Sample] {
+            var sample = Sample(agent: agent, port: 1, source: source, ttl: 64, flow: source, mac: 1)
+            sample.observation.packet.destinationMAC = 2
+            return Array(repeating: sample, count: count)
+        }
+        let shared = samples(100, agent: 1, source: 1) + samples(sharedSamples, agent: 2, source: 1)
+        let others = (2...5).flatMap { samples(3, agent: 2, source: $0) }
+        let rules = CountingRules(inferredFrom: evidence(shared + others), KnownPorts())
+        #expect(rules.verdicts(at: evidence(others)).map(\.verdict.isCounted) == [true])
+        #expect(bounds(shared + others).contains(112))
+    }
+
+    /// The rack's own traffic makes the spine's total smaller than the leaf's.
+    @Test func aConversationShowsTheUnsampledSwitchOfAnMLAG() {
+        let samples = (1...900).map { (flow: UInt32) in
+            var sample =
+                flow <= 600
+                ? Sample(agent: 1, port: 1, source: 1, ttl: 64, flow: flow, mac: 1)
+                : Sample(agent: 2, port: 1, source: 1, ttl: 62, flow: flow, mac: 2)
+            sample.observation.packet.destination = flow <= 450 ? 2 : 3
+            return sample
+        }
+        #expect(bounds(samples).contains(750))
+    }
+
     @Test(arguments: 0..<100 as Range<UInt64>)
     func anyEvidenceGivesTheSameRulesHoweverItIsSplit(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)

@@ -122,6 +122,17 @@ import Testing
         #expect(lines.last == #"hits_a{agent="0.0.0.3",datasource="web",host="leaf \"3\"\\"} 0.42857142857142855"#)
     }
 
+    @Test func aDataSourceMayAppearDuringAScrape() throws {
+        let fabric = Fabric()
+        for agent: UInt32 in 1...2_100 { fabric.gauge(agent, "web", "hits", 1) }
+        let families = MetricFamily.families(of: try ["hits", "misses"].map { try MetricReference($0) }, prefix: "")
+        var cursor = TextCursor(TextQuery(agents: .all, filter: .none, form: .lines(families)), at: Fabric.instant)
+        _ = cursor.next(in: fabric.shards)
+        fabric.gauge(1, "cache", "misses", 2, sequence: 2)
+        let rest = try TextQueries.merged(1) { _ in cursor.next(in: fabric.shards) }
+        #expect(rest.split(separator: "\n").last == #"misses{agent="0.0.0.1",datasource="cache"} 2"#)
+    }
+
     /// A page ends after some number of agents, whether they have anything or not, so that datagrams do not wait.
     @Test func pagesAreBounded() throws {
         let fabric = Fabric()

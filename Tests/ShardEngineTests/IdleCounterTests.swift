@@ -34,8 +34,10 @@ import Testing
             followed.leaps[0, default: [:]][.max] = CounterReading.Discontinuity(before: 0)
             table.update(row: 0, structure: structure, body: body.span.bytes, offsets: [], at: time)
             followed.update(row: 0, structure: structure, body: body.span.bytes, offsets: [], at: time)
-            #expect(table.numbers.map(\.bitPattern) == followed.numbers.map(\.bitPattern), "seed \(seed), poll \(poll)")
-            #expect(table.counterWords == followed.counterWords)
+            #expect(
+                table.numbers(of: 0).map(\.bitPattern) == followed.numbers(of: 0).map(\.bitPattern),
+                "seed \(seed), poll \(poll)")
+            #expect(table.counterWords(of: 0) == followed.counterWords(of: 0))
             #expect(table.leaps[0] ?? [:] == followed.leaps[0]?.filter { $0.key != .max })
         }
     }

@@ -99,12 +99,13 @@ package enum ExportRoutes {
             problems: [400: "invalid agents, metrics or filters"]
         ) { request in
             let agents = try await context.agents(of: request)
-            let query = try understanding {
+            let requested = try understanding {
                 MetricQuery(
                     agents: agents,
                     terms: try MetricTerm.list(request.parameter("metrics"), in: context.names),
                     filter: try context.filter(request))
             }
+            let query = context.countingLAGsOnce(requested, selectedBy: try request.labelSelector())
             context.warnIfUnknown(metrics: query.terms.map(\.reference.metric.name), in: request)
             await context.warnAboutFilters(in: request)
             await context.warnAboutAccuracy(of: query, in: request)

@@ -156,6 +156,7 @@ extension Incident {
         let isSuperseded = status == .resolved && end == nil
         let description = isSuperseded ? ["The severity has changed to \(self.severity.rawValue)"] : details(status)
         let begin = min(start, now)
+        let summary = summary(isSuperseded ? .firing : status)
         return .posted(
             labels: posted, annotations: ["summary": summary, "description": description.joined(separator: "\n")],
             url: url,
@@ -172,7 +173,7 @@ extension Incident {
         let first = leading.key
         var lines = listed.filter({ $0.key != first }).prefix(Incident.linesMax - 1).map(\.condition.summary)
         if count > lines.count + 1 { lines.append("and \(count - lines.count - 1) more") }
-        lines += labelLines
+        lines += effects + labelLines
         guard !topFlows.isEmpty else { return lines }
         let labels = symptoms[0].condition.labels
         let port = [labels["node"] ?? labels["agent"], labels["port"] ?? labels["dataSource"]].compactMap(\.self)
@@ -189,7 +190,7 @@ extension Incident {
         }
         let title = "*[\(status.rawValue.uppercased())] \(rule.name)* (\(severity.rawValue))"
         return .string(
-            (([title, summary] + details(status)).map(escaped) + ["<\(escaped(url))|Open in Weir>"]).joined(
+            (([title, summary(status)] + details(status)).map(escaped) + ["<\(escaped(url))|Open in Weir>"]).joined(
                 separator: "\n"))
     }
 
@@ -198,7 +199,8 @@ extension Incident {
         var event = JSONObject(["routing_key": key, "dedup_key": id, "event_action": action])
         guard status == .firing else { return event }
         let payload = JSONObject([
-            "summary": .string("\(rule.name): \(summary)".shortened(to: 1024)), "severity": .string(severity.rawValue),
+            "summary": .string("\(rule.name): \(summary(status))".shortened(to: 1024)),
+            "severity": .string(severity.rawValue),
             "source": .string(labels["node"] ?? labels["agent"] ?? labels["target"] ?? "weir"),
             "timestamp": .string(Timestamp.text(start)),
             "component": labels["port"].map(JSONValue.string), "class": .string(rule.name),
@@ -215,7 +217,7 @@ extension Incident {
         fields +=
             [("severity", severity.rawValue), ("count", "\(count)")]
             + labels.ordered { $0.key < $1.key }.map { ($0.key, $0.value) }
-        fields.append(("summary", summary.shortened(to: 512)))
+        fields.append(("summary", summary(status).shortened(to: 512)))
         if status == .resolved, let reason { fields.append(("reason", reason)) }
         if status == .firing, !topFlows.isEmpty { fields.append(("topFlows", flowTexts.joined(separator: "; "))) }
         return (fields + [("url", url)]).map { "\($0)=\(AlertMessage.field($1))" }.joined(separator: " ")

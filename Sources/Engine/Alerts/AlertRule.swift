@@ -62,7 +62,7 @@ package struct AlertCondition: Equatable, Sendable {
     package var isSecondary = false
     /// How far apart the polls of one event can be. Within that time, similar conditions join at a common cause.
     package var pollingCycle: Int64 = 0
-    /// Describes the event of which it is a part, and replaces the summary of a group.
+    /// What is known about the cause of the event of which it is a part.
     package var commonCause: String?
     /// Whether its source has not seen it begin, so that an incident knows its severity better.
     package var isSeverityAssumed = false

@@ -1,6 +1,7 @@
 // When the faults of several objects are one incident: those of one kind that begin within a polling cycle at one
 // switch or rack, which polls reveal port by port; the members of a LAG; and the ports that the same traffic fills.
 
+internal import Bytes
 internal import Definitions
 
 extension Incident {
@@ -10,6 +11,19 @@ extension Incident {
     private static let lagTime: Int64 = 600_000_000_000
     /// A transfer fills its path at once, but load balancing then moves it.
     private static let overloadCycles: Int64 = 4
+    private static let namesMax = 3
+
+    /// It names only its own switches: a mute can divide one event between two incidents.
+    var summaryOfSilentSwitches: String {
+        let members = listed.filter { $0.rule == rule && !$0.condition.isSecondary }
+        let stillSilent = members.filter(\.isActiveCause)
+        let locations = (stillSilent.isEmpty ? members : stillSilent).map(\.condition.location)
+        let names = Set(locations.compactMap { $0.node ?? $0.agent }).ordered().prefix(Incident.namesMax)
+        var text = "\(groupSize) switches have stopped sending sFlow together: \(names.joined(separator: ", "))"
+        if groupSize > names.count { text += " and \(groupSize - names.count) more" }
+        if let cause = leading.condition.commonCause { text += ". \(cause)" }
+        return [.rack, .pod].contains(object.kind) ? "In \(object.kind.rawValue) \(object.name), \(text)" : text
+    }
 
     /// Whether a condition is a further member of its failing LAG, or a further port of its overload.
     func sharesBundle(with condition: AlertCondition, of key: AlertRule.Key, at now: Int64) -> Bool {

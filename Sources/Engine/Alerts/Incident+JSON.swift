@@ -11,7 +11,8 @@ extension Incident {
             JSONValue.object(
                 JSONObject([
                     "kind": .string(symptom.rule.kind), "severity": .string(symptom.condition.severity.rawValue),
-                    "summary": .string(symptom.condition.summary), "state": .string(symptom.state.rawValue),
+                    "summary": .string(end == nil ? symptom.summary : symptom.condition.summary.inPastTense),
+                    "state": .string(symptom.state.rawValue),
                     "start": symptom.condition.since.map(JSONValue.milliseconds),
                     "location": symptom.condition.location.json,
                     "peer": symptom.condition.peer?.json, "secondary": .bool(symptom.condition.isSecondary),
@@ -89,8 +90,9 @@ extension Incident {
     /// A message in the format `json`, and an element of `/alerts/json`.
     package func alertJSON(_ status: AlertStatus) -> JSONValue {
         let conditions = listed.map(\.condition).map { condition in
-            JSONObject([
-                "summary": .string(condition.summary), "labels": .object(JSONObject(condition.labels)),
+            let summary = status == .resolved ? condition.summary.inPastTense : condition.summary
+            return JSONObject([
+                "summary": .string(summary), "labels": .object(JSONObject(condition.labels)),
                 "value": .finite(condition.value),
             ])
         }
@@ -98,9 +100,12 @@ extension Incident {
             JSONObject([
                 "status": .string(status.rawValue), "id": .string(id), "source": .string(rule.source.rawValue),
                 "name": .string(rule.name),
-                "severity": .string(severity.rawValue), "summary": .string(summary), "start": .milliseconds(start),
+                "severity": .string(severity.rawValue), "summary": .string(summary(status)),
+                "start": .milliseconds(start),
                 "end": status == .resolved ? end.map(JSONValue.milliseconds) : nil,
                 "reason": status == .resolved ? reason.map(JSONValue.string) : nil,
+                "cause": cause.map(JSONValue.string),
+                "effects": status == .firing && !effects.isEmpty ? .array(effects.map(JSONValue.string)) : nil,
                 "labels": .object(JSONObject(labels)),
                 "count": .number(Double(count)), "conditions": .array(conditions.map(JSONValue.object)),
                 "topFlows": topFlowsJSON,

@@ -36,6 +36,9 @@ extension Incident {
         let isSecondary = symptom.condition.isSecondary
         let former = symptoms.lastIndex { $0.key == symptom.key && $0.condition.isSecondary == isSecondary }
         if let former, isSecondary || symptoms.count >= Incident.symptomsListedMax / 2 {
+            // The previous occurrence remains, because a new leader derives the pause from it.
+            let older = symptoms[..<former].dropFirst().lastIndex { $0.key == symptom.key && !$0.condition.isSecondary }
+            if let older, !isSecondary { symptoms[older] = symptoms[former] }
             symptoms[former] = symptom
         } else {
             symptoms.append(symptom)
@@ -62,12 +65,15 @@ extension AlertCondition {
         }
         peer = current.peer ?? peer
         lags = current.lags
+        pollingCycle = current.pollingCycle
         if !current.bundles.isEmpty { bundles = current.bundles }
         areas = current.areas
         suspectedSubjects = current.suspectedSubjects
         isDormant = current.isDormant
         if labels.count < current.labels.count { labels = current.labels }
-        guard !current.summary.isEmpty else { return }
+        // An outage still has both ends while the topology lacks its link.
+        let hasLostPeer = peer != nil && current.peer == nil && labels["direction"] == nil
+        guard !current.summary.isEmpty, !hasLostPeer else { return }
         summary = current.summary
         value = current.value
     }

@@ -24,6 +24,7 @@ package struct Symptom: Equatable, Sendable {
     var hold: Range<Int64>?
 
     package var key: Key { Key(rule: rule, hash: condition.hash) }
+    var summary: String { state == .resolved ? condition.summary.inPastTense : condition.summary }
     /// Whether it keeps its incident open.
     var isActiveCause: Bool { state != .resolved && !condition.isSecondary }
     /// Whether its object belongs to the incident.
@@ -128,6 +129,8 @@ package struct Incident: Equatable, Sendable {
     var groupObjects: [IncidentObject] = []
     /// The ID of the incident that probably causes it.
     var cause: String?
+    /// The summaries of the open incidents that it probably causes. They are not stored.
+    var effects: [String] = []
     /// When a cause was last observed, to the day; or when the incident was resolved, which can be long after its end.
     var lastConfirmed: Int64
     /// Since when its causes are less severe than the incident.
@@ -163,12 +166,14 @@ package struct Incident: Equatable, Sendable {
         return worst.first(where: \.rule.isOutage) ?? worst.first ?? symptoms[0]
     }
 
-    package var summary: String {
+    package var summary: String { summary(end != nil || phase == .recovering ? .resolved : .firing) }
+
+    func summary(_ status: AlertStatus) -> String { status == .resolved ? faultSummary.inPastTense : faultSummary }
+
+    private var faultSummary: String {
         let first = leading.condition.summary.isEmpty ? rule.name : leading.condition.summary
         guard groupSize > 1 else { return first }
-        if let cause = leading.condition.commonCause {
-            return [.rack, .pod].contains(object.kind) ? "In \(object.kind.rawValue) \(object.name), \(cause)" : cause
-        }
+        if rule.kind == Incident.silenceKind { return summaryOfSilentSwitches }
         // The names of a threshold's switches are looked up later.
         let device = labels["node"] ?? labels["agent"] ?? labels["target"]
         let phrase = rule.source == .problem ? object.phrase : device.map { "on \($0)" }

@@ -75,7 +75,7 @@ extension Incident {
         }
     }
 
-    /// Its destinations have its resolution, so they are notified again, under the same ID.
+    /// Its destinations have its resolution, so they are notified again under the same ID, unless `isRepetition`.
     mutating func reopen(with condition: AlertCondition, at now: Int64) {
         handle(.recurred)
         reopened = condition.since.flatMap { $0 > end ?? start ? $0 : nil } ?? now

@@ -16,6 +16,8 @@ package struct IncidentTracker: Sendable {
     /// What mutes and destinations select by, and the selector of each destination.
     package var labels = LabelTable()
     package var selectors: [String: LabelSelector] = [:]
+    /// The destinations that get an effect as an update of its cause, because they do not route by its labels.
+    package var mergingDestinations: Set<String> = []
     var archive = IncidentArchive()
     /// The IDs of the incidents whose stored records are outdated.
     var changed: Set<String> = []
@@ -28,6 +30,8 @@ package struct IncidentTracker: Sendable {
     package static let openMax = 500, conditionsMax = 5000
     /// For all thresholds together, and each urgency class.
     static let openThresholdsMax = 5000
+    /// A message lists so many effects. Further ones have their own alerts.
+    private static let effectsMax = 5
     /// A rate near a limit must not cause a message at every poll.
     private static let severityHold: Int64 = 300_000_000_000
     private static let hour: Int64 = 3_600_000_000_000, unknownMax = 30 * 24 * hour
@@ -71,13 +75,17 @@ package struct IncidentTracker: Sendable {
             .filter { !index.owned.contains(Symptom.Key(rule: rule.key, hash: $0.hash)) }
             place(unowned, of: rule, &index, mutes, at: now)
         }
-        for position in active.indices where active[position].end == nil {
+        let open = active.indices.filter { active[$0].end == nil }
+        for position in open {
             updateSeverity(position, at: now)
-            updateCause(position, index)
             if active[position].publishNews(at: now) { changed.insert(active[position].id) }
-            if active[position].state == .failing {
-                addRecipients(position, byKey[active[position].rule]?.destinations ?? [:])
-            }
+            active[position].effects = []
+        }
+        // The recipients of an effect depend on those of its cause.
+        for position in open.filter({ !active[$0].hasSuspect }) + open.filter({ active[$0].hasSuspect }) {
+            let cause = updateCause(position, index)
+            guard active[position].state == .failing else { continue }
+            addRecipients(position, byKey[active[position].rule]?.destinations ?? [:], cause: cause, at: now)
         }
         let opened = active[firstNew...].map(\.id)
         archiveFinished()
@@ -187,17 +195,35 @@ package struct IncidentTracker: Sendable {
         changed.insert(active[position].id)
     }
 
-    private mutating func updateCause(_ position: Int, _ index: OpenIndex) {
-        guard active[position].phase == .failing, active[position].groupSize == 1 else { return }
+    /// - Returns: the position of its cause, if that is open and lists it.
+    private mutating func updateCause(_ position: Int, _ index: OpenIndex) -> Int? {
+        guard active[position].phase == .failing, active[position].groupSize == 1 else { return nil }
         let subjects = active[position].symptoms[0].condition.suspectedSubjects
-        let suspects = subjects.flatMap { index.incidentsOfSubject[$0] ?? [] }.map { active[$0] }
-        let current = suspects.first { $0.severity > .info && !$0.isMuted }?.id
+        let suspects = subjects.flatMap { index.incidentsOfSubject[$0] ?? [] }
+        let current = suspects.first { active[$0].severity > .info && !active[$0].isMuted }
         // A job takes longer to show its recovery than the network does.
-        let cause =
-            subjects.isEmpty ? nil : current ?? active[position].cause.flatMap { archive.contains($0) ? $0 : nil }
-        guard cause != active[position].cause else { return }
-        active[position].cause = cause
-        changed.insert(active[position].id)
+        let former = active[position].cause.flatMap { !subjects.isEmpty && archive.contains($0) ? $0 : nil }
+        let cause = current.map { active[$0].id } ?? former
+        let listing = current.flatMap {
+            !active[position].isMuted && active[$0].effects.count < IncidentTracker.effectsMax ? $0 : nil
+        }
+        if cause != active[position].cause {
+            active[position].cause = cause
+            changed.insert(active[position].id)
+            if let listing { announceEffect(active[position], of: listing) }
+        }
+        if let listing { active[listing].effects.append(active[position].summary) }
+        return listing
+    }
+
+    private mutating func announceEffect(_ effect: Incident, of cause: Int) {
+        let covered = mergingDestinations.filter {
+            effect.recipients[$0] == nil && active[cause].covers(effect, at: $0)
+        }
+        guard !covered.isEmpty else { return }
+        active[cause].revision += 1
+        for name in covered { active[cause].recipients[name]?.isOutdated = true }
+        changed.insert(active[cause].id)
     }
 
     private mutating func updateMute(_ position: Int, _ mutes: Mutes) {
@@ -233,11 +259,17 @@ package struct IncidentTracker: Sendable {
     }
 
     /// Also covers destinations that were added since, or whose severity the incident has reached since.
-    private mutating func addRecipients(_ position: Int, _ destinations: [String: AlertSeverity]) {
+    private mutating func addRecipients(
+        _ position: Int, _ destinations: [String: AlertSeverity], cause: Int?, at now: Int64
+    ) {
         guard !active[position].isMuted else { return }
         for (name, lowest) in destinations
         where active[position].severity >= lowest && active[position].recipients[name] == nil {
             if let selector = selectors[name], !active[position].matches(selector, in: labels) { continue }
+            if active[position].isRepetition(for: name, at: now) { continue }
+            if let cause, mergingDestinations.contains(name), active[cause].covers(active[position], at: name) {
+                continue
+            }
             active[position].recipients[name] = Incident.Recipient()
             changed.insert(active[position].id)
         }

@@ -97,7 +97,7 @@ package struct FabricProblem: Hashable, Sendable {
     /// Whether another problem explains it. `subjects` are then that problem's. It is also set while a cause may yet
     /// show.
     package var isSymptom = false
-    /// Describes the event, if several problems have begun together.
+    /// What is known about the cause, if several problems have begun together.
     package internal(set) var commonCause: String?
     /// Whether its impact is unknown, because it began before this process looked.
     package internal(set) var isSeverityAssumed = false
@@ -147,6 +147,14 @@ package struct FabricProblem: Hashable, Sendable {
         var problem = self
         problem.severity = .info
         problem.summary += "; \(reason)"
+        return problem
+    }
+
+    /// The problem while it waits for further evidence. It neither opens nor joins an incident.
+    func postponed(_ reason: String) -> FabricProblem {
+        var problem = harmless(reason)
+        problem.isSymptom = true
+        problem.subjects = []
         return problem
     }
 

@@ -40,7 +40,7 @@ private struct DeviceChecks: Sendable {
     var hasRDMA = false
     var revision = 0
     var portsDown: [UInt32] = []
-    var shares: UnlinkedShares = (0, 0)
+    var shares: UnlinkedShares = (0, 0, 0)
     var groups: [LoadSharingGroup.Rank] = []
     var imbalances: [FabricProblem] = []
     var windows = LinkWindows()

@@ -90,6 +90,15 @@ package struct DeviceLabels: Equatable, Sendable {
         }
         return distinct
     }
+
+    /// The same, but with the members, which also have the metrics that a LAG lacks.
+    package func withoutLAGsOfMembers(_ ports: PortSet) -> PortSet {
+        var distinct = ports
+        for (lag, members) in lags where members.contains(where: { $0 != lag && ports.contains($0) }) {
+            distinct.set(lag...lag, isMember: false)
+        }
+        return distinct
+    }
 }
 
 extension DeviceLabels: WireCodable {

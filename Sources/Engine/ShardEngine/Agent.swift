@@ -56,6 +56,8 @@ package final class Agent {
     /// Network adaptors of the machine and its guests.
     var adapters = HostAdapters()
     var fabric = FabricObservations()
+    /// Not part of snapshots.
+    var cachedProfile: CachedProfile?
 
     init(address: IPAddress, arrival: Int64) {
         self.address = address

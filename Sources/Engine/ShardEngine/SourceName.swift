@@ -5,7 +5,8 @@ package import SFlow
 /// A numbered data source, or the text by which custom metrics name theirs. Numbered ones sort first.
 package enum SourceName: Hashable, Comparable, Sendable, CustomStringConvertible {
     case numbered(DataSource)
-    case named(String)
+    /// Indirect, because it is rare and would enlarge the name of every port.
+    indirect case named(String)
 
     /// Data source `0`, which stands for the agent as a whole.
     package static let wholeAgent = SourceName.numbered(DataSource(classNumber: 0, index: 0))

@@ -153,6 +153,10 @@ package actor AlertService: PersistentService {
         let now = alertTime(on: clock)
         follow(set.notifications.dictionary)
         followDeletions(in: set)
+        let merging = set.notifications.dictionary.filter {
+            [.slack, .teams, .email, .pagerduty].contains($0.value.format)
+        }
+        tracker.mergingDestinations = Set(merging.keys)
         // A store that fails or hangs must not hold back notifications.
         unstored = []
         dispatch()

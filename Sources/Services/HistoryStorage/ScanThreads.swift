@@ -48,6 +48,8 @@ package final class ScanThreads: Sendable {
         needsMemory: Bool,
         _ body: @escaping @Sendable (_ isCancelled: @escaping @Sendable () -> Bool) throws -> Response
     ) async throws -> Response {
+        // A replay waits for its step anyway, and a thread costs more than a small request.
+        if !needsMemory, ReservedExecutor.ofStep != nil { return try body { false } }
         let admitted = try state.withLock { state in
             guard state.count < ScanThreads.countMax, !(needsMemory && state.isSuspended) else {
                 throw HistoryError.busy

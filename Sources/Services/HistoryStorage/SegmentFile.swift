@@ -57,10 +57,13 @@ struct SegmentFile {
 extension Segment {
     /// Whether all entries have the right checksums.
     func isIntact(of layer: Int, in files: any SegmentSource) -> Bool {
-        forEachBatch(of: layer, in: files) { file, batch, _ in
+        var isIntact = true
+        func fail(_: any Error) { isIntact = false }
+        _ = forEachBatch(of: layer, in: files, onError: fail) { file, batch, _ in
             for frame in try file.frames(of: batch) { _ = try file.contents(of: frame, in: batch) }
             return true
-        }.isEmpty
+        }
+        return isIntact
     }
 
     /// Calls `body` with each batch of entries.

@@ -4,12 +4,12 @@ internal import DataFiles
 internal import Synchronization
 
 final class SegmentFiles: SegmentSource {
-    private let damage: DamageLog?
+    private let damage: DirectoryDamage?
     private let directory: DataDirectory
     /// The files that the next index has replaced.
     private let successor = Mutex<(files: SegmentFiles, replaced: [String: Descriptor])?>(nil)
 
-    init(_ directory: DataDirectory, damage: DamageLog? = nil) {
+    init(_ directory: DataDirectory, damage: DirectoryDamage? = nil) {
         self.directory = directory
         self.damage = damage
     }
@@ -19,10 +19,7 @@ final class SegmentFiles: SegmentSource {
         return SegmentBytes(count: try file.identity.sizeBytes) { try file.read($0, at: $1) }
     }
 
-    func note(_ error: any Error, reading name: String) {
-        let cause = (error as? SystemError).map { StoreError(cannot: "read it", $0) as any Error } ?? error
-        damage?.note(cause, reading: "\(directory.path)/\(name)")
-    }
+    func note(_ error: any Error, reading name: String) { damage?.note(error, reading: name) }
 
     private func open(_ name: String) throws(SystemError) -> Descriptor {
         do { return try directory.open(name) } catch {

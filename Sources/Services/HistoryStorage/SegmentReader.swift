@@ -7,13 +7,16 @@ struct SegmentReader: DiskSnapshot {
     let files: any SegmentSource
     let index: SegmentIndex
     let bytesMax: Int
-    let error: String?
+    var writeError: String?
+    /// nil for an archive.
+    var damage: DirectoryDamage?
 
     /// Decompressing makes a byte of originals this many times as expensive as one in memory, and finding a batch costs
     /// as much as these bytes.
     private static let byteCost = 4.0, batchCost = 8_192.0
 
     var bytes: Int { index.fileBytes }
+    var error: String? { writeError ?? damage?.error(in: index) }
 
     func extents(of layer: Int) -> [Extent] { index.segments[layer].map(\.extent).filter { $0.bytes > 0 } }
 

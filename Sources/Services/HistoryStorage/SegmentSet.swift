@@ -1,6 +1,7 @@
 // The segments of a directory while they are written: appends to them, and removes them within the size limit and the
 // retention period. Nothing is final until `commit` has written the index.
 
+internal import Clocks
 internal import DataFiles
 internal import History
 internal import Logging
@@ -14,6 +15,7 @@ struct SegmentSet {
 
     let directory: DataDirectory
     let bytesMax: Int, segmentBytes: Int
+    let damage: DirectoryDamage
     var index: SegmentIndex
     private var files: SegmentFiles
     private let logger: Logger
@@ -23,40 +25,57 @@ struct SegmentSet {
     /// Segments that have left the index. Those that others replace stay until the index on disk lists these.
     private var evicted: [Int] = [], replaced: [Int] = []
     private var hasReportedLowSpace = false
+    private var lastAudit = monotonicNow
 
     /// Limits for the number of segments, which the index lists, and for the batches of one, which a scan walks
     /// through.
     static let segmentsMax = 16_384, batchesMax = 4_096
     static let batchesPerWriteMax = 16
+    private static let auditInterval: Int64 = 30_000_000_000
 
     /// Throws if the directory cannot be used at all.
     init(path: String, bytesMax: Int, logger: Logger) throws {
         (self.bytesMax, self.logger) = (bytesMax, logger)
         directory = try DataDirectory(path: path)
-        files = SegmentFiles(directory, damage: DamageLog(logger))
+        damage = DirectoryDamage(path: directory.path, logger: logger)
+        files = SegmentFiles(directory, damage: damage)
         index = try SegmentIndex.recover(directory, logger: logger)
         budget = DiskBudget(directory, bytes: index.fileBytes)
         segmentBytes = min(max(min(bytesMax, budget.totalBytes) / 256, 16 << 10), 64 << 20)
+        audit()
+    }
+
+    /// Finds deleted segments before a query needs them.
+    private mutating func audit() {
+        lastAudit = monotonicNow
+        damage.prune(to: index)
+        let present = Set(fileNames(in: directory.path))
+        for segment in index.segments.joined() where !present.contains(segment.name) {
+            // The listing is empty if it fails.
+            do { _ = try directory.open(segment.name) } catch { damage.note(error, reading: segment.name) }
+        }
     }
 
     /// The size to which the disk lets the history grow now.
     var diskLimit: Int { budget.limit(at: index.fileBytes, fileCount: index.segments.joined().count) }
 
     func reader(error: String?) -> SegmentReader {
-        SegmentReader(files: files, index: index, bytesMax: bytesMax, error: error)
+        SegmentReader(files: files, index: index, bytesMax: bytesMax, writeError: error, damage: damage)
     }
 
     // MARK: Writing
 
     /// Lets writing continue if the directory or its files were deleted. They stay in the index, so queries report
-    /// them as gaps, and a bucket retains its replicas of them.
+    /// them as gaps until they are restored from a bucket.
     /// - Returns: whether anything was deleted.
     mutating func recoverFromDeletion() throws(StoreError) -> Bool {
         let deleted = open.filter { $0.value.file.isDeleted }.keys
         for stream in deleted { close(stream) }
-        guard try directory.recreateIfDeleted() || !deleted.isEmpty else { return false }
+        let wasDeleted = try directory.recreateIfDeleted() || !deleted.isEmpty
+        if wasDeleted || monotonicNow - lastAudit > SegmentSet.auditInterval { audit() }
+        guard wasDeleted else { return false }
         logger.error(
-            "Files of the history were deleted; recording continues, and queries report their times as a gap",
+            "Files of the history were deleted or replaced; recording continues in new files",
             metadata: ["directory": "\(directory.path)"])
         return true
     }

@@ -56,6 +56,11 @@ final class SegmentWriter {
 
     /// - Parameter expiry: a time of the clock, to delete what the store has expired by then.
     func flush(isLast: Bool = false, expiry: Int64? = nil) {
+        let damage = segments.damage
+        damage.writing.withLock { _ in flushExclusively(isLast: isLast, expiry: expiry) }
+    }
+
+    private func flushExclusively(isLast: Bool, expiry: Int64?) {
         // Enough entries for a good chunk are not encoded twice.
         let enough = min(store.stagingBytes / 2, 2 << 20)
         store.compact { isLast || expiry != nil || $0.reduce(0) { $0 + $1.unjournaled.range.count } >= enough }

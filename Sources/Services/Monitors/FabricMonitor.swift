@@ -267,11 +267,13 @@ package actor FabricMonitor: PersistentService {
     }
 
     private func readDropReasons() async {
-        // Without this evidence, the counters alone decide.
         let drops = ReportedDrops(history: queries.history, report: report)
-        let filtering = try? await drops.filteringPorts()
+        let completeness = Completeness()
+        let filtering = try? await Completeness.$current.withValue(completeness) { try await drops.filteringPorts() }
+        let isComplete = filtering != nil && completeness.share?.isComplete != false
+        let examined = isComplete ? drops.report.portsWithSustainedInputDiscards : nil
         let latest = try? await drops.latestDrops()
-        tracker.note(filtering: filtering ?? [], latestDrops: latest ?? [:])
+        tracker.note(filtering: filtering ?? [], examined: examined, latestDrops: latest ?? [:])
     }
 
     // MARK: Coverage

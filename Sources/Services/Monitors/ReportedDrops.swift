@@ -57,7 +57,14 @@ struct ReportedDrops {
             interval: max(0, report.time - Self.window)..<report.time + 1)
         query.mode = .ports
         query.count = HistoryFlowsQuery.countMax
-        return try await history.flows(query).flows.compactMap { flow in
+        let flows: [HistoryFlow]
+        do {
+            flows = try await history.flows(query).flows
+        } catch HistoryError.disabled {
+            // The counters alone decide.
+            return []
+        }
+        return flows.compactMap { flow in
             let fields = flow.key.split(separator: ",")
             guard fields.count == 2, let ifIndex = UInt32(fields[0]), let agent = flow.place?.agent else { return nil }
             return (SwitchPort(agent, ifIndex), fields[1], flow)

@@ -89,7 +89,7 @@ package final class LocalHistoryHost: HistoryHost {
                         guard let agent = shards[index].agents[address], agent.statistics.datagrams >= datagramsMin
                         else { continue }
                         let view = AgentView(agent, at: Instant(nanoseconds: agent.lastArrival), of: shards[index])
-                        store.update(AgentProfile(view), of: address, since: agent.namesSince)
+                        store.update(view.profile, of: address, since: agent.namesSince)
                     }
                 }
             }

@@ -54,7 +54,7 @@ package struct MachineJudgement: Sendable {
             case .elsewhere: return .hint(what, advice: "Run `weir doctor` on the host that the agents send to.")
             }
         }
-        let foreign = Set(found.compactMap(\.owner)).filter { $0 != "weir" && !MachineJudgement.containerProxies.contains($0) }.sorted()
+        let foreign = Set(found.filter { !$0.isOwnedByWeir }.compactMap(\.owner)).filter { !MachineJudgement.containerProxies.contains($0) }.sorted()
         guard receiving == .expected, !foreign.isEmpty else { return nil }
         return .fault(
             "UDP port \(sflowPort) is in use by \(listed(foreign.map(harmless))).",
@@ -110,7 +110,7 @@ package struct MachineJudgement: Sendable {
     /// No program listens on a NodePort. If an agent's datagrams are not translated, they have been tracked since a time
     /// without a pod, and each datagram renews that entry.
     private var blackHoles: [Finding] {
-        let lost = relevant.filter { $0.port == nodePort && !$0.isTranslated && !sockets(nodePort).contains { $0.owner == "weir" } }
+        let lost = relevant.filter { $0.port == nodePort && !$0.isTranslated && !sockets(nodePort).contains(where: \.isOwnedByWeir) }
         guard !lost.isEmpty else { return [] }
         return [
             .fault(

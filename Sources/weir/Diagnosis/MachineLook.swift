@@ -11,6 +11,9 @@ package struct MachineLook: Sendable {
         package var inode: UInt64
         /// Name of the process that owns it; nil if not accessible.
         package var owner: String?
+
+        /// The name of the executable may have a suffix, such as its version.
+        var isOwnedByWeir: Bool { owner?.prefix(while: \.isLetter) == "weir" }
     }
 
     /// A UDP "connection" that the kernel tracks, from /proc/net/nf_conntrack.

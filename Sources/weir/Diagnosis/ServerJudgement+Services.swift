@@ -21,8 +21,8 @@ extension ServerJudgement {
         if let error = message(history?["diskError"]) {
             findings.append(
                 .fault(
-                    "The history is not being persisted: \(error).",
-                    advice: "Free or repair the disk before a restart, which loses what is only in memory."))
+                    "The history's disk is failing: \(error).",
+                    advice: "Free or repair the disk before a restart, which loses what could not be written."))
         }
         if let error = message(history?["bucketError"]) {
             findings.append(

@@ -8,6 +8,7 @@ from weirtest import CAPTURES, HAS_CAPTURES, check, equal, framed, opaque, servi
 from weirtest.inputs import input_file
 from weirtest.switches import Network, frame, problems, replayed
 
+from .support import hooks, put
 from .test_causes import notifying
 from .test_masking import cut, fabric, pages
 
@@ -58,6 +59,42 @@ def test_switches_without_power(directory, labels, place):
         [page] = last_updates(messages)
     check("names the event", page["summary"].startswith(f"{place}40 switches have stopped"), page["summary"])
     check("with few updates", len(messages) <= 5, len(messages))
+
+
+def test_outage_across_a_mute(directory):
+    network = Network()
+    for name in ["ams1", "ams2", "fra1", "fra2", "fra3", "lon1", "lon2", "lon3"]:
+        for seconds in range(0, 300 if name.startswith("lon") else 100, 20):
+            network.describe(seconds, name)
+            network.poll(seconds, name, 1)
+    mutes = {"mutes": {"work": {"switches": ["ams*"]}}}
+    with notifying(network.write(directory / "sites.pcap"), directory, mutes) as (server, _):
+        found = {one["muted"]: one["summary"] for one in server.json("/incidents/json")["incidents"]}
+    event = "switches have stopped sending sFlow together:"
+    equal("each names its own", found, {True: f"2 {event} ams1, ams2", False: f"3 {event} fra1, fra2, fra3"})
+
+
+def test_bursts_that_return_after_the_resolution(directory):
+    network, errors = Network(), 0
+    for seconds in range(0, 1500, 20):
+        errors += 10_000 if seconds % 400 == 100 else 0
+        network.poll(seconds, "a", 1, received=1000 * seconds, errors=errors)
+    with notifying(network.write(directory / "bursts.pcap"), directory, {}) as (server, messages):
+        [incident] = server.json("/incidents/json")["incidents"]
+    equal("all are recorded", incident["count"], 4)
+    sent = [(one["status"], one["summary"].split()[2]) for one in messages]
+    equal("one page", sent, [("firing", "has"), ("resolved", "had")])
+
+
+def test_line_rate_of_rdma_is_no_page(directory):
+    network = Network()
+    roce = frame(1, 2)[:36] + struct.pack(">3H", 4791, 980, 0) + b"\x07\x00\xff\xff" + bytes(8)
+    for switch, packet in [("gpu", roce), ("other", frame(3, 4))]:
+        network.receive(switch, 1, packet)
+        for seconds in range(0, 140, 20):
+            network.poll(seconds, switch, 1, sent=12_400_000 * seconds)
+    with notifying(network.write(directory / "rdma.pcap"), directory, {}) as (_, messages):
+        equal("pages", [one["labels"]["agent"] for one in messages], [network.agent("other")])
 
 
 @pytest.mark.parametrize("packets_per_second, severity", [(1, "warning"), (10_000, "critical")])
@@ -182,3 +219,8 @@ def test_gpu_demo_opens_with_its_fault():
             return [[symptom["kind"] for symptom in one["symptoms"]] for one in found]
 
         wait_equal("the slow job is a symptom", symptoms, [["errors", "job_slowed"]])
+        with hooks() as hook:
+            put(server, "/notification/slack/json", url=hook.url("slack"), format="slack", problems="warning")
+            text = hook.wait("slack", 1)[0]["text"]
+            check("the alert names the job", "errors*" in text and "per step instead of" in text, text)
+            equal("it is the only one", [one["name"] for one in server.json("/alerts/json")["alerts"]], ["errors"])

@@ -285,6 +285,9 @@ def test_pfc_origin(is_reversed, directory):
         ]
         check("the storm has spread", len(origins) >= 3, origins)
         equal("one origin", set(origins), {(planted["node"], planted["port"], "neighbor")})
+        [job] = [problem for problem in problems(server) if "job" in problem]
+        equal("one suspect", len(job["suspects"]), 1)
+        check("with its host's name", job["summary"].endswith(f", at {planted['host']}"), (job["summary"], planted))
 
 
 def test_cluster(directory):

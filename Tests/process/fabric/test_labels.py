@@ -4,10 +4,11 @@ import csv
 import json
 import re
 import struct
+import subprocess
 
 import pytest
 from alerts.test_causes import notifying
-from weirtest import CAPTURE_START, check, equal, framed, serving, wait_equal
+from weirtest import CAPTURE_START, check, equal, framed, serving, wait_equal, weir
 from weirtest.captures import replay
 from weirtest.clusters import Node, clustered
 from weirtest.releases import each_of, releases_since
@@ -99,7 +100,8 @@ def check_queries(server):
 
 def test_selectors_and_keys(directory):
     busy = {"busy": {"metric": "ifinoctets", "value": 1, "filter": {"label.tenant": ["red"]}}}
-    options = define(directory, labels=RULES, flows=FLOWS, thresholds=busy)
+    logged = {"log": {"keys": "ipsource", "value": "frames", "log": True, "activeTimeout": 10}}
+    options = define(directory, labels=RULES, flows=FLOWS | logged, thresholds=busy)
     with replayed(two_sites(directory), *options, "--http-hostname", "127.0.0.1") as server:
         check_queries(server)
         devices = [device["labels"] for device in server.json("/labels/ALL/json").values()]
@@ -111,6 +113,7 @@ def test_selectors_and_keys(directory):
         equal("live keys", [flow["key"] for flow in live], ["fra,red"])
         equal("a threshold", ports(server.json("/events/json")), ["1/1", "5/1"])
         equal("its events", ports(server.json("/events/json?label.site=fra")), ["5/1"])
+        equal("flow records", set(ports(server.json("/flows/json?label.tenant=red"))), {"1/1", "5/1"})
         equal("links", len(server.json("/fabric/links/json?label.site=ams")), 2)
         equal("agents", list(server.json("/agents/json?label.tier=superspine")), [AGENTS["core"]])
         info = server.get("/prometheus/labels/ams-leaf/txt?label.tenant=red").text
@@ -120,6 +123,17 @@ def test_selectors_and_keys(directory):
         equal("a capture of ports", server.ask("/history/capture/ALL/pcapng?label.tenant=red").status, 400)
         equal("an invalid name", server.ask("/agents/json?label.a-b=1").status, 400)
         check_no_route_ignores_the_selector(server)
+
+
+def test_unsampled_links_do_not_merge_pods(directory):
+    """In the first minute, many links of the spines have traffic but no sample."""
+    options = ["--pods", "2", "--duration", "30", "--polling", "5"]
+    subprocess.run([weir(), "simulate", "--write", directory / "a.pcap", *options], check=True, capture_output=True)
+    with replayed(directory / "a.pcap") as server:
+        put(server, "/label/json", RULES)
+        leaves = server.json("/labels/ALL/json?label.tier=leaf").values()
+        equal("no other switch is a leaf", [one["name"] for one in leaves if "leaf" not in one["name"]], [])
+        equal("the pods", {one["labels"]["pod"] for one in leaves}, {"pod1", "pod2"})
 
 
 def check_no_route_ignores_the_selector(server):
@@ -151,6 +165,8 @@ def test_rules_and_a_restart(directory):
         server.ask("/label/other/json", "DELETE")
         equal("silent switches have their labels", packets(server, query + "&label.pod=ams", "sum"), {"red": 200})
         equal("also by name", list(server.json("/labels/ams-leaf/json")), [AGENTS["ams-leaf"]])
+        equal("their ports are unknown", server.json("/label/servers/json")["state"].get("unknownSwitches"), 2)
+        check("also to a new rule", "no known port" in put(server, "/label/new/json", rule | {"labels": {"a": "b"}}))
         server.ask("/label/servers/json", "DELETE")
         equal("until the rule is deleted", packets(server, query, "sum"), {})
 
@@ -163,7 +179,10 @@ def test_usage_by_label(directory):
         for port, busy_slots in enumerate([slot // 2, (slot + 1) // 2, slot, 2 * slot], 1):
             net.poll(start + 300 * slot, "edge", port, *[member] * (port < 3), received=300_000 * busy_slots)
     rules = {name: {"ports": [port], "labels": {"provider": name}} for name, port in [("a", "swp3"), ("b", "4")]}
-    with replayed(net.write(directory / "usage.pcap"), *define(directory, labels=rules)) as server:
+    total = {"metric": "ifinoctets", "aggMode": "sum", "filter": {"label.provider": ["a"]}}
+    thresholds = {"below": total | {"value": 0.9e6}, "above": total | {"value": 1.1e6}}
+    options = define(directory, labels=rules, thresholds=thresholds)
+    with replayed(net.write(directory / "usage.pcap"), *options) as server:
         text = server.get("/history/usage/ALL/csv?from=-30m&groupBy=label.provider").text
         rows = [(row["provider"], row["ports"], float(row["in.p95"])) for row in csv.DictReader(text.splitlines())]
         equal("a LAG counts once", rows, [("b", "1", pytest.approx(16e6)), ("a", "1", pytest.approx(8e6))])
@@ -171,7 +190,16 @@ def test_usage_by_label(directory):
         equal("one provider", row["in"]["p95"], pytest.approx(8e6))
         [row] = server.json("/history/usage/ALL/json?from=-30m&groupBy=label.provider&ifindex=1&ifindex=2&n=1")["rows"]
         equal("the sum precedes the percentile", (row["ports"], row["in"]["p95"]), pytest.approx((2, 8e6)))
-        for query in ["groupBy=provider", "groupBy=label.provider&n=-1", "groupBy=label.provider&sort=utilization"]:
+        [row] = server.json("/history/usage/ALL/json?from=-30m&groupBy=label.provider&sort=utilization&n=1")["rows"]
+        equal("the fullest provider", row["in"]["utilization"], pytest.approx(0.016))
+        path = "/metric/ALL/sum:ifinoctets/json?label.provider=a"
+        equal("a live sum", server.json(path)[0]["metricValue"], pytest.approx(1e6))
+        equal("a filter decides", server.json(f"{path}&ifindex=3")[0]["metricValue"], pytest.approx(1e6))
+        mixed = server.json("/metric/ALL/sum:ifinoctets,3.ifinoctets/json?label.provider=a")
+        equal("a sum does not change other terms", mixed[1].get("metricValue"), pytest.approx(1e6))
+        equal("a past sum", server.json(f"/history{path}")["series"][0]["mean"], pytest.approx(1e6))
+        equal("thresholds on it", {event["thresholdID"] for event in server.json("/events/json")}, {"below"})
+        for query in ["groupBy=provider", "groupBy=label.provider&n=-1"]:
             equal(query, server.ask(f"/history/usage/ALL/json?{query}").status, 400)
 
 

@@ -143,6 +143,20 @@ def test_another_server_reads_the_archive(bucket, directory):
     equal("the other objects remain", bucket.request("GET", foreign), {200})
 
 
+def test_replacement_overlaps(bucket, directory):
+    with (
+        serving("--sflow-port", "0", *options(bucket.port, directory / "old")) as old,
+        serving("--sflow-port", "0", *options(bucket.port, directory / "new")) as new,
+    ):
+        wait_until("the replacement records", lambda: not new.json("/history/flows/ALL/json?from=-1s")["gaps"])
+        query = f"value=frames&from={int(1000 * time.time()) - 500}"
+        send(old, 1, 100)
+        send(new, 101, 50)
+        wait_equal("it counts the traffic of both", lambda: totals(new, query), {"": 150_000}, 30)
+        send(old, 151, 1)
+        wait_until("traffic at both is a gap", lambda: new.json(f"/history/flows/ALL/json?{query}")["gaps"], 30)
+
+
 def test_agents_that_share_a_source(directory):
     """Without stored counting rules, a server infers them from other intervals than the one that recorded."""
     datagrams = [(20 * n, "10.0.0.1", datagram("10.0.0.1", n + 1, packet(n + 1, n % 5))) for n in range(45)]

@@ -76,8 +76,20 @@ def test_rules_follow_the_network(directory):
         wait_equal("the rules are stored", (data / "counting-0.json").exists, True)
 
 
-# The single seeds have an MLAG with one unsampled switch, hairpins at a firewall, or hypervisors with agents.
-@pytest.mark.parametrize(("first", "count"), [(0, 40), (20053, 1), (20128, 1), (20133, 1), (20446, 1), (20596, 1)])
+HARD_SEEDS = {
+    "an MLAG with one unsampled switch, hairpins, or hypervisors with agents": [20053, 20128, 20133, 20446, 20596],
+    "an unsampled switch or border router that only conversations show": [30309, 30326, 30357, 30445],
+    "the two ports of an MLAG resemble a link": [30402, 30835, 30894],
+    "two hosts that talk only to each other": [30432],
+    "a server that receives from one source": [30511],
+    "guests that enter with several TTLs": [20028, 30618],
+    "a guest that resembles a NAT": [30043],
+    "egress samples after decapsulation": [20811],
+    "a border router that samples only its provider's port": [10207],
+}
+
+
+@pytest.mark.parametrize(("first", "count"), [(0, 40), *((seed, 1) for seeds in HARD_SEEDS.values() for seed in seeds)])
 def test_random_networks(first, count):
     judge = pathlib.Path(__file__).parents[2] / "Networks" / "judge.py"
     result = subprocess.run(

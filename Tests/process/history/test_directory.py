@@ -4,6 +4,7 @@ import re
 import resource
 from typing import NamedTuple
 
+from server.test_doctor import doctor
 from weirtest import *
 
 from history.test_flows import START, incompressible, packet, replayed, steady, totals
@@ -146,6 +147,9 @@ def test_damage_is_logged_once_with_its_name(directory):
     with serving(*options) as server:
         for _ in range(2):
             totals(server, "value=frames")
+        status, text = doctor(server.http)
+        check("weir doctor reports it", status == 1 and f"{batch.path} is damaged" in text, text)
+        wait_equal("and the disk counts as failing", lambda: storage_is_up(server), {"disk": False}, 20)
         server.terminate()
     equal("lines with the name", sum(str(batch.path) in line for line in server.errors), 1)
 

@@ -9,7 +9,7 @@ from weirtest import *
 from weirtest.captures import replay
 from weirtest.clusters import clustered
 
-from history.test_directory import batches
+from history.test_directory import SAMPLES, batches
 from history.test_flows import START, replayed, totals
 
 HOUR, DAY = 3600, 86_400
@@ -163,6 +163,14 @@ def test_routes(directory):
         equal("a comparison reads them", comparison["baseline"]["basedOn"], ["summaries"])
         grown = [row["values"] for row in comparison["dimensions"]["conversations"]["grew"]]
         equal("and finds only the spike", grown, [[host_text(7), host_text(50)]])
+        expected = request("basedOn=summaries")[0]
+        samples = [batch for batch in batches(directory / "data" / "history") if batch.kind == SAMPLES]
+        intact = {batch.path: batch.path.read_bytes() for batch in samples}
+        for batch in samples:
+            batch.corrupt()
+        equal("summaries replace damaged samples", request("n=10")[0], expected)
+        for path, content in intact.items():
+            path.write_bytes(content)
         next(batch for batch in batches(directory / "data" / "history") if batch.kind == SUMMARY).corrupt()
         body, _ = request("basedOn=summaries")
         equal("samples replace a damaged one", (body["basedOn"], body["gaps"]), (["samples", "summaries"], []))

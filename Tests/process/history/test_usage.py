@@ -41,6 +41,7 @@ def test_usage(directory):
 
         [total] = usage("sum=true&ports=10.0.0.1/1,10.0.0.1/2").json["rows"]
         equal("the percentile of a sum", (total["ports"], total["in"]["p95"]), pytest.approx((2, 336e6), rel=1e-3))
+        equal("in percent of both speeds", total["in"]["utilization"], pytest.approx(16.8, rel=1e-3))
         check("a missing port", "only 1 of the 2" in usage("sum=true&ports=10.0.0.1/1,10.0.0.1/9").headers["Warning"])
 
         table = csv.DictReader(server.get(f"/history/usage/ALL/csv?{INTERVAL}&step=1h&ifindex=1").text.splitlines())

@@ -79,11 +79,9 @@ def is_anything_wrong(console, down, blackhole):
     top = console.page.value("document.querySelector('#incidents tbody tr').getBoundingClientRect().bottom")
     check("problems are on the first screen", top < 300, top)
     problems = console.rows("#incidents")
-    # The incident predates the topology, so for an idle link it may name only one end. The drawing must have both.
-    failures = [row[1] for row in problems if row[0] == "critical" and "down" in row[1]]
     check(
         "the link that is down",
-        any(down.port in summary or down.peer in summary for summary in failures),
+        any(row[0] == "critical" and down.port in row[1] and "down" in row[1] for row in problems),
         problems,
     )
     check(

@@ -8,8 +8,8 @@ from .test_causes import console_of
 from .test_jobs import Fault, done
 
 FAULTS = "silent-loss:start=130:duration=120,link-down:start=560"
-# A poll and a slot of the comparison. Unit: milliseconds.
-TOLERANCE = 40_000
+# Half a polling interval. Unit: milliseconds.
+TOLERANCE = 10_000
 
 
 def test_one_list(browser, directory):

@@ -29,6 +29,13 @@ DATABASES = ROOT / "Tests/AddressDatabasesTests/Databases"
 GEOGRAPHY = ["--geo-country", DATABASES / "country.mmdb", "--geo-asn", DATABASES / "asn.mmdb"]
 
 
+def wait_for_traffic(console):
+    """The simulated attack pauses for half of each minute."""
+    console.page.wait("it has traffic", "/[MG]bit/.test(document.querySelector('#attack-banner').innerText)", 60)
+    console.page.pump(3)
+    console.settle()
+
+
 def origins(browser):
     """Countries and networks of the senders, what was done, and how it was before."""
     senders = [f"{network}.{number}" for network in ["198.51.100", "192.0.2"] for number in [7, 25, 77, 200]]
@@ -118,6 +125,7 @@ def test_protection():
         console.wait_text("#attack-banner", "DDoS attack", "ntp to 10.1.4.4", "awaiting approval")
         console.click("#attack-banner a", leads_to="protection.html")
         if pictures := os.environ.get("SCREENSHOTS"):
+            wait_for_traffic(console)
             page.screenshot(pathlib.Path(pictures, "protection-phone.png"))
         console.click("#attacks button", "Mitigate")
         console.wait_text("dialog[open]", "traffic-rate 0")
@@ -143,7 +151,7 @@ def test_protection():
             ["active"],
         )
         if pictures:
-            page.pump(8)
+            wait_for_traffic(console)
             for dark in (False, True):
                 page.look(1280, dark=dark)
                 page.pump(0.5)

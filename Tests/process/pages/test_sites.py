@@ -3,13 +3,14 @@ simulator's truth."""
 
 import json
 import re
+import struct
 import subprocess
 
 import pytest
-from weirtest import check, equal, wait_until, weir
+from weirtest import check, equal, framed, wait_until, weir
 from weirtest.console import Console
 from weirtest.faults import simulate_faults
-from weirtest.switches import replayed
+from weirtest.switches import Network, replayed
 
 pytestmark = pytest.mark.timeout(400)
 
@@ -72,6 +73,8 @@ def where_is_the_trouble(console):
     console.click("#map .cells a", "pod1-leaf1", leads_to="switch.html")
     equal("the switch", console.parameter("agent"), "10.0.0.1")
     done(console, "Where is the trouble")
+    console.open("agents.html")
+    equal("Devices marks the same", column(console, "#agents", "Device", "problem"), ["pod1-leaf1", "pod1-spine1"])
 
 
 def scope_applies_everywhere(console):
@@ -117,6 +120,7 @@ def what_do_we_owe(console, truth, directory):
     equal("the provider", (bill["Name"], bill["Ports"]), (RULES["transit"]["labels"]["provider"], "2"))
     rate = truth.first + truth.second
     near("its 95th percentile", float(bill["95th in (bit/s)"]), rate)
+    near("in percent of their speed", float(bill["95th of speed (%)"]), 100 * rate / (2 * HOST_SPEED))
     near("also above the chart", number(console.text("#figures")), rate)
     near("its volume, except before the first poll", float(bill["Volume in (bytes)"]), rate / 8 * SECONDS, 0.05)
     check("the bill is marked as partial", float(bill["Coverage (%)"]) < 1, bill)
@@ -194,6 +198,36 @@ def test_sites(browser, directory):
         what_do_we_owe(console, truth, directory)
         pages_agree(console, truth)
         lists_are_bounded(server)
+
+
+def test_drops_at_a_lag(browser, directory):
+    """The ports 1 and 2 are the members of the LAG 3."""
+    net, member = Network(), framed(7, bytes(16) + struct.pack(">I", 3) + bytes(36))
+    for seconds in range(0, 201, 10):
+        for port, rate in enumerate([100, 200, 300, 400], 1):
+            net.poll(seconds, "edge", port, *[member] * (port < 3), sent=1000 * seconds, discards=rate * seconds)
+    with replayed(net.write(directory / "lag.pcap")) as server:
+        console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
+        console.open("drops.html?from=-2m")
+        near("the table", sum(float(text) for text in column(console, "#ports", "Drops/s") if text[0].isdigit()), 700)
+        console.click("#chart canvas")
+        console.wait_text(".reading", "700 pps")
+        console.click("#chart a", "Alert on this", leads_to="settings.html")
+        console.wait_text("#preset-note", "sum", "label.kind *")
+
+
+def test_incidents_do_not_wait_for_the_check(browser, directory):
+    simulate_faults(directory / "a.pcap", "--rate", 60_000, "--duration", 150, "--fault", "link-down:start=60")
+    with replayed(directory / "a.pcap") as server:
+        console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
+        # The browser holds these requests.
+        console.page.command("Fetch.enable", {"patterns": [{"urlPattern": "*/fabric/problems/*"}]})
+        for page, panel in [("index", "findings"), ("incidents", "list")]:
+            console.page.go(f"{console.base}html/{page}.html")
+            console.wait_text("#incidents", "is down")
+            mark = console.page.value(f"getComputedStyle(document.getElementById('{panel}'), '::after').content")
+            equal("the rest is marked", mark, '"Loading…"')
+        console.click("#incidents tbody a", leads_to="incident.html")
 
 
 def test_partial_data(browser, directory):

@@ -45,6 +45,14 @@ def test_live():
     told("nobody answers", doctor(http), 1, f"Cannot reach the server at http://127.0.0.1:{http}", "systemctl status weir")
 
 
+def test_renamed_executable(directory, monkeypatch):
+    (directory / "weir-0.4").symlink_to(os.path.abspath(weir()))
+    monkeypatch.setenv("WEIR", str(directory / "weir-0.4"))
+    with serving("--sflow-port", "0", "--sflow-address", "127.0.0.1") as server:
+        _, text = doctor(server.http)
+        check("an idle server is no port conflict", "owned by weir-0.4" in text and "in use by" not in text, text)
+
+
 def test_silent():
     with temporary_directory() as folder:
         path = os.path.join(folder, "silent.pcap")

@@ -41,7 +41,8 @@ extension APIContext {
         }
         let pairs = threshold.metricTerms.flatMap { term in term.patterns.map { (name: term.name, pattern: $0) } }
         let term = try MetricTerm("\(aggregation.rawValue):\(threshold.metric)", in: names)
-        let query = MetricQuery(agents: agents, terms: [term], filter: RowFilter(grouping: pairs, in: names))
+        let requested = MetricQuery(agents: agents, terms: [term], filter: RowFilter(grouping: pairs, in: names))
+        let query = countingLAGsOnce(requested, selectedBy: Definition(threshold).labelSelector)
         guard case .number(let number)? = try await queries.metrics(query, at: instant).first?.value else { return nil }
         return [.init(number)]
     }

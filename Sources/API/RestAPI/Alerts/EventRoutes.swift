@@ -49,7 +49,9 @@ enum EventRoutes {
             let poll = try LongPoll(request, name: "thresholdID", id: "eventID", limit: "maxEvents")
             // Attacks are told under names that no threshold has.
             context.warnIfUnknown(poll.names.filter { !$0.hasPrefix("protection_") }.sorted(), of: .threshold, in: request)
-            let events = await context.events.events(poll, in: try await context.labelScope(of: request))
+            let events = try await context.labelScope(of: request).entries(for: poll, at: { ($0.agent, $0.source) }) {
+                await context.events.events(after: $0, thresholds: poll.names, limit: $1, timeout: $2)
+            }
             return .json(indent: context.indent) { json in
                 json.array { json in
                     for event in events { json.element { write(event, &$0) } }
@@ -125,13 +127,14 @@ enum EventRoutes {
         Route(
             .get, flowsPath, needs: .read, group: "Flows", summary: "List flow records",
             details: contract + " Only definitions with `log` produce records; `value` is the total for the record.",
-            queryParameters: parameters("name", "flowID", "maxFlows", of: "flow definition"),
+            queryParameters: parameters("name", "flowID", "maxFlows", of: "flow definition") + [.label],
             answer: .json(schema: APISchemas.flowRecordArray), problems: [400: "a parameter is not a number"]
         ) { request in
             let poll = try LongPoll(request, name: "name", id: "flowID", limit: "maxFlows")
             context.warnIfUnknown(poll.names.sorted(), of: .flow, in: request)
-            let flows = await context.events.flows(
-                after: poll.after, names: poll.names, limit: poll.limit, timeout: poll.timeout)
+            let flows = try await context.labelScope(of: request).entries(for: poll, at: { ($0.agent, $0.source) }) {
+                await context.events.flows(after: $0, names: poll.names, limit: $1, timeout: $2)
+            }
             return .json(indent: context.indent) { json in
                 json.array { json in
                     for flow in flows { json.element { write(flow, &$0) } }
@@ -156,19 +159,22 @@ enum EventRoutes {
     }
 }
 
-extension EventLog {
-    fileprivate func events(_ poll: LongPoll, in scope: LabelScope) async -> [Numbered<ThresholdEvent>] {
-        if scope.isEverything { return await events(after: poll.after, thresholds: poll.names, limit: poll.limit, timeout: poll.timeout) }
+extension LabelScope {
+    /// The entries of a log that are in the scope. Those of the entire fabric always are.
+    fileprivate func entries<Record>(
+        for poll: LongPoll, at origin: (Record) -> (IPAddress, SourceName),
+        read: (_ after: Int64?, _ limit: Int?, _ timeout: Duration) async -> [Numbered<Record>]
+    ) async -> [Numbered<Record>] {
+        if isEverything { return await read(poll.after, poll.limit, poll.timeout) }
         let deadline = ContinuousClock.now + poll.timeout
         var after = poll.after
         repeat {
-            let all = await events(after: after, thresholds: poll.names, limit: nil, timeout: max(.zero, deadline - .now))
-            let selected = all.filter { event in
-                if event.record.agent == Place.fabric.agent { return true }
-                guard case .numbered(let source) = event.record.source, source.isInterface else {
-                    return scope.contains(event.record.agent, port: 0)
-                }
-                return scope.contains(event.record.agent, port: source.index)
+            let all = await read(after, nil, max(.zero, deadline - .now))
+            let selected = all.filter { entry in
+                let (agent, name) = origin(entry.record)
+                if agent == Place.fabric.agent { return true }
+                guard case .numbered(let source) = name, source.isInterface else { return contains(agent, port: 0) }
+                return contains(agent, port: source.index)
             }
             guard selected.isEmpty, let newest = all.first else {
                 let limit = poll.limit ?? selected.count

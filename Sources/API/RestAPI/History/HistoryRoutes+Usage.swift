@@ -83,14 +83,16 @@ extension HistoryRoutes {
                 query.isSum = query.filter != .none
             } else if query.isSum {
                 let scope = try await context.labelScope(of: request)
-                if let ports = scope.ports { query = query.sum(of: ports, in: scope.table) }
+                let ports = scope.ports.map { query.summands(among: $0, in: scope.table) }
+                query.agents = query.agents.restricted(to: PortRestriction(ports: ports))
             }
             let result = if let grouping { grouping.usage } else { try await context.queries.history.usage(query) }
             await context.warnAboutAccuracy(of: query, in: request)
             if result.rows.contains(where: { $0.total.coverage > 0 && $0.total.input.p95 == nil }) {
                 request.warnings.add("p95 and peak are null where the history has too few five-minute rates")
             }
-            if let found = result.portCount, let listed = query.filter.list?.values.joined().count, found < listed {
+            let found = grouping == nil ? result.rows.first?.portCount : nil
+            if let found, let listed = query.filter.list?.values.joined().count, found < listed {
                 request.warnings.add("the sum has only \(found) of the \(listed) listed ports")
             }
             if query.isSum || grouping != nil, let coverage = result.rows.map(\.total.coverage).min(),
@@ -116,7 +118,7 @@ extension HistoryRoutes {
         let times = query.periods.map { [Timestamp.text($0.lowerBound), Timestamp.text($0.upperBound)] }
         for (index, row) in result.rows.enumerated() {
             var subject = [row.agent?.description, row.ifIndex?.description, row.interfaceName]
-            if let group = grouping?.groups[index] { subject = [group.value, "\(group.portCount)"] }
+            if let grouping { subject = [grouping.values[index], row.portCount?.description] }
             for (period, figures) in zip(times, query.step == nil ? [row.total] : row.steps) {
                 for text in period { csv.cell(text) }
                 for text in subject { csv.cell(text) }
@@ -146,14 +148,12 @@ extension JSONWriter {
         member("rows", objects: result.rows.indices) { json, index in
             let row = result.rows[index]
             if let grouping {
-                let group = grouping.groups[index]
-                json.member("labels") { $0.object { $0.member(grouping.label, group.value) } }
-                json.member("ports", group.portCount)
+                json.member("labels") { $0.object { $0.member(grouping.label, grouping.values[index]) } }
             }
             if let agent = row.agent { json.member("agent", agent.description) }
             if let ifIndex = row.ifIndex { json.member("dataSource", "\(ifIndex)") }
             if let name = row.interfaceName { json.member("ifname", name) }
-            if let count = result.portCount { json.member("ports", count) }
+            if let count = row.portCount { json.member("ports", count) }
             json.members(of: row.total)
             guard query.step != nil else { return }
             json.member("steps", objects: zip(periods, row.steps)) { json, step in

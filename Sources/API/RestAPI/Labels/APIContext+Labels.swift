@@ -110,7 +110,9 @@ extension LabelMonitor {
             if let error = outcome.error {
                 request.warnings.add("label rule '\(name)': \(error)")
             } else if outcome.counts == LabelCounts() {
-                request.warnings.add("label rule '\(name)' matches nothing")
+                let unknown = "matches no known port, but some switches have not reported all of theirs"
+                request.warnings.add(
+                    "label rule '\(name)' \(outcome.unknownSwitches > 0 ? unknown : "matches nothing")")
             }
         }
     }

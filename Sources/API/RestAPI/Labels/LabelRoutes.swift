@@ -117,6 +117,7 @@ extension RuleOutcome {
     var json: JSONValue {
         .members([
             "switches": .count(counts.switches), "ports": .count(counts.ports), "prefixes": .count(counts.prefixes),
+            "unknownSwitches": unknownSwitches > 0 ? .count(unknownSwitches) : nil,
             "error": error.map(JSONValue.string),
         ])
     }

@@ -67,6 +67,12 @@ package struct LabelRule: DefinitionValue {
         return device.names.contains { name.groups(in: $0, work: &work) != nil }
     }
 
+    func mayMatchUnknownPorts(of device: LabeledDevice) -> Bool {
+        let lacksDescriptions = description != nil && !device.hasDescriptions
+        guard lacksDescriptions || !device.hasAllPorts else { return false }
+        return ports.isEmpty || !ports.patterns(forSwitch: device.spellings).isEmpty
+    }
+
     func canAssign(_ label: LabelSet.Element) -> Bool {
         let anyGroups = Array(repeating: "*", count: 9)
         guard let pattern = labels[label.key].flatMap({ Self.expand($0, with: anyGroups) }) else { return false }

@@ -26,6 +26,10 @@ package struct LabeledDevice: Hashable, Sendable {
     package var ports: [UInt32: Port] = [:]
     /// The members of each LAG.
     package var lags: [UInt32: [UInt32]] = [:]
+    /// False while it is silent, or has not reported all of them.
+    package var hasAllPorts = true
+    /// False while SNMP has yet to respond.
+    package var hasDescriptions = true
 
     package init(agent: IPAddress, names: [String]) {
         self.agent = agent
@@ -36,6 +40,8 @@ package struct LabeledDevice: Hashable, Sendable {
 
 package struct RuleOutcome: Equatable, Sendable {
     package var counts = LabelCounts()
+    /// The switches at which it has no match so far, but whose ports are not all known.
+    package var unknownSwitches = 0
     /// Why it was not applied in full.
     package var error: String?
 
@@ -138,6 +144,7 @@ package struct Labeler: Sendable {
                 if device.ports[ifIndex]?.labels.assign(labels) == false { hasAllLabels = false }
             }
             outcome.counts = LabelCounts(ports: matches.count)
+            if groups != nil, matches.isEmpty, rule.mayMatchUnknownPorts(of: device) { outcome.unknownSwitches = 1 }
         }
         if !hasAllLabels { outcome.error = "some labels of \(device.agent) are too long or too many, and are left out" }
         return outcome

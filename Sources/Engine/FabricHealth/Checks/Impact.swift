@@ -29,6 +29,8 @@ struct Impact {
     /// Less may be only the control traffic of a standby link. Unit: bits per second.
     static let forwardingRateMin: Float = 100e3
     private static let namesMax = 3
+    /// It covers polling intervals of up to two minutes.
+    private static let idleSilenceMax = 150 * second
 
     init(_ report: FabricReport) { self.report = report }
 
@@ -125,7 +127,7 @@ struct Impact {
 
     // MARK: Switches
 
-    /// Gives the switches that fell silent together a description of what they have in common.
+    /// Gives the switches that fell silent together their likely cause, and postpones those that are only idle.
     func withCommonCauses(silent problems: [FabricProblem]) -> [FabricProblem] {
         var events: [[FabricProblem]] = []
         for problem in problems.ordered(by: { ($0.start, $0.id) < ($1.start, $1.id) }) {
@@ -140,27 +142,53 @@ struct Impact {
             let cause = commonCause(of: events[index])
             for member in events[index].indices { events[index][member].commonCause = cause }
         }
-        return events.flatMap(\.self)
+        return events.flatMap { event in
+            guard event.allSatisfy(mayPollLessOften) else { return event }
+            return event.map { $0.postponed("it is idle, and its polling interval may be longer now") }
+        }
     }
 
-    private func commonCause(of silent: [FabricProblem]) -> String {
+    /// An idle switch sends only counters, so a longer polling interval looks like silence. Its page can wait while
+    /// its neighbors show that it is alive, and that no traffic depends on it.
+    private func mayPollLessOften(_ silent: FabricProblem) -> Bool {
+        // Unknown rates are no evidence of idleness.
+        func isBusy(_ poll: PortPoll) -> Bool {
+            poll.status == .up && !(Float.maximum(poll.inputRate, poll.outputRate) < Impact.forwardingRateMin)
+        }
+        guard report.time - silent.start < Impact.idleSilenceMax else { return false }
+        guard let agent = silent.location.agent, let device = inventory.indexOfAgent[agent] else { return false }
+        guard !inventory.devices[device].ports.contains(where: { isBusy($0.counters) }) else { return false }
+        let polls = pollsOfNeighbors(at: border(of: [silent]))
+        let sendsControlFrames = polls.contains { $0.inputRate > 0 }
+        return sendsControlFrames && polls.allSatisfy { $0.status == .up && !isBusy($0) }
+    }
+
+    /// The ends of their links at switches that still report.
+    private func border(of silent: [FabricProblem]) -> [Endpoint] {
+        let links = silent.compactMap(\.location.agent).flatMap { report.survey.linksOfSwitch[$0] ?? [] }
+        return links.flatMap { report.survey.links[$0].ends }.filter {
+            report.liveness.isReporting(inventory.devices[$0.device].agent, at: report.time)
+        }
+    }
+
+    private func pollsOfNeighbors(at border: [Endpoint]) -> [PortPoll] {
+        border.flatMap(inventory.physicalPorts).compactMap { report.port($0)?.counters }.filter {
+            $0.status != .unknown
+        }
+    }
+
+    private func commonCause(of silent: [FabricProblem]) -> String? {
         func list(_ names: [String]) -> String {
             let names = Set(names).ordered()
             let rest = names.count - Impact.namesMax
             return names.prefix(Impact.namesMax).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
         }
-        let survey = report.survey
-        let links = silent.compactMap(\.location.agent).flatMap { survey.linksOfSwitch[$0] ?? [] }
-        let border = links.flatMap { survey.links[$0].ends }.filter {
-            report.liveness.isReporting(inventory.devices[$0.device].agent, at: report.time)
-        }
-        let statuses = border.flatMap(inventory.physicalPorts).compactMap { report.port($0)?.counters.status }
-            .filter { $0 != .unknown }
-        let event = "\(silent.count) switches have stopped sending sFlow together: \(list(silent.map(\.location.node)))"
-        guard !statuses.isEmpty else { return event }
-        let neighbors = list(border.map { inventory.names[$0.device] })
-        let down = statuses.count { $0 != .up }
-        if down == 0 { return "\(event). Their links to \(neighbors) are up: check the management network" }
-        return "\(event). \(down) of their \(statuses.count) links to \(neighbors) are down: check their power"
+        let border = border(of: silent)
+        let polls = pollsOfNeighbors(at: border)
+        guard !polls.isEmpty else { return nil }
+        let links = "links from \(list(border.map { inventory.names[$0.device] })) to silent switches"
+        let down = polls.count { $0.status != .up }
+        if down == 0 { return "The \(links) are up: check the management network" }
+        return "\(down) of \(polls.count) \(links) are down: check their power"
     }
 }

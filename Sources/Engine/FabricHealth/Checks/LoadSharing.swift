@@ -120,8 +120,9 @@ package struct LoadSharingGroup: Sendable {
     }
 }
 
-/// The shares of a switch's traffic at ports without a link: at those that receive no routed packets, and at all.
-typealias UnlinkedShares = (fromHosts: Double, all: Double)
+/// The shares of a switch's traffic at ports without a link: at those whose samples show no routed packets, at those
+/// without samples, and at all.
+typealias UnlinkedShares = (fromHosts: Double, unsampled: Double, all: Double)
 
 extension Inventory {
     /// - Parameter lastArrival: the device's latest datagram when its ports were read.
@@ -193,8 +194,8 @@ extension Inventory {
         return neighbors
     }
 
-    static func leafSigns(_ shares: UnlinkedShares) -> (hasHosts: Bool, mayHaveHosts: Bool) {
-        (shares.fromHosts > 0.1, shares.all > 0.1)
+    static func leafSigns(_ shares: UnlinkedShares) -> (hasHosts: Bool, isUnrouted: Bool, mayHaveHosts: Bool) {
+        (shares.fromHosts > 0.1, shares.fromHosts + shares.unsampled > 0.1, shares.all > 0.1)
     }
 
     private func isDistributing(_ port: Endpoint) -> Bool { self[port]?.aggregation?.isDistributing == true }
@@ -245,18 +246,26 @@ extension Inventory {
     /// Each device's distance from the nearest leaf, which is a switch with hosts; `Int.max` if there is none.
     func tiers(_ neighbors: [[Int]], shares: [UnlinkedShares]) -> [Int] {
         let signs = shares.map(Self.leafSigns)
+        var tiers = [Int](repeating: .max, count: devices.count)
+        let candidates = devices.indices.filter { signs[$0].mayHaveHosts }
         // Ports that receive routed packets are usually links that are not known yet. But hosts route too, for their
         // containers. Such a switch is a leaf if it is cabled like one.
-        let certain = devices.indices.filter { signs[$0].hasHosts }
-        let cablings = Set(certain.map { Set(neighbors[$0]) })
-        let alike = devices.indices.filter { device in
-            !signs[device].hasHosts && signs[device].mayHaveHosts
-                && (certain.isEmpty || cablings.contains(Set(neighbors[device])))
+        func add(leaves: [Int]) {
+            let cablings = Set(leaves.map { Set(neighbors[$0]) })
+            let alike = candidates.filter { tiers[$0] == .max && cablings.contains(Set(neighbors[$0])) }
+            Self.assignDistances(from: alike, neighbors, to: &tiers)
         }
-        var queue = certain + alike
+        add(leaves: candidates.filter { signs[$0].hasHosts })
+        // A port without samples may be an undiscovered link of a spine, so it counts only where nothing else does.
+        add(leaves: candidates.filter { signs[$0].isUnrouted && tiers[$0] == .max })
+        if !tiers.contains(0) { add(leaves: candidates) }
+        return tiers
+    }
+
+    private static func assignDistances(from leaves: [Int], _ neighbors: [[Int]], to tiers: inout [Int]) {
+        var queue = leaves
         var next = 0
-        var tiers = [Int](repeating: .max, count: devices.count)
-        for leaf in queue { tiers[leaf] = 0 }
+        for leaf in leaves { tiers[leaf] = 0 }
         while next < queue.count {
             for neighbor in neighbors[queue[next]] where tiers[neighbor] == .max {
                 tiers[neighbor] = tiers[queue[next]] + 1
@@ -264,13 +273,13 @@ extension Inventory {
             }
             next += 1
         }
-        return tiers
     }
 
     func unlinkedShares(of device: Int, _ links: LinkTable) -> UnlinkedShares {
         let core = Set(switchLinks(of: device, links).flatMap { physicalPorts($0.end) })
-        guard !core.isEmpty else { return (0, 0) }
+        guard !core.isEmpty else { return (0, 0, 0) }
         var fromHosts = 0.0
+        var unsampled = 0.0
         var unlinked = 0.0
         var total = 0.0
         for port in devices[device].ports {
@@ -280,8 +289,12 @@ extension Inventory {
             total += rate
             guard !core.contains(end) else { continue }
             unlinked += rate
-            if !port.frames.receivesRoutedPackets { fromHosts += rate }
+            if port.frames.samples == 0 {
+                unsampled += rate
+            } else if !port.frames.receivesRoutedPackets {
+                fromHosts += rate
+            }
         }
-        return total > 0 ? (fromHosts / total, unlinked / total) : (0, 0)
+        return total > 0 ? (fromHosts / total, unsampled / total, unlinked / total) : (0, 0, 0)
     }
 }

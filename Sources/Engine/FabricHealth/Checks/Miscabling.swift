@@ -36,6 +36,7 @@ extension Inventory {
     private func isCertainly(_ end: Endpoint, not expected: Topology.LinkEnd) -> Bool {
         let device = devices[end.device]
         guard let node = self[end]?.node ?? device.node else { return devices.contains { $0.node == expected.node } }
+        if node == expected.node, self[end]?.name == expected.port { return false }
         // Only a poll shows whether a port is a member of a LAG.
         let isLAG = lags[end] != nil
         return node != expected.node

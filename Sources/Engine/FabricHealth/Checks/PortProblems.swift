@@ -19,7 +19,7 @@ struct PortProblems {
                 guard let end = inventory.endpoint(device.agent, port.ifIndex), inventory.lags[end] == nil else {
                     continue
                 }
-                for fault in port.faults?.active ?? [] {
+                for fault in port.faults?.active ?? [] where !isSingleError(fault, at: inventory.switchPort(end)) {
                     let poll = port.counters
                     // A fault outlasts its cause by two polls.
                     let wasDown = fault.start < poll.statusSince && (fault.isFading || poll.polled == poll.statusSince)
@@ -103,16 +103,25 @@ struct PortProblems {
     /// Only a loss that continues is critical.
     private func weighed(_ problem: FabricProblem, _ fault: PortFault, at end: Endpoint) -> FabricProblem {
         var problem = problem
-        problem.episode = report.memory.episode(of: fault.kind, at: report.survey.inventory.switchPort(end))
+        let port = report.survey.inventory.switchPort(end)
+        problem.episode = report.memory.episode(of: fault.kind, at: port)
         let isBurst = problem.episode?.isSustained != true
         if isBurst, problem.kind == .errors { problem.severity = .warning }
-        if isBurst, problem.kind == .discards {
-            // It opens no incident, unless a further poll confirms it.
-            problem.isSymptom = true
-            problem.subjects = []
-            return problem.harmless("they may be a single burst")
+        if isBurst, problem.kind == .discards { return problem.postponed("they may be a single burst") }
+        if fault.kind == .inputDiscards, let sustained = problem.episode?.sustainedSince,
+            report.memory.accessLists.isUndecided(port, sustained: sustained, recurred: fault.start, at: report.time)
+        {
+            return problem.postponed("their reason is not known yet")
         }
         return report.harmlessReason(of: fault, at: end).map(problem.harmless) ?? problem
+    }
+
+    /// With frequent polls, one damaged frame exceeds the lowest rate of errors.
+    private func isSingleError(_ fault: PortFault, at port: SwitchPort) -> Bool {
+        guard fault.kind.problemKind == .errors else { return false }
+        guard report.memory.episode(of: fault.kind, at: port)?.lastPoll ?? .min <= fault.start else { return false }
+        let frames = fault.value * Double(report.liveness.pollingInterval(port.agent)) / 1e9
+        return frames.rounded() == 1
     }
 }
 
@@ -122,7 +131,7 @@ extension FabricReport {
         let inventory = survey.inventory
         let port = inventory.switchPort(end)
         let kind = fault.kind.problemKind
-        if fault.kind == .inputDiscards, memory.filtering[port] != nil { return "an access list denies them" }
+        if fault.kind == .inputDiscards, memory.accessLists.isFiltering(port) { return "an access list denies them" }
         if kind.isCongestion, survey.graph.kind(of: end) == .virtual { return "the port is virtual" }
         guard kind == .saturation else { return nil }
         if memory.hasExceeded(Float(fault.reference), at: port) {

@@ -63,9 +63,11 @@ struct LossHistory: Sendable {
     }
 
     private mutating func noteLastLoss(in windows: [LossWindow], share: Double) {
-        guard let slot = windows.first(where: { $0.lost > share / 2 * $0.sent })?.lastLossySlot else { return }
-        // A long slot that contains the known time only repeats it less precisely.
-        if slot.lowerBound >= lastLoss ?? .min { lastLoss = slot.upperBound }
+        guard let index = windows.firstIndex(where: { $0.lost > share / 2 * $0.sent }) else { return }
+        let window = windows[index]
+        // A longer window may only repeat the known time less precisely.
+        let uncertainty = index == 0 ? 0 : (window.end - window.start) / Int64(LossWindow.lengths[0])
+        if window.lossyPeriod.upperBound - uncertainty > lastLoss ?? .min { lastLoss = window.lossyPeriod.upperBound }
     }
 }
 
@@ -120,7 +122,7 @@ extension Inventory {
         let share = window.lost / window.sent
         let (from, to) = (location(sender), location(receiver))
         var problem = FabricProblem(
-            .silentLoss, share >= 0.01 ? .critical : .warning, at: to, start: window.start,
+            .silentLoss, share >= 0.01 ? .critical : .warning, at: to, start: window.lossyPeriod.lowerBound,
             "\(share.percent) of the packets that \(from) sends do not arrive at \(to)",
             evidence: [
                 "lossPercent": 100 * share, "detectablePercent": 100 * window.detectable / window.sent,

@@ -157,9 +157,10 @@ package struct FabricTracker: Sendable {
     package mutating func note(_ verdicts: [SamplingVerdict], at now: Int64) { report.sampling.note(verdicts, at: now) }
 
     /// They show after the next `update`.
-    package mutating func note(filtering ports: Set<SwitchPort>, latestDrops: [SwitchPort: Int64]) {
+    package mutating func note(filtering: Set<SwitchPort>, examined: Set<SwitchPort>?, latestDrops: [SwitchPort: Int64])
+    {
         report.memory.latestDrops = latestDrops
-        for port in ports { report.memory.filtering[port] = report.time }
+        report.memory.accessLists.note(filtering: filtering, examined: examined, at: report.time)
     }
 
     package mutating func note(forwarded: [IPAddress: BlackHoles.Forwarded]) {

@@ -9,8 +9,8 @@ struct FaultEpisode: Hashable, Sendable {
     let start: Int64
     /// The first poll with its present order of magnitude.
     private(set) var worsened: Int64
-    /// Whether it is more than a burst: two of three polls show it, or it keeps returning.
-    private(set) var isSustained = false
+    /// Since when it is known to be more than a burst: two of three polls show it, or it keeps returning.
+    private(set) var sustainedSince: Int64?
     /// The latest polls that showed it.
     private var polls: [Int64]
     private var share = 0.0
@@ -27,6 +27,7 @@ struct FaultEpisode: Hashable, Sendable {
         polls = [start]
     }
 
+    var isSustained: Bool { sustainedSince != nil }
     var lastPoll: Int64 { polls[polls.count - 1] }
 
     mutating func note(_ fault: PortFault, polled: Int64, latestDrop: Int64?, recurrenceTime: Int64) {
@@ -38,7 +39,7 @@ struct FaultEpisode: Hashable, Sendable {
         let continues = isSustained && polled - lastPoll <= recurrenceTime
         let earlier = polls.filter { $0 < polled && polled - $0 < FaultEpisode.lifetime }
         polls = Array((earlier + [polled]).suffix(FaultEpisode.burstsMin))
-        isSustained = continues || isConfirmed || polls.count == FaultEpisode.burstsMin
+        if !continues { sustainedSince = isConfirmed || polls.count == FaultEpisode.burstsMin ? polled : nil }
         let current = fault.value / fault.reference
         // The first poll covers only a part of the fault.
         if earlier.count < 2 {
@@ -66,12 +67,10 @@ struct PortMemory: Sendable {
     private(set) var partnerLost: [SwitchPort: Int64] = [:]
     /// The speeds that ports have exceeded, and when they last did.
     private var wrongSpeeds: [SwitchPort: (speed: Float, time: Int64)] = [:]
-    /// When an access list last explained the input discards of ports.
-    var filtering: [SwitchPort: Int64] = [:]
+    var accessLists = AccessLists()
     /// The latest drop notifications of the ports whose output discards have just begun.
     var latestDrops: [SwitchPort: Int64] = [:]
 
-    private static let filteringLifetime = 60 * second
     /// Cached counters cannot explain this utilization for two polls in a row.
     private static let impossibleUtilization: Float = 1.5
 
@@ -83,7 +82,7 @@ struct PortMemory: Sendable {
 
     mutating func note(faulty devices: [DeviceState], _ liveness: Liveness, at now: Int64) {
         episodes = episodes.filter { abs(now - $0.value.lastPoll) < FaultEpisode.lifetime }
-        filtering = filtering.filter { abs(now - $0.value) < PortMemory.filteringLifetime }
+        accessLists.expire(at: now)
         var loads: [SwitchPort: Load] = [:]
         for device in devices {
             let recurrenceTime = liveness.recurrenceTime(device.agent)

@@ -93,8 +93,7 @@ extension FabricReport {
         }
         if kind == .saturation, isNearlySaturated, polled - observedSince < 10 * interval { return .unknown }
         if kind == .silentLoss, value != nil, let lastLoss = survey.lastLoss(towards: end) {
-            // Interpolation spreads the last lost packets until the next poll.
-            return .ok(since: lastLoss - interval)
+            return .ok(since: lastLoss)
         }
         return .ok(since: polled - 2 * interval)
     }

@@ -43,7 +43,7 @@ struct ArchiveRequest<Request: HistoryRequest>: HistoryRequest, AddressedToArchi
 
     /// The status of the history takes these requests to every archive.
     private var needsDetails: Bool {
-        let readsOnlyIndex = request is SurveyRequest || request is PayloadTiersRequest
+        let readsOnlyIndex = request is SurveyRequest || request is PayloadTiersRequest || request is ServerRunsRequest
         return !readsOnlyIndex || request.namedAgents != nil
     }
 }

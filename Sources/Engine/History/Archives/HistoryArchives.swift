@@ -33,6 +33,8 @@ package protocol HistoryArchives: Sendable {
     /// False from a failed read until the bucket responds again.
     var isReadable: Bool { get }
     var failedReadCount: Int { get }
+    /// The intervals of all other archives, as of the last upload.
+    var otherTimes: Intervals { get }
 
     /// The latest version of all other archives; nil if the bucket cannot be read. Blocks.
     func versions(except present: Set<UInt64>) -> [ArchiveVersion]?

@@ -10,13 +10,15 @@ extension HistoryCoordinator {
     /// The holdings of a moving shard overlap, and only the later one is complete there.
     private static let handoverMargin = 10 * second
 
-    /// None if the present hosts hold the entire interval, so such a query does not depend on the bucket.
+    /// None if the present hosts hold the entire interval and no other server has recorded it, so such a query does
+    /// not depend on the bucket.
     func archiveHosts(for interval: Range<Int64>, besides surveys: Surveys) async throws -> [any HistoryHost] {
         let end = min(interval.upperBound, historyTimeMax) + HistoryCoordinator.handoverMargin
         let wanted = min(interval.lowerBound, end)..<end
         let recorded = wanted.clamped(to: past)
         let plan = ScanPlan(surveys, agents: .all, interval: recorded, outages: [], costMax: nil)
-        guard !plan.gaps(in: recorded).isEmpty else { return [] }
+        let isShared = surveys.contains { $0.survey.overlapsOtherArchives }
+        guard isShared || !plan.gaps(in: recorded).isEmpty else { return [] }
 
         let members = try await storageReports(of: surveys.map(\.host)).compactMap { host, report in
             report.archive.map { Member(host: host, archive: $0, isReadable: report.isBucketReadable) }

@@ -30,10 +30,8 @@ extension HistoryCoordinator {
         let sources = FlowSources(plan)
         let adapted = sources.hasSummaries ? try FlowQueryRun(query.adapted(to: sources)) : run
         var result = try await adapted.result(plan)
-        let damaged = plan.summaries(at: result.unreadable)
-        // The other tier or the samples may be intact.
-        if var needs, !damaged.all.isEmpty, attempt < SummaryTier.allCases.count {
-            for tier in SummaryTier.allCases { needs.damaged[tier].formUnion(damaged[tier]) }
+        // The samples and each tier may turn out to be damaged.
+        if var needs, attempt <= SummaryTier.allCases.count, needs.avoid(result.unreadable, of: plan) {
             return try await flows(query, run, needs, attempt: attempt + 1)
         }
         result.apply(try await plan.agentCoverage(adapted.steps))

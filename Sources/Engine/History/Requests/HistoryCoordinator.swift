@@ -115,7 +115,8 @@ package final class HistoryCoordinator: Sendable {
         present.removeAll { $0.host.isDeparting && $0.survey.holdings.contains(where: \.isOpen) }
         var archives = try await archiveHosts(for: request.interval, besides: present)
         if request.needsPayload { archives = try await withPayload(archives) }
-        return try await present + survey(request, of: archives)
+        guard !archives.isEmpty else { return present }
+        return try await resolvingConcurrentServers(present + survey(request, of: archives), in: request.interval)
     }
 
     /// Hosts that do not respond or do not record are left out; what only they hold becomes a gap.

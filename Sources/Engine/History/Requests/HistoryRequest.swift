@@ -72,7 +72,7 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
     /// No request has this number.
     private static let archivePrefix: UInt8 = 90
     private static let types: [any HistoryRequest.Type] = [
-        ArchiveListRequest.self, StorageRequest.self,
+        ArchiveListRequest.self, StorageRequest.self, ServerRunsRequest.self,
         CoverageRequest.self, StreamStatusRequest.self, RetireStreamRequest.self, FilteredPortsRequest.self,
         HostObservationsRequest.self, PrimaryAddressesRequest.self,
         PortDigestRequest.self, UsageRowsRequest.self, UsageTalliesRequest.self, UsageSumRequest.self,

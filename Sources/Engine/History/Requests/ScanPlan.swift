@@ -66,6 +66,7 @@ struct ScanPlan: Sendable {
         let holdings = surveys.map { $0.survey.holdings.divided(from: $0.survey.shardCount, into: shardCount) }
         self.shardCount = shardCount
         for outage in outages { self.outages.insert(outage.clamped(to: interval)) }
+        for one in surveys { self.outages.formUnion(one.survey.contested.clamped(to: interval)) }
         var agents = agents
         var needed = Set(0..<shardCount)
         if case .listed = agents.base {

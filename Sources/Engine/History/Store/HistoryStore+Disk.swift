@@ -7,7 +7,7 @@ package protocol DiskSnapshot: Sendable {
     /// Size of the files, and its limit.
     var bytes: Int { get }
     var bytesMax: Int { get }
-    /// Why the last write failed; nil if it succeeded.
+    /// Why the last write failed, or else which segments are damaged.
     var error: String? { get }
 
     func extents(of layer: Int) -> [Extent]

@@ -25,6 +25,16 @@ struct SummaryNeeds: Sendable {
     /// They share the query's budget for samples.
     var hostCount = 1
     var damaged = SummaryTimes()
+    var damagedSamples = Intervals()
+
+    /// - Returns: whether another source may have these times intact.
+    mutating func avoid(_ unreadable: Intervals, of plan: ScanPlan) -> Bool {
+        let summaries = plan.summaries(at: unreadable)
+        let samples = unreadable.subtracting(summaries.all).subtracting(damagedSamples)
+        for tier in SummaryTier.allCases { damaged[tier].formUnion(summaries[tier]) }
+        damagedSamples.formUnion(samples)
+        return !summaries.all.isEmpty || !samples.isEmpty
+    }
 }
 
 extension SummaryNeeds: WireCodable {
@@ -33,12 +43,14 @@ extension SummaryNeeds: WireCodable {
         writer.write(tierMax)
         writer.write(hostCount)
         writer.write(damaged)
+        writer.write(damagedSamples)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         self.init(purpose: try reader.value(), tierMax: try reader.value(SummaryTier?.self))
         hostCount = try reader.integer(in: 1...Int.max)
         damaged = try reader.value()
+        damagedSamples = try reader.value()
     }
 }
 
@@ -75,12 +87,20 @@ struct SummaryChoice {
         guard needs.purpose != .evidence else { return timesWithoutSamples }
         let samples = sampleQuality(at: Intervals(interval))
         let sampled = needs.tierMax == nil ? samples.usable.union(pinnedHours) : samples.preferred
-        let wanted = Intervals(interval).subtracting(needs.purpose == .speed ? Intervals() : sampled)
+        let wanted = Intervals(interval).subtracting(needs.purpose == .speed ? Intervals() : sampled).union(damaged)
         // Where samples and a summary shared an hour, a spike among those samples would count in both.
         let candidates = SummaryTier.hourly.periods(overlapping: wanted).clamped(to: interval)
         var chosen = entirePeriods(within: candidates)
         addPartialPeriods(at: candidates.subtracting(chosen.all), to: &chosen)
         return chosen
+    }
+
+    /// The times that summaries must cover to replace the damaged samples.
+    private var damaged: Intervals {
+        let hourly = needs.damagedSamples.intersection(available[.hourly])
+        guard needs.tierMax == .daily else { return hourly }
+        let daily = needs.damagedSamples.intersection(available[.daily]).subtracting(hourly)
+        return hourly.union(SummaryTier.daily.periods(overlapping: daily))
     }
 
     private func entirePeriods(within candidates: Intervals) -> SummaryTimes {

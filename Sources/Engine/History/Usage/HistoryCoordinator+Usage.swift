@@ -39,22 +39,37 @@ private struct UsageRun {
     private static let spareCandidates = 100
 
     mutating func result() async throws -> PortUsage {
-        var result = try await query.isSum ? sum() : ports()
+        var result = try await query.isSum || query.groups != nil ? sums() : ports()
         result.isTruncated = report.isTruncated
         result.gaps = plan.coverage(entire, unreadable: report.unreadable).gaps
         return result
     }
 
-    private mutating func sum() async throws -> PortUsage {
-        var sum = UsageSum(query.interval, recorded: plan.held)
-        report = try await plan.scan {
-            UsageSumRequest(scan: UsageScan(selection: $0, steps: entire, filter: query.filter))
-        } merge: {
-            try sum.merge($0)
+    private mutating func sums() async throws -> PortUsage {
+        guard let groups = query.groups else { return PortUsage(rows: try await sums(of: nil)) }
+        try steps?.check(seriesCount: groups.count, pointsMax: UsageQuery.pointsMax)
+        let batchSize = UsageSumRequest.groupsMax(in: query.interval)
+        var rows: [UsageRow] = []
+        for start in stride(from: 0, to: groups.count, by: batchSize) {
+            rows += try await sums(of: Array(groups[start...].prefix(batchSize)))
         }
-        var figures = [sum.figures(of: query.interval)]
-        if let steps { figures += (0..<steps.count).map { sum.figures(of: steps[$0]) } }
-        return PortUsage(rows: [UsageRow(figures: figures)], portCount: sum.portCount)
+        return PortUsage(rows: rows)
+    }
+
+    private mutating func sums(of groups: [UsageQuery.Group]?) async throws -> [UsageRow] {
+        var sums = Array(repeating: UsageSum(query.interval, recorded: plan.held), count: groups?.count ?? 1)
+        let scanned = try await plan.scan {
+            UsageSumRequest(scan: UsageScan(selection: $0, steps: entire, filter: query.filter), groups: groups)
+        } merge: { parts in
+            guard parts.count == sums.count else { throw HistoryError.invalidResponse }
+            for index in sums.indices { try sums[index].merge(parts[index]) }
+        }
+        report.merge(scanned)
+        return sums.map { sum in
+            var figures = [sum.figures(of: query.interval)]
+            if let steps { figures += (0..<steps.count).map { sum.figures(of: steps[$0]) } }
+            return UsageRow(figures: figures, portCount: sum.portCount)
+        }
     }
 
     private mutating func ports() async throws -> PortUsage {

@@ -1,12 +1,15 @@
 // A query for the volume, the 95th percentile and the growth of ports, and its result.
 
 package import Bytes
+package import Labels
 package import Queries
 package import Wire
 
 package struct UsageQuery: Sendable {
     /// Ports rank by the larger of their two directions.
     package enum Ranking: String, CaseIterable, Sendable { case p95, mean, peak, bytes, utilization, growth }
+
+    package typealias Group = [IPAddress: PortSet]
 
     package var agents: AgentSelector
     /// Unit: nanoseconds since the Unix epoch.
@@ -16,6 +19,8 @@ package struct UsageQuery: Sendable {
     package var count = 100
     /// Whether the rates of all ports are added before the figures are computed.
     package var isSum = false
+    /// Divides the selected ports into sums, each with a row in this order. No port may be in two groups.
+    package var groups: [Group]?
     /// Adds the figures of each step. Unit: nanoseconds.
     package var step: Int64?
 
@@ -36,7 +41,7 @@ package struct UsageFigures: Equatable, Sendable {
     package struct Direction: Equatable, Sendable {
         package var bytes: Double?
         package var mean: Double?, p95: Double?, peak: Double?
-        /// `p95` in percent of the latest speed.
+        /// `p95` in percent of the latest speed. For a sum, of the largest total speed of the ports with traffic.
         package var utilization: Double?
         /// The mean of the interval's second half minus that of the first.
         package var growth: Double?
@@ -64,6 +69,8 @@ package struct UsageRow: Equatable, Sendable {
     package var interfaceName: String?
     /// Of the entire interval, followed by those of the steps.
     var figures: [UsageFigures]
+    /// For a sum: the largest number of ports that it had at one time.
+    package var portCount: Int?
 
     package var agent: IPAddress? { port?.agent }
     package var ifIndex: UInt32? { port?.ifIndex }
@@ -73,8 +80,6 @@ package struct UsageRow: Equatable, Sendable {
 
 package struct PortUsage: Sendable {
     package var rows: [UsageRow] = []
-    /// For a sum: the largest number of ports that it had at one time.
-    package var portCount: Int?
     /// Whether a single agent had too many ports.
     package var isTruncated = false
     package var gaps: [HistoryGap] = []

@@ -10,15 +10,18 @@ struct UsageScan: Sendable {
     let filter: PortFilter
 
     /// Calls `body` with each selected hour of a port, and a part of it that lies in one step.
+    /// - Parameter subset: limits the scan to these of the selected agents.
     /// - Returns: the times that could not be read.
     func run(
-        _ context: ScanContext, in partition: AgentPartition = .all, until isDone: () -> Bool = { false },
+        _ context: ScanContext, in partition: AgentPartition = .all, among subset: Set<IPAddress>? = nil,
+        until isDone: () -> Bool = { false },
         _ body: (PortID, PortHour, _ times: Range<Int64>, _ step: Int) -> Void
     ) -> Intervals {
         let snapshot = HistorySnapshot(context.store)
         let wanted = selection.times.reduce(into: Intervals()) { $0.formUnion($1) }.clamped(to: steps.interval)
         let stored = wanted.intersection(snapshot.usageTimes)
-        let listed = filter.agents(among: context.addresses(selection.agents))
+        var listed = filter.agents(among: context.addresses(selection.agents))
+        if let subset { listed = listed?.intersection(subset) ?? subset }
         let portClass = selection.agents.portClass
         var agents = ScannedAgents(context, selection)
         func isCancelled() -> Bool { context.isCancelled() || isDone() }

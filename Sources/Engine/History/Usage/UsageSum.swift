@@ -1,6 +1,7 @@
 // The usage of several ports together. Their rates are added slot by slot, and the percentile is taken of that sum.
 
 internal import Bytes
+internal import Labels
 internal import Wire
 
 /// One slot of all ports. Merging gives the same result in any order.
@@ -11,13 +12,17 @@ struct SlotSum: Sendable {
     private(set) var partCount = 0, majorCount = 0
     /// Of the latter, so that each port counts once, with its own rate.
     private var inputRate = FixedSum(), outputRate = FixedSum()
+    /// Unit: Mbit/s.
+    private(set) var speed = FixedSum()
+    /// Whether a port with traffic has no known speed. That of an idle port is never recorded.
+    private(set) var lacksSpeed = false
     private var isCoarse = false
 
     init() {}
 
     var portSeconds: Double { seconds.value }
 
-    mutating func add(_ slot: SlotRates) {
+    mutating func add(_ slot: SlotRates, speed megabits: Float = 0) {
         inputBytes.add(Double(slot.input) * slot.seconds)
         outputBytes.add(Double(slot.output) * slot.seconds)
         seconds.add(slot.seconds)
@@ -27,6 +32,11 @@ struct SlotSum: Sendable {
         inputRate.add(Double(slot.input))
         outputRate.add(Double(slot.output))
         if slot.isCoarse { isCoarse = true }
+        if megabits.isNormal, megabits > 0 {
+            speed.add(Double(megabits))
+        } else if slot.input + slot.output > 0 {
+            lacksSpeed = true
+        }
     }
 
     mutating func merge(_ other: SlotSum) {
@@ -37,6 +47,8 @@ struct SlotSum: Sendable {
         majorCount += other.majorCount
         inputRate.add(other.inputRate)
         outputRate.add(other.outputRate)
+        speed.add(other.speed)
+        lacksSpeed = lacksSpeed || other.lacksSpeed
         isCoarse = isCoarse || other.isCoarse
     }
 
@@ -59,7 +71,8 @@ struct SlotSum: Sendable {
 
 /// What one host has of a sum.
 struct PartialUsageSum: Sendable {
-    var slots: [SlotSum]
+    /// Empty if it has none of the ports.
+    var slots: [SlotSum] = []
     /// By shard: the number of ports that have covered only a short part of some slot.
     var briefPorts: [UInt64: UInt64] = [:]
 }
@@ -79,6 +92,7 @@ struct UsageSum {
     }
 
     mutating func merge(_ other: PartialUsageSum) throws {
+        guard !other.slots.isEmpty else { return }
         guard other.slots.count == sums.count else { throw HistoryError.invalidResponse }
         for slot in sums.indices { sums[slot].merge(other.slots[slot]) }
         briefPorts.merge(other.briefPorts, uniquingKeysWith: max)
@@ -90,6 +104,8 @@ struct UsageSum {
     func figures(of part: Range<Int64>) -> UsageFigures {
         var tally = UsageTally()
         var portSeconds = 0.0
+        var speed = 0.0
+        var lacksSpeed = false
         var bytes = (input: 0.0, output: 0.0)
         slots.forEach(overlapping: part) { slot, _ in
             let sum = sums[slot]
@@ -101,51 +117,81 @@ struct UsageSum {
                     start: slots[slot].lowerBound, recorded: Double(times.duration) / 1e9, share: share,
                     portCount: portCount), of: part
             )
+            // The latest slot may lack the ports that have yet to be polled.
+            speed = max(speed, sum.speed.value)
+            if sum.lacksSpeed { lacksSpeed = true }
             portSeconds += sum.portSeconds * share
             bytes.input += sum.inputBytes.value * share
             bytes.output += sum.outputBytes.value * share
         }
         guard portSeconds > 0 else { return UsageFigures() }
+        if !lacksSpeed { tally.note(speed: Float(speed), at: part.upperBound) }
         var figures = tally.figures(of: part)
         figures.input.bytes = bytes.input.rounded()
         figures.output.bytes = bytes.output.rounded()
         figures.coverage = min(1, portSeconds * 1e9 / Double(part.count) / Double(max(1, portCount)))
-        figures.input.utilization = nil
-        figures.output.utilization = nil
         return figures
     }
 }
 
 struct UsageSumRequest: HistoryRequest {
     let scan: UsageScan
+    /// nil for one sum of all ports.
+    let groups: [UsageQuery.Group]?
 
     static let number: UInt8 = 73
     static let protocolVersion = 6
 
-    func respond(_ context: ScanContext) -> Scanned<PartialUsageSum> {
+    /// As many as fit in one response: about 30 for a month.
+    static func groupsMax(in interval: Range<Int64>) -> Int {
+        let slotCount = max(1, PortHour.slots(overlapping: interval).count)
+        return max(1, PortTallies.messageBytesMax / (slotCount * MemoryLayout<SlotSum>.stride))
+    }
+
+    func respond(_ context: ScanContext) -> Scanned<[PartialUsageSum]> {
         let slots = PortHour.slots(overlapping: scan.steps.interval)
-        var sum = PartialUsageSum(slots: Array(repeating: SlotSum(), count: slots.count))
-        var brief: Set<PortID> = []
+        let groupsByAgent = groups.map(Self.byAgent)
+        func group(of port: PortID) -> Int? {
+            guard let groupsByAgent else { return 0 }
+            return groupsByAgent[port.agent]?.first { $0.ports.contains(port.ifIndex) }?.index
+        }
+        var sums = Array(repeating: PartialUsageSum(), count: groups?.count ?? 1)
+        var brief: [PortID: Int] = [:]
         var report = ScanReport()
-        report.unreadable = scan.run(context) { port, hour, times, _ in
+        report.unreadable = scan.run(context, among: groupsByAgent.map { Set($0.keys) }) { port, hour, times, _ in
+            guard let index = group(of: port) else { return }
+            if sums[index].slots.isEmpty { sums[index].slots = Array(repeating: SlotSum(), count: slots.count) }
             hour.forEachSlot(during: times) { slot in
-                sum.slots[slots.index(of: slot.start)].add(slot)
-                if !slot.isMostOfSlot { brief.insert(port) }
+                sums[index].slots[slots.index(of: slot.start)].add(slot, speed: hour.speed)
+                if !slot.isMostOfSlot { brief[port] = index }
             }
         }
-        for port in brief {
+        for (port, index) in brief {
             let shard = Selection.shard(of: port.agent, count: scan.selection.times.count)
-            sum.briefPorts[UInt64(shard), default: 0] += 1
+            sums[index].briefPorts[UInt64(shard), default: 0] += 1
         }
-        return Scanned(report: report, result: sum)
+        return Scanned(report: report, result: sums)
+    }
+
+    private static func byAgent(_ groups: [UsageQuery.Group]) -> [IPAddress: [(index: Int, ports: PortSet)]] {
+        groups.enumerated().reduce(into: [:]) { all, group in
+            for (agent, ports) in group.element { all[agent, default: []].append((group.offset, ports)) }
+        }
     }
 }
 
 // MARK: Messages
 
 extension UsageSumRequest {
-    func encode(into writer: inout WireWriter) { writer.write(scan) }
-    init(from reader: inout WireReader) throws(WireError) { self.init(scan: try reader.value()) }
+    func encode(into writer: inout WireWriter) {
+        writer.write(scan)
+        writer.write(groups)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(scan: try reader.value(), groups: try reader.value([UsageQuery.Group]?.self))
+        guard groups?.count ?? 1 <= Self.groupsMax(in: scan.steps.interval) else { throw reader.fault(.badValue) }
+    }
 }
 
 extension PartialUsageSum: WireCodable {
@@ -161,8 +207,9 @@ extension PartialUsageSum: WireCodable {
 
 extension SlotSum: WireCodable {
     func encode(into writer: inout WireWriter) {
-        for sum in [inputBytes, outputBytes, seconds, inputRate, outputRate] { writer.write(sum) }
+        for sum in [inputBytes, outputBytes, seconds, inputRate, outputRate, speed] { writer.write(sum) }
         for count in [partCount, majorCount] { writer.write(unsigned: UInt64(count)) }
+        writer.write(lacksSpeed)
         writer.write(isCoarse)
     }
 
@@ -172,8 +219,10 @@ extension SlotSum: WireCodable {
         seconds = try reader.value()
         inputRate = try reader.value()
         outputRate = try reader.value()
+        speed = try reader.value()
         partCount = try reader.quantity()
         majorCount = try reader.quantity()
+        lacksSpeed = try reader.value()
         isCoarse = try reader.value()
     }
 }

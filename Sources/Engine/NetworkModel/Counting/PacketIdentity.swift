@@ -15,6 +15,9 @@ struct PathPosition: Hashable, Comparable, Sendable, BitwiseCopyable {
     private var ttl: UInt8 { UInt8(truncatingIfNeeded: rawValue / Self.router) }
     var tunnelTTL: UInt8? { UInt8(exactly: rawValue % Self.router) }
     var routersPassed: Int { ttl == 0 ? 0 : InitialTTL.routersPassed(ttl) }
+    var tunnelRoutersPassed: Int { tunnelTTL.map(InitialTTL.routersPassed) ?? 0 }
+    /// After every position in a tunnel with the same inner TTL.
+    var decapsulated: PathPosition { PathPosition(ttl: ttl, tunnelTTL: 0) }
     var isInitial: Bool { tunnelTTL == nil && routersPassed == 0 }
 
     /// Increases along a path, and is comparable between sources with different initial TTLs.
@@ -23,7 +26,7 @@ struct PathPosition: Hashable, Comparable, Sendable, BitwiseCopyable {
     /// Whether one device can have made this position of another, by routing the packet or adding a tunnel.
     func isWithinOneDevice(of earlier: PathPosition) -> Bool {
         routersPassed <= earlier.routersPassed + 1
-            && tunnelTTL.map(InitialTTL.routersPassed) ?? 0 <= (earlier.tunnelTTL == nil ? 0 : 1)
+            && tunnelRoutersPassed <= (earlier.tunnelTTL == nil ? 0 : 1)
     }
 
     static func < (a: PathPosition, b: PathPosition) -> Bool { a.rawValue < b.rawValue }

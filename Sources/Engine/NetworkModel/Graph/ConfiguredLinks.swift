@@ -39,11 +39,16 @@ struct ConfiguredLinks: Sendable {
             for node in [node] + device.ports.compactMap(\.node) {
                 agentsOfNode[node, default: []].insert(device.agent)
             }
-            names.formUnion(device.ports.compactMap(\.link))
+            let reported = device.ports.compactMap(\.link)
+            names.formUnion(reported)
+            let hasOtherVersion = reported.contains { graph.topology.link(named: $0) == nil }
+            if hasOtherVersion { names.formUnion(graph.topology.links(of: node).map(\.name)) }
         }
         for name in names {
             guard let configured = graph.topology.link(named: name) else { continue }
-            guard let link = inventory.monitored(configured, agentsOfNode: agentsOfNode) else { continue }
+            guard let link = inventory.monitored(configured, of: graph.topology, agentsOfNode: agentsOfNode) else {
+                continue
+            }
             // It may have had only its far end so far.
             for case let old? in link.ends.map({ graph.configured[at: $0] }) where old.name == name {
                 graph.configured.remove(startingAt: old.first)

@@ -66,21 +66,31 @@ extension Inventory {
     package func configuredLinkNames(at end: Endpoint) -> [String] { physicalPorts(end).compactMap { self[$0]?.link } }
 
     /// nil unless it has a monitored end.
-    func monitored(_ link: Topology.Link, agentsOfNode: [String: Set<IPAddress>]) -> FabricLink? {
+    func monitored(_ link: Topology.Link, of topology: Topology, agentsOfNode: [String: Set<IPAddress>]) -> FabricLink?
+    {
         let isLoop = link.end1.node == link.end2.node
-        let ends = [link.end1, link.end2].compactMap { end in
-            var found: [Endpoint] = []
-            for device in (agentsOfNode[end.node] ?? []).compactMap({ indexOfAgent[$0] }).ordered() {
-                let ports = devices[device].ports
-                for index in ports.indices where ports[index].link == link.name {
-                    guard ports[index].node ?? devices[device].node == end.node else { continue }
-                    guard !isLoop || ports[index].name == end.port else { continue }
-                    found.append(Endpoint(device: device, ifIndex: ports[index].ifIndex))
-                }
-            }
-            return endpoint(among: found)
+        let ends = [link.end1, link.end2].compactMap { end -> Endpoint? in
+            let agents = agentsOfNode[end.node] ?? []
+            let linked = ports(of: end.node, at: agents) { $0.link == link.name && (!isLoop || $0.name == end.port) }
+            guard linked.isEmpty else { return endpoint(among: linked) }
+            // While the topology is being replaced, a shard may name the links by its other version.
+            let stated = topology.node(named: end.node)?.ports.first { $0.name == end.port }?.ifIndex
+            let named = ports(of: end.node, at: agents) { $0.name == end.port && $0.ifIndex == stated ?? $0.ifIndex }
+            return endpoint(among: named.filter { self[$0]?.link.flatMap(topology.link(named:)) == nil })
         }
         return ends.isEmpty ? nil : FabricLink(name: link.name, ends: ends.ordered())
+    }
+
+    private func ports(of node: String, at agents: Set<IPAddress>, where matches: (PortState) -> Bool) -> [Endpoint] {
+        var found: [Endpoint] = []
+        for device in agents.compactMap({ indexOfAgent[$0] }).ordered() {
+            let ports = devices[device].ports
+            for index in ports.indices where matches(ports[index]) && ports[index].node ?? devices[device].node == node
+            {
+                found.append(Endpoint(device: device, ifIndex: ports[index].ifIndex))
+            }
+        }
+        return found
     }
 
     /// The one end that the ports of a link at one node form.

@@ -215,6 +215,9 @@ package struct GraphBuilder: Sendable {
         stored.followPorts(of: renumbered, topology: topology, at: now)
         let fresh = devices.indices.filter { read[devices[$0].agent] != nil }
         for index in fresh { devices[index] = stored.withCurrentPorts(devices[index]) }
+        for index in fresh where devices[index].isHost && graph.isKnownRouter(devices[index], stored) {
+            devices[index].isHost = false
+        }
         stored.admit(fresh.map { devices[$0] }, topology: topology, at: now)
         return withAbsentSwitches(devices, previous: graph.inventory, stored: stored, at: now)
     }
@@ -296,6 +299,16 @@ package struct GraphBuilder: Sendable {
 }
 
 extension NetworkGraph {
+    /// A shard that has started afresh takes a Linux router for a server until it samples transit traffic, which a
+    /// fault may prevent. But links are discovered only between switches.
+    fileprivate func isKnownRouter(_ device: DeviceState, _ stored: StoredInventory) -> Bool {
+        guard let record = stored.switches[device.agent], let index = inventory.indexOfAgent[device.agent] else {
+            return false
+        }
+        let predatesShard = device.firstArrival - record.firstSeen > record.pollingInterval
+        return predatesShard && !known.all(at: index).isEmpty
+    }
+
     /// Takes over what the stored inventory knows about some devices.
     fileprivate mutating func describe(_ devices: Set<Int>, from stored: StoredInventory) {
         for device in devices {

@@ -18,8 +18,8 @@ package struct LossWindow: Sendable {
     /// Whether the difference grows with the traffic throughout the window. A burst between two polls shifts it only
     /// once.
     package let isSustained: Bool
-    /// The last slot that lost packets, since a window shows a loss long after its end. nil if there is none.
-    package let lastLossySlot: Range<Int64>?
+    /// When packets were lost. A window can show a loss that fills only a part of it.
+    package let lossyPeriod: Range<Int64>
 
     /// Unit: slots.
     package static let lengths = [6, 10], count = lengths.count * PacketSeries.levelCount
@@ -43,11 +43,16 @@ package struct LossWindow: Sendable {
         var lost = 0.0
         var peak = 0.0
         var thirds = SIMD3<Double>()
+        var sentInThirds = SIMD3<Double>()
+        var lengths = SIMD3<Double>(0, 0, -Double(missing))
         for (index, slot) in slots.enumerated() {
             sent = sent + slot.sent
             lost = lost + slot.sent - slot.received
             peak = max(peak, slot.sent, slot.received)
-            thirds[3 * index / slots.count] += slot.sent - slot.received
+            let third = 3 * index / slots.count
+            thirds[third] += slot.sent - slot.received
+            sentInThirds[third] += slot.sent
+            lengths[third] += Double(slotLength)
         }
         // How far the difference strays from a constant share of the traffic.
         var residual = 0.0
@@ -66,25 +71,21 @@ package struct LossWindow: Sendable {
         // A window with a partial slot begins with the series, so it would report a later loss as older and smaller
         // than it is.
         isSustained = (thirds / lost).min() >= 0.1 && lost.magnitude > (missing > 0 ? 8 : 2) * (highest - lowest)
-        let first = start
-        lastLossySlot = LossWindow.lastLossyIndex(in: slots, share: lost / sent).map { index in
-            let begin = first + Int64(index) * slotLength
-            return begin..<begin + slotLength
-        }
+        let margins = LossWindow.losslessMargins(shares: thirds / sentInThirds, lengths: lengths)
+        lossyPeriod = start + margins.before..<max(start + margins.before, end - margins.after)
     }
 
-    /// The times of the polls move packets between neighboring slots, so no slot can be judged alone. The loss in
-    /// excess of half its mean share accumulates while it lasts and falls afterwards: its peak is the end.
-    private static func lastLossyIndex(in slots: ArraySlice<(sent: Double, received: Double)>, share: Double) -> Int? {
-        guard share > 0 else { return nil }
-        var excess = 0.0
-        var peak = 0.0
-        var last: Int?
-        for (index, slot) in slots.enumerated() {
-            excess += slot.sent - slot.received - share / 2 * slot.sent
-            if excess > peak { (peak, last) = (excess, index) }
-        }
-        return last
+    /// The times of the polls move packets between neighboring slots, so no slot can be judged alone. But a third of
+    /// the window that has half the loss ratio of the worst third was lossy for half of its time.
+    private static func losslessMargins(shares: SIMD3<Double>, lengths: SIMD3<Double>) -> (before: Int64, after: Int64)
+    {
+        // The ratio of a third without traffic is undefined.
+        let shares = shares.replacing(with: 0, where: .!(shares .> 0)).clamped(lowerBound: .zero, upperBound: .one)
+        let highest = shares.max()
+        guard highest > 0, let worst = shares.indices.first(where: { shares[$0] == highest }) else { return (0, 0) }
+        let lossless = lengths * (1 - shares / highest)
+        func sum(_ thirds: Range<Int>) -> Int64 { thirds.reduce(0) { $0 + Int64(lossless[$1]) } }
+        return (sum(0..<worst), sum(worst + 1..<3))
     }
 }
 
@@ -112,7 +113,7 @@ extension LossWindow {
         lost = Double(compact.lost)
         detectable = Double(compact.detectable)
         isSustained = false
-        lastLossySlot = nil
+        lossyPeriod = start..<max(start, end)
     }
 }
 

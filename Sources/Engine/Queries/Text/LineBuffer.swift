@@ -29,6 +29,12 @@ final class LineBuffer {
     func append(_ bytes: [UInt8]) { unsafe bytes.withUnsafeBufferPointer { unsafe append($0) } }
 
     @inline(always)
+    func append(_ range: Range<Int>, of bytes: [UInt8]) {
+        precondition(range.lowerBound >= 0 && range.upperBound <= bytes.count, "BUG: a range outside the text")
+        unsafe bytes.withUnsafeBufferPointer { unsafe append(UnsafeBufferPointer(rebasing: $0[range])) }
+    }
+
+    @inline(always)
     func append(literal: StaticString) {
         unsafe append(UnsafeBufferPointer(start: literal.utf8Start, count: literal.utf8CodeUnitCount))
     }

@@ -9,6 +9,7 @@ package struct TextCursor: Sendable {
     private let instant: Instant
     /// The selected agents by address, each with the index of its shard.
     private var agents: [(shard: Int, place: IPAddress, text: AgentText)]?
+    private let portLabels = PortLabelCache()
     private var section = 0
     /// Number of agents that are done in this section.
     private var doneCount = 0
@@ -30,7 +31,7 @@ package struct TextCursor: Sendable {
     /// - Parameter shards: must be the same in each call.
     package mutating func next(in shards: [Shard]) -> TextPage? {
         switch query.form {
-        case .lines(let families): next(in: shards, LineWriter(query, families))
+        case .lines(let families): next(in: shards, LineWriter(query, families, cache: portLabels))
         case .objects(let metrics, let indent):
             next(in: shards, ObjectWriter(query, metrics, indent: indent, at: instant))
         }

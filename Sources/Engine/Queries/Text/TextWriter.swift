@@ -36,9 +36,11 @@ struct LineWriter: TextWriter {
     private let bytes = LineBuffer()
     /// The values of one metric by data source; NaN for none.
     private var numbers: [Double] = []
-    private var interfaceNames: [String?] = []
+    private let scratch = LineBuffer()
+    private let cache: PortLabelCache?
 
-    init(_ query: TextQuery, _ families: [MetricFamily]) {
+    init(_ query: TextQuery, _ families: [MetricFamily], cache: PortLabelCache? = nil) {
+        self.cache = cache
         self.query = query
         self.families = families
     }
@@ -49,26 +51,39 @@ struct LineWriter: TextWriter {
 
     mutating func write(_ view: AgentView, _ text: AgentText, section: Int) {
         guard readNumbers(of: families[section], view) else { return }
-        let sources = view.agent.sources
         let start = families[section].name.utf8 + text.labels
         let selectsAll = query.agents == .all && query.filter.conditions.isEmpty
         let hasAliases = view.polledNames != nil
-        view.readInterfaceNames(into: &interfaceNames)
-        for source in view.agent.sortedSources where !numbers[source].isNaN {
+        let labels = portLabels(of: view, section: section)
+        let bytes = bytes
+        for (source, entry) in zip(view.agent.sortedSources, labels.entries) where !numbers[source].isNaN {
             guard selectsAll || query.agents.selects(view, source: source) && query.filter.selects(view, source: source)
             else { continue }
-            let name = sources[source]
-            if case .numbered(let port) = name, port.classNumber == 0 {
-                bytes.beginLine(
-                    start, port: port.index, text, name: interfaceNames.isEmpty ? nil : interfaceNames[source])
+            if entry.isPort {
+                bytes.append(start)
+                if text.host.isEmpty {
+                    bytes.append(entry.number.lowerBound..<entry.name.upperBound, of: labels.bytes)
+                } else {
+                    bytes.append(entry.number, of: labels.bytes)
+                    bytes.append(text.host)
+                    bytes.append(entry.name, of: labels.bytes)
+                }
                 if hasAliases, let alias = view.interfaceAlias(ofSource: source) {
                     bytes.append(label: "ifalias", alias)
                 }
                 bytes.endLine(numbers[source])
             } else {
+                let name = view.agent.sources[source]
                 writeLine(start, text, name, guestName: view.guestName(ofSource: source), numbers[source])
             }
         }
+    }
+
+    private func portLabels(of view: AgentView, section: Int) -> PortLabels {
+        if let cached = cache?.labels(of: view.agent) { return cached }
+        let labels = PortLabels(view, scratch: scratch)
+        if section + 1 < families.count { cache?.insert(labels, of: view.agent) }
+        return labels
     }
 
     /// Returns whether the agent has any value.
@@ -124,11 +139,15 @@ struct LineWriter: TextWriter {
 // Between these calls, the last label lacks its closing quotation mark.
 extension LineBuffer {
     /// - Parameter start: the line up to the name of the data source.
-    @inline(always)
     fileprivate func beginLine(_ start: [UInt8], port: UInt32, _ text: AgentText, name: String?) {
         append(start)
         append(decimal: UInt64(port))
         if !text.host.isEmpty { append(text.host) }
+        append(interfaceName: name)
+    }
+
+    @inline(always)
+    func append(interfaceName name: String?) {
         guard let name else { return }
         append(literal: "\",ifname=\"")
         append(escaping: name)

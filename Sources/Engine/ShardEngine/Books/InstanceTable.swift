@@ -6,7 +6,7 @@ internal import Bytes
 internal import SFlow
 
 /// Open addressing with linear probing (Knuth, The Art of Computer Programming, volume 3, section 6.4, algorithm L). Entries
-/// are never removed. At most half of the slots are taken. Complexity: O(1) expected.
+/// are never removed. At most four fifths of the slots are taken. Complexity: O(1) expected.
 struct InstanceTable: ~Copyable {
     /// All series in order of appearance.
     var series = Slab<SampleSeries>()
@@ -47,7 +47,7 @@ struct InstanceTable: ~Copyable {
     mutating func add(_ key: SampleInstance.Key, source: Int) -> Int {
         series.append(SampleSeries(key: key, source: source))
         addHint(count - 1)
-        if count * 2 > slots.count {
+        if count * 5 > slots.count * 4 {
             slots = Slab(repeating: 0, count: slots.count * 2)
             for place in series.indices { insert(place, series[place].key) }
         } else {

@@ -4,7 +4,7 @@
 internal import Bytes
 
 /// FNV-1a over words. Unlike `Hasher`, it is the same in every process.
-private struct Digest {
+struct Digest {
     private(set) var value: UInt64 = 0xCBF2_9CE4_8422_2325
 
     mutating func add(_ word: UInt64) { value = (value ^ value >> 32 ^ word) &* 0x100_0000_01B3 }
@@ -12,7 +12,10 @@ private struct Digest {
     mutating func add(flag: Bool) { add(flag ? 1 : 0) }
 
     mutating func add(text: String?) {
-        for byte in (text ?? "").utf8 { add(UInt64(byte)) }
+        var text = text ?? ""
+        text.withUTF8 { bytes in
+            for index in 0..<bytes.count { add(UInt64(unsafe bytes[index])) }
+        }
     }
 }
 

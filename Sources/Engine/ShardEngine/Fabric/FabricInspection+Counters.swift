@@ -34,12 +34,12 @@ extension FabricInspection {
 
     var source: Int? { dataSource.isInterface ? agent.source(ofInterface: dataSource.index) : nil }
 
-    /// The table and the offset of a data source's numbers, if this datagram has updated them.
-    private func updatedRow(_ table: StructureTable.Key, source: Int) -> (table: Int, offset: Int)? {
+    /// The table and the row of a data source, if this datagram has updated it.
+    private func updatedRow(_ table: StructureTable.Key, source: Int) -> (table: Int, row: Int)? {
         guard let table = agent.table(table), let row = agent.tables[table].row(ofSource: source),
             agent.tables[table].rows[row].arrival == arrival
         else { return nil }
-        return (table, row * agent.tables[table].numberCount)
+        return (table, row)
     }
 
     func note(
@@ -56,7 +56,7 @@ extension FabricInspection {
         let ifIndex = try body.uint32(at: 0)
         let columns = InterfaceColumns.standard
         if dataSource.classNumber == 0, ifIndex != 0 { dataSource = DataSource(classNumber: 0, index: ifIndex) }
-        guard let source, let (table, offset) = updatedRow(columns.table, source: source) else { return }
+        guard let source, let (table, row) = updatedRow(columns.table, source: source) else { return }
         agent.fabric.counters.open(source, of: agent.sources.count, with: PortCounters())
         let last = agent.fabric.counters[source].last.polled
         guard arrival - last >= FabricInspection.intervalMin else { return }
@@ -66,7 +66,7 @@ extension FabricInspection {
                 min(arrival - last, Expiry.slowRhythms.upperBound), agent.fabric.pollingInterval / 8 * 7)
         }
 
-        func number(_ column: Int) -> Double { agent.tables[table].numbers[offset + column] }
+        func number(_ column: Int) -> Double { agent.tables[table].numbers[row, column] }
         let speed = number(columns.speed)
         let input = 8 * number(columns.input.octets)
         let output = 8 * number(columns.output.octets)
@@ -136,8 +136,8 @@ extension FabricInspection {
 
     private func readPauses() {
         let columns = PauseColumns.standard
-        guard let source, let (table, offset) = updatedRow(columns.table, source: source) else { return }
-        func rate(_ column: Int) -> Double { Double.maximum(0, agent.tables[table].numbers[offset + column]) }
+        guard let source, let (table, row) = updatedRow(columns.table, source: source) else { return }
+        func rate(_ column: Int) -> Double { Double.maximum(0, agent.tables[table].numbers[row, column]) }
         // pause_duration is in microseconds.
         let paused = min(1, rate(columns.duration) / 1e6)
         let isStorm = rate(columns.storms) > 0

@@ -113,10 +113,11 @@ extension PacketSeries: WireCodable {
         writer.write(start)
         guard start > 0 else { return }
         writer.write(float: longestInterval)
-        writer.write(!slots.isEmpty)
-        for slot in slots {
-            writer.write(float: slot.sent)
-            writer.write(float: slot.received)
+        writer.write(rings != nil)
+        guard let rings else { return }
+        for index in rings.slots.indices {
+            writer.write(float: rings.slots[index].sent)
+            writer.write(float: rings.slots[index].received)
         }
     }
 
@@ -125,8 +126,11 @@ extension PacketSeries: WireCodable {
         guard start > 0 else { return }
         longestInterval = try reader.float()
         guard try reader.value(Bool.self) else { return }
-        slots = Array(repeating: Packets(), count: PacketSeries.levelCount * PacketSeries.ringCount)
-        for index in slots.indices { slots[index] = Packets(sent: try reader.float(), received: try reader.float()) }
+        let rings = Rings()
+        for index in rings.slots.indices {
+            rings.slots[index] = Packets(sent: try reader.float(), received: try reader.float())
+        }
+        self.rings = rings
     }
 }
 

@@ -28,8 +28,24 @@ package struct PacketSeries: Sendable {
         package var sent: Float = 0, received: Float = 0
     }
 
-    /// One ring per slot length; empty while the port has been idle.
-    var slots: [Packets] = []
+    /// One ring per slot length. Every busy port has them, and an array would need a larger header. Sendable because
+    /// they are copied before a change, unless they have one owner.
+    final class Rings: @unchecked Sendable {
+        typealias Slots = InlineArray<39, Packets>
+
+        /// With the object's header.
+        static var byteCount: Int { 16 + MemoryLayout<Slots>.size }
+
+        var slots: Slots
+
+        init(_ slots: Slots = Slots(repeating: Packets())) {
+            assert(slots.count == levelCount * ringCount, "BUG: the slots do not fit the rings")
+            self.slots = slots
+        }
+    }
+
+    /// nil while the port has been idle.
+    var rings: Rings?
     /// The first poll of the uninterrupted series; 0 if the port does not count packets. Unit: nanoseconds since the
     /// Unix epoch.
     package internal(set) var start: Int64 = 0
@@ -54,7 +70,7 @@ package struct PacketSeries: Sendable {
     }
 
     package func packets(inSlot number: Int64, level: Int) -> Packets {
-        slots.isEmpty ? Packets() : slots[PacketSeries.index(number, level: level)]
+        rings?.slots[PacketSeries.index(number, level: level)] ?? Packets()
     }
 
     private static func index(_ number: Int64, level: Int) -> Int { level * ringCount + Int(number % Int64(ringCount)) }
@@ -63,10 +79,9 @@ package struct PacketSeries: Sendable {
     fileprivate mutating func add(_ packets: Packets, from polled: Int64, to arrival: Int64) {
         let interval = Float(arrival - polled)
         longestInterval = max(interval / 1e9, 0.95 * longestInterval)
-        if slots.isEmpty {
-            guard packets.sent + packets.received > 0 else { return }
-            slots = Array(repeating: Packets(), count: PacketSeries.levelCount * PacketSeries.ringCount)
-        }
+        if rings == nil, packets.sent + packets.received > 0 { rings = Rings() }
+        if !isKnownUniquelyReferenced(&rings) { rings = rings.map { Rings($0.slots) } }
+        guard let rings else { return }
         for level in 0..<PacketSeries.levelCount {
             let length = PacketSeries.slotLength(level: level)
             let first = polled / length
@@ -74,9 +89,9 @@ package struct PacketSeries: Sendable {
                 let index = PacketSeries.index(number, level: level)
                 let start = number * length
                 let share = Float(min(arrival - start, length) - max(polled - start, 0)) / interval
-                if number > first { slots[index] = Packets() }
-                slots[index].sent += share * packets.sent
-                slots[index].received += share * packets.received
+                if number > first { rings.slots[index] = Packets() }
+                rings.slots[index].sent += share * packets.sent
+                rings.slots[index].received += share * packets.received
             }
         }
     }
@@ -117,7 +132,7 @@ struct PortCounters: Sendable {
             series = PacketSeries(start: arrival)
             return
         }
-        guard new.sentPackets | new.receivedPackets != 0 || !series.slots.isEmpty else { return }
+        guard new.sentPackets | new.receivedPackets != 0 || series.rings != nil else { return }
         series.add(PacketSeries.Packets(sent: sent, received: received), from: last.polled, to: arrival)
     }
 

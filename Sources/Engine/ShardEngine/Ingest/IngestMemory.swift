@@ -19,6 +19,8 @@ package final class IngestMemory {
     var tappedShards = 0
     /// nil if no history is recorded.
     let recording: Recording?
+    /// The ports of the latest profiles, the most recently used last.
+    var recentPortLists: [AgentProfile.PortList] = []
 
     /// Names of all agents that were polled by SNMP.
     package var deviceNames: DeviceDirectory = [:]

@@ -40,8 +40,7 @@ extension Agent {
     /// Prefetches the packet counts that fabric health updates after the datagram.
     func prefetchPacketSeries(_ source: Int) {
         guard source < fabric.counters.count else { return }
-        fabric.counters[source].series.slots.prefetchHeader()
-        fabric.counters[source].series.slots.prefetch(0..<PacketSeries.levelCount * PacketSeries.ringCount)
+        fabric.counters[source].series.rings.map(Uncounted.init)?.prefetch(byteCount: PacketSeries.Rings.byteCount)
     }
 
     /// Prefetches the first counter tables, and the properties that only counter samples use.
@@ -74,7 +73,7 @@ extension StructureTable {
     mutating func prefetchRow(ofSource source: Int) {
         guard let row = row(ofSource: source) else { return }
         rows.prefetch(row)
-        numbers.prefetch(row * numberCount..<(row + 1) * numberCount)
-        counterWords.prefetch(row * counterWordCount..<(row + 1) * counterWordCount)
+        numbers.prefetch(row: row)
+        counterWords.prefetch(row: row)
     }
 }

@@ -33,7 +33,7 @@ extension RestingCounters {
             if let last, last >= key { throw reader.fault(.badValue) }
             last = key
             let uptime: UInt32 = try reader.integer()
-            let slow: UInt32 = try reader.integer()
+            let slow = try StructureTable.RowState.readSlowSeconds(&reader)
             let arrival = try reader.time()
             var words: [UInt32] = []
             for _ in 0..<catalogue.structures[place].counterWordCount { words.append(try reader.integer()) }

@@ -63,14 +63,14 @@ extension StructureTable {
     func start(of row: Int) -> RestingCounters.Start? {
         guard counterWordCount > 0, rows[row].hasBaseline, rows[row].interval == 0 else { return nil }
         return RestingCounters.Start(
-            words: Array(counterWords[row * counterWordCount..<(row + 1) * counterWordCount]),
+            words: counterWords(of: row),
             uptimeMilliseconds: rows[row].uptimeMilliseconds, slowSeconds: rows[row].slowSeconds,
             arrival: rows[row].arrival)
     }
 
     /// Continues the counters of a new row from these values.
     mutating func resume(_ row: Int, from start: RestingCounters.Start) {
-        for index in 0..<counterWordCount { counterWords[row * counterWordCount + index] = start.words[index] }
+        for index in 0..<counterWordCount { counterWords[row, index] = start.words[index] }
         (rows[row].hasBaseline, rows[row].hasRested) = (true, true)
         rows[row].uptimeMilliseconds = start.uptimeMilliseconds
         rows[row].slowSeconds = start.slowSeconds

@@ -23,21 +23,19 @@ extension StructureTable {
         for row in written {
             let isFirst = form == .first && rows[row].slowSeconds != 0
             write(
-                row, isFirst ? numbersWithoutRates(row, structure) : Array(numbers(of: row)), isFirst: isFirst,
+                row, isFirst ? numbersWithoutRates(row, structure) : numbers(of: row), isFirst: isFirst,
                 into: &writer)
             if form != .first { writeWarnings(row, into: &writer) }
         }
     }
 
-    private func numbers(of row: Int) -> ArraySlice<Double> { numbers[row * numberCount..<(row + 1) * numberCount] }
-
     /// The numbers of a row that reports so slowly that the first form treats each record as its first: without rates.
     private func numbersWithoutRates(_ row: Int, _ structure: CompiledStructure) -> [Double] {
-        var numbers = Array(numbers(of: row))
+        var numbers = numbers(of: row)
         for step in structure.numberSteps where step.origin == .counter32 || step.origin == .counter64 {
             numbers[Int(step.number)] = .nan
         }
-        for formula in structure.formulas { numbers[formula.result] = formula.value(numbers, base: 0) }
+        for formula in structure.formulas { numbers[formula.result] = formula.value { numbers[$0] } }
         return numbers
     }
 
@@ -59,7 +57,7 @@ extension StructureTable {
         }
         for number in numbers where !number.isNaN { writer.write(number: number) }
         if state.hasBaseline {
-            for word in counterWords[row * counterWordCount..<(row + 1) * counterWordCount] { writer.write(word) }
+            for word in counterWords(of: row) { writer.write(word) }
         }
         for text in texts[row * textCount..<(row + 1) * textCount] { writer.write(text: text) }
     }
@@ -91,10 +89,10 @@ extension StructureTable {
             throw reader.fault(.badValue)
         }
         for index in 0..<numberCount where present[index / 8] >> UInt8(index % 8) & 1 == 1 {
-            numbers[row * numberCount + index] = try reader.finiteNumber()
+            numbers[row, index] = try reader.finiteNumber()
         }
         if rows[row].hasBaseline {
-            for index in 0..<counterWordCount { counterWords[row * counterWordCount + index] = try reader.integer() }
+            for index in 0..<counterWordCount { counterWords[row, index] = try reader.integer() }
         }
         for index in 0..<textCount {
             let text = try reader.text()
@@ -107,9 +105,8 @@ extension StructureTable {
 
     /// Writes leaps and slow intervals; one byte for the many rows that have neither.
     private func writeWarnings(_ row: Int, into writer: inout WireWriter) {
-        let missing = (0..<numberCount).filter { numbers[row * numberCount + $0].isMissing }
-        let words =
-            rows[row].hasBaseline ? [] : Array(counterWords[row * counterWordCount..<(row + 1) * counterWordCount])
+        let missing = (0..<numberCount).filter { numbers[row, $0].isMissing }
+        let words = rows[row].hasBaseline ? [] : counterWords(of: row)
         let hasWords = words.contains { $0 != 0 }
         let leaps = leaps[rows[row].source] ?? [:]
         let slow = rows[row].slowSeconds
@@ -128,7 +125,7 @@ extension StructureTable {
         let parts = try reader.byte()
         guard parts < 16, parts & 2 == 0 || !rows[row].hasBaseline else { throw reader.fault(.badValue) }
         if parts & 8 != 0 {
-            rows[row].slowSeconds = try reader.integer()
+            rows[row].slowSeconds = try RowState.readSlowSeconds(&reader)
             guard rows[row].slowSeconds != 0 else { throw reader.fault(.badValue) }
         }
         if parts & 1 != 0 {
@@ -137,15 +134,14 @@ extension StructureTable {
             guard count > 0 else { throw reader.fault(.badValue) }
             for _ in 0..<count {
                 let number = try reader.place(below: numberCount)
-                guard number >= next, numbers[row * numberCount + number].isNaN else { throw reader.fault(.badValue) }
-                numbers[row * numberCount + number] = .missing
+                guard number >= next, numbers[row, number].isNaN else { throw reader.fault(.badValue) }
+                numbers[row, number] = .missing
                 next = number + 1
             }
         }
         if parts & 2 != 0 {
-            let words = row * counterWordCount..<(row + 1) * counterWordCount
-            for index in words { counterWords[index] = try reader.integer() }
-            guard counterWords[words].contains(where: { $0 != 0 }) else { throw reader.fault(.badValue) }
+            for index in 0..<counterWordCount { counterWords[row, index] = try reader.integer() }
+            guard counterWords(of: row).contains(where: { $0 != 0 }) else { throw reader.fault(.badValue) }
         }
         if parts & 4 != 0 {
             let leaps = try reader.value([UInt32: CounterReading.Discontinuity].self)

@@ -23,34 +23,32 @@ extension StructureTable {
         let seconds = rateInterval(row, time)
         // If a sample has the same structure twice, the first one counts.
         if seconds == 0, rows[row].arrival == time.arrival { return false }
-        let numberBase = row * numberCount
-        let speedBefore = structure.speedNumber.map { numbers[numberBase + $0] } ?? .nan
+        let speedBefore = structure.speedNumber.map { numbers[row, $0] } ?? .nan
         let source = rows[row].source, hasPassed = seconds.map { $0 > 0 } ?? false
         var leaps = self.leaps.isEmpty ? [:] : self.leaps.removeValue(forKey: source) ?? [:]
         var evidence: CounterEvidence?
         unmeasuredNumbers = 0
         for (place, step) in structure.numberSteps.enumerated() {
             let offset = time.elementOffset + (step.offset ?? offsets[step.field])
-            let number = numberBase + Int(step.number)
+            let number = Int(step.number)
             switch step.origin {
             case .gauge, .mac:
-                numbers[number] = step.wire.read(body, at: offset) * step.scale
+                numbers[row, number] = step.wire.read(body, at: offset) * step.scale
             case .bit:
-                numbers[number] = WireNumber.bit(body, at: offset, position: step.position)
+                numbers[row, number] = WireNumber.bit(body, at: offset, position: step.position)
             case .byte:
-                numbers[number] = (try? body.uint8(at: offset + Int(step.position))).map(Double.init) ?? .nan
+                numbers[row, number] = (try? body.uint8(at: offset + Int(step.position))).map(Double.init) ?? .nan
             case .counter32, .counter64:
-                let word = row * counterWordCount + Int(step.counterWord)
                 guard let reading = CounterReading.read(step, body, at: offset) else {
-                    numbers[number] = .nan
-                    setCounter(.max, step, at: word)
+                    numbers[row, number] = .nan
+                    setCounter(.max, step, in: row)
                     continue
                 }
-                let last = counter(step, at: word)
+                let last = counter(step, in: row)
                 // Most counters stand still between two records: errors, discards, unused ports. That proves nothing and needs none.
                 if reading.value == last, reading.isKnown, hasPassed, leaps.isEmpty, evidence?.warnsAboutFrames != true {
                     evidence?.note(.growth(0, isWrap: false), of: step.plausibility)
-                    if numbers[number] != 0 { numbers[number] = 0 }
+                    if numbers[row, number] != 0 { numbers[row, number] = 0 }
                     continue
                 }
                 // The record's speed precedes its counters. It may have changed since the last record, so the higher of the two
@@ -59,8 +57,8 @@ extension StructureTable {
                     evidence
                     ?? CounterEvidence(
                         seconds: seconds,
-                        speed: structure.speedNumber.map { Double.maximum(numbers[numberBase + $0], speedBefore) } ?? .nan)
-                var past = CounterReading.Past(rate: numbers[number], leap: leaps.isEmpty ? nil : leaps[step.number])
+                        speed: structure.speedNumber.map { Double.maximum(numbers[row, $0], speedBefore) } ?? .nan)
+                var past = CounterReading.Past(rate: numbers[row, number], leap: leaps.isEmpty ? nil : leaps[step.number])
                 let outcome = reading.follow(last, &past, seconds: seconds, scale: step.scale) { growth, isWrap, isSteady in
                     known.believes(growth, isWrap: isWrap, isSteady: isSteady, is32Bit: reading.is32Bit, step.plausibility) {
                         frames(of: place, row, structure, body, fromZero: !(known.speed > 0))
@@ -72,15 +70,15 @@ extension StructureTable {
                 default: if !past.rate.isNaN { unmeasuredNumbers |= 1 << step.number }
                 }
                 evidence = known
-                numbers[number] = past.rate
+                numbers[row, number] = past.rate
                 if past.leap != nil || !leaps.isEmpty { leaps[step.number] = past.leap }
-                if seconds != 0 { setCounter(reading.value, step, at: word) }
+                if seconds != 0 { setCounter(reading.value, step, in: row) }
             }
         }
         if !leaps.isEmpty { self.leaps[source] = leaps }
         let hasNewString = updateTexts(row, structure, body, offsets, time.elementOffset)
         for formula in structure.formulas {
-            numbers[numberBase + formula.result] = formula.value(numbers, base: numberBase)
+            numbers[row, formula.result] = formula.value { numbers[row, $0] }
         }
         if seconds != 0 {
             stamp(row, arrival: time.arrival, uptimeMilliseconds: time.uptimeMilliseconds)
@@ -99,7 +97,7 @@ extension StructureTable {
         for step in structure.numberSteps[(octets + 1)...] where step.plausibility != .range {
             guard step.plausibility == .frames, let offset = step.offset, let reading = CounterReading.read(step, body, at: offset)
             else { break }
-            let last = counter(step, at: row * counterWordCount + Int(step.counterWord))
+            let last = counter(step, in: row)
             guard reading.isKnown, reading.value != 0 else {
                 // Some agents leave the unicasts at 0; the few other frames then say nothing about the octets.
                 if sum == nil { return nil }
@@ -111,18 +109,20 @@ extension StructureTable {
         return sum
     }
 
-    private func counter(_ step: CompiledStructure.NumberStep, at word: Int) -> UInt64 {
-        let first = UInt64(counterWords[word])
-        return step.origin == .counter32 ? first : first << 32 | UInt64(counterWords[word + 1])
+    private func counter(_ step: CompiledStructure.NumberStep, in row: Int) -> UInt64 {
+        let word = Int(step.counterWord)
+        let first = UInt64(counterWords[row, word])
+        return step.origin == .counter32 ? first : first << 32 | UInt64(counterWords[row, word + 1])
     }
 
     /// Stores the lower 32 or 64 bits of the value, according to the counter's width.
-    private mutating func setCounter(_ value: UInt64, _ step: CompiledStructure.NumberStep, at word: Int) {
+    private mutating func setCounter(_ value: UInt64, _ step: CompiledStructure.NumberStep, in row: Int) {
+        let word = Int(step.counterWord)
         if step.origin == .counter32 {
-            counterWords[word] = UInt32(truncatingIfNeeded: value)
+            counterWords[row, word] = UInt32(truncatingIfNeeded: value)
         } else {
-            counterWords[word] = UInt32(truncatingIfNeeded: value >> 32)
-            counterWords[word + 1] = UInt32(truncatingIfNeeded: value)
+            counterWords[row, word] = UInt32(truncatingIfNeeded: value >> 32)
+            counterWords[row, word + 1] = UInt32(truncatingIfNeeded: value)
         }
     }
 
@@ -197,23 +197,23 @@ extension WireNumber {
 
 extension CompiledStructure.CompiledFormula {
     /// The result is missing if an operand has no value at the moment; operands that are never reported may be ignored.
-    func value(_ numbers: [Double], base: Int) -> Double {
+    func value(_ operand: (_ column: Int) -> Double) -> Double {
         var sum = 0.0, known = 0
-        for index in plus where !numbers[base + index].isNaN {
-            sum += numbers[base + index]
+        for index in plus where !operand(index).isNaN {
+            sum += operand(index)
             known += 1
         }
-        for index in minus where !numbers[base + index].isNaN {
-            sum -= numbers[base + index]
+        for index in minus where !operand(index).isNaN {
+            sum -= operand(index)
             known += 1
         }
         if known < plus.count + minus.count {
-            guard unknownIsZero, known > 0, !plus.contains(where: { numbers[base + $0].isMissing }) else { return .nan }
+            guard unknownIsZero, known > 0, !plus.contains(where: { operand($0).isMissing }) else { return .nan }
         }
         guard !over.isEmpty else { return constant + scale * sum }
         var divisor = 0.0
         for index in over {
-            let number = numbers[base + index]
+            let number = operand(index)
             if number.isMissing { return .nan }
             if !number.isNaN { divisor += number }
         }

@@ -15,38 +15,19 @@ package struct StructureTable: Sendable {
         }
     }
 
-    /// State of a row beside its values.
-    struct RowState: Sendable, BitwiseCopyable {
-        /// The data source, as an index into the agent's `sources`.
-        var source: Int32
-        /// Whether `counterWords` has the values of an uninterrupted series.
-        var hasBaseline = false
-        /// Whether these values come from ``RestingCounters``: they are older than the row's lifetime.
-        var hasRested = false
-        /// The agent's uptime in the record's datagram. Unit: milliseconds.
-        var uptimeMilliseconds: UInt32 = 0
-        /// Interval between the last two records if the row expired in between, or would have without its extended lifetime;
-        /// else 0. Unit: seconds.
-        var slowSeconds: UInt32 = 0
-        /// Arrival of the last record. Unit: nanoseconds since the Unix epoch.
-        var arrival: Int64 = 0
-        /// Time between the last two records; 0 when there was only one. Unit: nanoseconds.
-        var interval: Int64 = 0
-    }
-
     let key: Key
     let numberCount: Int, counterWordCount: Int, textCount: Int
     var rows: [RowState] = []
     /// Index of the row of each data source, -1 for none.
     var rowOfSource: [Int32] = []
     /// `numberCount` values per row; NaN means absent.
-    var numbers: [Double] = []
+    var numbers: PackedRows<Double>
     /// `counterWordCount` words per row: the last values of the counters, each in one word or two.
-    var counterWords: [UInt32] = []
+    var counterWords: PackedRows<UInt32>
     /// `textCount` texts per row; an empty one means absent.
     var texts: [String] = []
     /// Counters with an unexplained leap, by data source and number column. Usually empty.
-    var leaps: [Int32: [UInt16: CounterReading.Discontinuity]] = [:]
+    var leaps: [Int16: [UInt16: CounterReading.Discontinuity]] = [:]
     /// A bit for each of the first 64 numbers whose counter gave no rate in the latest update of any row, as after a
     /// reboot. The row retains the previous rate. Valid only until the next update, and not part of a snapshot.
     var unmeasuredNumbers: UInt64 = 0
@@ -56,7 +37,12 @@ package struct StructureTable: Sendable {
         numberCount = structure.numberCount
         counterWordCount = structure.counterWordCount
         textCount = structure.textCount
+        numbers = PackedRows(columnCount: numberCount)
+        counterWords = PackedRows(columnCount: counterWordCount)
     }
+
+    func numbers(of row: Int) -> [Double] { (0..<numberCount).map { numbers[row, $0] } }
+    func counterWords(of row: Int) -> [UInt32] { (0..<counterWordCount).map { counterWords[row, $0] } }
 
     func row(ofSource source: Int) -> Int? {
         guard source < rowOfSource.count, rowOfSource[source] >= 0 else { return nil }
@@ -70,19 +56,20 @@ package struct StructureTable: Sendable {
             return row
         }
         if source >= rowOfSource.count {
+            if source >= rowOfSource.capacity { rowOfSource.reserveCapacity(grownCapacity(after: source)) }
             rowOfSource += repeatElement(-1, count: source + 1 - rowOfSource.count)
         }
         reserveForOneMore()
         rowOfSource[source] = Int32(truncatingIfNeeded: rows.count)
-        rows.append(RowState(source: Int32(truncatingIfNeeded: source)))
-        numbers += repeatElement(.nan, count: numberCount)
-        counterWords += repeatElement(0, count: counterWordCount)
+        rows.append(RowState(source: Int16(source)))
+        numbers.appendRow()
+        counterWords.appendRow()
         texts += repeatElement("", count: textCount)
         return rows.count - 1
     }
 
     func isVisible(_ row: Int, asOf: Int64, expiry: Expiry) -> Bool {
-        asOf - rows[row].arrival <= expiry.lifetime(interval: rows[row].interval)
+        rows[row].isVisible(asOf: asOf, expiry: expiry)
     }
 
     /// Called after a record has been stored.
@@ -121,8 +108,8 @@ package struct StructureTable: Sendable {
     private mutating func clear(_ row: Int) {
         rows[row] = RowState(source: rows[row].source)
         leaps[rows[row].source] = nil
-        for index in row * numberCount..<(row + 1) * numberCount { numbers[index] = .nan }
-        for index in row * counterWordCount..<(row + 1) * counterWordCount { counterWords[index] = 0 }
+        for column in 0..<numberCount { numbers[row, column] = .nan }
+        for column in 0..<counterWordCount { counterWords[row, column] = 0 }
         for index in row * textCount..<(row + 1) * textCount { texts[index] = "" }
     }
 
@@ -134,15 +121,11 @@ package struct StructureTable: Sendable {
         if row != last {
             rowOfSource[Int(rows[last].source)] = Int32(truncatingIfNeeded: row)
             rows[row] = rows[last]
-            for index in 0..<numberCount { numbers[row * numberCount + index] = numbers[last * numberCount + index] }
-            for index in 0..<counterWordCount {
-                counterWords[row * counterWordCount + index] = counterWords[last * counterWordCount + index]
-            }
             for index in 0..<textCount { texts[row * textCount + index] = texts[last * textCount + index] }
         }
         rows.removeLast()
-        numbers.removeLast(numberCount)
-        counterWords.removeLast(counterWordCount)
+        numbers.removeRow(row)
+        counterWords.removeRow(row)
         texts.removeLast(textCount)
     }
 
@@ -150,8 +133,8 @@ package struct StructureTable: Sendable {
         guard rows.count == rows.capacity else { return }
         let capacity = grownCapacity(after: rows.count)
         rows.reserveCapacity(capacity)
-        numbers.reserveCapacity(capacity * numberCount)
-        counterWords.reserveCapacity(capacity * counterWordCount)
+        numbers.reserveRows(capacity)
+        counterWords.reserveRows(capacity)
         texts.reserveCapacity(capacity * textCount)
     }
 }

@@ -17,7 +17,8 @@ package struct AgentProfile: Equatable, Sendable {
 
     package init() {}
 
-    package init(_ view: AgentView) {
+    /// `AgentView.profileDigest` must cover all that this reads.
+    init(_ view: AgentView) {
         hostName = view.hostName
         var names: [String?] = []
         var entries: [(key: UInt32, value: String)] = []
@@ -43,6 +44,23 @@ package struct AgentProfile: Equatable, Sendable {
         owners.forEach(at: now, lifetime: view.expiry.maximum) { mac, _ in
             hosts[mac.bits] = owners.value(of: mac, at: now, lifetime: view.expiry.maximum).flatMap { attributes[$0] }
         }
+    }
+
+    struct PortList: Equatable {
+        let names: InterfaceNames
+        let byType: [String: [UInt32]]
+    }
+
+    private static let recentPortListsMax = 16
+
+    /// Switches of one model have equal ports, which then take memory only once.
+    mutating func sharePorts(with recent: inout [PortList]) {
+        var ports = PortList(names: interfaceNames, byType: interfacesByType)
+        if let index = recent.lastIndex(of: ports) { ports = recent.remove(at: index) }
+        if recent.count == AgentProfile.recentPortListsMax { recent.removeFirst() }
+        recent.append(ports)
+        interfaceNames = ports.names
+        interfacesByType = ports.byType
     }
 
     /// An estimate of the memory.
@@ -82,10 +100,20 @@ package struct AgentProfile: Equatable, Sendable {
 extension AgentView {
     fileprivate var interfacesByType: [String: [UInt32]] {
         var found: [String: [UInt32]] = [:]
+        // Most ports have the type of the previous one, which saves hashing it.
+        var run: (type: String, ifIndexes: [UInt32]) = ("", [])
+        func endRun() {
+            if !run.ifIndexes.isEmpty { found[run.type, default: []] += run.ifIndexes }
+        }
         forEachReading(of: .interfaceType) { source, reading in
             guard case .text(let type) = reading.value, let ifIndex = ifIndex(ofSource: source) else { return }
-            found[type, default: []].append(ifIndex)
+            if type != run.type {
+                endRun()
+                run = (type, [])
+            }
+            run.ifIndexes.append(ifIndex)
         }
+        endRun()
         return found.mapValues { $0.ordered() }
     }
 

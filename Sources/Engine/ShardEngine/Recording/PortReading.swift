@@ -62,8 +62,7 @@ struct PortColumns {
             let row = agent.tables[index].row(ofSource: source), agent.tables[index].rows[row].arrival == arrival
         else { return nil }
         var values = SIMD16<Float>(repeating: .nan)
-        let first = row * agent.tables[index].numberCount
-        for metric in numbers.indices { values[metric] = Float(agent.tables[index].numbers[first + numbers[metric]]) }
+        for metric in numbers.indices { values[metric] = Float(agent.tables[index].numbers[row, numbers[metric]]) }
         let outdated = agent.tables[index].unmeasuredNumbers
         var unmeasured: UInt16 = 0
         for metric in counters.indices where outdated & counters[metric] != 0 { unmeasured |= 1 << metric }

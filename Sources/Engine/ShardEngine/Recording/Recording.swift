@@ -91,6 +91,6 @@ extension Shard {
     @inline(never)
     private func recordProfile(of agent: Agent, _ recording: Recording) {
         let view = AgentView(agent, at: Instant(nanoseconds: agent.lastArrival), of: self)
-        recording.recorder.record(AgentProfile(view), of: agent.address, since: agent.namesSince)
+        recording.recorder.record(view.profile, of: agent.address, since: agent.namesSince)
     }
 }

@@ -109,7 +109,7 @@ extension Agent {
     fileprivate func mayExceed(_ levels: [ThresholdWatch.ColumnLevel], at source: Int) -> Bool {
         levels.contains { column in
             guard let index = table(column.table), let row = tables[index].row(ofSource: source) else { return false }
-            return column.number.map { tables[index].numbers[row * tables[index].numberCount + $0] > column.level } ?? true
+            return column.number.map { tables[index].numbers[row, $0] > column.level } ?? true
         }
     }
 }

@@ -194,8 +194,8 @@ package struct AgentView {
         for row in agent.tables[place].rows.indices where agent.tables[place].isVisible(row, asOf: instant.nanoseconds, expiry: expiry) {
             let state = agent.tables[place].rows[row]
             // Each row's number is in another cache line.
-            agent.tables[place].numbers.prefetch((row + 8) * agent.tables[place].numberCount + number)
-            let value = agent.tables[place].numbers[row * agent.tables[place].numberCount + number]
+            agent.tables[place].numbers.prefetch(row: row + 8, column: number)
+            let value = agent.tables[place].numbers[row, number]
             if !value.isNaN { body(Int(state.source), Reading(value: .number(value), arrival: state.arrival)) }
         }
     }
@@ -226,9 +226,10 @@ package struct AgentView {
                 if case .number(let value) = reading.value, value.isFinite, numbers[source].isNaN { numbers[source] = value }
             }
         }
-        let table = agent.tables[index]
-        for row in table.rows.indices where isVisible(table, row) {
-            let source = Int(table.rows[row].source), value = table.numbers[row * table.numberCount + number]
+        // Not the whole table: a copy would change the reference counts of all its arrays.
+        let rows = agent.tables[index].rows, values = agent.tables[index].numbers
+        for row in rows.indices where rows[row].isVisible(asOf: instant.nanoseconds, expiry: expiry) {
+            let source = Int(rows[row].source), value = values[row, number]
             if value.isFinite, numbers[source].isNaN { numbers[source] = value }
         }
     }
@@ -243,13 +244,13 @@ extension StructureTable {
     fileprivate func value(_ storage: CompiledStructure.Column.Storage, _ row: Int) -> MetricValue? {
         switch storage {
         case .number(let place):
-            let number = numbers[row * numberCount + place]
+            let number = numbers[row, place]
             return number.isNaN ? nil : .number(number)
         case .code(let place, let names):
-            guard let code = UInt32(exactly: numbers[row * numberCount + place]) else { return nil }
+            guard let code = UInt32(exactly: numbers[row, place]) else { return nil }
             return .text(names[code] ?? String(code))
         case .mac(let place):
-            guard let bits = UInt64(exactly: numbers[row * numberCount + place]) else { return nil }
+            guard let bits = UInt64(exactly: numbers[row, place]) else { return nil }
             return .text(MACAddress(bits).description)
         case .text(let place):
             let text = texts[row * textCount + place]

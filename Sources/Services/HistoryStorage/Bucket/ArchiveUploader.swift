@@ -32,7 +32,7 @@ struct ArchiveUploader {
     private var verified: [ArchiveObject: ObjectTag] = [:]
     private var obsolete = Obsolete()
     /// The latest version, and its generation.
-    private var published: ArchiveManifest
+    private(set) var published: ArchiveManifest
     private var publishedGeneration: UInt64 = 0
 
     /// The finest layers grow fastest and matter least.

@@ -22,6 +22,8 @@ package final class HistoryBucket: HistoryArchives {
         var catalogLifetime: Int64 = 2_000_000_000
         /// How long replaced objects stay, at least. Unit: nanoseconds.
         var deletionDelay: Int64 = 50_000_000_000
+        /// Unit: nanoseconds.
+        var auditInterval: Int64 = 3_600_000_000_000
 
         package init(_ objects: any ObjectStore) { self.objects = objects }
     }
@@ -29,6 +31,7 @@ package final class HistoryBucket: HistoryArchives {
     /// Times are monotonic.
     private struct Work {
         var uploader: ArchiveUploader
+        var repair: SegmentRepair
         var lastComplete = monotonicNow
         var lastAudit = monotonicNow
         var isRetentionDue = true
@@ -51,12 +54,12 @@ package final class HistoryBucket: HistoryArchives {
     private let work: Mutex<Work>
     private let status: Mutex<(archive: UInt64, uploads: StorageHealth)>
     private let listing = Mutex<Listing?>(nil)
+    private let intervals = Mutex<[UInt64: Range<Int64>]>([:])
 
     /// An upload holds on to the segments that are replaced meanwhile, so a long one continues in another pass.
     private static let passMax: Int64 = 30_000_000_000
     /// What the loss of a disk may cost.
     private static let lagMax: Int64 = 300_000_000_000
-    private static let auditInterval: Int64 = 3_600_000_000_000
 
     init(
         _ configuration: Configuration, directory: DataDirectory, claim: ArchiveClaim, retention: Int64?,
@@ -71,7 +74,8 @@ package final class HistoryBucket: HistoryArchives {
         openArchives = OpenArchives(downloads, bytesMax: configuration.openBytesMax, logger: logger)
         let uploader = ArchiveUploader(configuration, directory: directory, claim: claim, logger: logger)
         status = Mutex((uploader.claim.archive, .unknown))
-        work = Mutex(Work(uploader: uploader))
+        let repair = SegmentRepair(objects: configuration.objects, directory: directory, logger: logger)
+        work = Mutex(Work(uploader: uploader, repair: repair))
     }
 
     // MARK: Reading
@@ -79,6 +83,11 @@ package final class HistoryBucket: HistoryArchives {
     package var ownArchive: UInt64 { status.withLock { $0.archive } }
     package var failedReadCount: Int { downloads.failedCount.load(ordering: .relaxed) }
     package var isReadable: Bool { downloads.failure.withLock { $0 == nil } }
+
+    package var otherTimes: Intervals {
+        let own = ownArchive
+        return intervals.withLock { $0 }.reduce(into: Intervals()) { if $1.key != own { $0.insert($1.value) } }
+    }
 
     package var health: StorageHealth {
         downloads.failure.withLock { $0.map(StorageHealth.failing) } ?? status.withLock { $0.uploads }
@@ -110,21 +119,23 @@ package final class HistoryBucket: HistoryArchives {
 
     // MARK: Writing
 
-    /// Uploads what the store has on disk, and deletes what has expired. Blocks.
+    /// Uploads what the store has on disk, restores what is damaged there, and deletes what has expired. Blocks.
     /// - Parameter isFinal: whether the disk may disappear afterwards, so that lost objects cannot wait for the audit.
     /// - Returns: whether the archive is up to date.
     @discardableResult
     func synchronize(_ store: HistoryStore, isFinal: Bool = false) -> Bool {
         work.withLock { work in
             defer { status.withLock { [archive = work.uploader.claim.archive] in $0.archive = archive } }
-            if monotonicNow - work.lastAudit > HistoryBucket.auditInterval { audit(&work) }
+            if monotonicNow - work.lastAudit > configuration.auditInterval { audit(&work) }
             if isFinal { work.uploader.forgetListing() }
             if !downloads.cache.hasRoom(for: 0) { downloads.cache.removeAll() }
             do {
                 let catalog = try probe()
+                intervals.withLock { $0 = catalog.compactMapValues { $0.last?.version.interval } }
                 // This comes first, because it makes room in a full bucket. Its failure must not stop the uploads.
                 let deletion = Result { try applyRetention(catalog, &work) }
                 let isComplete = try upload(store, catalog, &work)
+                if !isFinal { try repair(store, &work) }
                 try deletion.get()
                 if isComplete { report(.working) }
                 return isComplete
@@ -139,6 +150,7 @@ package final class HistoryBucket: HistoryArchives {
     private func audit(_ work: inout Work) {
         work.lastAudit = monotonicNow
         work.isRetentionDue = true
+        work.repair.failed = []
         work.uploader.forgetListing()
         if retention != nil { downloads.cache.removeAll() }
     }
@@ -167,6 +179,11 @@ package final class HistoryBucket: HistoryArchives {
         }
         if monotonicNow - work.lastComplete <= HistoryBucket.lagMax { return false }
         throw ObjectStoreError("the upload is more than five minutes behind")
+    }
+
+    private func repair(_ store: HistoryStore, _ work: inout Work) throws {
+        let uploader = work.uploader
+        try work.repair.run(store, from: uploader.published, of: uploader.claim.archive, isOverdue: passLimit())
     }
 
     private func applyRetention(_ catalog: ArchiveCatalog, _ work: inout Work) throws {

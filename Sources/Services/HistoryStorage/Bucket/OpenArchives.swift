@@ -52,7 +52,7 @@ final class OpenArchives: Sendable {
         let store = HistoryStore(bytesMax: OpenArchives.storeBytes, writers: 1)
         var logger = logger
         logger[metadataKey: "archive"] = "\(version.archive)"
-        store.restore(SegmentReader(files: segments, index: manifest.index, bytesMax: 0, error: nil), logger: logger) {
+        store.restore(SegmentReader(files: segments, index: manifest.index, bytesMax: 0), logger: logger) {
             try details[$0].map { try VersionedFile($0, path: version.key) }
         }
         let byteCount = details.values.reduce(OpenArchives.storeBytes + Int(version.byteCount)) { $0 + $1.count }

@@ -153,7 +153,7 @@ package actor LabelMonitor: PersistentService {
             writeBehind()
         }
         let isProvisional = !hasRestored && !tracker.hasAppliedImport
-        let isCurrent = tracker.isCurrent && report.time > 0 && !isProvisional
+        let isCurrent = tracker.isCurrent && !tracker.hasUnlabeledDevices && report.time > 0 && !isProvisional
         await publish(Snapshot(table: tracker.table, isCurrent: isCurrent, isProvisional: isProvisional))
     }
 

@@ -15,6 +15,7 @@ struct LabelTracker {
         let names: [String]
         let polled: ObjectIdentifier?
         let placement: SwitchPlacement?
+        let hasAllPorts: Bool
         let isSettled: Bool
     }
 
@@ -50,11 +51,15 @@ struct LabelTracker {
         for record in records.values {
             for (name, outcome) in record.outcomes {
                 all[name]?.counts.add(outcome.counts)
+                all[name]?.unknownSwitches += outcome.unknownSwitches
                 if let error = outcome.error { all[name]?.error = error }
             }
         }
         return all
     }
+
+    /// Whether the current pass has yet to reach new devices, as at the start of a large fabric.
+    var hasUnlabeledDevices: Bool { pending.contains { records[$0] == nil } }
 
     /// - Returns: whether anything has changed.
     mutating func follow(_ newRules: PersistentDictionary<String, LabelRule>, _ newImport: ImportedLabels?) -> Bool {
@@ -123,6 +128,8 @@ struct LabelTracker {
         device.labels[ModelLabel.tier.rawValue] = inputs.placement?.tier.rawValue
         if let pod = inputs.placement?.pod { device.labels.assign([ModelLabel.pod.rawValue: pod]) }
         device.addPorts(from: report.survey.graph, polled: polled)
+        device.hasAllPorts = inputs.hasAllPorts
+        device.hasDescriptions = !expectsSNMP || polled != nil
         var record = Record(
             inputs: inputs, polled: polled, digest: device.hashValue, outcomes: previous?.outcomes ?? [:])
         defer { records[agent] = record }
@@ -133,7 +140,7 @@ struct LabelTracker {
         device.lags = device.lags.filter {
             inventory.endpoint(agent, $0.key).flatMap(inventory.counters)?.polled ?? 0 > 0
         }
-        let known = LabelRetention.Knowledge(isSettled: inputs.isSettled, lacksSNMP: expectsSNMP && polled == nil)
+        let known = LabelRetention.Knowledge(isSettled: inputs.isSettled, lacksSNMP: !device.hasDescriptions)
         let labels = retention.merge(device, with: table.devices[agent], known)
         if labels != table.devices[agent] { table.devices[agent] = labels }
     }
@@ -145,13 +152,14 @@ struct LabelTracker {
         let stored = report.liveness.inventory.switches[agent]
         let reported = [state?.node, state?.hostName, polled?.systemName].compactMap(\.self)
         let isReporting = state?.isSilent(at: report.time) == false
-        let hasAllPorts = state.map { $0.hasPolledAllPorts || $0.lastArrival - $0.firstArrival > Self.settlingTime }
+        let wasPolled = state.map { $0.hasPolledAllPorts || $0.lastArrival - $0.firstArrival > Self.settlingTime }
+        let hasAllPorts = isReporting && wasPolled == true
         let awaitsName = expectsSNMP && polled == nil && reported.isEmpty
         return Inputs(
             revision: index.map(report.survey.revision),
             names: reported.isEmpty ? [stored?.node, stored?.hostName].compactMap(\.self) : reported,
             polled: polled.map(ObjectIdentifier.init), placement: isReporting ? placements.byAgent[agent] : nil,
-            isSettled: isReporting && hasAllPorts == true && imported != nil && !awaitsName)
+            hasAllPorts: hasAllPorts, isSettled: hasAllPorts && imported != nil && !awaitsName)
     }
 }
 

@@ -5,7 +5,6 @@ import { name } from '../dom.js';
 import { count, counted, natural, percent } from '../format.js';
 import { get, unlessMissing } from '../data/api.js';
 import { knownLabels } from '../data/label-values.js';
-import { withTense } from '../data/past-tense.js';
 import { hasScope, labelPrefix, rescopedURL, scope } from '../data/scope.js';
 import { range } from '../data/time-range.js';
 import { incidentURL, parameter, switchURL } from '../data/urls.js';
@@ -40,7 +39,7 @@ const markOf = (one) => one.incident ? '!' : '';
 /** @param {Switch} one @param {boolean} isNamed */
 function cell(one, isNamed) {
   const load = one.utilization === null ? 'load unknown' : `busiest port at ${percent(one.utilization)}`;
-  const title = `${one.node.slice(0, 120)}: ${one.incident ? withTense(one.incident).summary.slice(0, 300) : load}`;
+  const title = `${one.node.slice(0, 120)}: ${one.incident ? one.incident.summary.slice(0, 300) : load}`;
   return element(
     'a',
     { href: switchURL(one.agent), class: colourOf(one.state), title, 'aria-label': title },
@@ -95,18 +94,17 @@ function groupTitle(group, label) {
   return label === 'pod' && !/pod/i.test(value) ? `pod ${value}` : value;
 }
 
-/** @param {Group} group @param {string[]} labels @param {boolean} isNamed */
-function card(group, labels, isNamed) {
+/** @param {Group} group @param {string[]} labels @param {boolean} isNamed @param {boolean} hasCells */
+function card(group, labels, isNamed, hasCells) {
   const url = groupURL(group, labels), label = labels.at(-1), title = label ? groupTitle(group, label) : 'Switches';
   const level = group.criticalIncidents > 0 ? 'bad' : group.warningIncidents > 0 ? 'warn' : '';
   const omitted = group.switchCount - group.switches.length;
-  const hasCells = omitted === 0 || group.switches.length >= namedMax;
   return element(
     'div',
     { class: `card ${level}` },
     element(
       'h4',
-      { title: `${switchesText(group.switchCount)}; busiest port: ${percent(group.utilization)}` },
+      { title: `${title}: ${switchesText(group.switchCount)}; busiest port: ${percent(group.utilization)}` },
       link(title, label && url),
       group.utilization !== null && muted(percent(group.utilization)),
     ),
@@ -119,6 +117,8 @@ function card(group, labels, isNamed) {
 function sections(groups, labels) {
   const size = (/** @type {Group[]} */ some) => some.reduce((sum, group) => sum + group.switchCount, 0);
   const isNamed = size(groups) <= namedMax, outer = labels.length > 1 ? labels[0] : '';
+  // All cards look alike, so that they can be compared.
+  const hasCells = groups.every((group) => group.switches.length >= Math.min(group.switchCount, namedMax));
   // By name, so that a group stays where it is.
   const path = (/** @type {Group} */ group) => labels.map((label) => valueOf(group, label)).join(' ');
   const ordered = groups.toSorted((a, b) => natural.compare(path(a), path(b)));
@@ -133,7 +133,7 @@ function sections(groups, labels) {
           link(groupTitle(some[0], outer), groupURL(some[0], [outer])),
           muted(switchesText(size(some))),
         ),
-      element('div', { class: 'groups' }, some.map((group) => card(group, labels, isNamed))),
+      element('div', { class: 'groups' }, some.map((group) => card(group, labels, isNamed, hasCells))),
     )
   );
 }
@@ -148,7 +148,7 @@ function worstIncidents(groups) {
         'li',
         {},
         badge(state, state === 'critical' ? 'bad' : 'warn'),
-        element('a', { href: incidentURL(incident.id) }, sentence(withTense(incident).summary)),
+        element('a', { href: incidentURL(incident.id) }, sentence(incident.summary)),
       ),
   );
 }

@@ -25,6 +25,9 @@ function matchesOf({ state }) {
   if (state.error) return [state.error, 'bad'];
   const nouns = Object.entries({ switches: 'switch', ports: 'port', prefixes: 'prefix' });
   const parts = nouns.flatMap(([plural, noun]) => state[plural] > 0 ? counted(state[plural], noun, plural) : []);
+  if (state.unknownSwitches) {
+    return [listText([...parts, `unknown at ${counted(state.unknownSwitches, 'switch', 'switches')}`]), ''];
+  }
   return parts.length > 0 ? [listText(parts), 'good'] : ['nothing', 'warn'];
 }
 

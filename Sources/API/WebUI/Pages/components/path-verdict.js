@@ -47,7 +47,7 @@ const findingItem = (finding) =>
     finding.incident && [' · ', element('a', { href: incidentURL(finding.incident) }, 'incident')],
     finding.flows?.length
       ? [
-        element('div', {}, 'Filled by these flows (means of the time range):'),
+        element('div', {}, 'Filled by these flows (means of the burst, or else of the time range):'),
         element('ul', {}, finding.flows.slice(0, flowsMax).map(flowItem)),
       ]
       : null,

@@ -32,7 +32,7 @@ export const get = (path, parameters = {}, signal = undefined, isUnscoped = fals
   send(withQuery(path, parameters), {
     signal,
     isUnscoped,
-    patience: /^(history|fabric|jobs?)\//.test(path) ? scanTimeout : undefined,
+    patience: /^(history|fabric|setup|jobs?)\//.test(path) ? scanTimeout : undefined,
   });
 
 /**

@@ -4,7 +4,6 @@
 import { Poll } from '../server.js';
 import { get, unlessMissing, withQuery } from './api.js';
 import { lookUp } from './names.js';
-import { withTense } from './past-tense.js';
 import { range, setServerTime } from './time-range.js';
 
 /** @typedef {import('./fabric.js').Problem} Problem */
@@ -18,6 +17,11 @@ import { range, setServerTime } from './time-range.js';
 /** @typedef {{agent?: string | string[], ifindex?: string | string[]}} Scope */
 
 const incidentsMax = 500;
+
+/** It differs from the browser's in a replay. @param {AbortSignal} signal */
+export async function loadServerTime(signal) {
+  setServerTime((await get('incidents/json', { from: '-1s', maxIncidents: 0 }, signal)).time);
+}
 
 /** @param {Scope} scope */
 export const eventsPath = (scope) =>
@@ -44,7 +48,7 @@ export async function eventsInRange(scope, signal, search = '') {
       found.push(...(await get('incidents/json', parameters, signal)).incidents);
     }
   }
-  const unique = new Map(found.map((incident) => [incident.id, withTense(incident)]));
+  const unique = new Map(found.map((incident) => [incident.id, incident]));
   return { ...events, incidents: [...unique.values()] };
 }
 

@@ -52,12 +52,8 @@ export class AddressCache {
   }
 }
 
-/** @type {AddressCache<string>} */
-const hostNames = new AddressCache(async (agents) =>
-  new Map(
-    Object.entries(await get('agents/json', { agent: agents })).map(([address, agent]) => [address, agent.hostName]),
-  )
-);
+/** @type {AddressCache<{hostName?: string, sFlowFlowDatasources: number, sFlowCounterDatasources: number}>} */
+const statuses = new AddressCache(async (agent) => new Map(Object.entries(await get('agents/json', { agent }))));
 
 /** @type {AddressCache<Map<string, string>>} */
 const portNames = new AddressCache(async (agents) => {
@@ -69,13 +65,19 @@ const portNames = new AddressCache(async (agents) => {
 });
 
 /** @param {(string | undefined)[]} agents */
-export const loadHostNames = (agents) => hostNames.load(agents);
+export const loadHostNames = (agents) => statuses.load(agents);
 
 /** Loads the names of agents and of their ports. @param {(string | undefined)[]} agents */
-export const loadNames = (agents) => Promise.all([hostNames.load(agents), portNames.load(agents)]);
+export const loadNames = (agents) => Promise.all([statuses.load(agents), portNames.load(agents)]);
 
 /** @param {string} agent */
-export const hostName = (agent) => hostNames.get(agent);
+export const hostName = (agent) => statuses.get(agent)?.hostName;
+
+/** Whether it is a server with one interface. Call `loadHostNames` first. @param {string} agent */
+export function hasOneInterface(agent) {
+  const status = statuses.get(agent);
+  return status !== undefined && status.sFlowFlowDatasources <= 1 && status.sFlowCounterDatasources <= 2;
+}
 
 /** @param {string} agent @param {string} ifindex */
 export const portName = (agent, ifindex) => portNames.get(agent)?.get(ifindex);

@@ -3,6 +3,7 @@
 
 import { get } from './api.js';
 import { keyOf, linksAt, peersOf } from './fabric.js';
+import { hasOneInterface, loadHostNames } from './names.js';
 import { range } from './time-range.js';
 
 /** @typedef {import('./fabric.js').End} End */
@@ -41,22 +42,20 @@ export async function lastPortTowards(address, signal) {
 async function switchPortOf(agent, signal) {
   const key = JSON.stringify([agent, range.query]), known = cache.get(key);
   if (known && performance.now() - known.time < lifetime) return known.port;
-  const status = (await get('agents/json', { agent }, signal))[agent];
-  const port = status?.sFlowFlowDatasources <= 1 && status.sFlowCounterDatasources <= 2
-    ? await lastPortTowards(agent, signal)
-    : undefined;
+  const port = hasOneInterface(agent) ? await lastPortTowards(agent, signal) : undefined;
   if (cache.size >= entriesMax) cache.clear();
   cache.set(key, { time: performance.now(), port: port?.agent === agent ? undefined : port });
   return cache.get(key)?.port;
 }
 
 /**
- * The other end of these ports and of their neighbors, by `keyOf`.
+ * The other end of these ports and of their neighbors, by `keyOf`. It also loads the names of their agents.
  * @param {End[]} ports the most important first
  * @param {AbortSignal} signal
  */
 export async function neighborsOf(ports, signal) {
-  const peers = peersOf(await linksAt(ports, true, signal));
+  const [links] = await Promise.all([linksAt(ports, true, signal), loadHostNames(ports.map((port) => port.agent))]);
+  const peers = peersOf(links);
   for (const port of ports.filter((port) => !peers.has(keyOf(port))).slice(0, lookupsMax)) {
     const switchPort = peers.has(keyOf(port)) ? undefined : await switchPortOf(port.agent ?? '', signal);
     if (switchPort) peers.set(keyOf(port), switchPort).set(keyOf(switchPort), { ...port, server: true });

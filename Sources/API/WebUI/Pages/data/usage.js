@@ -58,8 +58,13 @@ export const usagePath = ({ from, to }, { agent = 'ALL', ...parameters }, format
  */
 export const usage = (interval, parameters, signal) => get(usagePath(interval, parameters), {}, signal);
 
-/** The part of a result's interval since the history begins. @param {Usage} result @returns {Interval} */
-export function recordedPart({ from, to, gaps }) {
+/**
+ * The part of an interval since the history begins.
+ * @param {Interval} interval @param {AbortSignal} signal @returns {Promise<Interval>}
+ */
+export async function recordedPart(interval, signal) {
+  // A port that does not exist gives the gaps without a scan.
+  const { from, to, gaps } = await usage(interval, { ports: '0.0.0.0/0' }, signal);
   const before = gaps.find((gap) => gap.from <= from && gap.to < to && gap.missingShards === gap.shards);
   return { from: before ? Math.floor(before.to / slot) * slot : from, to };
 }

@@ -13,6 +13,7 @@ const statedElsewhere = [
   'some traffic is unsampled',
   'some packets may count twice',
   'the sum may be too low: the counters',
+  'p95 and peak are null',
 ];
 
 /** @param {AbortSignal} signal @param {Headers} headers */

@@ -7,12 +7,11 @@ import { name } from '../dom.js';
 import { count, dateTime, duration, nothing, percent, scaled } from '../format.js';
 import { showCurl } from '../frame.js';
 import { base } from '../server.js';
-import { get } from '../data/api.js';
 import { keyOf, linksAt, peersOf } from '../data/fabric.js';
+import { loadServerTime } from '../data/incidents.js';
 import { knownLabels } from '../data/label-values.js';
 import { loadHostNames } from '../data/names.js';
 import { labelPrefix, scope, scopedRequest } from '../data/scope.js';
-import { setServerTime } from '../data/time-range.js';
 import { parameter } from '../data/urls.js';
 import { larger, periodChoices, periodOf, recordedPart, slot, stepFor, usage, usagePath } from '../data/usage.js';
 import { choice } from '../components/choice.js';
@@ -79,6 +78,7 @@ const titleColumn = (title) =>
 
 /** @type {Column[]} */
 const figureColumns = [
+  utilizationColumn('95th of speed', (row) => larger(row, 'utilization')),
   ...directions.map((way) => numberColumn(`95th ${way}`, (/** @type {Row} */ row) => row[way].p95, rateText, 'bit/s')),
   wide(numberColumn('Peak', (row) => larger(row, 'peak'), rateText, 'bit/s')),
   ...directions.map((way) =>
@@ -105,7 +105,6 @@ const linkTable = table(byId('link-usage'), {
   columns: [
     titleColumn('Port'),
     wide(locationColumn('Other end', (row) => row.peer)),
-    utilizationColumn('95th of speed', (row) => larger(row, 'utilization')),
     ...figureColumns,
   ],
   empty: () => notice('No port counters were recorded in this period.'),
@@ -135,14 +134,13 @@ const withCoverageOf = (rows, period) =>
   rows.map((row) => ({ ...row, coverage: row.coverage * (row.to - row.from) / (period.to - period.from) }));
 
 const reload = refresh(byId('main'), async (signal) => {
-  setServerTime((await get('incidents/json', { from: '-1s', maxIncidents: 0 }, signal)).time);
+  await loadServerTime(signal);
   const byLink = { sort: rankingChoice(rankings, 'utilization'), n: portsMax };
   const period = periodOf(periodChoice(periodChoices(), periodChoices()[0][0]));
 
-  let ports = await usage(period, byLink, signal);
   // Growth compares the halves of an interval, so both must have data.
-  const recorded = recordedPart(ports), isShortened = recorded.from > period.from;
-  if (isShortened) ports = await usage(recorded, byLink, signal);
+  const recorded = await recordedPart(period, signal), isShortened = recorded.from > period.from;
+  const ports = await usage(recorded, byLink, signal);
   shown = { period, recorded, links: withCoverageOf(await linkRows(ports, signal), period), groups: [] };
   linkTable.show(shown.links);
   reloadGroups();
@@ -150,6 +148,8 @@ const reload = refresh(byId('main'), async (signal) => {
     byId('summary'),
     `${utcText(recorded.from)} to ${utcText(recorded.to)} UTC`,
     isShortened && '; nothing earlier was recorded in this period',
+    shown.links.some((row) => row.in.p95 === null) &&
+      '. A percentile is missing where there are too few five-minute rates',
   );
   const csvPath = usagePath(recorded, { ...byLink, n: exportedMax }, 'csv');
   render(
@@ -176,6 +176,8 @@ async function groupRows(interval, signal) {
   render(
     byId('label-note'),
     `${isLimitedToEdge ? 'host and external ports' : 'ports'} are added before the percentile is taken`,
+    isLimitedToEdge && '; ports of unknown kind are left out',
+    rows.some((row) => row.in.p95 === null) && '; some have too few five-minute rates for a percentile',
     rows.length === groupsMax && `; the largest ${groupsMax} values`,
   );
   return rows.map((row) => {

@@ -98,7 +98,8 @@ const reload = refresh(byId('devices'), async (signal) => {
     getPage('agents/json', selection, signal),
     currentProblems(signal),
   ]);
-  const time = performance.now(), problems = Map.groupBy(report.problems, (problem) => problem.location.agent);
+  const time = performance.now();
+  const faults = report.problems.filter((problem) => problem.severity !== 'info');
   while (snapshots.length > 1 && time - snapshots[1].time > rateLength) snapshots.shift();
   snapshots.push({
     time,
@@ -111,7 +112,7 @@ const reload = refresh(byId('devices'), async (signal) => {
       ...agent,
       address,
       rate: increase >= 0 && time > first.time ? 1_000 * increase / (time - first.time) : null,
-      problems: problems.get(address) ?? [],
+      problems: faults.filter(({ location, peer }) => [location.agent, peer?.agent].includes(address)),
     };
   }).sort((a, b) => natural.compare(a.address, b.address));
   agents.show(rows);

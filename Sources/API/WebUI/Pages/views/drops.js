@@ -3,9 +3,12 @@
 
 import { scaled } from '../format.js';
 import { showCurl } from '../frame.js';
+import { ServerError } from '../server.js';
 import { get, withQuery } from '../data/api.js';
 import { portHistory } from '../data/history.js';
 import { loadHostsOf } from '../data/hosts.js';
+import { labelsInUse } from '../data/label-values.js';
+import { hasScope } from '../data/scope.js';
 import { range } from '../data/time-range.js';
 import { dropFlowTable, dropPortTable, dropReasonTable } from '../components/drop-tables.js';
 import { byId, render } from '../components/elements.js';
@@ -17,8 +20,28 @@ const metrics = ['ifindiscards', 'ifoutdiscards'], labels = ['input', 'output'];
 const chart = new RangeChart(byId('chart'), 'Discards', (value) => scaled(value, 'pps'));
 render(byId('legend'), labels.map((label, index) => legendEntry(`c${index}`, label)));
 
+/**
+ * The server counts a LAG once if labels select the ports, and every port has a kind.
+ * @param {AbortSignal} signal
+ */
+async function discards(signal) {
+  /** @param {Record<string, string>} selector */
+  const sums = async (selector) => ({
+    counters: await portHistory('ALL', metrics.map((metric) => `sum:${metric}`), selector, signal),
+    where: new URLSearchParams(selector).toString(),
+  });
+  try {
+    const needsSelector = !hasScope && (await labelsInUse({ 'label.kind': 'lag', limit: 0 }, signal)).length > 0;
+    if (needsSelector) return await sums({ 'label.kind': '*' });
+  } catch (error) {
+    // Without labels, as during an upgrade, the response warns about LAGs instead.
+    if (!(error instanceof ServerError && error.status === 503)) throw error;
+  }
+  return sums({});
+}
+
 refresh(byId('counters'), async (signal) => {
-  const counters = await portHistory('ALL', metrics.map((metric) => `sum:${metric}`), {}, signal);
+  const { counters, where } = await discards(signal);
   byId('counters').hidden = !counters;
   if (!counters) return;
   chart.show(
@@ -29,9 +52,9 @@ refresh(byId('counters'), async (signal) => {
       colour: `--c${index}`,
       values: points,
     })),
-    { metrics, statistic: 'sum', flows: { keys: ['reason'], unit: 'frames', dropped: true } },
+    { metrics, where, statistic: 'sum', flows: { keys: ['reason'], unit: 'frames', dropped: true } },
   );
-  render(byId('counters-note'), 'Sum of all port counters, of LAGs as well as their members. ', caveats(counters));
+  render(byId('counters-note'), `Sum of the counters of all ${where && 'current '}ports. `, caveats(counters));
 }, { interval: 10_000 });
 
 const reasons = dropReasonTable(byId('reasons')),

@@ -10,9 +10,8 @@ import { currentProblems, keyOf } from '../data/fabric.js';
 import { allOf, explorerState } from '../data/flow-language.js';
 import { flowsThrough, topFlows } from '../data/flows.js';
 import { hostText } from '../data/hosts.js';
-import { setBandScope } from '../data/incidents.js';
+import { loadServerTime, setBandScope } from '../data/incidents.js';
 import { isOfJob } from '../data/jobs.js';
-import { withTense } from '../data/past-tense.js';
 import { around } from '../data/time-range.js';
 import { incidentURL, isPort, pageURL, parameter } from '../data/urls.js';
 import { copyButton } from '../components/clipboard.js';
@@ -193,8 +192,7 @@ function selectRange() {
 
 const reload = refresh(byId('incident'), async (signal) => {
   const isFirst = incident === undefined;
-  // The problems have the server's time.
-  const [found] = await Promise.all([id && unlessMissing(get(path, {}, signal)), isFirst && currentProblems(signal)]);
+  const [found] = await Promise.all([id && unlessMissing(get(path, {}, signal)), isFirst && loadServerTime(signal)]);
   byId('incident').hidden = !found;
   render(byId('missing'));
   if (!found) {
@@ -210,7 +208,7 @@ const reload = refresh(byId('incident'), async (signal) => {
   }
   const traffic = isFirst && await trafficOf(found, signal);
   render(byId('related'), await relatedView(found, signal));
-  incident = { ...withTense(found), symptoms: found.symptoms.map(withTense) };
+  incident = found;
   setTitle(incident.summary);
   render(byId('title'), sentence(incident.summary));
   render(byId('actions'), incidentButtons(incident, () => reload()));

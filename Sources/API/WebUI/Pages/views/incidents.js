@@ -131,9 +131,8 @@ new Poll(60_000, async (/** @type {AbortSignal} */ signal) => {
 });
 
 const reload = refresh(byId('list'), async (signal) => {
-  const [recorded, report, destinations] = await Promise.all([
+  const [recorded, destinations] = await Promise.all([
     eventsInRange({}, signal, parameter('find').split(/[\s,]/)[0].slice(0, 60)),
-    currentProblems(signal),
     get('notification/json', {}, signal),
   ]);
   all = [
@@ -143,7 +142,6 @@ const reload = refresh(byId('list'), async (signal) => {
   ];
   show();
   render(byId('summary'), headline(recorded.incidents));
-  render(byId('verdict'), !threshold && currentVerdict(report, recorded.incidents));
   render(
     byId('caveats'),
     incompleteness(recorded),
@@ -158,4 +156,6 @@ const reload = refresh(byId('list'), async (signal) => {
     ['Incidents that notify a destination', 'alerts/json'],
     ['Threshold events (long poll)', 'events/json?maxEvents=10&timeout=60'],
   ]);
+  // The check of a large fabric takes seconds, so the list does not wait for it.
+  render(byId('verdict'), !threshold && currentVerdict(await currentProblems(signal), recorded.incidents));
 }, { isTimed: false });

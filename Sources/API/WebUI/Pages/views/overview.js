@@ -8,7 +8,6 @@ import { currentProblems, keyOf } from '../data/fabric.js';
 import { flowsPath, topFlows } from '../data/flows.js';
 import { portMeans } from '../data/history.js';
 import { eventsInRange, incompleteness } from '../data/incidents.js';
-import { loadHostNames } from '../data/names.js';
 import { neighborsOf } from '../data/neighbors.js';
 import { range } from '../data/time-range.js';
 import { pageURL } from '../data/urls.js';
@@ -59,11 +58,12 @@ refresh(byId('traffic'), async (signal) => {
 const incidents = incidentList(byId('incidents'), { empty: () => element('span') });
 
 const reloadIncidents = refresh(byId('findings'), async (signal) => {
-  const [report, events] = await Promise.all([currentProblems(signal), eventsInRange({}, signal)]);
+  const events = await eventsInRange({}, signal);
   incidents.show(events.incidents);
-  render(byId('verdict'), currentVerdict(report, events.incidents));
   render(byId('all-incidents'), 'in this time range · ', element('a', { href: pageURL('incidents') }, 'all incidents'));
   render(byId('incident-caveats'), incompleteness(events) || null);
+  // The check of a large fabric takes seconds, so the list does not wait for it.
+  render(byId('verdict'), currentVerdict(await currentProblems(signal), events.incidents));
 }, { isTimed: false });
 addEventListener('partialchange', reloadIncidents);
 
@@ -127,7 +127,7 @@ refresh(byId('links'), async (signal) => {
   const ports = [...new Map((await busiestPorts(signal)).map((port) => [keyOf(port), port])).values()].sort((a, b) =>
     load(b) - load(a)
   ).slice(0, 2 * linksMax);
-  const [peers] = await Promise.all([neighborsOf(ports, signal), loadHostNames(ports.map((port) => port.agent))]);
+  const peers = await neighborsOf(ports, signal);
   const listed = new Set();
   busiest.show(
     ports.flatMap((port) => {
@@ -136,13 +136,13 @@ refresh(byId('links'), async (signal) => {
       listed.add(keyOf(port)).add(peer && keyOf(peer));
       // A server's cable is listed by its switch port.
       if (peer && own?.server) {
-        return [{
-          port: { ...peer, inUtilization: port.outUtilization, outUtilization: port.inUtilization },
-          peer: own,
-        }];
+        const mirrored = { inUtilization: port.outUtilization, outUtilization: port.inUtilization };
+        // The two ends are polled at different times, and other pages show the switch's own counters.
+        const { inUtilization, outUtilization } = ports.find((one) => keyOf(one) === keyOf(peer)) ?? mirrored;
+        return [{ port: { ...peer, inUtilization, outUtilization }, peer: own }];
       }
       return [{ port, peer }];
-    }).slice(0, linksMax),
+    }).sort((a, b) => load(b.port) - load(a.port)).slice(0, linksMax),
   );
   render(byId('links-note'), range.isLive ? 'latest poll' : 'mean of the range');
 });

@@ -20,17 +20,20 @@ struct AddressTranslation {
 
     init(_ traffic: SampledTraffic, _ traits: PortTraits, _ outbound: OutboundTraffic) {
         let levels = Self.levels(traffic, traits, outbound)
+        // The packets of one NAT can be on several levels, because they retain the TTLs of their hosts.
+        var translatedLevels: Set<Int> = []
         for (routers, level) in levels.enumerated() where level.entering.samples > 0 {
-            let earlier = levels.prefix(min(routers, PathJudge.nearbyRoutersMax + 1))
+            let numbers = 0..<min(routers, PathJudge.nearbyRoutersMax + 1)
+            let earlier = numbers.filter { !translatedLevels.contains($0) }.map { levels[$0] }
             let before = earlier.reduce(into: Volume()) { $0 += $1.entering }
             func arriving(at port: SampledTraffic.Output) -> Volume {
                 port.ifIndex == 0 ? Volume() : earlier.reduce(into: Volume()) { $0 += $1.sent[port]?.all ?? Volume() }
             }
             var ports = level.sent.filter { 2 * $1.last > $1.all.packets }
             // Hosts behind a switch without sampling may be on the same level, and share the way of the earlier ones.
-            let exclusive = ports.filter { arriving(at: $0.key).samples == 0 }
-            let exclusivePackets = exclusive.values.reduce(0) { $0 + $1.last }
-            if 2 * exclusivePackets > before.packets { ports = exclusive }
+            let exclusive = level.sent.filter { $0.value.last > 0 && arriving(at: $0.key).samples == 0 }
+            let exclusivePackets = exclusive.values.reduce(0) { $0 + $1.all.packets }
+            if 2 * exclusivePackets > min(before.packets, level.entering.packets) { ports = exclusive }
             let untranslated = ports.keys.reduce(into: Volume()) { $0 += arriving(at: $1) }
             guard before.exceeds(untranslated, deviations: 2) else { continue }
             let vanished = before.packets - untranslated.packets
@@ -41,6 +44,7 @@ struct AddressTranslation {
             let share =
                 untranslated.samples == 0 && vanished > Self.significantShare * level.entering.packets
                 ? 1 : min(1, 2 * vanished / level.entering.packets)
+            if share == 1, untranslated.samples == 0 { translatedLevels.insert(routers) }
             for index in level.sightings {
                 repeatedShares[index] =
                     share * outbound.volumes[index].packets / traffic.sightings[index].volume.packets
@@ -51,12 +55,16 @@ struct AddressTranslation {
     private static func levels(_ traffic: SampledTraffic, _ traits: PortTraits, _ outbound: OutboundTraffic) -> [Level]
     {
         var levels = Array(repeating: Level(), count: TrafficClass.localRoutersMax + 1)
+        let tunneled = traffic.sightings.lazy.filter { $0.position.tunnelTTL != nil && $0.position.routersPassed == 0 }
+        let guestNetworks = Set(tunneled.map { traffic.packet(of: $0).sourceNetwork })
         for source in traffic.sources {
             let path = traits.order[source].filter { outbound.volumes[$0].samples > 0 }
             let first = traffic.sightings[traits.order[source.lowerBound]]
             let isLocal = traffic.streams[first.stream].trafficClass.origin == .local
             let isMissedHost = isLocal && first.volume.samples < SampledTraffic.conclusiveSamples
-            let isRoutedByHypervisor = first.position.routersPassed == 1 && traits[first.port].hasTunnelEndpoint
+            let isGuest =
+                traits[first.port].hasTunnelEndpoint || guestNetworks.contains(traffic.packet(of: first).sourceNetwork)
+            let isRoutedByHypervisor = first.position.routersPassed == 1 && isGuest
             let routers = isMissedHost || isRoutedByHypervisor ? 0 : first.position.routersPassed
             guard routers < levels.count, let start = path.first.map({ traffic.sightings[$0] }) else { continue }
             levels[routers].sightings += path

@@ -4,16 +4,24 @@
 struct Conservation {
     private let traffic: SampledTraffic
     private let traits: PortTraits
+    private let outbound: OutboundTraffic
+    /// By row: whether it stands for its packets among the routers of its depth.
+    private let isAtRouter: [Bool]
     /// By port: whether the packets of hosts count there.
     private let isEdge: [Bool]
 
     private static let deviations = 3.0
+    private static let deliveryDeviations = 4.0
     private static let slotDeviations = 5.0
     /// The unsampled packets are spread over paths of different lengths, so the excess shows only a part of them.
     private static let safetyFactor = 2.0
     private static let edgeShareMin = 0.9
 
-    init(_ traffic: SampledTraffic, _ traits: PortTraits, _ verdicts: [CountingVerdict]) {
+    init(_ traffic: SampledTraffic, _ traits: PortTraits, _ outbound: OutboundTraffic, _ verdicts: [CountingVerdict]) {
+        self.outbound = outbound
+        isAtRouter = traffic.rows.map {
+            !$0.packet.position.isInitial && traits.segments.busiestObserver(of: $0.packet) == traffic.agent(of: $0)
+        }
         self.traffic = traffic
         self.traits = traits
         var counted = Array(repeating: 0.0, count: traffic.ports.count)
@@ -25,27 +33,114 @@ struct Conservation {
         }
     }
 
-    /// Makes the uncounted ones among these sightings as uncertain as their excess requires.
-    /// - Parameter sightings: all of some sources.
-    func check(_ sightings: [Int], _ verdicts: inout [CountingVerdict]) {
-        var all = Balance()
-        var bySlot: [UInt32: Balance] = [:]
-        for index in sightings {
-            let sighting = traffic.sightings[index]
+    private func isDelivered(_ row: SampledTraffic.Row) -> Bool { row.outputPort.map { isEdge[$0] } ?? false }
+
+    /// By agent: the packets for its hosts that no sampled port delivers, for each delivered one. The hosts then have a
+    /// second switch, which does not sample what they send either.
+    func bypassRatios(of agents: Set<Int>, _ verdicts: [CountingVerdict]) -> [Int: Double] {
+        let isExamined = traffic.agents.indices.map {
+            agents.contains($0) && traits.twins.peers[$0] == nil && !traits.hasUnsampledPorts[$0]
+        }
+        var hosts: [UInt32: Delivery] = [:]
+        for (row, isOutbound) in zip(traffic.rows, outbound.isOutbound) where !isOutbound && isDelivered(row) {
+            let agent = traffic.agent(of: row)
+            if isExamined[agent] { hosts[row.packet.destination] = Delivery(agent: agent) }
+        }
+        for (sighting, verdict) in zip(traffic.sightings, verdicts) {
             let agent = traffic.agent(of: sighting)
             for row in traffic.rows[sighting.rows] {
-                let isDelivered = traffic.port(row.output, of: agent).map { isEdge[$0] } ?? false
-                let isAtRouter =
-                    !sighting.position.isInitial && traits.segments.busiestObserver(of: row.packet) == agent
-                let depth = isAtRouter ? row.packet.position.depth : nil
-                all.add(row.volume, verdicts[index], isDelivered: isDelivered, depth: depth)
+                // A host that sends nothing over one of its links still receives there.
+                let mayBeDelivered = row.outputPort.map { !traits[$0].isInner } ?? !traits.hasUnsampledPorts[agent]
+                guard verdict == .first || mayBeDelivered else { continue }
+                guard let host = hosts.index(forKey: row.packet.destination) else { continue }
+                if verdict == .first { hosts.values[host].counted += row.volume }
+                if mayBeDelivered { hosts.values[host].delivered += row.volume }
+                if isDelivered(row), hosts.values[host].agent != agent { hosts.values[host].hasOtherAgents = true }
+            }
+        }
+        var byAgent: [Int: Delivery] = [:]
+        for host in hosts.values where !host.hasOtherAgents {
+            byAgent[host.agent, default: Delivery(agent: host.agent)].counted += host.counted
+            byAgent[host.agent]?.delivered += host.delivered
+        }
+        return byAgent.mapValues(\.bypassRatio)
+    }
+
+    /// The packets for the hosts of an agent.
+    private struct Delivery {
+        let agent: Int
+        var hasOtherAgents = false
+        var counted = Volume()
+        var delivered = Volume()
+
+        /// At most 1, because the switches of an MLAG share the load evenly.
+        var bypassRatio: Double {
+            let deviations = counted.deviations(above: delivered.packets, sampledAt: delivered.weightedScale)
+            return deviations > Conservation.deliveryDeviations ? min(1, counted.packets / delivered.packets - 1) : 0
+        }
+    }
+
+    /// The packets that have entered without being counted, as far as conversations show them.
+    /// - Parameter sources: the sightings of each.
+    func excess(ofSources sources: [some Collection<Int>], _ verdicts: [CountingVerdict]) -> Double {
+        var balance = ConversationBalance()
+        var counted = Volume()
+        for source in sources {
+            let entries = source.filter { verdicts[$0].isCounted }.map { traffic.sightings[$0].volume }
+            guard let scale = entries.map(\.scale).max() else { continue }
+            for volume in entries { counted += volume }
+            balance.add(passages(of: source, verdicts), entryScale: scale)
+        }
+        return balance.excess(entryScale: counted.weightedScale)
+    }
+
+    private func passages(of sightings: some Collection<Int>, _ verdicts: [CountingVerdict]) -> [Passage] {
+        var passages: [Passage] = []
+        for index in sightings {
+            let start = passages.count
+            // Switches replicate multicast packets.
+            for number in traffic.sightings[index].rows where !traffic.rows[number].packet.isMulticast {
+                let row = traffic.rows[number]
+                // Most destinations outside the site have one sample, so they are taken together.
+                let destination = outbound.isOutbound[number] ? 0 : row.packet.destination
+                func add(to layer: Passage.Layer) {
+                    let new = Passage(destination: destination, layer: layer, volume: row.volume)
+                    // Most rows are like the previous one, which has up to three layers.
+                    if let same = passages[start...].suffix(3).firstIndex(where: { $0.key == new.key }) {
+                        passages[same].volume += new.volume
+                    } else {
+                        passages.append(new)
+                    }
+                }
+                add(to: verdicts[index].isCounted ? .counted : .stream(row.stream))
+                if isDelivered(row) { add(to: .delivery) }
+                if isAtRouter[number] { add(to: .routers(depth: row.packet.position.depth)) }
+            }
+        }
+        return passages
+    }
+
+    /// Makes the uncounted ones among these sightings as uncertain as their excess requires.
+    /// - Parameters:
+    ///   - sightings: all of some sources.
+    ///   - excess: what their conversations show.
+    ///   - bypassRatio: that of the agent at which they enter.
+    func check(_ sightings: [Int], excess: Double = 0, bypassRatio: Double = 0, _ verdicts: inout [CountingVerdict]) {
+        var bySlot: [UInt32: Balance] = [:]
+        for index in sightings {
+            for number in traffic.sightings[index].rows {
+                let row = traffic.rows[number]
+                let isDelivered = isDelivered(row)
+                let depth = isAtRouter[number] ? row.packet.position.depth : nil
                 bySlot[row.slot, default: Balance()].add(
                     row.volume, verdicts[index], isDelivered: isDelivered, depth: depth)
             }
         }
+        let all = bySlot.values.reduce(into: Balance(), +=)
         // The rules must also hold for a part of the time, in which a switch may have stopped sampling.
         let worstSlot = bySlot.values.map { $0.missingShare(deviations: Self.slotDeviations) }.max() ?? 0
-        let share = max(all.missingShare(deviations: Self.deviations), worstSlot)
+        let missing = max(Self.safetyFactor * excess, bypassRatio * all.counted.packets)
+        let share = max(all.missingShare(deviations: Self.deviations), worstSlot, all.share(ofMissing: missing))
         for index in sightings where share > 0 && !verdicts[index].isCounted {
             let uncertainty = verdicts[index].uncertainty
             verdicts[index] = verdicts[index].uncertain(byAtLeast: uncertainty + (1 - uncertainty) * share)
@@ -53,7 +148,7 @@ struct Conservation {
     }
 
     private struct Balance {
-        private var counted = Volume()
+        private(set) var counted = Volume()
         private var delivered = Volume()
         private var byDepth: [Int: Volume] = [:]
         /// The uncounted packets that may be new, and the others.
@@ -73,11 +168,23 @@ struct Conservation {
             excluded += volume.packets - uncertain
         }
 
+        static func += (a: inout Balance, b: Balance) {
+            a.counted += b.counted
+            a.delivered += b.delivered
+            for (depth, volume) in b.byDepth { a.byDepth[depth, default: Volume()] += volume }
+            a.allowed += b.allowed
+            a.excluded += b.excluded
+        }
+
         /// The share of the excluded packets that may be new after all.
         func missingShare(deviations: Double) -> Double {
             let excessive = (byDepth.values + [delivered]).filter { $0.exceeds(counted, deviations: deviations) }
-            guard let most = excessive.map(\.packets).max(), excluded > 0 else { return 0 }
-            return max(0, Conservation.safetyFactor * (most - counted.packets) - allowed) / excluded
+            guard let most = excessive.map(\.packets).max() else { return 0 }
+            return share(ofMissing: Conservation.safetyFactor * (most - counted.packets))
+        }
+
+        func share(ofMissing packets: Double) -> Double {
+            excluded > 0 ? max(0, packets - allowed) / excluded : 0
         }
     }
 }

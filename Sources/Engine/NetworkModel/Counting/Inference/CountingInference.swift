@@ -43,7 +43,12 @@ struct CountingInference {
         traits.orderPaths()
         recurrence = FlowRecurrence.all(in: traffic, order: traits.order)
         streamRecurrence = Array(repeating: FlowRecurrence(), count: traffic.streams.count)
-        for (sighting, flows) in zip(traffic.sightings, recurrence) { streamRecurrence[sighting.stream] += flows }
+        // Nothing recurs at the first sighting of a source.
+        for source in traffic.sources {
+            for index in traits.order[source].dropFirst() {
+                streamRecurrence[traffic.sightings[index].stream] += recurrence[index]
+            }
+        }
 
         judgeFrequentSources()
         judgeRareSources()
@@ -52,9 +57,10 @@ struct CountingInference {
         for (index, share) in translation.repeatedShares where verdicts[index].isCounted {
             verdicts[index] = verdicts[index].uncertain(byAtLeast: share)
         }
-        for (index, sighting) in traffic.sightings.enumerated() {
+        for (index, sighting) in traffic.sightings.enumerated() where !known.statedKinds.isEmpty {
             if let stated = traits[sighting.port].statedVerdict { verdicts[index] = stated }
         }
+        assert(traffic.sources.allSatisfy { traits.order[$0].ordered() == Array($0) }, "BUG: a path lacks a sighting")
     }
 
     private func stop(_ index: Int) -> PathStop {
@@ -63,7 +69,7 @@ struct CountingInference {
         return PathStop(
             port: sighting.port, position: sighting.position, volume: sighting.volume,
             flows: own.isConclusive ? own : streamRecurrence[sighting.stream],
-            sourceMAC: traffic.packet(of: sighting).sourceMAC, sharesSourceMAC: own.sharesSourceMAC,
+            sharesSourceMAC: own.sharesSourceMAC,
             sharesMACPair: own.sharesMACPair)
     }
 
@@ -94,8 +100,8 @@ struct CountingInference {
         for index in path.dropFirst() where traffic.sightings[index].position == first.position {
             if !first.position.isInitial, !recurrence[index].sharesMACPair { volume += traffic.sightings[index].volume }
         }
-        let isAtHost = first.position.isInitial || isAttached
-        for index in path where isAtHost && traffic.sightings[index].volume.packets > volume.packets {
+        let isNearby = first.position.routersPassed <= PathJudge.nearbyRoutersMax
+        for index in path where isNearby && traffic.sightings[index].volume.packets > volume.packets {
             volume = traffic.sightings[index].volume
         }
         guard volume.samples >= SampledTraffic.conclusiveSamples else { return false }
@@ -111,30 +117,27 @@ struct CountingInference {
         }
         let hosts = RareHosts(traffic, traits, isFrequent: isFrequent)
         let isRemote = traffic.streams.indices.map(hosts.comesFromElsewhere)
-        let nearby = pooledVerdicts { isRemote[$0.stream] && isNearby($0) }
-        let distant = pooledVerdicts { isRemote[$0.stream] && !isNearby($0) }
+        let nearby = pooledVerdicts { isRemote[traffic.sightings[$0].stream] && outbound.isFromSite[$0] }
+        let distant = pooledVerdicts { isRemote[traffic.sightings[$0].stream] && !outbound.isFromSite[$0] }
         for (index, sighting) in traffic.sightings.enumerated() where !isFrequent[index] {
             let stream = sighting.stream
-            let isRepresented =
-                frequent[stream].packets >= Self.representativeShare * traffic.streams[stream].volume.packets
-            let remote = isNearby(sighting) ? nearby : distant
-            verdicts[index] =
-                isRepresented
-                ? frequent[stream].verdict
-                : remote[stream] ?? hosts.verdict(of: stream, flows: streamRecurrence[stream])
+            var own: CountingVerdict { hosts.verdict(of: stream, flows: streamRecurrence[stream]) }
+            if frequent[stream].packets < Self.representativeShare * traffic.streams[stream].volume.packets {
+                verdicts[index] = (outbound.isFromSite[index] ? nearby : distant)[stream] ?? own
+            } else if !frequent[stream].verdict.isCounted, hosts.hasOwnHosts(stream) {
+                verdicts[index] = own.uncertain(byAtLeast: 1)
+            } else {
+                verdicts[index] = frequent[stream].verdict
+            }
         }
     }
 
-    private func isNearby(_ sighting: SampledTraffic.Sighting) -> Bool {
-        outbound.ownNetworks.contains(traffic.packet(of: sighting).sourceNetwork)
-    }
-
     /// By stream. Treats some rare sources as one.
-    private func pooledVerdicts(where isIncluded: (SampledTraffic.Sighting) -> Bool) -> [Int: CountingVerdict] {
+    private func pooledVerdicts(where isIncluded: (_ sighting: Int) -> Bool) -> [Int: CountingVerdict] {
         var stops: [Int: PathStop] = [:]
         var frames: [Int: Set<UInt64>] = [:]
         for (index, sighting) in traffic.sightings.enumerated() where !isFrequent[index] {
-            guard isIncluded(sighting) else { continue }
+            guard isIncluded(index) else { continue }
             frames[sighting.stream, default: []].insert(traffic.packet(of: sighting).macPair)
             var all = stops[sighting.stream] ?? stop(index)
             if stops[sighting.stream] != nil { all.volume += sighting.volume }
@@ -164,11 +167,12 @@ struct CountingInference {
     private mutating func allowForUnsampledEntries() {
         var all = 0.0
         var late = Array(repeating: 0.0, count: traffic.streams.count)
-        let ofHosts = traffic.sightings.indices.filter { isNearby(traffic.sightings[$0]) }
+        let ofHosts = traffic.sightings.indices.filter { outbound.isFromSite[$0] }
         for index in ofHosts where isFrequent[index] && verdicts[index].isCounted {
             let sighting = traffic.sightings[index]
             all += sighting.volume.packets
-            if traits[sighting.port].isInner { late[sighting.stream] += sighting.volume.packets }
+            let isBetweenServers = traits[sighting.port].isReceiver && sighting.position.isInitial
+            if traits[sighting.port].isInner, !isBetweenServers { late[sighting.stream] += sighting.volume.packets }
         }
         allowForUnsampledBorders(late: late)
         let lateShare = late.reduce(0, +) / max(1, all)
@@ -191,22 +195,46 @@ struct CountingInference {
         }
         let ports = Set(lateStreams.map { traffic.streams[$0].port }.filter { traits[$0].neighbor == nil })
         for (index, sighting) in traffic.sightings.enumerated() where ports.contains(sighting.port) {
-            guard !isNearby(sighting), !verdicts[index].isCounted, !recurrence[index].isMatched else { continue }
+            guard !outbound.isFromSite[index], !verdicts[index].isCounted, !recurrence[index].isMatched else {
+                continue
+            }
             verdicts[index] = .probablyRepeated
         }
     }
 
+    /// Where the same flows come from a known sender, unequal amounts show inexact sampling and not another entry.
+    private func mayHaveUnsampledEntry(_ index: Int) -> Bool {
+        let port = traffic.sightings[index].port
+        guard !verdicts[index].isCounted, traffic.sampling(at: port) != .egress else { return false }
+        return traits[port].neighbor == nil || !recurrence[index].isMatched
+    }
+
     /// A larger group of sources shows a smaller excess, but does not locate it.
     private mutating func checkConservation() {
-        let conservation = Conservation(traffic, traits, verdicts)
-        var byEntryAgent: [Int: [Int]] = [:]
+        let conservation = Conservation(traffic, traits, outbound, verdicts)
+        var byEntryAgent: [Int: [Range<Int>]] = [:]
         var local: [Int] = []
         var remote: [Int] = []
         for source in traffic.sources {
             let first = traffic.sightings[traits.order[source.lowerBound]]
             if origin(of: first.stream) == .remote { remote += source } else { local += source }
-            if isFrequent[source.lowerBound] { byEntryAgent[traffic.agent(of: first), default: []] += source }
+            if isFrequent[source.lowerBound] { byEntryAgent[traffic.agent(of: first), default: []].append(source) }
         }
-        for group in byEntryAgent.values + [local, remote] { conservation.check(group, &verdicts) }
+        let bypassRatios = conservation.bypassRatios(of: Set(byEntryAgent.keys), verdicts)
+        for (agent, sources) in byEntryAgent {
+            let sightings = sources.flatMap { $0 }
+            let unexplained = sightings.filter(mayHaveUnsampledEntry).map { traffic.sightings[$0].volume.packets }
+            let excess = min(conservation.excess(ofSources: sources, verdicts), unexplained.reduce(0, +))
+            let counted = sightings.filter { verdicts[$0].isCounted }.map { traffic.sightings[$0].volume.packets }
+            let bypassRatio = min(bypassRatios[agent] ?? 0, unexplained.reduce(0, +) / max(1, counted.reduce(0, +)))
+            conservation.check(sightings, excess: excess, bypassRatio: bypassRatio, &verdicts)
+        }
+        // Distant sources are compared together, by their destinations, which a NAT changes.
+        if translation.exits == nil {
+            let distant = traffic.sightings.indices.filter { !outbound.isFromSite[$0] }
+            let excess = conservation.excess(ofSources: [distant], verdicts)
+            if excess > 0 { conservation.check(distant, excess: excess, &verdicts) }
+        }
+        for group in [local, remote] { conservation.check(group, &verdicts) }
     }
 }

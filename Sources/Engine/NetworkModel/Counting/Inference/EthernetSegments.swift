@@ -18,8 +18,15 @@ struct EthernetSegments {
         var packets: [AtAgent<UInt64>: Double] = [:]
         for sighting in traffic.sightings {
             let port = traffic.ports[sighting.port]
-            for row in traffic.rows[sighting.rows] {
-                packets[AtAgent(value: row.packet.macPair, agent: port.agent), default: 0] += row.volume.packets
+            var run = 0.0
+            for index in sighting.rows {
+                let row = traffic.rows[index]
+                run += row.volume.packets
+                // Most rows have the addresses of the next one.
+                let isLast = index + 1 == sighting.rows.upperBound
+                guard isLast || traffic.rows[index + 1].packet.macPair != row.packet.macPair else { continue }
+                packets[AtAgent(value: row.packet.macPair, agent: port.agent), default: 0] += run
+                run = 0
                 // An egress sample may have the addresses of either link.
                 guard port.inlet.sampling == .ingress, row.packet.destinationMAC != 0 else { continue }
                 sources.insert(AtAgent(value: row.packet.sourceMAC, agent: port.agent))

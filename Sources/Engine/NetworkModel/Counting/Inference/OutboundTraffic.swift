@@ -12,8 +12,10 @@ struct OutboundTraffic {
     }
 
     private let traffic: SampledTraffic
-    /// The networks of the site.
-    let ownNetworks: Set<UInt32>
+    /// By sighting: whether its source is in a network of the site.
+    let isFromSite: [Bool]
+    /// By row: whether its destination is in another network.
+    let isOutbound: [Bool]
     /// By sighting: its packets to other networks.
     let volumes: [Volume]
 
@@ -23,18 +25,18 @@ struct OutboundTraffic {
         self.traffic = traffic
         let nearby = traffic.sightings.lazy.filter { $0.position.routersPassed <= PathJudge.nearbyRoutersMax }
         let ownNetworks = Set(nearby.map { traffic.packet(of: $0).sourceNetwork })
-        self.ownNetworks = ownNetworks
+        isFromSite = traffic.sightings.map { ownNetworks.contains(traffic.packet(of: $0).sourceNetwork) }
+        let isOutbound = traffic.rows.map { !ownNetworks.contains($0.packet.destinationNetwork) }
+        self.isOutbound = isOutbound
         volumes = traffic.sightings.map { sighting in
-            traffic.rows[sighting.rows].reduce(into: Volume()) { sum, row in
-                if !ownNetworks.contains(row.packet.destinationNetwork) { sum += row.volume }
+            sighting.rows.reduce(into: Volume()) { sum, row in
+                if isOutbound[row] { sum += traffic.rows[row].volume }
             }
         }
     }
 
     func rows(of sightings: [Int]) -> [SampledTraffic.Row] {
-        sightings.flatMap { traffic.rows[traffic.sightings[$0].rows] }.filter {
-            !ownNetworks.contains($0.packet.destinationNetwork)
-        }
+        sightings.flatMap { traffic.sightings[$0].rows }.filter { isOutbound[$0] }.map { traffic.rows[$0] }
     }
 
     /// Marks the ports after which outbound packets are sampled again, and those after which they are not.
@@ -48,7 +50,7 @@ struct OutboundTraffic {
             let laterShares = sharesSampledAgain(rows, traits.segments)
             for row in rows {
                 let agent = traffic.agent(of: row)
-                guard let port = traffic.port(row.output, of: agent) else { continue }
+                guard let port = row.outputPort else { continue }
                 let laterShare = laterShares[row.packet.position.depth] ?? 0
                 var output = outputs[port] ?? Output()
                 output.volume += row.volume

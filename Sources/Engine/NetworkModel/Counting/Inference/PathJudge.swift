@@ -7,7 +7,6 @@ struct PathStop {
     var position: PathPosition
     var volume: Volume
     var flows: FlowRecurrence
-    let sourceMAC: UInt32
     var sharesSourceMAC: Bool
     var sharesMACPair: Bool
 }
@@ -22,6 +21,7 @@ struct PathJudge {
 
     /// A source beyond this many routers is outside the site, which has only a few ways in.
     static let nearbyRoutersMax = 3
+    private static let unlikeSourcesFactor = 8
 
     /// - Parameter hasTranslation: whether the network may have a NAT.
     init(_ traffic: SampledTraffic, _ traits: PortTraits, hasTranslation: Bool) {
@@ -35,38 +35,16 @@ struct PathJudge {
         earlierAgents = []
         entryAgents = []
         entryPorts = [:]
-        var verdicts = stops.indices.map { index in
+        return stops.indices.map { index in
             let stop = stops[index]
-            let verdict = index == 0 ? .first : verdict(for: stop, after: stops[0])
+            var verdict = index == 0 ? .first : verdict(for: stop, after: stops[0])
+            if verdict.isCounted, areAcrossTranslation(stop, stops[0]) { verdict = .probablyFirst }
             earlierAgents.insert(agent(stop))
             if verdict.isCounted {
                 entryAgents.insert(agent(stop))
                 entryPorts[stop.port] = verdict
             }
             return verdict
-        }
-        guard hasUnseenEntry(stops) else { return verdicts }
-        for (index, stop) in stops.enumerated() where !verdicts[index].isCounted {
-            if !stop.flows.isMatched, !isFedByEarlierStop(stop) { verdicts[index] = .probablyRepeated }
-        }
-        return verdicts
-    }
-
-    /// A device that receives a host's packets from more first hops than have sampled them shows an MLAG whose other
-    /// switch does not sample.
-    private func hasUnseenEntry(_ stops: [PathStop]) -> Bool {
-        guard let entry = stops.first, isAttachment(entry), !isServer(entry) else { return false }
-        let atFirstHop = stops.lazy.filter { $0.position.isInitial }.map(agent)
-        let firstHops = entryAgents.union(atFirstHop)
-        let next = stops.indices.filter { index in
-            let position = stops[index].position
-            return !position.isInitial && position.isWithinOneDevice(of: PathPosition(ttl: .max, tunnelTTL: nil))
-                && traffic.sampling(at: stops[index].port) == .ingress && !firstHops.contains(agent(stops[index]))
-        }
-        return Dictionary(grouping: next) { [agent(stops[$0]), stops[$0].position.depth] }.values.contains { indices in
-            let neighbors = Set(indices.compactMap { traits[stops[$0].port].neighbor })
-            let unknown = indices.filter { traits[stops[$0].port].neighbor == nil && !stops[$0].flows.isMatched }
-            return neighbors.count + Set(unknown.map { stops[$0].sourceMAC }).count > firstHops.count
         }
     }
 
@@ -93,9 +71,12 @@ struct PathJudge {
         }
         if isFedByEarlierStop(stop) { return repeated(stop) }
         if mayFollowMiddlebox(stop, entry) || mayBeOtherTenant(stop, entry) { return .probablyRepeated }
-        if port.isInner { return verdict(atInnerPort: stop, after: entry) }
+        let isAtDestination = port.isReceiver && !traits[entry.port].isReceiver
+        if port.isInner || isAtDestination { return verdict(atInnerPort: stop, after: entry) }
         let hasReturned = stop.flows.isMatched && !traffic.doubledHairpins.contains(stop.port)
         if let verdict = entryPorts[stop.port], !hasReturned { return verdict }
+        let hasSameFrames = hasReturned && stop.sharesMACPair
+        if !hasSameFrames, traits.twins[entry.port].contains(stop.port) { return .first }
         if stop.position.depth == entry.position.depth
             || port.leadsToHosts && traits.isNextToHost(entry.port, entry.position)
         {
@@ -108,6 +89,12 @@ struct PathJudge {
         // A border router that does not sample outbound packets makes the port before it look like an exit.
         if port.isExit { return traits[entry.port].isExit ? .first : .probablyFirst }
         return traits.isConfigured ? .probablyFirst : .probablyRepeated
+    }
+
+    /// Inbound packets have local destinations only after a NAT, whichever port their TTLs put first.
+    private func areAcrossTranslation(_ stop: PathStop, _ entry: PathStop) -> Bool {
+        guard hasTranslation, isFar(entry) else { return false }
+        return (traits[stop.port].localShare == 0) != (traits[entry.port].localShare == 0)
     }
 
     private func mayBeTranslated(_ stop: PathStop, after entry: PathStop) -> Bool {
@@ -156,18 +143,10 @@ struct PathJudge {
         return stop.position.depth == entry.position.depth && hasOtherFrames && !stop.flows.isMatched
     }
 
-    /// The hosts' first router sends what no sampled output does, so it may be the other switch of their MLAG.
-    private func followsUnsampledSwitch(_ stop: PathStop) -> Bool {
-        let port = traits[stop.port]
-        let isAfterFirstRouter = stop.position.routersPassed == 1 && stop.position.tunnelTTL == nil
-        return isAfterFirstRouter && port.isTrunk && port.isUnfed && port.neighbor == nil
-    }
-
     private func verdict(atInnerPort stop: PathStop, after entry: PathStop) -> CountingVerdict {
         // The frames that a switch samples after rewriting them are those that the next one receives.
         let isRewritten = traffic.sampling(at: entry.port) == .forwarded && !entry.position.isInitial && !isFar(entry)
         if isRewritten, isParallelRouter(stop, entry), !stop.sharesSourceMAC { return .probablyFirst }
-        if followsUnsampledSwitch(stop), !stop.flows.isMatched { return .probablyRepeated }
         if isAttachment(entry) || stop.flows.isMatched { return repeated(stop) }
         let entersAtBorder = isFar(entry) && !traits[entry.port].isInner
         let isSameLAG = agent(stop) == agent(entry) && stop.position.depth == entry.position.depth && isFar(entry)
@@ -175,23 +154,41 @@ struct PathJudge {
         return isFar(entry) ? repeated(stop) : .probablyRepeated
     }
 
+    /// The ports of an MLAG have about the same sources, and each of its switches has only one peer.
+    private func areUnlike(_ stop: PathStop, _ entry: PathStop) -> Bool {
+        let hasOtherPeer = traits.twins.peers[agent(stop)]?.contains(agent(entry)) == false
+        let isMuchLarger = traits[stop.port].sourceCount > Self.unlikeSourcesFactor * traits[entry.port].sourceCount
+        return hasOtherPeer || isMuchLarger
+    }
+
     private func verdict(besideEntry stop: PathStop, _ entry: PathStop) -> CountingVerdict {
         // The members of a LAG. With the same flows, it is a round-robin bond or a device with several bridges.
         if entryAgents.contains(agent(stop)), stop.position.depth == entry.position.depth {
             return stop.flows.isMatched ? .probablyFirst : .first
         }
-        if isParallelRouter(stop, entry) { return .first }
+        if isParallelRouter(stop, entry) {
+            // Distant sources have equal TTLs by chance. Only outbound packets show that the ports are parallel.
+            let lacksOutbound = [stop, entry].contains { traits.hasUnsampledPorts[agent($0)] }
+            let hasExit = [stop, entry].contains { traits[$0.port].isExit }
+            return isFar(entry) && lacksOutbound && hasExit ? .probablyFirst : .first
+        }
+        if stop.position.isInitial, stop.sharesMACPair, !stop.flows.isMatched, areUnlike(stop, entry) {
+            return .probablyRepeated
+        }
         // A link between the two switches would also carry their other hosts.
         let mayBeMLAG = [stop, entry].allSatisfy {
             traits.hostPortCounts[agent($0)] > 1 && traits[$0.port].leadsToHosts
         }
         let areUnrelated = traits[stop.port].isUnfed && traits[entry.port].isUnfed
-        if mayBeMLAG, areUnrelated, traits[stop.port].hasOneHost { return .first }
+        // Egress samples lack what a port receives for outputs without sampling, so its sender may go unrecognized.
+        let mayBePartial = [stop, entry].contains { traffic.sampling(at: $0.port) == .forwarded }
+        let parallel: CountingVerdict = mayBePartial && !isFar(entry) ? .probablyFirst : .first
+        if mayBeMLAG, areUnrelated, traits[stop.port].hasOneHost { return parallel }
         // A host may spray a flow over several NICs. With one MAC address, only `Conservation` shows that.
         if stop.flows.isMatched {
             return (mayBeMLAG || stop.position.isInitial) && !stop.sharesSourceMAC ? .probablyRepeated : repeated(stop)
         }
-        if mayBeMLAG || traits[stop.port].isUnfed || traits[stop.port].isExit { return .first }
+        if mayBeMLAG || traits[stop.port].isUnfed || traits[stop.port].isExit { return parallel }
         // The switches of an MLAG are alike, and a hypervisor and its switch are not.
         let areAlike = (traits.hostPortCounts[agent(stop)] > 1) == (traits.hostPortCounts[agent(entry)] > 1)
         return stop.position.isInitial && areAlike ? .probablyFirst : .probablyRepeated

@@ -38,12 +38,16 @@ struct PortTraits {
         var isUnfed = false
         /// Whether it receives tunnels that no router has forwarded, as from a hypervisor.
         var hasTunnelEndpoint = false
+        /// Whether it is an interface of a server, where paths end.
+        var isReceiver = false
 
         var isStatedEdge: Bool { statedKind == .host || statedKind == .external }
         var statedVerdict: CountingVerdict? { isStatedEdge ? .first : statedKind == .fabric ? .repeated : nil }
         var isInner: Bool { !isStatedEdge && (neighbor != nil || isTrunk || facesSampling || statedKind == .fabric) }
         /// A host has a few addresses and initial TTLs.
         var hasOneHost: Bool { macCount == 1 && sourceCount <= 4 }
+        /// As the port of a hypervisor. Ports with more sources are ordered by their sizes.
+        var isSmall: Bool { sourceCount <= PortTraits.smallPortSourcesMax }
         var localShare: Double { packetsToLocalNetworks / volume.packets }
         var leadsToHosts: Bool { !isInner && 2 * nearbyPackets > volume.packets }
     }
@@ -51,6 +55,9 @@ struct PortTraits {
     private let traffic: SampledTraffic
     let segments: EthernetSegments
     var ports: [Port]
+    private(set) var twins = TwinPorts()
+    /// By agent: whether it forwards much to ports whose input it does not sample.
+    private(set) var hasUnsampledPorts: [Bool] = []
     private(set) var ranks: [Int] = []
     /// The indices of the sightings. Those of each source are in the order of its paths.
     private(set) var order: [Int] = []
@@ -59,10 +66,13 @@ struct PortTraits {
     /// Whether all agents are in a configured topology.
     let isConfigured: Bool
 
+    private static let smallPortSourcesMax = 8
     /// A port receives this many times as many sources as each of the ports whose trunk it is.
     private static let trunkFactor = 1.5
     /// Addresses that two hosts use can make a little traffic look repeated.
     private static let repeatedShareMin = 0.02
+    /// A switch sends up to this share to ports that sample, but receive too little to show it.
+    private static let quietOutputShareMax = 0.25
 
     init(_ traffic: SampledTraffic, _ evidence: CountingEvidence, _ known: KnownPorts) {
         self.traffic = traffic
@@ -70,7 +80,10 @@ struct PortTraits {
         segments = EthernetSegments(traffic)
         isConfigured = evidence.points.allSatisfy { $0.node != nil }
         countSources()
+        findReceivers()
+        findUnsampledPorts()
         addLinks(evidence, known)
+        twins = TwinPorts(traffic, ports: ports)
         addSampledLinks()
         addRoutersByMAC()
         findTrunksBetweenRouters()
@@ -81,7 +94,7 @@ struct PortTraits {
     /// Call it when the traits of all ports are known.
     mutating func orderPaths() {
         rank()
-        for source in traffic.sources {
+        for source in traffic.sources where source.count > 1 {
             preferLargest(source)
             preferServer(source)
         }
@@ -114,6 +127,31 @@ struct PortTraits {
         }
     }
 
+    /// A server sends its own packets, and forwards none.
+    private mutating func findReceivers() {
+        var forwards = Array(repeating: false, count: traffic.agents.count)
+        for sighting in traffic.sightings where traffic.sampling(at: sighting.port) != .egress {
+            for row in traffic.rows[sighting.rows] where row.output != 0 { forwards[traffic.agent(of: row)] = true }
+        }
+        for stream in traffic.streams where stream.trafficClass.sampling == .egress {
+            let own = traffic.ports[stream.port]
+            guard stream.trafficClass.origin == .attached, self[stream.port].hasOneHost else { continue }
+            guard let input = own.inlet.ifIndex.flatMap({ traffic.port($0, of: own.agent) }) else { continue }
+            // A switch that reports no outputs sends a few packets of its own too.
+            let isBusy = stream.volume.samples >= SampledTraffic.conclusiveSamples
+            if isBusy, !forwards[own.agent] { ports[input].isReceiver = true }
+        }
+    }
+
+    private mutating func findUnsampledPorts() {
+        var rows = Array(repeating: (all: 0.0, unsampled: 0.0), count: traffic.agents.count)
+        for row in traffic.rows where row.output != 0 {
+            rows[traffic.agent(of: row)].all += 1
+            if row.outputPort == nil { rows[traffic.agent(of: row)].unsampled += 1 }
+        }
+        hasUnsampledPorts = rows.map { $0.unsampled > Self.quietOutputShareMax * $0.all }
+    }
+
     private mutating func addLinks(_ evidence: CountingEvidence, _ known: KnownPorts) {
         for (index, port) in traffic.ports.enumerated() where port.inlet.sampling != .egress {
             guard let ifIndex = port.inlet.ifIndex else { continue }
@@ -135,10 +173,12 @@ struct PortTraits {
     /// A router's MAC address names the neighbor long before both ends of the link are known.
     private mutating func addRoutersByMAC() {
         var fromRouters = Array(repeating: 0.0, count: ports.count)
+        let firstHops = portsWithoutEarlierSamples()
         for sighting in traffic.sightings where sighting.position.depth > 1 {
             let port = sighting.port
+            // A switch that only bridges frames to a hypervisor seems to own its MAC address.
             let leadsToHypervisor = self[port].isUnfed && self[port].hasTunnelEndpoint
-            guard !leadsToHypervisor else { continue }
+            guard !leadsToHypervisor, !firstHops[port] else { continue }
             guard let router = segments.router(with: traffic.packet(of: sighting).sourceMAC),
                 router != traffic.agent(of: sighting)
             else { continue }
@@ -148,8 +188,20 @@ struct PortTraits {
         }
     }
 
+    /// By port: whether it has a few busy sources, which may be guests and which no port has before a router or tunnel.
+    private func portsWithoutEarlierSamples() -> [Bool] {
+        var isFirst = ports.map { $0.isSmall && $0.volume.samples >= $0.sourceCount + SampledTraffic.conclusiveSamples }
+        for source in traffic.sources {
+            let isAttached = traffic.sightings[source].contains(where: \.position.isInitial)
+            for sighting in traffic.sightings[source] where isAttached || !traffic.mayBeAtFirstSwitch(sighting) {
+                isFirst[sighting.port] = false
+            }
+        }
+        return isFirst
+    }
+
     private mutating func addSampledLinks() {
-        let links = SampledLinks(traffic, ports: ports)
+        let links = SampledLinks(traffic, self)
         for (port, neighbor) in links.neighbors where ports[port].neighbor == nil { ports[port].neighbor = neighbor }
         for port in links.unfed { ports[port].isUnfed = true }
     }
@@ -178,7 +230,8 @@ struct PortTraits {
             let port = ports[index]
             let isServer = traffic.ports[index].inlet.sampling == .egress
             let drawbacks = [
-                !port.isStatedEdge, port.neighbor != nil, port.isTrunk, port.isInner, !port.isExit, isServer,
+                !port.isStatedEdge, port.neighbor != nil, port.isTrunk, port.isInner, port.isReceiver, !port.isExit,
+                isServer,
                 !port.hasOwnHosts,
             ]
             let tier = drawbacks.reduce(0) { $0 << 1 | ($1 ? 1 : 0) }
@@ -187,17 +240,28 @@ struct PortTraits {
         var ranks = Array(repeating: 0, count: ports.count)
         for (rank, key) in keys.sorted(by: <).enumerated() { ranks[key.4] = rank }
         self.ranks = ranks
-        let sightings = traffic.sightings
-        order = traffic.sources.flatMap { source in
-            // A distant source may enter at several ports with different TTLs, which later ports have together.
-            let isFar = sightings[source].allSatisfy { $0.position.routersPassed > PathJudge.nearbyRoutersMax }
-            func position(_ index: Int) -> PathPosition {
-                isFar && self[sightings[index].port].isInner ? sightings[index].lastPosition : sightings[index].position
-            }
-            return source.ordered { a, b in
-                (position(b), ranks[sightings[a].port], a) < (position(a), ranks[sightings[b].port], b)
-            }
+        order = Array(traffic.sightings.indices)
+        for source in traffic.sources where source.count > 1 { order.replaceSubrange(source, with: path(of: source)) }
+    }
+
+    private func path(of source: Range<Int>) -> [Int] {
+        let sightings = traffic.sightings[source]
+        let isFar = sightings.allSatisfy { $0.position.routersPassed > PathJudge.nearbyRoutersMax }
+        let tunnelEntries = sightings.filter {
+            $0.position.tunnelTTL != nil && traffic.mayBeAtFirstSwitch($0) && !self[$0.port].isInner
         }
+        let entersBridgedTunnel = tunnelEntries.contains { $0.position.depth == 1 }
+        let lastEntry = tunnelEntries.map(\.position).min()
+        func position(_ sighting: SampledTraffic.Sighting) -> PathPosition {
+            guard self[sighting.port].isInner else { return sighting.position }
+            // A distant source or a guest may enter with several TTLs, which later ports have together.
+            let spansEntry = lastEntry.map { sighting.lastPosition < $0 && $0 < sighting.position } ?? false
+            if isFar || spansEntry { return sighting.lastPosition }
+            let isDecapsulated = entersBridgedTunnel && sighting.position.isInitial
+            return isDecapsulated ? sighting.position.decapsulated : sighting.position
+        }
+        let keys = source.map { (-Int(position(sightings[$0]).rawValue), ranks[sightings[$0].port], index: $0) }
+        return keys.sorted { $0 < $1 }.map(\.index)
     }
 
     private mutating func compareWithFirstPorts() {
@@ -211,9 +275,14 @@ struct PortTraits {
             let lastAtEntry = path.lazy.filter { $0.port == first.port }.map(\.lastPosition).min() ?? first.position
             var isAlone = true
             for later in path where later.port != first.port {
+                if twins[first.port].contains(later.port) {
+                    isAlone = false
+                    continue
+                }
+                let mayBeGuest = !first.position.isInitial && later.position.tunnelTTL != nil
                 let mayBeRewritten =
                     traffic.sampling(at: later.port) == .forwarded || traffic.hairpinShare(of: later) == 1
-                    || first.position.tunnelTTL != nil
+                    || first.position.tunnelTTL != nil || mayBeGuest
                 let mayBeEntry =
                     later.position >= lastAtEntry
                     || mayBeRewritten && later.position.isWithinOneDevice(of: first.position)

@@ -24,6 +24,8 @@ struct RareHosts {
     /// The number of hosts that were sampled again, unchanged, at a port with many more MAC addresses.
     private var bridgedCount = 0
     private var usualMACCount = 1
+    /// By stream: how often its rare sources were sampled again at the same port only, and at an earlier one.
+    private var resamples: [(here: Int, earlier: Int)]
 
     /// Up to this share of a port's packets can have an initial TTL by chance, or come from the neighbor itself.
     static let incidentalShare = 0.1
@@ -39,7 +41,9 @@ struct RareHosts {
         byStream = Array(repeating: Recapture(), count: traffic.streams.count)
         byAgent = Array(repeating: Recapture(), count: traffic.agents.count)
         packetsOfAgent = Array(repeating: (0, 0), count: traffic.agents.count)
+        resamples = Array(repeating: (0, 0), count: traffic.streams.count)
         findBridges()
+        countResamples(isFrequent: isFrequent)
         countRecaptures(isFrequent: isFrequent)
     }
 
@@ -59,6 +63,21 @@ struct RareHosts {
             }
             return counts.max() ?? 0 > 2 * (counts.min() ?? 0)
         }
+    }
+
+    private mutating func countResamples(isFrequent: [Bool]) {
+        for source in traffic.sources where !isFrequent[source.lowerBound] {
+            let first = traffic.sightings[traits.order[source.lowerBound]]
+            resamples[first.stream].here += first.volume.samples - 1
+            for index in traits.order[source].dropFirst() { resamples[traffic.sightings[index].stream].earlier += 1 }
+        }
+    }
+
+    /// Whether its rare sources seem to enter there, even if other sources of the stream come from an earlier port.
+    func hasOwnHosts(_ index: Int) -> Bool {
+        let stream = traffic.streams[index]
+        guard stream.trafficClass.origin == .attached, !traits[stream.port].isInner else { return false }
+        return resamples[index].here > resamples[index].earlier
     }
 
     private mutating func countRecaptures(isFrequent: [Bool]) {
@@ -118,9 +137,9 @@ struct RareHosts {
         if port.isInner {
             return stream.volume.packets < Self.incidentalShare * port.volume.packets ? .repeated : .probablyRepeated
         }
-        if flows.isMatched { return .probablyRepeated }
+        if flows.isMatched, !hasOwnHosts(index) { return .probablyRepeated }
         if mayBeTrunk(stream) { return port.macCount >= 2 * usualMACCount ? .probablyRepeated : .probablyFirst }
-        return stream.trafficClass.sampling == .egress ? .probablyFirst : .first
+        return stream.trafficClass.sampling == .egress || flows.isMatched ? .probablyFirst : .first
     }
 
     /// With one sample of most sources, a trunk looks like a hypervisor's port.

@@ -21,16 +21,30 @@ struct SampledLinks {
     private struct Conversations {
         var volumes: [UInt64: Volume] = [:]
         var total = Volume()
+        /// By pair of addresses.
+        var latest: [UInt64: PathPosition] = [:]
+        var macPairs: Set<UInt64> = []
 
         mutating func add(_ row: SampledTraffic.Row) {
-            volumes[UInt64(row.packet.source) << 32 | UInt64(row.packet.destination), default: Volume()] += row.volume
+            let addresses = UInt64(row.packet.source) << 32 | UInt64(row.packet.destination)
+            volumes[addresses, default: Volume()] += row.volume
+            latest[addresses] = min(row.packet.position, latest[addresses] ?? row.packet.position)
+            macPairs.insert(row.packet.macPair)
             volumes[UInt64(row.packet.flow), default: Volume()] += row.volume
             total += row.volume
         }
 
+        /// TTLs do not increase. A device that leaves them as they are is a bridge, and leaves the MAC addresses too.
+        func mayFollow(_ sent: Conversations) -> Bool {
+            let changes = latest.compactMap { key, after in sent.latest[key].map { (before: $0, after: after) } }
+            let increases = changes.count { ($0.after.tunnelTTL == nil ? $0.after.decapsulated : $0.after) > $0.before }
+            guard 2 * increases <= changes.count else { return false }
+            return !macPairs.isDisjoint(with: sent.macPairs) || changes.contains { $0.before != $0.after }
+        }
+
         func resembles(_ other: Conversations) -> Bool { !exceeds(other) && !other.exceeds(self) }
 
-        private func exceeds(_ other: Conversations) -> Bool {
+        func exceeds(_ other: Conversations) -> Bool {
             if total.exceeds(other.total, deviations: SampledLinks.deviations) { return true }
             let scales = total.scale + other.total.scale
             return volumes.contains { key, own in
@@ -47,29 +61,48 @@ struct SampledLinks {
     private(set) var unfed: Set<Int> = []
 
     private static let deviations = 3.5
-    /// Ports with more sources are ordered by their sizes. These limits keep the number of comparisons linear.
-    private static let sourcesMax = 8
+    /// This keeps the number of comparisons linear.
     private static let outputsMax = 32
 
-    init(_ traffic: SampledTraffic, ports: [PortTraits.Port]) {
-        let candidates = Self.candidates(traffic, ports)
+    init(_ traffic: SampledTraffic, _ traits: PortTraits) {
+        let candidates = Self.candidates(traffic, traits.ports)
+        guard !candidates.isEmpty else { return }
+        // An agent that samples on egress seems to sample hairpins on ingress, which splits an interface in two.
+        let interfaces = traffic.ports.enumerated().map { index, port in
+            guard port.inlet.sampling == .forwarded, let ifIndex = port.inlet.ifIndex else { return index }
+            return traffic.port(ifIndex, of: port.agent) ?? index
+        }
         var sent: [SampledTraffic.Output: Conversations] = [:]
         var received: [Int: Conversations] = [:]
         for one in candidates + candidates.compactMap({ $0.reversed(in: traffic) }) {
             sent[one.output] = Conversations()
-            received[one.port] = Conversations()
+            received[interfaces[one.port]] = Conversations()
         }
         for row in traffic.rows {
             sent[traffic.output(of: row)]?.add(row)
-            received[traffic.streams[row.stream].port]?.add(row)
+        }
+        for sighting in traffic.sightings {
+            guard let index = received.index(forKey: interfaces[sighting.port]) else { continue }
+            for row in traffic.rows[sighting.rows] { received.values[index].add(row) }
         }
         func isBalanced(_ one: Candidate) -> Bool {
-            guard let sent = sent[one.output], let received = received[one.port] else { return false }
+            guard let sent = sent[one.output], let received = received[interfaces[one.port]] else { return false }
             return sent.resembles(received)
+        }
+        func hasFittingHeaders(_ one: Candidate) -> Bool {
+            guard let sent = sent[one.output], let received = received[interfaces[one.port]] else { return false }
+            return received.mayFollow(sent)
+        }
+        func isBalancedInReverse(_ one: Candidate) -> Bool {
+            guard let back = one.reversed(in: traffic) else { return true }
+            guard traits.hasUnsampledPorts[back.output.agent] else { return isBalanced(back) }
+            // Its samples show only a part of what it sends.
+            return !sent[back.output, default: Conversations()].exceeds(received[back.port, default: Conversations()])
         }
         var senders: [Int: Set<Int>] = [:]
         for one in candidates {
-            let isLink = isBalanced(one) && one.reversed(in: traffic).map(isBalanced) ?? true
+            let isFromPeer = traits.twins[one.port].contains { traffic.ports[$0].agent == one.output.agent }
+            let isLink = !isFromPeer && isBalanced(one) && isBalancedInReverse(one) && hasFittingHeaders(one)
             senders[one.port, default: []].formUnion(isLink ? [one.output.agent] : [])
             if isLink, sent[one.output]?.total.samples ?? 0 >= SampledTraffic.conclusiveSamples {
                 neighbors[one.port] = min(one.output.agent, neighbors[one.port] ?? .max)
@@ -78,20 +111,55 @@ struct SampledLinks {
         for (port, agents) in senders {
             if agents.isEmpty { unfed.insert(port) }
         }
+        removeCycles(traffic, traits, senders: senders)
+    }
+
+    /// If two hosts talk only to each other, the port that delivers to one seems to feed the port of the other. A link
+    /// is real only if a source of its port can have entered elsewhere.
+    private mutating func removeCycles(_ traffic: SampledTraffic, _ traits: PortTraits, senders: [Int: Set<Int>]) {
+        func feeds(_ sender: SampledTraffic.Sighting, _ receiver: SampledTraffic.Sighting) -> Bool {
+            senders[receiver.port]?.contains(traffic.agent(of: sender)) ?? false
+        }
+        func mayPrecede(_ other: SampledTraffic.Sighting, _ own: SampledTraffic.Sighting) -> Bool {
+            guard traffic.agent(of: other) != traffic.agent(of: own) else { return false }
+            guard !traits.twins[own.port].contains(other.port) else { return false }
+            guard other.position == own.position else { return other.position > own.position }
+            if traits[other.port].sourceCount < traits[own.port].sourceCount { return true }
+            guard traits[other.port].isSmall, feeds(other, own) || neighbors[other.port] == nil else { return false }
+            if other.volume.exceeds(own.volume, deviations: Self.deviations) { return true }
+            guard traits[other.port].sourceCount == traits[own.port].sourceCount else { return false }
+            // Two ports that seem to feed each other have the same packets, so either can count them.
+            return !feeds(own, other) || other.port < own.port
+        }
+        var fedPorts: Set<Int> = []
+        for source in traffic.sources where source.count > 1 && !neighbors.isEmpty {
+            let nearby = Self.nearbySightings(of: source, traffic).filter { !traits[$0.port].isReceiver }
+            for own in nearby where neighbors[own.port] != nil && nearby.contains(where: { mayPrecede($0, own) }) {
+                fedPorts.insert(own.port)
+            }
+        }
+        neighbors = neighbors.filter { fedPorts.contains($0.key) || traits[$0.key].isReceiver }
+    }
+
+    private static func nearbySightings(of source: Range<Int>, _ traffic: SampledTraffic) -> [SampledTraffic.Sighting] {
+        let nearby = traffic.sightings[source].filter {
+            $0.position.routersPassed <= 1 && traffic.sampling(at: $0.port) != .egress
+        }
+        return nearby.count <= outputsMax ? nearby : []
     }
 
     private static func candidates(_ traffic: SampledTraffic, _ ports: [PortTraits.Port]) -> Set<Candidate> {
         var candidates: Set<Candidate> = []
         for source in traffic.sources where source.count > 1 {
-            let nearby = traffic.sightings[source].filter {
-                $0.position.routersPassed <= 1 && traffic.sampling(at: $0.port) != .egress
-            }
-            guard nearby.count <= outputsMax else { continue }
-            for sighting in nearby where ports[sighting.port].sourceCount <= sourcesMax {
+            let nearby = nearbySightings(of: source, traffic)
+            for sighting in nearby where ports[sighting.port].isSmall {
                 guard ports[sighting.port].volume.samples >= SampledTraffic.conclusiveSamples else { continue }
                 for earlier in nearby where earlier.position >= sighting.position {
+                    if ports[earlier.port].isReceiver { continue }
                     guard traffic.agent(of: earlier) != traffic.agent(of: sighting) else { continue }
-                    for row in traffic.rows[earlier.rows] {
+                    var previous: UInt32?
+                    for row in traffic.rows[earlier.rows] where row.output != previous {
+                        previous = row.output
                         candidates.insert(Candidate(output: traffic.output(of: row), port: sighting.port))
                     }
                 }

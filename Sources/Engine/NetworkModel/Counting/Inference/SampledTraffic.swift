@@ -13,11 +13,15 @@ struct Volume {
     init(_ amount: CountingEvidence.Amount) {
         packets = Double(max(1, amount.packets))
         samples = max(1, Int(amount.samples))
-        variance = packets * scale
+        // Up to 2^53, sums of whole numbers do not depend on their order.
+        variance = (packets * scale).rounded()
     }
 
     /// The packets that one sample stands for.
     var scale: Double { packets / Double(max(1, samples)) }
+
+    /// The same, weighted by packets, for samples with different rates.
+    var weightedScale: Double { variance / max(1, packets) }
 
     static func += (a: inout Volume, b: Volume) {
         a.packets += b.packets
@@ -27,13 +31,20 @@ struct Volume {
 
     /// Whether it is larger by more than so many standard deviations of the difference between equal volumes.
     func exceeds(_ other: Volume, deviations: Double) -> Bool {
-        let otherScale = other.variance / max(1, other.packets)
-        return packets - other.packets > deviations * (variance + otherScale * packets).squareRoot()
+        packets - other.packets > deviations * (variance + other.weightedScale * packets).squareRoot()
+    }
+
+    /// The standard deviations by which it exceeds an estimate that may have few samples, or none. The square root of a
+    /// Poisson count is close to normal (Anscombe).
+    func deviations(above otherPackets: Double, sampledAt otherScale: Double) -> Double {
+        let ownScale = weightedScale
+        let difference = (packets + 3 / 8 * ownScale).squareRoot() - (otherPackets + 3 / 8 * otherScale).squareRoot()
+        return 2 * difference / (ownScale + otherScale).squareRoot()
     }
 }
 
 struct SampledTraffic {
-    struct Port: Hashable {
+    struct Port: Equatable {
         /// Index into `agents`.
         let agent: Int
         let inlet: Inlet
@@ -43,6 +54,8 @@ struct SampledTraffic {
         let agent: Int
         /// 0 if unknown.
         let ifIndex: UInt32
+
+        func hash(into hasher: inout Hasher) { hasher.combine(agent << 32 | Int(ifIndex)) }
     }
 
     struct Row {
@@ -51,6 +64,10 @@ struct SampledTraffic {
         let slot: UInt32
         var amount: CountingEvidence.Amount
         var stream: Int
+        /// The index of its output as an input; nil if nothing that arrives there was sampled.
+        var outputPort: Int?
+        /// That of its stream, which would take two cache misses to look up.
+        fileprivate var agent: Int32 = 0
 
         var volume: Volume { Volume(amount) }
     }
@@ -76,8 +93,8 @@ struct SampledTraffic {
     let agents: [IPAddress]
     let indexOfAgent: [IPAddress: Int]
     let localNetworks: Set<UInt32>
+    /// By agent, interface and sampling.
     private(set) var ports: [Port] = []
-    private(set) var indexOfPort: [Port: Int] = [:]
     private(set) var streams: [Stream] = []
     /// By port: whether it has egress samples of packets that the same agent samples on ingress. They have no rows.
     private(set) var repeatsIngress: [Bool] = []
@@ -104,10 +121,20 @@ struct SampledTraffic {
     }
 
     func agent(of sighting: Sighting) -> Int { ports[sighting.port].agent }
-    func agent(of row: Row) -> Int { ports[streams[row.stream].port].agent }
+    func agent(of row: Row) -> Int { Int(row.agent) }
     func output(of row: Row) -> Output { Output(agent: agent(of: row), ifIndex: row.output) }
     func sampling(at port: Int) -> Inlet.Sampling { ports[port].inlet.sampling }
     func packet(of sighting: Sighting) -> PacketIdentity { rows[sighting.rows.lowerBound].packet }
+
+    /// A hypervisor may have routed the packets or added a tunnel, and an egress sample may show one more router.
+    func mayBeAtFirstSwitch(_ sighting: Sighting) -> Bool {
+        let position = sighting.position
+        switch sampling(at: sighting.port) {
+        case .ingress: return position.routersPassed <= 1 && position.tunnelRoutersPassed == 0
+        case .forwarded: return position.routersPassed <= 2 && position.tunnelRoutersPassed <= 1
+        case .egress: return false
+        }
+    }
 
     /// The share of packets that leave where they have arrived. Their samples look like ingress samples in any case.
     func hairpinShare(of sighting: Sighting) -> Double {
@@ -120,8 +147,14 @@ struct SampledTraffic {
 
     /// The index of an interface as an input, in whichever direction its packets are sampled.
     func port(_ ifIndex: UInt32, of agent: Int) -> Int? {
-        indexOfPort[Port(agent: agent, inlet: Inlet(port: UInt64(ifIndex), sampling: .ingress))]
-            ?? indexOfPort[Port(agent: agent, inlet: Inlet(port: UInt64(ifIndex), sampling: .forwarded))]
+        var range = ports.indices
+        while !range.isEmpty {
+            let middle = range.lowerBound + range.count / 2
+            let isBefore = (ports[middle].agent, ports[middle].inlet.port) < (agent, UInt64(ifIndex))
+            range = isBefore ? middle + 1..<range.upperBound : range.lowerBound..<middle
+        }
+        guard let port = ports[range.lowerBound...].first, port.inlet.sampling != .egress else { return nil }
+        return port.agent == agent && port.inlet.ifIndex == ifIndex ? range.lowerBound : nil
     }
 
     private static func localNetworks(in evidence: CountingEvidence) -> Set<UInt32> {
@@ -163,9 +196,11 @@ struct SampledTraffic {
                 streams.append(Stream(port: ports.count - 1, trafficClass: trafficClass))
             }
             rows[row].stream = streams.count - 1
+            rows[row].agent = Int32(port.agent)
             streams[streams.count - 1].volume += rows[row].volume
         }
-        indexOfPort = Dictionary(uniqueKeysWithValues: zip(ports, ports.indices))
+        // In this order, consecutive searches read the same memory.
+        for key in keys { rows[key.row].outputPort = port(rows[key.row].output, of: key.port.agent) }
     }
 
     private mutating func removeSecondSamples() {
@@ -196,18 +231,21 @@ struct SampledTraffic {
         rows.removeAll { [repeatsIngress, streams] in repeatsIngress[streams[$0.stream].port] }
     }
 
+    private func isHairpin(_ row: Row) -> Bool { ports[streams[row.stream].port].inlet.isHairpin(output: row.output) }
+
     /// A port's other packets show in which directions it samples. Without any, it is like its agent's other ports.
     private mutating func halveHairpins() {
+        guard rows.contains(where: isHairpin) else { return }
         let repeated = rows.filter { repeatsIngress[streams[$0.stream].port] }
         let agents = Set(repeated.map { agent(of: $0) })
-        func isHairpin(_ row: Row) -> Bool { ports[streams[row.stream].port].inlet.isHairpin(output: row.output) }
         let used = Set(rows.filter { agents.contains(agent(of: $0)) && !isHairpin($0) }.map(output))
         let withoutEgress = used.subtracting(repeated.map(output))
         for index in rows.indices where agents.contains(agent(of: rows[index])) && isHairpin(rows[index]) {
             let port = streams[rows[index].stream].port
             let forwarded = Inlet(port: UInt64(rows[index].output), sampling: .forwarded)
-            let lacksIngress = indexOfPort[Port(agent: ports[port].agent, inlet: forwarded)].map { !repeatsIngress[$0] }
-            guard lacksIngress != true, !withoutEgress.contains(output(of: rows[index])) else { continue }
+            let hasForwarded = ports[(port + 1)...].first == Port(agent: ports[port].agent, inlet: forwarded)
+            let lacksIngress = hasForwarded && !repeatsIngress[port + 1]
+            guard !lacksIngress, !withoutEgress.contains(output(of: rows[index])) else { continue }
             doubledHairpins.insert(port)
             rows[index].amount.packets /= 2
         }
@@ -234,10 +272,14 @@ struct SampledTraffic {
     }
 
     private mutating func findSightings() {
-        rows.sort {
-            ($0.packet.source, $0.stream, $0.packet.destination, $0.packet.flow, $0.packet.macPair)
-                < ($1.packet.source, $1.stream, $1.packet.destination, $1.packet.flow, $1.packet.macPair)
+        // Keys are faster to move than rows.
+        var keys = rows.enumerated().map { index, row in
+            let sighting = UInt64(row.packet.source) << 32 | UInt64(row.stream)
+            let flow = UInt64(row.packet.destination) << 32 | UInt64(row.packet.flow)
+            return (sighting, flow, row.packet.macPair, row: index)
         }
+        keys.sort { $0 < $1 }
+        rows = keys.map { rows[$0.row] }
         var firstOfSource = 0
         for (index, row) in rows.enumerated() {
             let isNewSource = index > 0 && row.packet.source != rows[index - 1].packet.source

@@ -12,7 +12,7 @@
 // places must not be accessed.
 //
 // Slots never move: all agents grow at the same time when a collector starts, and memory freed by moving would have the wrong size
-// for the next table. The first eight have a block each, because most hosts have one data source. The others are allocated eight at a
+// for the next table. The first four have a block each, because most hosts have one data source. The others are allocated four at a
 // time, so that a query reads few pages. Every access checks that the slot's block exists.
 
 internal import Bytes
@@ -65,7 +65,7 @@ struct FlowChunks: ~Copyable, @unchecked Sendable {
     private static let byteCount = FlowChunkLines.byteCount
     /// Slots in a large block, and the number of small blocks before the first large one.
     static let blockChunks = 1 << blockShift
-    private static let blockShift = 3
+    private static let blockShift = 2
 
     private var blocks = unsafe Slab<UnsafeMutableRawPointer>()
     /// For each chunk, the index of the half slot at which it begins.

@@ -1,0 +1,45 @@
+// A label selects a LAG together with its members, which inherit it. A sum of their counters must have only one of the
+// two. Queries without a selector add all data sources, as in sFlow-RT, and a port filter decides by itself.
+// The terms of a query share their ports, so one with other terms is left as it is, and gets the warning about LAGs.
+
+internal import Bytes
+internal import Definitions
+internal import History
+package import Labels
+internal import Monitors
+package import Queries
+internal import ShardEngine
+
+extension APIContext {
+    package func countingLAGsOnce(_ query: MetricQuery, selectedBy selector: LabelSelector) -> MetricQuery {
+        let hasOnlySums = query.terms.allSatisfy { $0.statistic == .sum && isCounterOfAllPorts($0.reference) }
+        guard hasOnlySums, query.filter == .none else { return query }
+        let agents = narrow(query.agents, selector) { $0.withoutLAGsOfMembers($1) }
+        return MetricQuery(agents: agents, terms: query.terms, filter: .none)
+    }
+
+    func countingLAGsOnce(_ query: HistoryMetricsQuery, selectedBy selector: LabelSelector) -> HistoryMetricsQuery {
+        let hasOnlySums = query.terms.allSatisfy { $0.aggregation == .sum && $0.ifIndex == nil }
+        guard hasOnlySums, query.filter == .none else { return query }
+        var distinct = query
+        distinct.agents = narrow(query.agents, selector) { $0.withoutRepeatedLAGs($1) }
+        return distinct
+    }
+
+    /// A flow is sampled either at a LAG or at its members, so its sum needs both.
+    private func isCounterOfAllPorts(_ reference: MetricReference) -> Bool {
+        reference.source == nil && definitions().flows[reference.metric.name] == nil
+    }
+
+    private func narrow(
+        _ agents: AgentSelector, _ selector: LabelSelector, to summands: (DeviceLabels, PortSet) -> PortSet
+    ) -> AgentSelector {
+        guard let table = labels?.latest?.table, let ports = LabelScope(selector, in: table).ports else {
+            return agents
+        }
+        var distinct = ports
+        for (agent, selected) in ports { distinct[agent] = table.devices[agent].map { summands($0, selected) } }
+        guard distinct != ports else { return agents }
+        return agents.restricted(to: PortRestriction(ports: table.addingFormerAddresses(to: distinct)))
+    }
+}

@@ -1,0 +1,73 @@
+// The history requests the profiles of all agents periodically, and for each query that uses names. They rarely change,
+// so one is built only when a digest of its inputs has changed.
+
+internal import Bytes
+
+struct CachedProfile {
+    let digest: UInt64?
+    let polledNames: DeviceNames?
+    let profile: AgentProfile
+}
+
+extension AgentView {
+    /// All metrics that `AgentProfile.init` reads.
+    private static let profileMetrics: [MetricName] =
+        [.interfaceName, .interfaceType, .aggregate, .datapath] + SampleNames.hostAttributes.values
+    private static let profileColumns = profileMetrics.flatMap(\.columns)
+
+    package var profile: AgentProfile {
+        let digest = profileDigest
+        let cached = agent.cachedProfile
+        if let cached, digest != nil, cached.digest == digest, cached.polledNames === polledNames {
+            return cached.profile
+        }
+        var profile = AgentProfile(self)
+        if let cached, cached.profile == profile {
+            // The history has this one, and shares its memory.
+            profile = cached.profile
+        } else {
+            profile.sharePorts(with: &shard.memory.recentPortLists)
+        }
+        agent.cachedProfile = CachedProfile(digest: digest, polledNames: polledNames, profile: profile)
+        return profile
+    }
+
+    /// nil if the agent has custom metrics, which may have any name.
+    private var profileDigest: UInt64? {
+        guard agent.custom.isEmpty else { return nil }
+        var digest = Digest()
+        digest.add(UInt64(agent.sources.count))
+        for (index, column) in AgentView.profileColumns.enumerated() {
+            guard let table = agent.table(column.table) else { continue }
+            digest.add(UInt64(index))
+            add(shard.catalogue.storage(of: column), of: agent.tables[table], to: &digest)
+        }
+        // A sum, because the adapters have no order.
+        var owners: UInt64 = 0
+        agent.adapters.owners.forEach(at: agent.lastArrival, lifetime: expiry.maximum) { mac, _ in
+            let source = agent.adapters.owners.value(of: mac, at: agent.lastArrival, lifetime: expiry.maximum)
+            var hasher = Hasher()
+            hasher.combine(mac.bits)
+            hasher.combine(source)
+            owners &+= UInt64(truncatingIfNeeded: hasher.finalize())
+        }
+        digest.add(owners)
+        return digest.value
+    }
+
+    private func add(_ storage: CompiledStructure.Column.Storage, of table: StructureTable, to digest: inout Digest) {
+        let namesSince = agent.namesSince
+        for row in table.rows.indices where table.isVisible(row, asOf: instant.nanoseconds, expiry: expiry) {
+            digest.add(UInt64(table.rows[row].source))
+            digest.add(flag: table.rows[row].arrival < namesSince)
+            switch storage {
+            case .number(let column), .code(let column, _), .mac(let column):
+                digest.add(table.numbers[row, column].bitPattern)
+            case .text(let column):
+                let text = table.texts[row * table.textCount + column]
+                digest.add(UInt64(text.utf8.count))
+                digest.add(text: text)
+            }
+        }
+    }
+}
