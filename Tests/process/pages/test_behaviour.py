@@ -53,9 +53,10 @@ FILTERS = {
 
 @pytest.fixture
 def outage(browser, directory):
-    """A console on a fabric in which a link was down from 60 to 180 s, and has been repaired."""
+    """A console on a fabric in which a link was down from 60 to 180 s, and has been repaired. The capture outlasts
+    the next poll and the 150 s for which its incident waits for a recurrence."""
     [truth] = simulate_faults(
-        directory / "fabric.pcap", "--fault", "link-down:duration=120", "--duration", 300, "--rate", 4000, "--roce"
+        directory / "fabric.pcap", "--fault", "link-down:duration=120", "--duration", 360, "--rate", 4000, "--roce"
     )
     with serving(*replay(directory / "fabric.pcap")) as server:
         server.wait_line("replayed ", 100)
@@ -115,7 +116,7 @@ def test_time_range(outage):
     check("the outage is listed once", len(outages) == 1 and any(end in outages[0][1] for end in ends), outages)
     check(
         "the time before the capture is a gap",
-        "Nothing was recorded for 10 min" in console.text("#talkers"),
+        "Nothing was recorded for 9 min" in console.text("#talkers"),
         console.text("#talkers"),
     )
 
