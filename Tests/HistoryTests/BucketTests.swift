@@ -39,11 +39,12 @@ extension BucketProcess {
         (history.store.disk as? SegmentReader)?.index.segments[DatagramForm.compact.layers].joined().map(\.name) ?? []
     }
 
-    fileprivate func read(_ seconds: Range<Int64>, needsPayload: Bool = false) async throws
+    fileprivate func read(_ seconds: Range<Int64>, needsPayload: Bool = false, format: WireFormat? = .tagged)
+        async throws
         -> (count: Int, hasGaps: Bool)
     {
         let interval = start + seconds.lowerBound * second..<start + (seconds.upperBound - 1) * second + 1
-        let coordinator = RecordedHistory.coordinator([history], now: interval.upperBound, format: .tagged)
+        let coordinator = RecordedHistory.coordinator([history], now: interval.upperBound, format: format)
         let pages = try await coordinator.datagrams(of: .all, in: interval, needsPayload: needsPayload)
         var count = 0
         while let page = try await pages.next() { count += page.count }
@@ -200,6 +201,43 @@ extension BucketProcess {
         #expect(old.upload() && new.upload())
         #expect(try await new.read(0..<100) == (100, false))
         #expect(try await BucketProcess(objects).read(0..<100) == (100, false))
+    }
+
+    @Test func aGrowingSegmentDoesNotReplaceItsReplicaWithDamagedBytes() async throws {
+        let process = try BucketProcess(objects)
+        process.record(0..<10)
+        process.upload()
+        let names = process.sampleFiles
+        process.record(10..<20)
+        process.writer.flush(isLast: true)
+        for name in names {
+            var damaged = try #require(try process.files()[name])
+            damaged[80] ^= 1
+            try process.writer.directory.replace(name, with: damaged)
+        }
+        for _ in 0..<3 { process.upload() }
+        #expect(try await BucketProcess(objects).read(0..<20) == (20, false))
+    }
+
+    @Test func aServerReadsItsOwnTrafficBesideAnother() async throws {
+        let other = try BucketProcess(objects)
+        other.record(20..<21)
+        other.record(79..<80)
+        other.upload()
+        let own = try BucketProcess(objects)
+        own.record(0..<100)
+        own.upload()
+        #expect(try await own.read(0..<100, format: nil) == (100, true))
+    }
+
+    @Test func anUnreadableConcurrentServerIsAGap() async throws {
+        try archive(0..<50)
+        let standby = try BucketProcess(objects)
+        standby.idle(until: 0)
+        standby.record(50..<100)
+        standby.upload()
+        for key in objects.keys { try objects.put(key, []) }
+        #expect(try await standby.read(0..<50, format: nil) == (0, true))
     }
 
     @Test func trafficAtTwoServersIsAGap() async throws {

@@ -172,6 +172,24 @@ private func moved(slots: Int, ports: UInt32, rate: (UInt32, Int) -> Float = noi
         #expect(figures.input.peak == 8_000 && figures.input.bytes == 300_000 && figures.coverage < 0.8)
     }
 
+    /// The busier port's shard has moved in the middle of four minutes.
+    @Test(arguments: [(120.0, 1.0), (30, 0.625)]) func aSumHasPortsWithOnlyShortParts(seconds: Double, coverage: Double)
+        throws
+    {
+        let interval = origin..<origin + 240 * second
+        var sum = UsageSum(interval, recorded: Intervals(interval))
+        var steady = SlotSum()
+        steady.add(SlotRates(start: origin, input: 1_000, output: 0, seconds: 240, isCoarse: false))
+        try sum.merge(PartialUsageSum(slots: [steady], countedShards: [0]))
+        var part = SlotSum()
+        part.add(SlotRates(start: origin, input: 4_000, output: 0, seconds: seconds, isCoarse: false))
+        for _ in 0..<2 { try sum.merge(PartialUsageSum(slots: [part], briefPorts: [1: 1])) }
+        let figures = sum.figures(of: interval)
+        let rate = 8_000 + 32_000 * seconds / 120
+        #expect(figures.input.mean == rate && figures.input.peak == rate)
+        #expect(sum.portCount == 2 && figures.coverage == coverage)
+    }
+
     @Test func usageOutlivesTheRollupsAndARestart() async throws {
         let path = "/tmp/weir-usage-\(UInt64.random(in: 0 ... .max))"
         defer {

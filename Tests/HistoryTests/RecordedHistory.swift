@@ -15,12 +15,14 @@ let start: Int64 = 1_700_000_000_000_000_000
 struct RecordedHistory {
     private struct Host: HistoryHost {
         let store: HistoryStore
-        let format: WireFormat
+        /// nil for a single server.
+        let format: WireFormat?
 
         func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
             let context = ScanContext(
                 store: store, environment: FlowEnvironment(seed: 1), topology: .empty, routes: nil
             ) { false }
+            guard let format else { return try request.respond(context) }
             let response = try Request(wireBytes: request.encoded(format), format).respond(context)
             return try Request.Response(wireBytes: response.encoded(format), format)
         }
@@ -46,7 +48,7 @@ struct RecordedHistory {
     }
 
     static func coordinator(
-        _ histories: [RecordedHistory], now: Int64 = start + 1000 * second, format: WireFormat = .positional
+        _ histories: [RecordedHistory], now: Int64 = start + 1000 * second, format: WireFormat? = .positional
     ) -> HistoryCoordinator {
         let hosts = histories.map { Host(store: $0.store, format: format) }
         return HistoryCoordinator(hosts: { hosts }, now: { now })

@@ -39,6 +39,10 @@ extension HistoryCoordinator {
             let others = runs.filter { $0.run.start != run.start }
             let activeElsewhere = others.reduce(heldByWorkers) { $0.union($1.run.active) }
             result[host].survey.removeHoldings(at: run.idle.intersection(activeElsewhere))
+            // What the present server has recorded does not change when another one shares its bucket.
+            for other in others where surveys[host].host is ArchiveHost && !(surveys[other.host].host is ArchiveHost) {
+                result[host].survey.removeHoldings(at: run.active.intersection(other.run.active))
+            }
             result[host].survey.contested.formUnion(run.active.intersection(activeElsewhere))
         }
         return result

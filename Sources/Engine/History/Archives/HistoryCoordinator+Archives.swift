@@ -17,7 +17,7 @@ extension HistoryCoordinator {
         let wanted = min(interval.lowerBound, end)..<end
         let recorded = wanted.clamped(to: past)
         let plan = ScanPlan(surveys, agents: .all, interval: recorded, outages: [], costMax: nil)
-        let isShared = surveys.contains { $0.survey.overlapsOtherArchives }
+        let isShared = surveys.contains { !$0.survey.archivedElsewhere.isEmpty }
         guard isShared || !plan.gaps(in: recorded).isEmpty else { return [] }
 
         let members = try await storageReports(of: surveys.map(\.host)).compactMap { host, report in
@@ -86,6 +86,10 @@ struct ArchiveHost: HistoryHost {
         }
         return response
     }
+}
+
+extension Set<ArchiveVersion> {
+    var times: Intervals { reduce(into: Intervals()) { $0.insert($1.interval) } }
 }
 
 extension RecordedInterval {

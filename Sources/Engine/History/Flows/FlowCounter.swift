@@ -13,6 +13,7 @@ final class FlowCounter: HitConsumer {
     let readsPackets: Bool
     private let scan: FlowScan
     private let portClasses: [PortClass]
+    private let selectsAllSources: Bool
     private let series: SeriesLayout?
     private let stepCount: Int
     private(set) var cells: FlowCells
@@ -41,8 +42,8 @@ final class FlowCounter: HitConsumer {
         self.series = series
         portClasses = [selection.agents.portClass, scan.isEdge ? .edge : nil, scan.isCore ? .core : nil].compactMap(
             \.self)
-        readsSource =
-            scan.grouping != .none || scan.source != nil || !portClasses.isEmpty || !selection.agents.selectsAllSources
+        selectsAllSources = scan.source == nil && portClasses.isEmpty && selection.agents.selectsAllSources
+        readsSource = scan.grouping != .none || !selectsAllSources
         readsPackets = scan.schedule != nil
         if readsPackets { self.cells.margins = CountingMargins() }
         stepCount = series?.steps.count ?? 0
@@ -133,7 +134,7 @@ final class FlowCounter: HitConsumer {
     }
 
     private func countOnce(_ hit: SampleHit, key: RawSpan, number: inout Int?) {
-        guard selects(hit.source, named: hit.sourceName), !hit.operand.number.isNaN else { return }
+        guard selectsAllSources || selects(hit.source, named: hit.sourceName), !hit.operand.number.isNaN else { return }
         let inlet = Inlet(source: hit.source, isIngress: hit.isIngress, input: hit.input)
         // A custom flow is reported once.
         let verdict = hit.sourceName == nil ? verdict(for: hit.packet, at: inlet) : .first
@@ -278,7 +279,7 @@ final class FlowCounter: HitConsumer {
     /// - Parameter name: the data source of a custom flow.
     private func origin(of source: DataSource, named name: String?, isIngress: Bool) -> CellOrigin? {
         guard readsSource else { return origin }
-        guard selects(source, named: name) else { return nil }
+        guard selectsAllSources || selects(source, named: name) else { return nil }
         var origin = origin
         switch scan.grouping {
         case .none, .agent: break

@@ -97,6 +97,8 @@ private struct RDMACollector: DatagramVisitor {
     )
     private var isRDMA = false
 
+    private static let ethernet: UInt32 = 1
+
     mutating func add(_ entry: Entry, _ payload: RawSpan, weight: Int) {
         let bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
         guard let header = try? DatagramHeader(bytes, udpSource: entry.agent) else { return }
@@ -124,6 +126,8 @@ private struct RDMACollector: DatagramVisitor {
             if (-second / 4...2 * second).contains(delay) { current.timestamp = current.arrival - delay }
         } else if layout == .sampledHeader, !isRDMA, let header = try? SampledHeader.read(record) {
             let bytes = record.extracting(header.headerRange)
+            let isOrdinary = header.protocolNumber == Self.ethernet && FastPathPacket(bytes) != nil
+            guard !isOrdinary else { return }
             stack.dissect(bytes, headerProtocol: header.protocolNumber, frameLength: header.frameLength)
             guard let packet = try? RDMAPacket(bytes, stack) else { return }
             let length = frameBytes(

@@ -113,10 +113,18 @@ package final class HistoryCoordinator: Sendable {
         var present = try await survey(request, of: hosts())
         // A worker that was removed for its silence may not know yet that it receives nothing. Its archive does.
         present.removeAll { $0.host.isDeparting && $0.survey.holdings.contains(where: \.isOpen) }
-        var archives = try await archiveHosts(for: request.interval, besides: present)
-        if request.needsPayload { archives = try await withPayload(archives) }
-        guard !archives.isEmpty else { return present }
-        return try await resolvingConcurrentServers(present + survey(request, of: archives), in: request.interval)
+        let listed = try await archiveHosts(for: request.interval, besides: present)
+        let archives = request.needsPayload ? try await withPayload(listed) : listed
+        let archived = try await survey(request, of: archives)
+        // An archive that cannot be read may have the traffic of a time at which this server was idle.
+        let read = Set(archived.compactMap { ($0.host as? ArchiveHost)?.version })
+        let unread = Set(listed.compactMap { ($0 as? ArchiveHost)?.version }).subtracting(read)
+        let known = read.times.subtracting(unread.times)
+        for index in present.indices {
+            present[index].survey.contested = present[index].survey.archivedElsewhere.subtracting(known)
+        }
+        guard !archived.isEmpty else { return present }
+        return try await resolvingConcurrentServers(present + archived, in: request.interval)
     }
 
     /// Hosts that do not respond or do not record are left out; what only they hold becomes a gap.

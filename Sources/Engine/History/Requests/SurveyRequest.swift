@@ -39,7 +39,7 @@ struct SurveyRequest: HistoryRequest {
         let (shardCount, holdings) = holdings(in: snapshot, since: seen?.lowerBound, summarized: summarized)
         var survey = Survey(shardCount: shardCount, agents: listed?.ordered() ?? [], holdings: holdings)
         survey.summaries = offered
-        survey.overlapsOtherArchives = context.store.archives?.otherTimes.overlaps(interval) ?? false
+        survey.archivedElsewhere = context.store.archives?.otherTimes.clamped(to: interval) ?? Intervals()
         let layers = reading == .ports || reading == .usage ? Layer.ports : DatagramForm.compact.layers
         survey.unwritten = snapshot.unwrittenTimes(of: layers).clamped(to: interval).subtracting(summarized)
         var costs = ScanCosts(snapshot, agents: listed)
@@ -121,9 +121,9 @@ struct Survey: Sendable {
     var summaries = SummaryTimes()
     /// The times that it has only in part, because a write or an upload did not finish.
     var unwritten = Intervals()
-    /// Not sent, because only a server needs it: the archives of workers always overlap.
-    var overlapsOtherArchives = false
-    /// The times at which another server received datagrams too. The coordinator sets it.
+    /// The times of other archives. Not sent, because only a server needs them: those of workers always overlap.
+    var archivedElsewhere = Intervals()
+    /// The times at which another server may have received datagrams too. The coordinator sets it.
     var contested = Intervals()
 }
 

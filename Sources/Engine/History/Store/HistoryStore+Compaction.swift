@@ -95,7 +95,8 @@ extension HistoryStore.State {
     /// The size of a layer's port counters that exist nowhere else: neither as rollups nor on a disk with much more
     /// room.
     func unrolledBytes(of layer: Int) -> Int {
-        guard Layer.ports.dropLast().contains(layer), (disk?.bytesMax ?? 0) / 4 < bytesMax || disk?.error != nil else {
+        guard Layer.ports.dropLast().contains(layer), (disk?.bytesMax ?? 0) / 4 < bytesMax || disk?.writeError != nil
+        else {
             return 0
         }
         let rolledUntil = metadata.rolledUntil[layer + 1 - Layer.ports.lowerBound]

@@ -7,7 +7,9 @@ package protocol DiskSnapshot: Sendable {
     /// Size of the files, and its limit.
     var bytes: Int { get }
     var bytesMax: Int { get }
-    /// Why the last write failed, or else which segments are damaged.
+    /// Why the last write failed; nil if it succeeded.
+    var writeError: String? { get }
+    /// The same, or else which segments are damaged.
     var error: String? { get }
 
     func extents(of layer: Int) -> [Extent]

@@ -10,8 +10,8 @@ struct PortHourBuilder {
     /// The snapshot's time minus the clock's.
     var offset: Int64 = 0
 
-    /// About 16 MB.
-    private static let portsMax = 32_768
+    /// About 48 MB, just below a size at which the dictionary doubles.
+    private static let portsMax = 98_000
 
     /// - Parameters:
     ///   - interval: within one hour.
@@ -27,8 +27,8 @@ struct PortHourBuilder {
         let parts = snapshot.portParts(in: arrivals, tier: 0)
         var unreadable = Intervals()
         all.forEach { partition in
-            var sums: [NumberedPort: HourSums] = [:]
-            var isFull: Bool { sums.count >= PortHourBuilder.portsMax }
+            var sums = SumsOfPorts()
+            var isFull: Bool { sums.all.count >= PortHourBuilder.portsMax }
             let damaged = HistorySnapshot(snapshot).read(
                 parts, agents: agents, hashRange: partition.hashes,
                 isCancelled: { isFull && partition.canSplit || isCancelled() }
@@ -39,20 +39,37 @@ struct PortHourBuilder {
                     let port = NumberedPort(point, of: entry.agent, former, offset: offset)
                     // A poll across a renumbering mixes two ports.
                     guard !times.isEmpty, port.first == port.last else { return }
-                    if let known = sums[port] { return known.add(point, during: times, slots) }
-                    guard !isFull else { return }
-                    sums[port] = HourSums()
-                    sums[port]?.add(point, during: times, slots)
+                    sums.find(port, countMax: PortHourBuilder.portsMax)?.add(point, during: times, slots)
                 }
             }
             if isFull, partition.canSplit { return false }
             unreadable.formUnion(damaged)
-            for (agent, ports) in Dictionary(grouping: sums.keys, by: \.port.agent) {
-                body(agent, ports.ordered { $0.port < $1.port }.compactMap { sums[$0]?.hour(ifIndex: $0.port.ifIndex) })
+            for (agent, ports) in Dictionary(grouping: sums.all, by: { $0.id.port.agent }) {
+                body(agent, ports.sorted { $0.id.port.ifIndex < $1.id.port.ifIndex }.compactMap { $0.hour })
             }
             return true
         }
         return unreadable
+    }
+}
+
+private struct SumsOfPorts {
+    private(set) var all: [HourSums] = []
+    private var positions: [NumberedPort: Int] = [:]
+    /// Ports are polled in the same order each time, which saves most of the hashing.
+    private var next = 0
+
+    /// nil for a new port beyond the limit.
+    mutating func find(_ port: NumberedPort, countMax: Int) -> HourSums? {
+        let isNext = next < all.count && all[next].id == port
+        let position = isNext ? next : positions[port] ?? all.count
+        if position == all.count {
+            guard position < countMax else { return nil }
+            positions[port] = position
+            all.append(HourSums(port))
+        }
+        next = position + 1
+        return all[position]
     }
 }
 
@@ -62,6 +79,7 @@ private final class HourSums {
         var seconds = 0.0, coarseSeconds = 0.0
     }
 
+    let id: NumberedPort
     private var slots = InlineArray<12, Slot>(repeating: Slot())
     private var speed: (time: Int64, megabits: Float) = (0, 0)
 
@@ -69,6 +87,8 @@ private final class HourSums {
     private static let fineLengthMax = 630 * second
     /// Positions in `PortReading.metrics`.
     private static let input = (octets: 0, utilization: 4), output = (octets: 1, utilization: 5)
+
+    init(_ id: NumberedPort) { self.id = id }
 
     func add(_ point: PortPoint, during times: Range<Int64>, _ steps: Steps) {
         let input = point.means[HourSums.input.octets]
@@ -87,12 +107,12 @@ private final class HourSums {
         if megabits.isFinite, times.upperBound > speed.time { speed = (times.upperBound, megabits) }
     }
 
-    func hour(ifIndex: UInt32) -> PortHour? {
+    var hour: PortHour? {
         guard PortHour.slots.contains(where: { slots[$0].seconds > 0 }) else { return nil }
         func rate(_ bytes: Double, _ slot: Int) -> Float { bytes > 0 ? Float(bytes / slots[slot].seconds) : 0 }
         let isInteger = abs(speed.megabits - speed.megabits.rounded()) < 1e-5 * speed.megabits
         return PortHour(
-            ifIndex: ifIndex, speed: isInteger ? speed.megabits.rounded() : speed.megabits,
+            ifIndex: id.port.ifIndex, speed: isInteger ? speed.megabits.rounded() : speed.megabits,
             input: PortHour.Rates { rate(slots[$0].input, $0) }, output: PortHour.Rates { rate(slots[$0].output, $0) },
             covers: InlineArray {
                 PortHour.Cover(seconds: slots[$0].seconds, isCoarse: slots[$0].coarseSeconds > slots[$0].seconds / 2)

@@ -106,7 +106,9 @@ struct UsageRanking: Sendable {
         let ranked = rows.compactMap { row in
             row.port.map { (rank: RankedPort(port: $0, rank: larger(figure, row), mean: larger(.mean, row)), row: row) }
         }
-        return ranked.ordered { $0.rank < $1.rank }.prefix(count).map(\.row)
+        // Ranks have no references, which makes them much faster to sort than rows.
+        guard let last = ranked.map({ $0.rank }).sorted(by: <).prefix(count).last else { return [] }
+        return ranked.filter { !(last < $0.rank) }.ordered { $0.rank < $1.rank }.prefix(count).map(\.row)
     }
 }
 

@@ -22,6 +22,13 @@ struct SlotSum: Sendable {
 
     var portSeconds: Double { seconds.value }
 
+    /// The number of ports, at least.
+    /// - Parameter recorded: the seconds of the slot that were read.
+    func portCount(recorded: Double) -> Int {
+        guard recorded > PortHour.slotSeconds / 2 else { return majorCount }
+        return max(majorCount, Int(min(max(0, portSeconds / recorded), Double(partCount)).rounded()))
+    }
+
     mutating func add(_ slot: SlotRates, speed megabits: Float = 0) {
         inputBytes.add(Double(slot.input) * slot.seconds)
         outputBytes.add(Double(slot.output) * slot.seconds)
@@ -57,8 +64,10 @@ struct SlotSum: Sendable {
     ///   - share: of those.
     fileprivate func rates(start: Int64, recorded: Double, share: Double, portCount: Int) -> SlotRates {
         if majorCount > 0 {
+            // The rates lack the ports whose slot is divided into short parts, and the bytes lack missed polls.
             return SlotRates(
-                start: start, input: Float(inputRate.value), output: Float(outputRate.value), seconds: recorded * share,
+                start: start, input: Float(max(inputRate.value, inputBytes.value / recorded)),
+                output: Float(max(outputRate.value, outputBytes.value / recorded)), seconds: recorded * share,
                 isCoarse: isCoarse)
         }
         // A restart or a move may have divided each port's slot into several short parts.
@@ -75,6 +84,8 @@ struct PartialUsageSum: Sendable {
     var slots: [SlotSum] = []
     /// By shard: the number of ports that have covered only a short part of some slot.
     var briefPorts: [UInt64: UInt64] = [:]
+    /// The shards of which a port has covered most of some slot.
+    var countedShards: Set<UInt64> = []
 }
 
 struct UsageSum {
@@ -82,6 +93,7 @@ struct UsageSum {
     private let slots: Steps
     private var sums: [SlotSum]
     private var briefPorts: [UInt64: UInt64] = [:]
+    private var countedShards: Set<UInt64> = []
     /// The largest number of ports at one time.
     private(set) var portCount = 0
 
@@ -96,8 +108,14 @@ struct UsageSum {
         guard other.slots.count == sums.count else { throw HistoryError.invalidResponse }
         for slot in sums.indices { sums[slot].merge(other.slots[slot]) }
         briefPorts.merge(other.briefPorts, uniquingKeysWith: max)
-        portCount = sums.reduce(0) { max($0, $1.majorCount) }
-        if portCount == 0 { portCount = Int(clamping: briefPorts.values.reduce(0, &+)) }
+        countedShards.formUnion(other.countedShards)
+        let uncounted = briefPorts.filter { !countedShards.contains($0.key) }.values.reduce(0, &+)
+        portCount = sums.indices.reduce(0) { count, slot in
+            let seconds = Double(recorded.clamped(to: slots[slot]).duration) / 1e9
+            return max(
+                count, sums[slot].majorCount + Int(UInt32(clamping: uncounted)), sums[slot].portCount(recorded: seconds)
+            )
+        }
     }
 
     /// - Parameter part: of the interval.
@@ -112,13 +130,11 @@ struct UsageSum {
             let times = recorded.clamped(to: slots[slot])
             guard sum.portSeconds > 0, times.overlaps(part) else { return }
             let share = Double(times.clamped(to: part).duration) / Double(times.duration)
-            tally.add(
-                sum.rates(
-                    start: slots[slot].lowerBound, recorded: Double(times.duration) / 1e9, share: share,
-                    portCount: portCount), of: part
-            )
-            // The latest slot may lack the ports that have yet to be polled.
-            speed = max(speed, sum.speed.value)
+            let seconds = Double(times.duration) / 1e9
+            let start = slots[slot].lowerBound
+            tally.add(sum.rates(start: start, recorded: seconds, share: share, portCount: portCount), of: part)
+            // A slot lacks the speed of ports that are idle, or have yet to be polled.
+            if sum.majorCount == sum.portCount(recorded: seconds) { speed = max(speed, sum.speed.value) }
             if sum.lacksSpeed { lacksSpeed = true }
             portSeconds += sum.portSeconds * share
             bytes.input += sum.inputBytes.value * share
@@ -155,21 +171,27 @@ struct UsageSumRequest: HistoryRequest {
             guard let groupsByAgent else { return 0 }
             return groupsByAgent[port.agent]?.first { $0.ports.contains(port.ifIndex) }?.index
         }
+        func shard(of port: PortID) -> UInt64 {
+            UInt64(Selection.shard(of: port.agent, count: scan.selection.times.count))
+        }
         var sums = Array(repeating: PartialUsageSum(), count: groups?.count ?? 1)
         var brief: [PortID: Int] = [:]
         var report = ScanReport()
         report.unreadable = scan.run(context, among: groupsByAgent.map { Set($0.keys) }) { port, hour, times, _ in
             guard let index = group(of: port) else { return }
             if sums[index].slots.isEmpty { sums[index].slots = Array(repeating: SlotSum(), count: slots.count) }
+            var longest = 0.0
             hour.forEachSlot(during: times) { slot in
                 sums[index].slots[slots.index(of: slot.start)].add(slot, speed: hour.speed)
-                if !slot.isMostOfSlot { brief[port] = index }
+                longest = max(longest, slot.seconds)
+            }
+            if longest > PortHour.slotSeconds / 2 {
+                sums[index].countedShards.insert(shard(of: port))
+            } else if longest > 0, !sums[index].countedShards.contains(shard(of: port)) {
+                brief[port] = index
             }
         }
-        for (port, index) in brief {
-            let shard = Selection.shard(of: port.agent, count: scan.selection.times.count)
-            sums[index].briefPorts[UInt64(shard), default: 0] += 1
-        }
+        for (port, index) in brief { sums[index].briefPorts[shard(of: port), default: 0] += 1 }
         return Scanned(report: report, result: sums)
     }
 
@@ -198,10 +220,12 @@ extension PartialUsageSum: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.write(slots)
         writer.write(briefPorts)
+        writer.write(Array(countedShards))
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         self.init(slots: try reader.value(), briefPorts: try reader.value())
+        countedShards = Set(try reader.value([UInt64].self))
     }
 }
 

@@ -30,6 +30,8 @@ struct ArchiveUploader {
     private var stored: [ArchiveObject: ObjectTag]?
     /// The tags that the objects had when they were known to be intact.
     private var verified: [ArchiveObject: ObjectTag] = [:]
+    /// Of the uploaded parts that may still grow.
+    private var checksums: [ArchiveObject: UInt32] = [:]
     private var obsolete = Obsolete()
     /// The latest version, and its generation.
     private(set) var published: ArchiveManifest
@@ -89,7 +91,14 @@ struct ArchiveUploader {
                 let parts = ArchiveObject.all(of: segment, partBytes: configuration.partBytes)
                 for part in parts where !isIntact(part) {
                     if isOverdue() { return false }
-                    try put(part, contents(of: part, segment, in: files)) { segment.isIntact(of: layer, in: files) }
+                    let bytes = try contents(of: part, segment, in: files)
+                    let replica = result.segments[layer].first { $0.number == segment.number }
+                    guard preserves(replica, part, bytes) || segment.isIntact(of: layer, in: files) else {
+                        files.note(DamagedSegment(), reading: segment.name)
+                        throw DamagedSegment()
+                    }
+                    try put(part, bytes) { segment.isIntact(of: layer, in: files) }
+                    if bytes.count < configuration.partBytes { checksums[part] = checksum(bytes) }
                 }
                 segments.append(segment)
             } catch is DamagedSegment {
@@ -105,6 +114,15 @@ struct ArchiveUploader {
         return true
     }
 
+    /// Whether a part is known to begin with the bytes of the shorter one that it replaces, if there is any.
+    private func preserves(_ replica: Segment?, _ part: ArchiveObject, _ bytes: [UInt8]) -> Bool {
+        guard let replica, case .part(let segment, let offset, let byteCount) = part else { return true }
+        let formerCount = replica.fileBytes - offset
+        guard formerCount > 0, formerCount < byteCount else { return true }
+        let former = ArchiveObject.part(segment: segment, offset: offset, byteCount: formerCount)
+        return checksums[former] == checksum(Array(bytes[..<formerCount]))
+    }
+
     /// Deletes what was already obsolete at the last sweep.
     private mutating func sweep(_ versions: [ArchiveVersion], needed: Set<ArchiveObject>, _ isOverdue: () -> Bool)
         throws
@@ -114,6 +132,7 @@ struct ArchiveUploader {
         for object in obsolete.objects.subtracting(needed) where !isOverdue() {
             stored?[object] = nil
             verified[object] = nil
+            checksums[object] = nil
             try objects.delete(object.key(in: claim.archive))
         }
         obsolete = Obsolete(
@@ -132,6 +151,7 @@ struct ArchiveUploader {
             inheritedGeneration = 0
             obsolete = Obsolete()
             verified = [:]
+            checksums = [:]
             versions = []
         }
         if stored == nil || versions.isEmpty {

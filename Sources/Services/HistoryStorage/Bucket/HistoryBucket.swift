@@ -134,8 +134,10 @@ package final class HistoryBucket: HistoryArchives {
                 intervals.withLock { $0 = catalog.compactMapValues { $0.last?.version.interval } }
                 // This comes first, because it makes room in a full bucket. Its failure must not stop the uploads.
                 let deletion = Result { try applyRetention(catalog, &work) }
-                let isComplete = try upload(store, catalog, &work)
+                let transfer = Result { try upload(store, catalog, &work) }
+                // A full bucket can still be read.
                 if !isFinal { try repair(store, &work) }
+                let isComplete = try transfer.get()
                 try deletion.get()
                 if isComplete { report(.working) }
                 return isComplete

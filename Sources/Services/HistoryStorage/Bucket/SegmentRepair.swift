@@ -1,5 +1,5 @@
 // Restores the damaged and missing segments of a directory from its own archive. Segments only grow, so a replica is
-// the beginning of its file. It is used only if its checksums are right, and the rest of the file is preserved.
+// the beginning of its file. It replaces bytes only if its checksums are right, and the rest is preserved.
 
 internal import DataFiles
 internal import History
@@ -30,7 +30,10 @@ struct SegmentRepair {
                 do {
                     if !replica.isIntact(of: layer, in: files) {
                         var bytes = try download(replica, of: archive, partBytes: manifest.partBytes)
-                        guard replica.isIntact(of: layer, in: Download(contents: bytes)) else { throw DamagedSegment() }
+                        let isMissing = FileIdentity(path: "\(directory.path)/\(replica.name)") == nil
+                        guard isMissing || replica.isIntact(of: layer, in: Download(contents: bytes)) else {
+                            throw DamagedSegment()
+                        }
                         try damage.writing.withLock { _ in if listed != nil { try install(&bytes, as: replica.name) } }
                         logger.notice("Restored a segment of the history from the bucket", metadata: metadata)
                     }
