@@ -34,7 +34,8 @@ struct HashCollisions {
         let recent = partition(set.window.samples.indices, inGroups: set.flows.count) {
             set.window.samples[$0].bin(after: set.origin) >= first ? Int(set.flowOfSample[$0]) : -1
         }
-        for (flow, samples) in zip(set.flows, recent) {
+        let candidates = Self.agentsWithLargeSenders(set, recent)
+        for (flow, samples) in zip(set.flows, recent) where candidates.contains(set.point(of: flow).agent) {
             let input = set.input(of: flow)
             let output = set.output(of: flow)
             func isRemote(_ nic: Int) -> Bool { !leavesOfNIC[nic].isEmpty && !leavesOfNIC[nic].contains(input.agent) }
@@ -52,6 +53,17 @@ struct HashCollisions {
             outputs[output]?.senders[input.ifIndex, default: (0, 0)].bytes += bytes
             outputs[output]?.senders[input.ifIndex]?.samples += samples.count
         }
+    }
+
+    /// Only they can have a collision, and they are few unless flows are large.
+    private static func agentsWithLargeSenders(_ set: FlowSet, _ recent: [[Int]]) -> Set<IPAddress> {
+        struct Sender: Hashable { let input: SwitchPort, output: UInt32 }
+        var counts: [Sender: Int] = [:]
+        for (flow, samples) in zip(set.flows, recent) where flow.key.isData && !samples.isEmpty {
+            counts[Sender(input: set.input(of: flow), output: set.output(of: flow).ifIndex), default: 0] +=
+                samples.count
+        }
+        return Set(counts.compactMap { $0.value >= samplesMin ? $0.key.input.agent : nil })
     }
 
     /// - Parameter starts: of the problems that are known.

@@ -11,7 +11,7 @@ internal import ShardEngine
 struct LabelTracker {
     /// What can be compared without reading a device's ports.
     private struct Inputs: Equatable {
-        let revision: Int?
+        var revision: Int?
         let names: [String]
         let polled: ObjectIdentifier?
         let placement: SwitchPlacement?
@@ -24,6 +24,8 @@ struct LabelTracker {
         /// Retained, so that its identifier is not reused.
         var polled: DeviceNames?
         var digest: Int
+        /// That in which its ports were read.
+        let pass: Int
         var outcomes: [String: RuleOutcome]
     }
 
@@ -42,7 +44,10 @@ struct LabelTracker {
     /// The devices that the current pass has yet to compare.
     private var pending: [IPAddress] = []
     private var start: Int64?
+    private var pass = 0
 
+    /// Every new neighbor in a sample changes a revision. A large fabric follows those once in so many passes.
+    private static let passesPerRevision = 8
     /// Time in which an agent reports all of its ports. Unit: nanoseconds.
     private static let settlingTime: Int64 = 300_000_000_000
 
@@ -93,6 +98,7 @@ struct LabelTracker {
     }
 
     private mutating func beginPass(_ report: FabricReport) {
+        pass += 1
         let survey = report.survey
         let switches = report.liveness.inventory.switches
         if survey.tierRevision != placements.revision {
@@ -123,7 +129,11 @@ struct LabelTracker {
     private mutating func update(_ agent: IPAddress, _ report: FabricReport, polled: DeviceNames?, expectsSNMP: Bool) {
         let inputs = inputs(of: agent, report, polled: polled, expectsSNMP: expectsSNMP)
         let previous = records[agent]
-        guard inputs != previous?.inputs else { return }
+        if var known = previous {
+            let isLarge = report.survey.portCount > DeviceReader.pageSize
+            if isLarge, pass - known.pass < Self.passesPerRevision { known.inputs.revision = inputs.revision }
+            guard inputs != known.inputs else { return }
+        }
         var device = LabeledDevice(agent: agent, names: inputs.names)
         device.labels[ModelLabel.tier.rawValue] = inputs.placement?.tier.rawValue
         if let pod = inputs.placement?.pod { device.labels.assign([ModelLabel.pod.rawValue: pod]) }
@@ -131,7 +141,7 @@ struct LabelTracker {
         device.hasAllPorts = inputs.hasAllPorts
         device.hasDescriptions = !expectsSNMP || polled != nil
         var record = Record(
-            inputs: inputs, polled: polled, digest: device.hashValue, outcomes: previous?.outcomes ?? [:])
+            inputs: inputs, polled: polled, digest: device.hashValue, pass: pass, outcomes: previous?.outcomes ?? [:])
         defer { records[agent] = record }
         guard record.digest != previous?.digest || inputs.isSettled != previous?.inputs.isSettled else { return }
         record.outcomes = labeler.label(&device)

@@ -17,6 +17,8 @@ struct TwinPorts {
     private static let pairsMin = 3
     /// This keeps the number of pairs linear.
     private static let portsPerSourceMax = 16
+    /// More than there can be real ones, each of which takes two observations.
+    private static let pairsMax = CountingEvidence.observationsMax
 
     init() {}
 
@@ -57,7 +59,8 @@ struct TwinPorts {
             for first in nearby {
                 for second in nearby where traffic.agent(of: first) < traffic.agent(of: second) {
                     guard !follows(first, second), !follows(second, first) else { continue }
-                    counts[Pair(first: first.port, second: second.port), default: 0] += 1
+                    let pair = Pair(first: first.port, second: second.port)
+                    if counts.count < pairsMax || counts[pair] != nil { counts[pair, default: 0] += 1 }
                 }
             }
         }
