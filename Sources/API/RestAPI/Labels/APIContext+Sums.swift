@@ -14,7 +14,7 @@ extension APIContext {
     package func countingLAGsOnce(_ query: MetricQuery, selectedBy selector: LabelSelector) -> MetricQuery {
         let hasOnlySums = query.terms.allSatisfy { $0.statistic == .sum && isCounterOfAllPorts($0.reference) }
         guard hasOnlySums, query.filter == .none else { return query }
-        let agents = narrow(query.agents, selector) { $0.withoutLAGsOfMembers($1) }
+        let agents = withoutLAGs(query.agents, selector)
         return MetricQuery(agents: agents, terms: query.terms, filter: .none)
     }
 
@@ -22,7 +22,7 @@ extension APIContext {
         let hasOnlySums = query.terms.allSatisfy { $0.aggregation == .sum && $0.ifIndex == nil }
         guard hasOnlySums, query.filter == .none else { return query }
         var distinct = query
-        distinct.agents = narrow(query.agents, selector) { $0.withoutRepeatedLAGs($1) }
+        distinct.agents = withoutLAGs(query.agents, selector)
         return distinct
     }
 
@@ -31,14 +31,13 @@ extension APIContext {
         reference.source == nil && definitions().flows[reference.metric.name] == nil
     }
 
-    private func narrow(
-        _ agents: AgentSelector, _ selector: LabelSelector, to summands: (DeviceLabels, PortSet) -> PortSet
-    ) -> AgentSelector {
+    /// The members also have the traffic from before they were bundled.
+    private func withoutLAGs(_ agents: AgentSelector, _ selector: LabelSelector) -> AgentSelector {
         guard let table = labels?.latest?.table, let ports = LabelScope(selector, in: table).ports else {
             return agents
         }
         var distinct = ports
-        for (agent, selected) in ports { distinct[agent] = table.devices[agent].map { summands($0, selected) } }
+        for (agent, selected) in ports { distinct[agent] = table.devices[agent]?.withoutLAGsOfMembers(selected) }
         guard distinct != ports else { return agents }
         return agents.restricted(to: PortRestriction(ports: table.addingFormerAddresses(to: distinct)))
     }

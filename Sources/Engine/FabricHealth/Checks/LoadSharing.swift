@@ -246,23 +246,37 @@ extension Inventory {
     /// Each device's distance from the nearest leaf, which is a switch with hosts; `Int.max` if there is none.
     func tiers(_ neighbors: [[Int]], shares: [UnlinkedShares]) -> [Int] {
         let signs = shares.map(Self.leafSigns)
-        var tiers = [Int](repeating: .max, count: devices.count)
         let candidates = devices.indices.filter { signs[$0].mayHaveHosts }
         // Ports that receive routed packets are usually links that are not known yet. But hosts route too, for their
         // containers. Such a switch is a leaf if it is cabled like one.
-        func add(leaves: [Int]) {
+        func distances(from leaves: [Int]) -> [Int] {
             let cablings = Set(leaves.map { Set(neighbors[$0]) })
-            let alike = candidates.filter { tiers[$0] == .max && cablings.contains(Set(neighbors[$0])) }
-            Self.assignDistances(from: alike, neighbors, to: &tiers)
+            return Self.distances(from: candidates.filter { cablings.contains(Set(neighbors[$0])) }, neighbors)
         }
-        add(leaves: candidates.filter { signs[$0].hasHosts })
-        // A port without samples may be an undiscovered link of a spine, so it counts only where nothing else does.
-        add(leaves: candidates.filter { signs[$0].isUnrouted && tiers[$0] == .max })
-        if !tiers.contains(0) { add(leaves: candidates) }
-        return tiers
+        let certain = candidates.filter { signs[$0].hasHosts }
+        let tiers = distances(from: certain)
+        // A port without samples may be an undiscovered link, so it counts only where no spine can be.
+        let unsampled = candidates.filter {
+            signs[$0].isUnrouted && (tiers[$0] >= Self.distanceBetweenPods || Self.isBesideLeaf($0, tiers, neighbors))
+        }
+        if !unsampled.isEmpty { return distances(from: certain + unsampled) }
+        return certain.isEmpty ? distances(from: candidates) : tiers
     }
 
-    private static func assignDistances(from leaves: [Int], _ neighbors: [[Int]], to tiers: inout [Int]) {
+    /// From leaf to leaf, over two spines and a superspine.
+    private static let distanceBetweenPods = 4
+
+    /// Whether a leaf has all of its spines too. A superspine has those of several pods.
+    private static func isBesideLeaf(_ device: Int, _ tiers: [Int], _ neighbors: [[Int]]) -> Bool {
+        let spines = neighbors[device].filter { tiers[$0] != tiers[device] }
+        guard tiers[device] == 2, let spine = spines.first else { return false }
+        return neighbors[spine].contains { leaf in
+            tiers[leaf] == 0 && spines.allSatisfy { neighbors[leaf].contains($0) }
+        }
+    }
+
+    private static func distances(from leaves: [Int], _ neighbors: [[Int]]) -> [Int] {
+        var tiers = [Int](repeating: .max, count: neighbors.count)
         var queue = leaves
         var next = 0
         for leaf in leaves { tiers[leaf] = 0 }
@@ -273,6 +287,7 @@ extension Inventory {
             }
             next += 1
         }
+        return tiers
     }
 
     func unlinkedShares(of device: Int, _ links: LinkTable) -> UnlinkedShares {
