@@ -33,6 +33,8 @@ CLONE_NEWNET = 0x40000000
 PORT = 6343
 # A single comparison says little on shared cores.
 ROUNDS = 3
+# Unit: milliseconds.
+DAY = 86_400_000
 SITE = "--leaves 200 --spines 16 --hosts 24 --elephants 600 --mice 1500 --rate 4000"
 FABRIC = "--spines 16 --hosts 16 --rate 5000 --polling 10 --duration 25"
 QUIET_FABRIC = "--leaves 2 --spines 4 --hosts 1 --polling 20 --rate 10000000"
@@ -463,6 +465,24 @@ class Benchmark:
                 times = [f"{1000 * request_seconds(server, path + step):,.0f} ms" for step in steps]
                 yield [name, *times, f"{peer[figure]} ms" if figure in peer else ""]
 
+    def month(self) -> Table:
+        """Each day has more rows than its summary can hold, so more traffic would cost the query no more. A summary
+        is made after some further recorded time, for which the capture has 15 more days."""
+        capture = self.capture(int(360_000 * self.scale), 2_000, "--days=45", "--agents=100", "--hosts=5000")
+        yield ["Top sources of 30 days", "CPU time"]
+        options = ["--replay-pace", "fast", "--replay-end", "hold", "--history-dir", self.work / "month"]
+        with serving("--replay", capture, *options) as server:
+            server.wait_line("replayed ", 600)
+            end = server.json("/history/json")["from"] // DAY * DAY + 30 * DAY
+
+            def is_summarized() -> bool:
+                return any(tier["to"] > end for tier in server.json("/history/json")["summaryTiers"])
+
+            wait_until("the last day is summarized", is_summarized, 600)
+            path = f"/history/flows/ALL/json?keys=ipsource&from={end - 30 * DAY}&to={end}&step=1d&basedOn=summaries"
+            for mode in "sum", "max", "dedup":
+                yield [f"`aggMode={mode}`", f"{1000 * request_seconds(server, f'{path}&aggMode={mode}'):,.0f} ms"]
+
     def queries(self) -> Table:
         capture = self.work / "fabric.pcap"
         run(
@@ -507,7 +527,9 @@ def main() -> None:
     parser.add_argument("executable")
     live_tables = ["live", "threads", "sizing", "releases"]
     parser.add_argument(
-        "--only", choices=[*live_tables, "tunnels", "history", "scans", "search", "queries"], help="measure one table"
+        "--only",
+        choices=[*live_tables, "tunnels", "history", "scans", "search", "month", "queries"],
+        help="measure one table",
     )
     parser.add_argument(
         "--beside", action="append", default=[], metavar="EXECUTABLE", help="another release to compare"
@@ -535,6 +557,7 @@ def main() -> None:
             "scans": lambda: benchmark.history_queries(200_000, list(HISTORY_QUERIES)),
             # 17.7 million samples, none of which may be downsampled.
             "search": lambda: benchmark.history_queries(3_050_000, [HOST_QUERY], "--history-memory", 4 << 30),
+            "month": benchmark.month,
             "queries": benchmark.queries,
         }.items():
             if arguments.only not in (None, name):

@@ -27,6 +27,7 @@ SAMPLING_RATES = [1000, 1000, 2000, 4000]
 TCP_SHARE = 0.8
 SAMPLES_MAX = 7
 HOSTS_PER_VTEP = 48
+MICROSECONDS_PER_DAY = 86_400_000_000
 
 
 class Pair(NamedTuple):
@@ -170,7 +171,8 @@ class Load:
             samples = [self.flow_sample(agent, ranks.pop(), count < SAMPLES_MAX) for _ in range(count)]
             if has_counters:
                 samples.append(self.counter_sample(agent))
-            microseconds = number * 1_000_000 // options.rate
+            day = number * options.days // options.datagrams
+            microseconds = day * MICROSECONDS_PER_DAY + number * 1_000_000 // options.rate
             payload = packets.datagram(agent.address, agent.sequence, 1_000_000 + microseconds // 1000, samples)
             self.payload_bytes += len(payload)
             network = packets.ipv4(agent.address + COLLECTOR, UDP, 8 + len(payload), ttl=64, ip_id=number, flags=0)
@@ -204,6 +206,7 @@ def main() -> None:
     parser.add_argument("--truth", type=pathlib.Path, help="a JSON file for the true counts and top address pairs")
     parser.add_argument("--datagrams", type=int, default=200_000, help="number of datagrams")
     parser.add_argument("--rate", type=int, default=10_000, help="datagrams per second")
+    parser.add_argument("--days", type=int, default=1, help="send the datagrams in one burst on each of these days")
     parser.add_argument("--agents", type=int, default=1000, help="number of agents")
     parser.add_argument("--ports", type=int, default=48, help="ports per agent")
     parser.add_argument("--hosts", type=int, default=20_000, help="number of hosts")
