@@ -85,21 +85,38 @@ extension Bench {
         bench.otherRules[0].conditions = [job]
         bench.run([cable(1, 1)], seconds: 30)
         #expect(bench.sent.count == 2 && Set(bench.sent.map(\.alert.id)).count == alertCount)
+        for incident in bench.incidents { _ = bench.tracker.acknowledge(incident.id, by: "noc", at: bench.now) }
+        bench.run([cable(1, 1)], seconds: 5)
+        #expect(Set(bench.sent.map(\.alert.id)).count == alertCount, "an acknowledgement pages nobody")
         bench.run([], seconds: 200)
         #expect(Set(bench.sent.map(\.alert.id)).count == 2)
     }
 
-    @Test(arguments: [
-        ("is-leaf1 swp1 is down; a has 1 of 2 uplinks left", "is-leaf1 swp1 was down; a had 1 of 2 uplinks left"),
-        ("a has stopped forwarding: check its MTU", "a stopped forwarding"), (": check", ""), (" ", " "),
-    ])
-    func aResolvedIncidentIsInThePastTense(present: String, past: String) {
-        var bench = Bench(kind: "link_down")
-        var fault = cable(1, 1)
-        fault.summary = present
-        bench.run([fault], seconds: 5)
-        bench.run([], seconds: 200)
-        #expect(bench.sent.map(\.alert.summary) == [present, past])
+    @Test func anEffectUpdatesNoDestinationThatWouldNotGetIt() {
+        var bench = Bench(kind: "errors")
+        bench.tracker.mergingDestinations = ["noc"]
+        bench.run([cable(1, 1)], seconds: 60)
+        var job = condition(9, 9)
+        job.severity = .warning
+        job.suspectedSubjects = cable(1, 1).subjects
+        bench.otherRules = [AlertRule(.problem, name: "job_slowed", destinations: ["noc": .critical])]
+        bench.otherRules[0].conditions = [job]
+        bench.run([cable(1, 1)], seconds: 30)
+        #expect(bench.sent.count == 1)
+    }
+
+    @Test(arguments: [(9.0, 2), (11, 3)]) func aMuchLargerBurstPages(magnitude: Double, messageCount: Int) {
+        var bench = Bench(kind: "errors")
+        var burst = cable(1, 1)
+        burst.magnitude = 1
+        bench.run([burst], seconds: 10)
+        bench.run([], seconds: 600, step: 10)
+        burst.magnitude = magnitude
+        burst.summary = "larger"
+        bench.run([burst], seconds: 10)
+        #expect(bench.sent.count == messageCount)
+        bench.run([], seconds: 60, step: 10)
+        #expect(bench.incidents.map(\.summary) == ["larger"])
     }
 
     @Test(arguments: [false, true]) func anOldOrClosedIncidentIsNotReopened(isClosed: Bool) {

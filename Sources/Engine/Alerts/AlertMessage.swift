@@ -156,7 +156,6 @@ extension Incident {
         let isSuperseded = status == .resolved && end == nil
         let description = isSuperseded ? ["The severity has changed to \(self.severity.rawValue)"] : details(status)
         let begin = min(start, now)
-        let summary = summary(isSuperseded ? .firing : status)
         return .posted(
             labels: posted, annotations: ["summary": summary, "description": description.joined(separator: "\n")],
             url: url,
@@ -190,7 +189,7 @@ extension Incident {
         }
         let title = "*[\(status.rawValue.uppercased())] \(rule.name)* (\(severity.rawValue))"
         return .string(
-            (([title, summary(status)] + details(status)).map(escaped) + ["<\(escaped(url))|Open in Weir>"]).joined(
+            (([title, summary] + details(status)).map(escaped) + ["<\(escaped(url))|Open in Weir>"]).joined(
                 separator: "\n"))
     }
 
@@ -199,7 +198,7 @@ extension Incident {
         var event = JSONObject(["routing_key": key, "dedup_key": id, "event_action": action])
         guard status == .firing else { return event }
         let payload = JSONObject([
-            "summary": .string("\(rule.name): \(summary(status))".shortened(to: 1024)),
+            "summary": .string("\(rule.name): \(summary)".shortened(to: 1024)),
             "severity": .string(severity.rawValue),
             "source": .string(labels["node"] ?? labels["agent"] ?? labels["target"] ?? "weir"),
             "timestamp": .string(Timestamp.text(start)),
@@ -217,7 +216,7 @@ extension Incident {
         fields +=
             [("severity", severity.rawValue), ("count", "\(count)")]
             + labels.ordered { $0.key < $1.key }.map { ($0.key, $0.value) }
-        fields.append(("summary", summary(status).shortened(to: 512)))
+        fields.append(("summary", summary.shortened(to: 512)))
         if status == .resolved, let reason { fields.append(("reason", reason)) }
         if status == .firing, !topFlows.isEmpty { fields.append(("topFlows", flowTexts.joined(separator: "; "))) }
         return (fields + [("url", url)]).map { "\($0)=\(AlertMessage.field($1))" }.joined(separator: " ")

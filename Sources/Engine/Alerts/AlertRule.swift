@@ -36,7 +36,7 @@ package struct AlertCondition: Equatable, Sendable {
     package var lags: [AlertLocation] = []
     package var summary = ""
     package var value: Double?
-    /// What its source needs to know to recognize a recovery.
+    /// What its source needs to know to recognize a recovery. A burst is compared with earlier ones by it.
     package var magnitude: Double?
     /// When it began, if the source knows. Unit: nanoseconds since the Unix epoch, as of all times in this module.
     package var since: Int64?

@@ -15,7 +15,7 @@ extension Incident {
 
     /// It names only its own switches: a mute can divide one event between two incidents.
     var summaryOfSilentSwitches: String {
-        let members = listed.filter { $0.rule == rule && !$0.condition.isSecondary }
+        let members = symptoms.filter { $0.isDescribed && $0.rule == rule && !$0.condition.isSecondary }
         let stillSilent = members.filter(\.isActiveCause)
         let locations = (stillSilent.isEmpty ? members : stillSilent).map(\.condition.location)
         let names = Set(locations.compactMap { $0.node ?? $0.agent }).ordered().prefix(Incident.namesMax)

@@ -11,7 +11,7 @@ extension Incident {
             JSONValue.object(
                 JSONObject([
                     "kind": .string(symptom.rule.kind), "severity": .string(symptom.condition.severity.rawValue),
-                    "summary": .string(end == nil ? symptom.summary : symptom.condition.summary.inPastTense),
+                    "summary": .string(symptom.condition.summary),
                     "state": .string(symptom.state.rawValue),
                     "start": symptom.condition.since.map(JSONValue.milliseconds),
                     "location": symptom.condition.location.json,
@@ -90,9 +90,8 @@ extension Incident {
     /// A message in the format `json`, and an element of `/alerts/json`.
     package func alertJSON(_ status: AlertStatus) -> JSONValue {
         let conditions = listed.map(\.condition).map { condition in
-            let summary = status == .resolved ? condition.summary.inPastTense : condition.summary
-            return JSONObject([
-                "summary": .string(summary), "labels": .object(JSONObject(condition.labels)),
+            JSONObject([
+                "summary": .string(condition.summary), "labels": .object(JSONObject(condition.labels)),
                 "value": .finite(condition.value),
             ])
         }
@@ -100,7 +99,7 @@ extension Incident {
             JSONObject([
                 "status": .string(status.rawValue), "id": .string(id), "source": .string(rule.source.rawValue),
                 "name": .string(rule.name),
-                "severity": .string(severity.rawValue), "summary": .string(summary(status)),
+                "severity": .string(severity.rawValue), "summary": .string(summary),
                 "start": .milliseconds(start),
                 "end": status == .resolved ? end.map(JSONValue.milliseconds) : nil,
                 "reason": status == .resolved ? reason.map(JSONValue.string) : nil,

@@ -36,7 +36,7 @@ extension Incident {
             "Content-Type: text/plain; charset=utf-8",
             "Content-Transfer-Encoding: quoted-printable",
         ]
-        var body = [title(status), summary(status)] + details(status)
+        var body = [title(status), summary] + details(status)
         body += ["", "Start: \(Timestamp.text(start))"]
         if status == .resolved, let end { body.append("End: \(Timestamp.text(end))") }
         body.append(url)

@@ -6,6 +6,7 @@ extension Incident {
     /// A burst can span three polls, and is reported for two more.
     private static let burstCycles: Int64 = 3
     private static let burstTimeMax: Int64 = 180_000_000_000
+    private static let burstGrowthMax = 10.0
     private static let burstKinds: Set = ["errors", "discards", "pfc_pause", "saturation", "hash_collision"]
     /// A fault that keeps returning for this long must not remain resolved at its destinations.
     private static let repetitionTimeMax: Int64 = 3_600_000_000_000
@@ -24,7 +25,11 @@ extension Incident {
             guard age < min(Incident.burstCycles * symptom.condition.pollingCycle, Incident.burstTimeMax) else {
                 return false
             }
-            return symptoms.contains { $0.key == symptom.key && $0.state == .resolved }
+            guard let first = symptoms.first(where: { $0.key == symptom.key && $0.state == .resolved }) else {
+                return false
+            }
+            return symptom.condition.magnitude ?? 0 <= Incident.burstGrowthMax
+                * (first.condition.magnitude ?? .infinity)
         }
     }
 
@@ -34,7 +39,7 @@ extension Incident {
     func covers(_ effect: Incident, at destination: String) -> Bool {
         guard recipients[destination] != nil, severity >= effect.severity else { return false }
         // Receivers do not page again for an acknowledged alert.
-        guard acknowledgement == nil else { return false }
+        guard acknowledgement == nil || effect.mergedDestinations.contains(destination) else { return false }
         return abs(effect.onset - onset) <= Incident.effectDelayMax
     }
 }

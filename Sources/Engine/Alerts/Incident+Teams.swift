@@ -9,7 +9,7 @@ extension Incident {
 
     func teamsMessage(_ status: AlertStatus) -> JSONValue {
         let heading = Incident.paragraph(title(status), style: ["weight": "Bolder", "color": cardColor(status)])
-        let lines = ([summary(status)] + details(status)).map { Incident.paragraph($0) }
+        let lines = ([summary] + details(status)).map { Incident.paragraph($0) }
         let link = JSONObject(["type": "Action.OpenUrl", "title": "Open in Weir", "url": url])
         let card = JSONObject([
             "$schema": .string("http://adaptivecards.io/schemas/adaptive-card.json"),

@@ -24,7 +24,6 @@ package struct Symptom: Equatable, Sendable {
     var hold: Range<Int64>?
 
     package var key: Key { Key(rule: rule, hash: condition.hash) }
-    var summary: String { state == .resolved ? condition.summary.inPastTense : condition.summary }
     /// Whether it keeps its incident open.
     var isActiveCause: Bool { state != .resolved && !condition.isSecondary }
     /// Whether its object belongs to the incident.
@@ -131,6 +130,8 @@ package struct Incident: Equatable, Sendable {
     var cause: String?
     /// The summaries of the open incidents that it probably causes. They are not stored.
     var effects: [String] = []
+    /// Those that have got it as an update of its cause. They are not stored, so a new leader notifies them again.
+    var mergedDestinations: Set<String> = []
     /// When a cause was last observed, to the day; or when the incident was resolved, which can be long after its end.
     var lastConfirmed: Int64
     /// Since when its causes are less severe than the incident.
@@ -163,14 +164,17 @@ package struct Incident: Equatable, Sendable {
         let causes = listed.filter(\.isActiveCause)
         let highest = causes.map(\.condition.severity).max()
         let worst = causes.filter { $0.condition.severity == highest }
-        return worst.first(where: \.rule.isOutage) ?? worst.first ?? symptoms[0]
+        return worst.first(where: \.rule.isOutage) ?? worst.first ?? worstOccurrence
     }
 
-    package var summary: String { summary(end != nil || phase == .recovering ? .resolved : .firing) }
+    /// Of its first cause.
+    private var worstOccurrence: Symptom {
+        func size(_ one: Symptom) -> (AlertSeverity, Double) { (one.condition.severity, one.condition.magnitude ?? 0) }
+        let occurrences = listed.filter { $0.key == symptoms[0].key && !$0.condition.isSecondary }
+        return occurrences.max { size($0) < size($1) } ?? symptoms[0]
+    }
 
-    func summary(_ status: AlertStatus) -> String { status == .resolved ? faultSummary.inPastTense : faultSummary }
-
-    private var faultSummary: String {
+    package var summary: String {
         let first = leading.condition.summary.isEmpty ? rule.name : leading.condition.summary
         guard groupSize > 1 else { return first }
         if rule.kind == Incident.silenceKind { return summaryOfSilentSwitches }
@@ -209,6 +213,11 @@ package struct Incident: Equatable, Sendable {
                 matches(symptom.condition.location, symptom)
                     || symptom.condition.peer.map { matches($0, symptom) } ?? false
             }
+    }
+
+    /// Whether a destination still has an acknowledgement that an escalation has cleared.
+    package func hasOutdatedAcknowledgement(at destination: String) -> Bool {
+        acknowledgement == nil && recipients[destination]?.isAcknowledged == true
     }
 
     /// The next message that brings a destination up to date. One that has missed the whole incident gets both of its

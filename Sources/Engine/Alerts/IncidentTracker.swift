@@ -85,7 +85,8 @@ package struct IncidentTracker: Sendable {
         for position in open.filter({ !active[$0].hasSuspect }) + open.filter({ active[$0].hasSuspect }) {
             let cause = updateCause(position, index)
             guard active[position].state == .failing else { continue }
-            addRecipients(position, byKey[active[position].rule]?.destinations ?? [:], cause: cause, at: now)
+            let subscribers = subscribers(of: active[position], among: byKey[active[position].rule]?.destinations)
+            addRecipients(position, subscribers, cause: cause, at: now)
         }
         let opened = active[firstNew...].map(\.id)
         archiveFinished()
@@ -210,19 +211,16 @@ package struct IncidentTracker: Sendable {
         if cause != active[position].cause {
             active[position].cause = cause
             changed.insert(active[position].id)
-            if let listing { announceEffect(active[position], of: listing) }
+            active[position].mergedDestinations = []
         }
         if let listing { active[listing].effects.append(active[position].summary) }
         return listing
     }
 
-    private mutating func announceEffect(_ effect: Incident, of cause: Int) {
-        let covered = mergingDestinations.filter {
-            effect.recipients[$0] == nil && active[cause].covers(effect, at: $0)
-        }
-        guard !covered.isEmpty else { return }
+    private mutating func announceEffect(_ position: Int, of cause: Int, to destination: String) {
+        guard active[position].mergedDestinations.insert(destination).inserted else { return }
         active[cause].revision += 1
-        for name in covered { active[cause].recipients[name]?.isOutdated = true }
+        active[cause].recipients[destination]?.isOutdated = true
         changed.insert(active[cause].id)
     }
 
@@ -258,16 +256,21 @@ package struct IncidentTracker: Sendable {
         changed.insert(active[position].id)
     }
 
-    /// Also covers destinations that were added since, or whose severity the incident has reached since.
-    private mutating func addRecipients(
-        _ position: Int, _ destinations: [String: AlertSeverity], cause: Int?, at now: Int64
-    ) {
-        guard !active[position].isMuted else { return }
-        for (name, lowest) in destinations
-        where active[position].severity >= lowest && active[position].recipients[name] == nil {
-            if let selector = selectors[name], !active[position].matches(selector, in: labels) { continue }
+    /// The destinations that select it and are not yet its recipients, such as new ones.
+    private func subscribers(of incident: Incident, among destinations: [String: AlertSeverity]?) -> [String] {
+        guard let destinations, !incident.isMuted else { return [] }
+        return destinations.compactMap { name, lowest in
+            guard incident.severity >= lowest, incident.recipients[name] == nil else { return nil }
+            if let selector = selectors[name], !incident.matches(selector, in: labels) { return nil }
+            return name
+        }
+    }
+
+    private mutating func addRecipients(_ position: Int, _ subscribers: [String], cause: Int?, at now: Int64) {
+        for name in subscribers {
             if active[position].isRepetition(for: name, at: now) { continue }
             if let cause, mergingDestinations.contains(name), active[cause].covers(active[position], at: name) {
+                announceEffect(position, of: cause, to: name)
                 continue
             }
             active[position].recipients[name] = Incident.Recipient()

@@ -112,9 +112,11 @@ package struct FabricProblem: Hashable, Sendable {
     package internal(set) var origin: Origin?
     package var job: JobDetails?
 
-    /// What `FabricReport.state` needs to know about its size.
+    /// What `FabricReport.state` needs to know about its size, and by which a recurrence is compared with it.
     package var magnitude: Double? {
-        evidence.first {
+        if kind == .errors || kind == .discards { return episode?.share }
+        if kind == .pfcPause { return evidence.first { $0.name == "framesPerSecond" }?.value }
+        return evidence.first {
             ["lossPercent", "utilization", "baselineSeconds", "expectedWorkers", "subAgent"].contains($0.name)
         }?.value
     }

@@ -137,7 +137,10 @@ extension AlertService {
             guard let incident = tracker.active.first(where: { $0.id == id }), outlet.due(incident) == status else {
                 return nil
             }
-            return ([AlertMessage(incident, status, to: name, definition, at: now)], incident)
+            // PagerDuty notifies nobody of a trigger for an acknowledged alert, so that alert is replaced.
+            let replaces = status == .firing && incident.hasOutdatedAcknowledgement(at: name)
+            let statuses: [AlertStatus] = replaces ? [.resolved, .firing] : [status]
+            return (statuses.map { AlertMessage(incident, $0, to: name, definition, at: now) }, incident)
         case .refresh:
             // Proxies limit the size of a request.
             let known = outlet.confirmed(among: tracker.active)

@@ -66,7 +66,7 @@ def is_pagerduty_event(event):
         event.get("routing_key") == SECRET
         and 0 < len(event.get("dedup_key", "")) <= 255
         and (
-            event.get("event_action") == "resolve"
+            event.get("event_action") in ["acknowledge", "resolve"]
             or event.get("event_action") == "trigger"
             and 0 < len(payload.get("summary", "")) <= 1024
             and payload.get("source")

@@ -2,9 +2,11 @@
 
 import json
 import struct
+import subprocess
 
 import pytest
-from weirtest import CAPTURES, HAS_CAPTURES, check, equal, framed, opaque, serving, skip, wait_equal
+from weirtest import CAPTURES, HAS_CAPTURES, check, equal, framed, opaque, serving, skip, wait_equal, weir
+from weirtest.faults import simulate_faults
 from weirtest.inputs import input_file
 from weirtest.switches import Network, frame, problems, replayed
 
@@ -61,6 +63,22 @@ def test_switches_without_power(directory, labels, place):
     check("with few updates", len(messages) <= 5, len(messages))
 
 
+def test_a_fast_replay_has_the_incidents_of_live_traffic(directory):
+    options = ["--polling=2", "--duration=50", "--rate=4000", "--fault=link-down:start=20,errors:start=30"]
+
+    def incidents(server):
+        found = server.json("/incidents/json?severity=warning")["incidents"]
+        return {one["object"]["id"]: (one["kind"], one["severity"]) for one in found if one["kind"] != "collector_down"}
+
+    simulate_faults(directory / "a.pcap", *options)
+    with replayed(directory / "a.pcap") as server:
+        expected = incidents(server)
+    equal("the faults", sorted(kind for kind, _ in expected.values()), ["errors", "link_down"])
+    with serving() as server:
+        subprocess.run([weir(), "simulate", f"--target=127.0.0.1:{server.sflow}", "--drops=no", *options], check=True)
+        wait_equal("live", lambda: incidents(server), expected)
+
+
 def test_outage_across_a_mute(directory):
     network = Network()
     for name in ["ams1", "ams2", "fra1", "fra2", "fra3", "lon1", "lon2", "lon3"]:
@@ -82,8 +100,7 @@ def test_bursts_that_return_after_the_resolution(directory):
     with notifying(network.write(directory / "bursts.pcap"), directory, {}) as (server, messages):
         [incident] = server.json("/incidents/json")["incidents"]
     equal("all are recorded", incident["count"], 4)
-    sent = [(one["status"], one["summary"].split()[2]) for one in messages]
-    equal("one page", sent, [("firing", "has"), ("resolved", "had")])
+    equal("one page", [one["status"] for one in messages], ["firing", "resolved"])
 
 
 def test_line_rate_of_rdma_is_no_page(directory):

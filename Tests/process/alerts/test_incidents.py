@@ -7,6 +7,7 @@ from weirtest.scripts import LOOPBACK
 from .fabric import AGENTS, Fabric, wait_links
 from .support import (
     QUIET,
+    SECRET,
     Switch,
     alertmanager,
     hooks,
@@ -22,6 +23,19 @@ from .support import (
 
 def post(server, incident, action):
     return server.ask(f"/incidents/{incident}/{action}/json", "POST").status
+
+
+def test_an_escalation_pages_again_after_an_acknowledgement():
+    with serving(**QUIET) as server, Switch(server.sflow) as switch, hooks() as receiver:
+        put(server, "/notification/noc/json", url=receiver.url("pagerduty"), format="pagerduty", routingKey=SECRET)
+        threshold(server, "noc", severity="warning")
+        switch.fast = {2}
+        [page] = receiver.wait("pagerduty", 1)
+        post(server, page["dedup_key"], "acknowledge")
+        receiver.wait("pagerduty", 2)
+        threshold(server, "noc", severity="critical")
+        events = [(one["event_action"], one["dedup_key"]) for one in receiver.wait("pagerduty", 4)]
+    equal("events", events, [(one, page["dedup_key"]) for one in ["trigger", "acknowledge", "resolve", "trigger"]])
 
 
 def test_acknowledge_mute_and_close():

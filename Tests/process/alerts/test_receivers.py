@@ -71,10 +71,7 @@ def test_webhooks():
         equal(
             "Slack",
             [body["text"].split("\n")[:2] for body in hook.wait("slack", 2)],
-            [
-                [f"*[{status}] fast* (critical)", firing["summary"].replace(" is ", verb)]
-                for status, verb in [("FIRING", " is "), ("RESOLVED", " was ")]
-            ],
+            [[f"*[{status}] fast* (critical)", firing["summary"]] for status in ["FIRING", "RESOLVED"]],
         )
         equal("a test message", server.ask("/notification/pagerduty/test/json", "POST").status, 204)
         equal(

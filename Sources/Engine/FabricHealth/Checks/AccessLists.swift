@@ -35,6 +35,7 @@ struct AccessLists: Sendable {
             filters = filters.mapValues { Filter(confirmed: $0.confirmed, doubted: $0.doubted ?? now) }
         }
         for port in filtering { filters[port] = Filter(confirmed: now) }
+        guard examined != nil else { return }
         filters = filters.filter { abs(now - ($0.value.doubted ?? now)) < Self.patience }
     }
 

@@ -159,7 +159,9 @@ struct Impact {
         guard let agent = silent.location.agent, let device = inventory.indexOfAgent[agent] else { return false }
         guard !inventory.devices[device].ports.contains(where: { isBusy($0.counters) }) else { return false }
         let polls = pollsOfNeighbors(at: border(of: [silent]))
-        let sendsControlFrames = polls.contains { $0.inputRate > 0 }
+        // LLDP frames can be further apart than polls.
+        let wasPostponed = report.problems.contains { $0.severity == .info && $0.id == silent.id }
+        let sendsControlFrames = polls.contains { $0.inputRate > 0 || wasPostponed }
         return sendsControlFrames && polls.allSatisfy { $0.status == .up && !isBusy($0) }
     }
 

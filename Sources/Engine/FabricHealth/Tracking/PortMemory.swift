@@ -13,7 +13,8 @@ struct FaultEpisode: Hashable, Sendable {
     private(set) var sustainedSince: Int64?
     /// The latest polls that showed it.
     private var polls: [Int64]
-    private var share = 0.0
+    /// The share of the packets that it affects, as of `worsened`.
+    private(set) var share = 0.0
 
     static let lifetime = 600 * second
     /// So many bursts within the lifetime are sustained.

@@ -5,6 +5,7 @@ import { name } from '../dom.js';
 import { count, counted, natural, percent } from '../format.js';
 import { get, unlessMissing } from '../data/api.js';
 import { knownLabels } from '../data/label-values.js';
+import { withTense } from '../data/past-tense.js';
 import { hasScope, labelPrefix, rescopedURL, scope } from '../data/scope.js';
 import { range } from '../data/time-range.js';
 import { incidentURL, parameter, switchURL } from '../data/urls.js';
@@ -39,7 +40,7 @@ const markOf = (one) => one.incident ? '!' : '';
 /** @param {Switch} one @param {boolean} isNamed */
 function cell(one, isNamed) {
   const load = one.utilization === null ? 'load unknown' : `busiest port at ${percent(one.utilization)}`;
-  const title = `${one.node.slice(0, 120)}: ${one.incident ? one.incident.summary.slice(0, 300) : load}`;
+  const title = `${one.node.slice(0, 120)}: ${one.incident ? withTense(one.incident).summary.slice(0, 300) : load}`;
   return element(
     'a',
     { href: switchURL(one.agent), class: colourOf(one.state), title, 'aria-label': title },
@@ -148,7 +149,7 @@ function worstIncidents(groups) {
         'li',
         {},
         badge(state, state === 'critical' ? 'bad' : 'warn'),
-        element('a', { href: incidentURL(incident.id) }, sentence(incident.summary)),
+        element('a', { href: incidentURL(incident.id) }, sentence(withTense(incident).summary)),
       ),
   );
 }

@@ -7,6 +7,7 @@ import { segment } from '../server.js';
 import { get, send, unlessMissing } from '../data/api.js';
 import { eventsInRange, setBandScope } from '../data/incidents.js';
 import { isOfJob } from '../data/jobs.js';
+import { withTense } from '../data/past-tense.js';
 import { around, serverTime } from '../data/time-range.js';
 import { incidentURL, isPort, parameter } from '../data/urls.js';
 import { change, confirmed } from './actions.js';
@@ -235,7 +236,7 @@ export function showIncidentsAt(section, agent) {
     /** @type {Incident[]} */
     const relevant = (await unlessMissing(get('incidents/json', { from: '-7d', agent }, signal)))?.incidents ?? [];
     section.hidden = relevant.length === 0;
-    incidents.show(relevant);
+    incidents.show(relevant.map(withTense));
   }, { interval: 10_000, isTimed: false });
   return reload;
 }

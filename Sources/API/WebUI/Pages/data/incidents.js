@@ -4,6 +4,7 @@
 import { Poll } from '../server.js';
 import { get, unlessMissing, withQuery } from './api.js';
 import { lookUp } from './names.js';
+import { withTense } from './past-tense.js';
 import { range, setServerTime } from './time-range.js';
 
 /** @typedef {import('./fabric.js').Problem} Problem */
@@ -48,7 +49,7 @@ export async function eventsInRange(scope, signal, search = '') {
       found.push(...(await get('incidents/json', parameters, signal)).incidents);
     }
   }
-  const unique = new Map(found.map((incident) => [incident.id, incident]));
+  const unique = new Map(found.map((incident) => [incident.id, withTense(incident)]));
   return { ...events, incidents: [...unique.values()] };
 }
 

@@ -12,6 +12,7 @@ import { flowsThrough, topFlows } from '../data/flows.js';
 import { hostText } from '../data/hosts.js';
 import { loadServerTime, setBandScope } from '../data/incidents.js';
 import { isOfJob } from '../data/jobs.js';
+import { withTense } from '../data/past-tense.js';
 import { around } from '../data/time-range.js';
 import { incidentURL, isPort, pageURL, parameter } from '../data/urls.js';
 import { copyButton } from '../components/clipboard.js';
@@ -208,7 +209,7 @@ const reload = refresh(byId('incident'), async (signal) => {
   }
   const traffic = isFirst && await trafficOf(found, signal);
   render(byId('related'), await relatedView(found, signal));
-  incident = found;
+  incident = { ...withTense(found), symptoms: found.symptoms.map(withTense) };
   setTitle(incident.summary);
   render(byId('title'), sentence(incident.summary));
   render(byId('actions'), incidentButtons(incident, () => reload()));
