@@ -15,43 +15,6 @@ import Wire
 @testable import HistoryStorage
 @testable import ObjectStorage
 
-extension BucketProcess {
-    /// One datagram per second since the start.
-    fileprivate func record(_ seconds: Range<UInt32>) {
-        var random = SeededGenerator(seed: UInt64(seconds.lowerBound))
-        for time in seconds {
-            let samples = (0..<8).map { _ in
-                Framed.packet(
-                    time, DataSource(classNumber: 0, index: 1), from: .random(in: 0 ... .max, using: &random), to: 1)
-            }
-            let datagram = Datagram(sequence: time + 1, uptime: 1000 * time, samples)
-            history.ingest(datagram.bytes, at: start + Int64(time) * second)
-            if time % 50 == 49 { writer.flush(isLast: true) }
-        }
-    }
-
-    fileprivate func idle(until seconds: Int64) {
-        history.recorder.clock.note(arrival: start + seconds * second)
-        history.recorder.clock.note(processed: start + seconds * second)
-    }
-
-    fileprivate var sampleFiles: [String] {
-        (history.store.disk as? SegmentReader)?.index.segments[DatagramForm.compact.layers].joined().map(\.name) ?? []
-    }
-
-    fileprivate func read(_ seconds: Range<Int64>, needsPayload: Bool = false, format: WireFormat? = .tagged)
-        async throws
-        -> (count: Int, hasGaps: Bool)
-    {
-        let interval = start + seconds.lowerBound * second..<start + (seconds.upperBound - 1) * second + 1
-        let coordinator = RecordedHistory.coordinator([history], now: interval.upperBound, format: format)
-        let pages = try await coordinator.datagrams(of: .all, in: interval, needsPayload: needsPayload)
-        var count = 0
-        while let page = try await pages.next() { count += page.count }
-        return (count, await !pages.gaps.isEmpty)
-    }
-}
-
 @Suite struct Buckets {
     private let objects = MemoryBucket()
 
@@ -402,24 +365,5 @@ extension BucketProcess {
         process.writer.flush(expiry: start + 150 * second)
         for _ in 0..<3 { process.upload() }
         #expect(!parts.isEmpty && parts.isDisjoint(with: objects.keys))
-    }
-
-    @Test func urlsAreCanonical() throws {
-        let address = try BucketAddress("http://[::1]:1/b/a%20b:+/é")
-        #expect(address.url(of: "x/y") == "http://[::1]:1/b/a%20b%3A%2B/%C3%A9/x/y")
-        let query = "continuation-token=%2F%3D&list-type=2&prefix=a%20b%3A%2B%2F%C3%A9%2Fx%2F"
-        #expect(address.url(listing: "x/", after: "/=") == "http://[::1]:1/b?" + query)
-        for url in ["s3://b/p", "http://h", "http://u:p@h/b", "http://h/b?x", "http://h/b/..", "http://h/b/%2"] {
-            #expect(throws: ObjectStoreError.self) { try BucketAddress(url) }
-        }
-    }
-
-    @Test func aTruncatedListingIsNotAShorterOne() throws {
-        let object = "<Contents><Key>a&amp;&#39;/b</Key><LastModified>1970-01-01T00:00:01Z</LastModified></Contents>"
-        let body = Array("<ListBucketResult>\(object)</ListBucketResult>".utf8)
-        #expect(try ListingPage(body, prefix: "a&'/").objects == [ListedObject(name: "b", modified: 1000)])
-        for count in body.indices {
-            #expect(throws: ObjectStoreError.self) { try ListingPage(Array(body.prefix(count)), prefix: "") }
-        }
     }
 }

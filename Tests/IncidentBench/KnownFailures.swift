@@ -5,8 +5,8 @@ let knownFailures: [Int: [Finding.Kind]] = [
     // Two leaves receive too little light from one spine at once, and join there. The judge relates only the switches
     // that report a fault.
     9_000_097: [.missed],
-    // A second member of a LAG fails some polls after the first, which updates and prolongs the LAG's incident. The judge
-    // accepts an update only within 2.5 polls.
+    // A second member of a LAG fails some polls after the first, which updates and prolongs the LAG's incident.
+    // The judge accepts an update only within 2.5 polls.
     9_100_151: [.missed, .neverResolved],
     9_100_183: [.missed],
     9_200_182: [.missed],

@@ -54,7 +54,8 @@ package struct MachineJudgement: Sendable {
             case .elsewhere: return .hint(what, advice: "Run `weir doctor` on the host that the agents send to.")
             }
         }
-        let foreign = Set(found.filter { !$0.isOwnedByWeir }.compactMap(\.owner)).filter { !MachineJudgement.containerProxies.contains($0) }.sorted()
+        let foreign = Set(found.filter { !$0.isOwnedByWeir }.compactMap(\.owner)).filter { !MachineJudgement.containerProxies.contains($0) }
+            .sorted()
         guard receiving == .expected, !foreign.isEmpty else { return nil }
         return .fault(
             "UDP port \(sflowPort) is in use by \(listed(foreign.map(harmless))).",
