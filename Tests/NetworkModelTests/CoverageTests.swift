@@ -26,6 +26,7 @@ private struct ReportedLog {
             report.lastArrival = (time + 1) * Nanoseconds.second
             report.datagrams = 100 - lost
             report.lostDatagrams = lost
+            report.lateDatagrams = max(0, -lost)
             report.sampled.x = 1_000 * Double(report.datagrams)
             report.counted.x = 100_000 * Double(countedSeconds)
             report.countedSince = (time - countedSeconds) * Nanoseconds.second
@@ -66,6 +67,17 @@ struct CoverageTests {
         var merged = reported.summary(100..<2_100, agents: [2])
         merged.merge(try CoverageSummary(wireBytes: reported.summary(100..<2_100).wireBytes))
         #expect(merged == both)
+    }
+
+    @Test(arguments: [(5, 0.0), (40, 0), (90, 0.001)] as [(Int64, Double)])
+    func lateDatagramsAreNotLost(delay: Int64, lostShare: Double) {
+        var reported = ReportedLog()
+        reported.send(100..<200)
+        reported.send(200..<201, lost: 30)
+        reported.send(201..<200 + delay)
+        reported.send(200 + delay..<201 + delay, lost: -30)
+        reported.send(201 + delay..<400)
+        #expect(abs(reported.summary(100..<400).lostShare - lostShare) < 1e-5)
     }
 
     @Test func aSteadyAgentDoesNotGrow() {

@@ -41,7 +41,10 @@ import Testing
             }
             // Only the last 1024 numbers are remembered.
             let isSeen = step > -1024 && seen.contains(datagram.number)
-            if step > 0 || step < -32_768 || fall > 5_000 && !isWrap || lead > (isSeen ? 0 : 1_000) {
+            var followsSeen: Bool { (-1023..<min(step, 0)).contains { seen.contains(newest &- UInt32(-$0)) } }
+            let wasSkipped = step > -1023 ? !isSeen && followsSeen : datagram.number > 1024
+            let fillsGap = wasSkipped && (-60_000..<0).contains(lead)
+            if step > 0 || step < -32_768 || fall > 5_000 && !isWrap && !fillsGap || lead > (isSeen ? 0 : 1_000) {
                 former = newest
                 restart(datagram)
                 return .restart
@@ -86,6 +89,14 @@ import Testing
             }
             underway.removeAll { $0.due <= step }
         }
+    }
+
+    @Test(arguments: [false, true]) func aLateDatagramComesFromTheSameSource(isFromElsewhere: Bool) {
+        var sequence = DatagramSequence()
+        _ = sequence.observe(DatagramStamp(number: 50_000, uptimeMilliseconds: 500_000, arrival: 1))
+        var earlier = DatagramStamp(number: 45_000, uptimeMilliseconds: 480_000, arrival: 2)
+        earlier.isFromElsewhere = isFromElsewhere
+        #expect(sequence.observe(earlier) == (isFromElsewhere ? .restart : .late))
     }
 
     @Test func lossIsRepairedByLateDatagrams() {

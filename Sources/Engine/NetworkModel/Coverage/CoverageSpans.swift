@@ -45,6 +45,7 @@ struct CoverageSpans: Equatable, Sendable {
     /// Shorter spans would mostly differ by the noise of sampling.
     private static let lengthMin = 20 * Nanoseconds.second
     private static let negligibleDifference: Float = 0.04
+    private static let roundingError = 1e-4
 
     mutating func append(_ span: CoverageSpan) {
         guard !span.interval.isEmpty else { return }
@@ -69,6 +70,20 @@ struct CoverageSpans: Equatable, Sendable {
         }
         for index in all.indices where all[index].interval.lowerBound >= time && all[index].gap == nil {
             change(&all[index])
+        }
+    }
+
+    /// Takes packets that have arrived late out of the losses from when they were due, or else out of those before.
+    mutating func recover(packets: Double, due: Int64, since time: Int64) {
+        var rest = packets
+        let start = all.lastIndex { $0.interval.upperBound <= time }.map { $0 + 1 } ?? 0
+        let first = all[start...].firstIndex { $0.interval.upperBound > due } ?? all.count
+        for index in Array(first..<all.count) + (start..<first).reversed() where all[index].gap == nil && rest > 0 {
+            let seconds = Double(all[index].interval.count) / 1e9
+            let missing = Double(all[index].missing) * seconds
+            let isRecovered = missing - rest <= missing * Self.roundingError
+            all[index].missing = isRecovered ? 0 : Float((missing - rest) / seconds)
+            rest -= missing
         }
     }
 

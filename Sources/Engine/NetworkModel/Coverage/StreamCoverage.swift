@@ -53,6 +53,8 @@ struct StreamCoverage: Sendable {
     private var check: CounterCheck, checkSinceSample: CounterCheck
     /// The result of the last check, which applies until the next one.
     private var shortfall = 0.0
+    /// The datagrams that count as lost and may still arrive, their estimated packets, and the time of the latest.
+    private var overdue = (datagrams: 0.0, packets: 0.0, time: Int64(0))
 
     /// Only forged datagrams give larger numbers of packets.
     static let amountMax = 1e24
@@ -227,7 +229,9 @@ struct StreamCoverage: Sendable {
         let seconds = max(1e-3, Double(span.interval.count) / 1e9)
         lastArrival = span.interval.upperBound
         recent.add(report, seconds: seconds)
-        let lost = Double(max(0, report.lostDatagrams)) * recent.sampled / max(1, recent.datagrams)
+        let skipped = Double(max(0, report.lostDatagrams &+ report.lateDatagrams))
+        let lost = skipped * recent.sampled / max(1, recent.datagrams)
+        noteOverdue(datagrams: skipped, packets: lost)
         let explained = lost + report.droppedPackets
         let missing = min(max(explained, report.sampled.x * shortfall), StreamCoverage.amountMax)
         recent.missing += missing
@@ -239,7 +243,24 @@ struct StreamCoverage: Sendable {
             span.missing = Float(missing / seconds)
         }
         spans.append(span)
-        return explained
+        return max(0, explained - recoverLateDatagrams(of: report))
+    }
+
+    private mutating func noteOverdue(datagrams: Double, packets: Double) {
+        if lastArrival - overdue.time > StreamReport.latenessMax { overdue = (0, 0, 0) }
+        if datagrams > 0 { overdue = (overdue.datagrams + datagrams, overdue.packets + packets, lastArrival) }
+    }
+
+    /// - Returns: the packets that no longer count as lost.
+    private mutating func recoverLateDatagrams(of report: StreamReport) -> Double {
+        let arrived = min(Double(report.lateDatagrams), overdue.datagrams)
+        guard arrived > 0 else { return 0 }
+        let packets = overdue.packets * (arrived / overdue.datagrams)
+        overdue.datagrams -= arrived
+        overdue.packets -= packets
+        recent.missing = max(0, recent.missing - packets)
+        spans.recover(packets: packets, due: report.lateSince, since: lastArrival - StreamReport.latenessMax)
+        return packets
     }
 
     private mutating func noteSamples() {
@@ -300,6 +321,7 @@ extension StreamCoverage {
         firstArrival = shifted(firstArrival)
         lastArrival = shifted(lastArrival)
         heardSince = shifted(heardSince)
+        overdue.time = shifted(overdue.time)
         handover = shifted(handover)
         unsampledSince = unsampledSince.map(shifted)
         retired = retired.map(shifted)

@@ -19,8 +19,9 @@ struct DatagramStamp: Sendable, BitwiseCopyable {
 
 /// State of the sequence numbers of one sub-agent.
 struct DatagramSequence: Sendable {
-    /// Longest delay of a late datagram. What seems to be later belongs to another run of the agent. Unit:
-    /// milliseconds.
+    /// Longest delay of a datagram that fills a gap in both the numbers and the uptimes. Unit: milliseconds.
+    private static let gapLatenessMilliseconds = Int32(StreamReport.latenessMax / 1_000_000)
+    /// Longest delay of any other. What seems to be later belongs to another run of the agent. Unit: milliseconds.
     private static let latenessMilliseconds: UInt32 = 5_000
     private static let latenessNanoseconds = Int64(latenessMilliseconds) * 1_000_000
     /// Agents that work on several processors may give a datagram a later uptime than the next one, by up to this much.
@@ -94,12 +95,21 @@ struct DatagramSequence: Sendable {
 
     /// Whether a datagram whose number is not higher than the newest shows that the agent has restarted.
     private func isOfNewRun(_ datagram: DatagramStamp) -> Bool {
+        if fillsGap(datagram) { return false }
         if DatagramSequence.uptimeFell(from: uptimeMilliseconds, to: datagram.uptimeMilliseconds) { return true }
         if wasLongAgo(datagram, older) || wasLongAgo(datagram, newer) { return true }
         let lead = lead(of: datagram)
         let isSeen = recent.contains(datagram.number, newest: last)
         if lead > 0 { return isSeen || lead > DatagramSequence.disorderMilliseconds }
         return isSeen && isOther(datagram)
+    }
+
+    private func fillsGap(_ datagram: DatagramStamp) -> Bool {
+        let wasSentLately = (-DatagramSequence.gapLatenessMilliseconds..<0).contains(lead(of: datagram))
+        let isRunCurrent = datagram.arrival - newer.arrival <= StreamReport.latenessMax
+        // Another source address may be another device with the same agent address.
+        guard wasSentLately, isRunCurrent, !datagram.isFromElsewhere else { return false }
+        return recent.wasSkipped(datagram.number, newest: last)
     }
 
     /// Whether the datagram differs from the earlier one with the same number. Only checked where the uptime cannot

@@ -29,6 +29,7 @@ let windowNumbers: UInt32 = 1 << 15
 /// late, not as duplicates: a network that delays so much is unlikely to duplicate as well.
 struct RecentNumbers: Sendable {
     static let capacity: UInt32 = 1024
+
     var seen = InlineArray<16, UInt64>(repeating: 0)
 
     /// Makes room for the numbers up to `newest`, and marks that one as received.
@@ -54,6 +55,15 @@ struct RecentNumbers: Sendable {
     /// Whether a number was received; false for older ones than are remembered.
     func contains(_ number: UInt32, newest: UInt32) -> Bool {
         newest &- number < RecentNumbers.capacity && seen[word(number)] & bit(number) != 0
+    }
+
+    /// Whether a number is missing, although an earlier one was received.
+    func wasSkipped(_ number: UInt32, newest: UInt32) -> Bool {
+        // Older numbers are not remembered, but a restart would begin with small ones.
+        let age = newest &- number
+        guard age < Self.capacity - 1 else { return number > Self.capacity }
+        guard !contains(number, newest: newest) else { return false }
+        return (age + 1..<Self.capacity).contains { contains(newest &- $0, newest: newest) }
     }
 
     private func word(_ number: UInt32) -> Int { Int(number % RecentNumbers.capacity / 64) }

@@ -43,7 +43,10 @@ struct StreamMeter: Sendable, BitwiseCopyable {
         report.lostDatagrams &-= weight - 1
         sheddingVariance += Float(weight * (weight - 1))
         if case .gap(let count) = verdict { report.lostDatagrams &+= Int(count) }
-        if case .late = verdict { report.lostDatagrams &-= 1 }
+        if case .late = verdict {
+            report.lostDatagrams &-= 1
+            report.lateDatagrams &+= 1
+        }
         report.sampled += Double(weight) * StreamReport.Traffic(Double(traffic.packets), Double(traffic.bytes))
         report.samplingRate = max(report.samplingRate, traffic.samplingRate)
         if traffic.ingressPackets > 0 { samplesIngress = true }
@@ -64,7 +67,10 @@ struct StreamMeter: Sendable, BitwiseCopyable {
 
     fileprivate mutating func takeReport(at time: Int64) -> StreamReport {
         var taken = exchange(&report, with: StreamReport())
-        taken.lostDatagrams &-= Int(StreamMeter.sheddingMargin * sheddingVariance.squareRoot())
+        if sheddingVariance > 0 {
+            let margin = Int(StreamMeter.sheddingMargin * sheddingVariance.squareRoot())
+            taken.lostDatagrams = max(-taken.lateDatagrams, taken.lostDatagrams &- margin)
+        }
         if taken.datagrams == 0 { (taken.firstArrival, taken.lastArrival) = (time, time) }
         sheddingVariance = 0
         reported = time
@@ -94,6 +100,13 @@ extension Agent {
         }
         var verdict = check.verdict
         if case .gap = verdict, !instanceTable.drops.acceptDatagramGap() { verdict = .inOrder }
+        if case .late = verdict {
+            let delay = Int32(
+                bitPattern: subAgents[stream].sequence.uptimeMilliseconds &- datagram.header.uptimeMilliseconds)
+            let previous = max(subAgents[stream].meter.report.lastArrival, subAgents[stream].meter.reported)
+            let due = previous - Int64(max(0, delay)) * 1_000_000
+            subAgents[stream].meter.report.lateSince = min(subAgents[stream].meter.report.lateSince, due)
+        }
         subAgents[stream].meter.add(traffic, verdict, weight: max(1, Int(datagram.weight)), at: arrival)
         subAgents[stream].meter.report.droppedPackets += instanceTable.drops.takePackets()
         if !recording.ports.isEmpty { meterPolls(of: stream, at: arrival, recording) }

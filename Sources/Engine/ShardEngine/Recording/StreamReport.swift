@@ -21,8 +21,12 @@ package struct StreamReport: Sendable, BitwiseCopyable {
     package var firstArrival: Int64 = 0, lastArrival: Int64 = 0
     /// Includes those that load shedding has left out. 0 if only another sub-agent has polled this one's ports.
     package var datagrams = 0
-    /// By the sequence numbers. Negative if datagrams of the previous report were late.
+    /// By the sequence numbers. Negative if datagrams of earlier reports were late.
     package var lostDatagrams = 0
+    /// Those that had counted as lost. They are already subtracted from `lostDatagrams`.
+    package var lateDatagrams = 0
+    /// When the earliest of them was due, by the uptimes. Unit: nanoseconds since the Unix epoch.
+    package var lateSince = Int64.max
     /// The least that the samples stand for which the agent could not send.
     package var droppedPackets = 0.0
     /// The longest time between two polls of a port; 0 without polls. Unit: nanoseconds.
@@ -35,6 +39,8 @@ package struct StreamReport: Sendable, BitwiseCopyable {
 
     /// A sub-agent's latest datagrams are reported with the first one after this time. Unit: nanoseconds.
     package static var period: Int64 { 4_000_000_000 }
+    /// A missing datagram that arrives within this time was not lost. Unit: nanoseconds.
+    package static var latenessMax: Int64 { 60_000_000_000 }
 
     package init() {}
 }
