@@ -42,14 +42,16 @@ extension FabricSurvey {
     /// A page of the links in use by name, and the number on all pages.
     /// - Parameter includesLoss: whether each end has the loss towards it, and the smallest loss that could be shown.
     package func linksJSON(_ selection: LinkSelection, includesLoss: Bool) -> (links: JSONValue, count: Int) {
-        var found = links(at: selection).filter(matcher(for: selection.page))
+        var found = links(at: selection)
+        if selection.page.hasSearch { found = found.filter(matcher(for: selection.page)) }
         if !selection.page.scope.isEverything { found.removeAll { !hasEnd($0, in: selection.page.scope) } }
-        if let status = selection.status { found = found.filter { state(of: $0).status == status } }
+        let isSilent = inventory.devices.map { $0.isSilent(at: graph.time) }
+        if let status = selection.status { found = found.filter { state(of: $0, isSilent).status == status } }
         var order = Array(found.indices)
         if let problems = selection.rankingProblems {
             let faulty = Set(problems.filter { $0.severity > .info }.compactMap(\.link))
             let ranks = found.map { link -> (Int, Float) in
-                let state = state(of: link)
+                let state = state(of: link, isSilent)
                 if state.status == .down { return (2, 0) }
                 return (faulty.contains(link.name) ? 1 : 0, state.utilization)
             }
@@ -71,7 +73,14 @@ extension FabricSurvey {
             if 2 * scoped.count < inventory.devices.count { selection.agents = Set(scoped) }
         }
         let agents = selection.agents.union(selection.ports.map(\.agent))
-        guard !agents.isEmpty else { return Array(links) + (selection.includesServers ? serverLinks(at: nil) : []) }
+        guard !agents.isEmpty else {
+            let servers = selection.includesServers ? serverLinks(at: nil) : []
+            var all: [FabricLink] = []
+            all.reserveCapacity(links.count + servers.count)
+            all += links
+            all += servers
+            return all
+        }
         let devices = Set(agents.compactMap { inventory.indexOfAgent[$0] })
         let between = Set(devices.flatMap(links.all).map(\.first)).ordered().map { links[$0] }
         return (between + (selection.includesServers ? serverLinks(at: devices) : [])).filter { link in
@@ -95,17 +104,18 @@ extension FabricSurvey {
     }
 
     /// The utilization is that of the busiest direction.
-    private func state(of link: FabricLink) -> (status: LinkSelection.Status, utilization: Float) {
-        let near = state(of: link.first)
-        let far = link.second.map(state) ?? near
+    /// - Parameter isSilent: by device.
+    private func state(of link: FabricLink, _ isSilent: [Bool]) -> (status: LinkSelection.Status, utilization: Float) {
+        let near = state(of: link.first, isSilent: isSilent[link.first.device])
+        let far = link.second.map { state(of: $0, isSilent: isSilent[$0.device]) } ?? near
         let worse =
             near.status == far.status
             ? nil : LinkSelection.Status.allCases.first { $0 == near.status || $0 == far.status }
         return (worse ?? near.status, max(near.utilization, far.utilization))
     }
 
-    private func state(of end: Endpoint) -> (status: LinkSelection.Status, utilization: Float) {
-        guard !graph.inventory.devices[end.device].isSilent(at: graph.time) else { return (.unknown, 0) }
+    private func state(of end: Endpoint, isSilent: Bool) -> (status: LinkSelection.Status, utilization: Float) {
+        guard !isSilent else { return (.unknown, 0) }
         if let members = graph.inventory.lags[end]?.map(stateOfPort) {
             let best = [LinkSelection.Status.up, .down, .disabled].first(where: members.map(\.status).contains)
             return (best ?? .unknown, members.map(\.utilization).max() ?? 0)
@@ -229,7 +239,9 @@ extension FabricSurvey {
         return .object(json)
     }
 
-    private func status(_ end: Endpoint) -> String { state(of: end).status.rawValue }
+    private func status(_ end: Endpoint) -> String {
+        state(of: end, isSilent: inventory.devices[end.device].isSilent(at: graph.time)).status.rawValue
+    }
 }
 
 extension LossWindow {

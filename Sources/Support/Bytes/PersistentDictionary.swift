@@ -4,29 +4,41 @@
 
 package struct PersistentDictionary<Key: Hashable & Sendable, Value: Sendable>: Sendable {
     private final class Node: Sendable {
-        /// Empty unless this is a leaf.
-        let entries: [Key: Value]
+        typealias Entry = (key: Key, value: Value)
+
+        /// Empty unless this is a leaf. So few are searched faster than they are hashed, in half the memory.
+        let entries: [Entry]
         /// Indexed by the next four bits of the hash; empty for a leaf.
         let children: [Node]
 
-        init(children: [Node]) { (entries, self.children) = ([:], children) }
+        private static var entriesMax: Int { 16 }
+
+        init(children: [Node]) { (entries, self.children) = ([], children) }
 
         /// - Parameter shift: the number of hash bits that lead here.
-        init(_ entries: [Key: Value], shift: Int) {
-            guard entries.count > 16, shift < Int.bitWidth else {
+        init(_ entries: [Entry], shift: Int) {
+            guard entries.count > Self.entriesMax, shift < Int.bitWidth else {
                 (self.entries, children) = (entries, [])
                 return
             }
-            var parts = [[Key: Value]](repeating: [:], count: 16)
-            for (key, value) in entries { parts[key.hashValue >> shift & 15][key] = value }
-            (self.entries, children) = ([:], parts.map { Node($0, shift: shift + 4) })
+            var parts = [[Entry]](repeating: [], count: 16)
+            for entry in entries { parts[entry.key.hashValue >> shift & 15].append(entry) }
+            (self.entries, children) = ([], parts.map { Node($0, shift: shift + 4) })
+        }
+
+        /// Only for a leaf.
+        func value(for key: Key) -> Value? {
+            for index in entries.indices where entries[index].key == key { return entries[index].value }
+            return nil
         }
 
         func setting(_ key: Key, to value: Value?, hash: Int, shift: Int) -> Node {
             guard !children.isEmpty else {
-                var entries = entries
-                entries[key] = value
-                return Node(entries, shift: shift)
+                var changed: [Entry] = []
+                changed.reserveCapacity(entries.count + 1)
+                for entry in entries where entry.key != key { changed.append(entry) }
+                if let value { changed.append((key, value)) }
+                return Node(changed, shift: shift)
             }
             var children = children
             let index = hash >> shift & 15
@@ -40,8 +52,8 @@ package struct PersistentDictionary<Key: Hashable & Sendable, Value: Sendable>: 
         }
 
         var flattened: [Key: Value] {
-            var all = entries
-            for child in children { child.forEach { all[$0] = $1 } }
+            var all: [Key: Value] = [:]
+            forEach { all[$0] = $1 }
             return all
         }
 
@@ -53,6 +65,11 @@ package struct PersistentDictionary<Key: Hashable & Sendable, Value: Sendable>: 
                 }
                 return
             }
+            if children.isEmpty, old.children.isEmpty {
+                for (key, value) in entries where old.value(for: key) != value { keys.append(key) }
+                for (key, _) in old.entries where value(for: key) == nil { keys.append(key) }
+                return
+            }
             let (new, old) = (flattened, old.flattened)
             for (key, value) in new where old[key] != value { keys.append(key) }
             for key in old.keys where new[key] == nil { keys.append(key) }
@@ -62,20 +79,20 @@ package struct PersistentDictionary<Key: Hashable & Sendable, Value: Sendable>: 
     private var root: Node
     package private(set) var count: Int
 
-    package init(_ entries: [Key: Value] = [:]) { (root, count) = (Node(entries, shift: 0), entries.count) }
+    package init(_ entries: [Key: Value] = [:]) { (root, count) = (Node(Array(entries), shift: 0), entries.count) }
 
     package subscript(key: Key) -> Value? {
         get {
             var node = root
             var hash = key.hashValue
             while !node.children.isEmpty { (node, hash) = (node.children[hash & 15], hash >> 4) }
-            return node.entries[key]
+            return node.value(for: key)
         }
         set {
             let exists = self[key] != nil
             guard exists || newValue != nil else { return }
             count += (newValue == nil ? 0 : 1) - (exists ? 1 : 0)
-            root = count == 0 ? Node([:], shift: 0) : root.setting(key, to: newValue, hash: key.hashValue, shift: 0)
+            root = count == 0 ? Node([], shift: 0) : root.setting(key, to: newValue, hash: key.hashValue, shift: 0)
         }
     }
 

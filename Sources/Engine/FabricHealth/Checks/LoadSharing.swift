@@ -186,10 +186,10 @@ extension Inventory {
     /// The switches to which each device has a link.
     func switchNeighbors(_ links: LinkTable) -> [[Int]] {
         var neighbors = [[Int]](repeating: [], count: devices.count)
-        for link in links {
-            guard let second = link.second else { continue }
-            if !devices[second.device].isHost { neighbors[link.first.device].append(second.device) }
-            if !devices[link.first.device].isHost { neighbors[second.device].append(link.first.device) }
+        let isHost = devices.indices.map { devices[$0].isHost }
+        links.forEachDevicePair { first, second in
+            if !isHost[second] { neighbors[first].append(second) }
+            if !isHost[first] { neighbors[second].append(first) }
         }
         return neighbors
     }

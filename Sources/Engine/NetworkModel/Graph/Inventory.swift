@@ -152,8 +152,11 @@ package struct Inventory: Sendable {
 }
 
 extension DeviceState {
-    /// Binary search.
     package func index(ofPort ifIndex: UInt32) -> Int? {
+        // Most ifIndexes are consecutive, and each step of the binary search is a cache miss.
+        guard !ports.isEmpty else { return nil }
+        let guess = Int(ifIndex &- ports[0].ifIndex)
+        if guess < ports.count, ports[guess].ifIndex == ifIndex { return guess }
         var low = 0
         var high = ports.count
         while low < high {

@@ -101,6 +101,15 @@ package struct LinkTable: Sequence, Sendable {
 
     package func starting(at device: Int) -> [FabricLink] { byDevice[device] }
 
+    /// The devices of each link with two ends. It is faster than iterating, which copies names and evidence.
+    package func forEachDevicePair(_ body: (Int, Int) -> Void) {
+        for (device, links) in byDevice.enumerated() {
+            for index in links.indices {
+                if let second = links[index].second { body(device, second.device) }
+            }
+        }
+    }
+
     /// Those with any end at a device.
     package func all(at device: Int) -> [FabricLink] {
         firstEnds.byDevice[device].compactMap { entry in

@@ -24,6 +24,8 @@ package struct ObservationIndex: Sendable {
 
     package var addresses: [IPAddress] { macsOfAddress.addresses }
 
+    package func agents(thatSaw address: IPAddress) -> [IPAddress] { self[address].map(\.key.agent) }
+
     func macs(of address: IPAddress) -> [MACAddress] { macsOfAddress[address] }
 
     /// In no particular order.
@@ -128,18 +130,23 @@ package struct ObservationIndex: Sendable {
     }
 }
 
-/// Most addresses have only one, which needs no array.
+/// Most addresses have only one, which needs no array, and most are IPv4, whose keys take a sixth of the space.
 private struct MACsOfAddresses: Sendable {
-    private var single: [IPAddress: MACAddress] = [:]
+    private var singleV4: [UInt32: MACAddress] = [:]
+    private var singleV6: [IPAddress: MACAddress] = [:]
     private var several: [IPAddress: [MACAddress]] = [:]
 
-    var count: Int { single.count + several.count }
-    var addresses: [IPAddress] { Array(single.keys) + several.keys }
+    var count: Int { singleV4.count + singleV6.count + several.count }
+    var addresses: [IPAddress] { singleV4.keys.map(IPAddress.init(v4:)) + singleV6.keys + several.keys }
 
     subscript(address: IPAddress) -> [MACAddress] {
-        get { single[address].map { [$0] } ?? several[address] ?? [] }
+        get {
+            let single = address.isIPv6 ? singleV6[address] : singleV4[UInt32(address.low)]
+            return single.map { [$0] } ?? several[address] ?? []
+        }
         set {
-            single[address] = newValue.count == 1 ? newValue[0] : nil
+            let single = newValue.count == 1 ? newValue[0] : nil
+            if address.isIPv6 { singleV6[address] = single } else { singleV4[UInt32(address.low)] = single }
             several[address] = newValue.count > 1 ? newValue : nil
         }
     }

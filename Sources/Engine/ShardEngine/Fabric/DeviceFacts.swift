@@ -51,11 +51,14 @@ private enum InterfaceMedium {
     /// Linux reports all interfaces as Ethernet.
     private static let virtualPrefixes = [
         "veth", "vnet", "tap", "tun", "cali", "lxc", "docker", "virbr", "br", "cni", "flannel", "vxlan", "vlan", "Vlan",
-    ]
-    private static let aggregatePrefixes = ["bond", "PortChannel", "Port-Channel", "port-channel"]
+    ].map { Array($0.utf8) }
+    private static let aggregatePrefixes = ["bond", "PortChannel", "Port-Channel", "port-channel"].map {
+        Array($0.utf8)
+    }
 
     init(type: String, name: String) {
-        func hasPrefix(_ prefix: String) -> Bool { name.utf8.starts(with: prefix.utf8) }
+        let initial = name.utf8.first
+        func hasPrefix(_ prefix: [UInt8]) -> Bool { prefix.first == initial && name.utf8.starts(with: prefix) }
         if type == "ieee8023adLag" || Self.aggregatePrefixes.contains(where: hasPrefix) {
             self = .aggregate
         } else if Self.virtualTypes.contains(type) || name == "lo" || Self.virtualPrefixes.contains(where: hasPrefix) {

@@ -23,7 +23,9 @@ struct AccessPortSearch {
             nextPass = .now + .seconds(pending.count / Self.addressesPerSecond)
         }
         let slice = Array(pending.suffix(Self.sliceLength))
-        pending = Array(pending.dropLast(slice.count))
+        pending.removeLast(slice.count)
+        // Releases the capacity.
+        if pending.isEmpty { pending = [] }
         let found = await directory.read { table in slice.map { survey.accessPort(of: $0, in: table) } }
         for (address, port) in zip(slice, found) where ports[address] != port { ports[address] = port }
     }

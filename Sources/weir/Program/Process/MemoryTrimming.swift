@@ -24,3 +24,16 @@ func memoryTrimmingJob(after server: HTTPServer) -> Job {
         }
     }
 }
+
+/// A leader replaces the ports of its devices all the time, which leaves holes in the heap.
+func heapTrimmingJob() -> Job {
+    let trimmedSize = Mutex(0)
+    return Job("heap-trimming", every: .seconds(2)) { _ in
+        trimmedSize.withLock { size in
+            size = min(size, ProcessMemory.resident)
+            guard ProcessMemory.resident - size >= worthwhileBytes else { return }
+            ProcessMemory.release()
+            size = ProcessMemory.resident
+        }
+    }
+}

@@ -43,7 +43,7 @@ struct EvidenceKeySet {
 
 struct EvidenceIndex: Sendable {
     /// Each entry has a key in its upper half and a device in the lower, in ascending order.
-    private var buckets = [[UInt64]](repeating: [], count: 2_048)
+    private var buckets = [[UInt64]](repeating: [], count: 16_384)
 
     /// What more devices share identifies none of them.
     private static let sharersMax = 64

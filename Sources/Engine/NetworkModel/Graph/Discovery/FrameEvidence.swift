@@ -40,7 +40,7 @@ extension LinkDiscovery {
                     Reception(
                         pair: pair, ifIndex: port.ifIndex, role: role,
                         samples: role == .routed ? min(UInt8(clamping: port.frames.samples), Reception.samplesMin) : 0,
-                        hasPassedRouter: port.frames.hasPassedRouter, isBridged: summary.sources.contains(pair.local)))
+                        hasPassedRouter: port.frames.hasPassedRouter, isBridged: summary.isSource(pair.local)))
             }
             if port.frames.isPointToPoint {
                 add(port.frames.pair, as: hasOwnAddress(port, of: device, summary) ? .routed : .only)
@@ -65,10 +65,10 @@ extension LinkDiscovery {
         }
         // An address that also arrives as a source belongs to a station behind a bridge. With parallel links, each
         // direction may use a different one.
-        guard isOutput || !summary.hasOneWayOutput, !summary.sources.contains(local) else { return false }
+        guard isOutput || !summary.hasOneWayOutput, !summary.isSource(local) else { return false }
         if frames.traits.contains(.routed) || summary.adapters.contains(local) { return true }
         guard !frames.traits.contains(.sameVLAN) else { return false }
-        return frames.hasPassedRouter || summary.receivingPorts[local, default: 0] > memberCount
+        return frames.hasPassedRouter || summary.portCount(receivingFor: local) > memberCount
     }
 }
 
@@ -167,31 +167,35 @@ extension LinkSearch {
 /// The addresses at all ports of a device.
 private struct AddressSummary {
     let adapters: Set<MACAddress>
-    var sources: Set<MACAddress> = []
-    /// Number of ports by the destination address that they receive.
-    var receivingPorts: [MACAddress: Int] = [:]
+    /// Those that its ports receive, in ascending order. Sorting so few is faster than hashing them.
+    private var sources: [UInt64] = [], destinations: [UInt64] = []
     /// Whether packets leave through a port at which none have arrived.
     var hasOneWayOutput = false
 
     init(_ device: DeviceState) {
         adapters = Set(device.adapters.map(\.mac))
         sources.reserveCapacity(device.ports.count)
-        receivingPorts.reserveCapacity(device.ports.count)
+        destinations.reserveCapacity(device.ports.count)
         for index in device.ports.indices {
             let frames = device.ports[index].frames
             guard frames.samples > 0 else {
                 if device.ports[index].isOutput { hasOneWayOutput = true }
                 continue
             }
-            sources.insert(frames.pair.remote)
-            if frames.changed > 0 { sources.insert(frames.previous.remote) }
-            receivingPorts[frames.pair.local, default: 0] += 1
+            sources.append(frames.pair.remote.bits)
+            if frames.changed > 0 { sources.append(frames.previous.remote.bits) }
+            destinations.append(frames.pair.local.bits)
         }
+        sources.sort()
+        destinations.sort()
     }
+
+    func isSource(_ mac: MACAddress) -> Bool { !sources.range(of: mac.bits) { $0 }.isEmpty }
+    func portCount(receivingFor mac: MACAddress) -> Int { destinations.range(of: mac.bits) { $0 }.count }
 }
 
 extension PortFrames {
-    fileprivate var hasPassedRouter: Bool { !traits.isDisjoint(with: [.decrementedTTL, .sentDecrementedTTL]) }
+    fileprivate var hasPassedRouter: Bool { traits.contains(.decrementedTTL) || traits.contains(.sentDecrementedTTL) }
 }
 
 extension DeviceState {

@@ -32,7 +32,9 @@ extension StoredInventory {
     ]
 
     package var formerAddresses: [IPAddress: [FormerAddress]] {
-        switches.compactMapValues { $0.formerAddresses.isEmpty ? nil : $0.formerAddresses }
+        var found: [IPAddress: [FormerAddress]] = [:]
+        for (agent, record) in switches where !record.formerAddresses.isEmpty { found[agent] = record.formerAddresses }
+        return found
     }
 
     /// The current address for each former one that no other agent has taken.

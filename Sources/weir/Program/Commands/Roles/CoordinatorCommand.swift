@@ -107,7 +107,7 @@ struct CoordinatorCommand {
             keptDefinitions: keptDefinitions, events: events, view: view, peers: peers, logger: logger)
         late.node = node
         // The election stops as soon as everything is stored, so that another coordinator can take over at once.
-        supervisor.start(control.jobs.filter { !control.writesAtStop($0) } + http.jobs)
+        supervisor.start(control.jobs.filter { !control.writesAtStop($0) } + http.jobs + [heapTrimmingJob()])
         supervisor.start([Job(continuous: "leader-election") { _ in await node.run() }])
         supervisor.start(control.jobs.filter(control.writesAtStop) + [http.auditJob])
         say("ready role=coordinator name=\(name) http=\(httpPort) cluster=\(clusterPort)\(bgpPort.map { " bgp=\($0)" } ?? "")\n")
