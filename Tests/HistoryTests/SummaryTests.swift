@@ -152,6 +152,18 @@ extension HistoryFlow {
         #expect(result.totals == ["": 100_000] && result.sources.isProrated)
     }
 
+    @Test(arguments: [false, true]) func aWorkerInfersTheSameRules(hasStatedKinds: Bool) async throws {
+        let (history, _) = try simulate(days: 1, busyHours: 1, hasSpine: true)
+        let collected = try await history.coordinator.countingEvidence(of: .all, source: nil, in: days(0))
+        let first = try #require(collected.evidence.points.map(\.id).min())
+        var known = KnownPorts()
+        known.neighbor = { agent, _ in agent == first.agent ? nil : first.agent }
+        if hasStatedKinds { known.statedKinds = [first.agent: [first.source.index: .fabric]] }
+        let request = try InferenceRequest(wireBytes: InferenceRequest(days(0), collected, known).wireBytes)
+        let local = CountingPhases(of: days(0), collected.evidence, collected.slots, known)
+        #expect(try CountingPhases(wireBytes: request.phases.wireBytes).periods == local.periods)
+    }
+
     @Test func countingRulesNeedNoSamples() async throws {
         let (history, network) = try simulate(days: 2, busyHours: 2, hasSpine: true)
         history.dropSamples()

@@ -133,9 +133,9 @@ package actor CountingMonitor: PersistentService {
     private func inference(_ scope: CountingScope, _ window: Range<Int64>) async throws -> Inference {
         let request = Request(scope: scope, window: window, topologyVersion: queries.definitions().topology.version)
         if !isCurrent(request) {
+            let isUsable = inferences.contains { $0.request == request && $0.usableUntil > .now }
             let queue = request.includesPresent ? presentComputations : computations
             @Sendable func refresh() async throws { try await queue.run(request) { try await self.infer(request) } }
-            let isUsable = inferences.contains { $0.request == request && $0.usableUntil > .now }
             if isUsable { Task { try? await refresh() } } else { try await refresh() }
         }
         guard let inference = inferences.last(where: { $0.request == request }) else { throw HistoryError.busy }
@@ -188,7 +188,7 @@ package actor CountingMonitor: PersistentService {
                 // In a part of the network, packets also enter at fabric ports.
                 if scope == .network { known.statedKinds = survey.statedKinds }
             }
-            return (collected, CountingPhases(of: window, collected.evidence, collected.slots, known))
+            return (collected, try await queries.history.countingPhases(of: window, collected, known))
         }
     }
 

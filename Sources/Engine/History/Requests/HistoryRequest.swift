@@ -79,7 +79,7 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
         SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self,
         PinRequest.self, CellsRequest.self,
         CountingEvidenceRequest.self, SamplingRequest.self, RestoredDatagramsRequest.self, PayloadTiersRequest.self,
-        RDMARequest.self,
+        RDMARequest.self, InferenceRequest.self,
     ]
 
     package init(_ request: any HistoryRequest) { self.request = request }

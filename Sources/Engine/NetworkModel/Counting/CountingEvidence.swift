@@ -103,6 +103,21 @@ package struct CountingEvidence: Sendable {
         increase(&observations[observation, default: Amount()])
     }
 
+    /// The part of `known.neighbor` that an inference reads, by agent and ifIndex.
+    package func neighbors(in known: KnownPorts) -> [IPAddress: [UInt32: IPAddress]] {
+        var found: [IPAddress: [UInt32: IPAddress]] = [:]
+        for observation in observations.keys {
+            let point = points[Int(observation.point)].id
+            let inlet = Inlet(source: point.source, isIngress: point.isIngress, input: observation.input)
+            guard let ifIndex = inlet.ifIndex, let neighbor = known.neighbor(point.agent, ifIndex) else { continue }
+            found[point.agent, default: [:]][ifIndex] = neighbor
+        }
+        return found
+    }
+
+    /// Frees the memory that only adding and merging need. Neither may follow.
+    package mutating func seal() { indexOfPoint = [:] }
+
     func restricted(toSlots slots: Set<UInt32>) -> CountingEvidence {
         var part = CountingEvidence()
         part.hasDrawnRows = hasDrawnRows

@@ -2,9 +2,11 @@
 // uncertainty would spread to the whole window.
 
 internal import Bytes
+package import Wire
 
 /// The time slots of the evidence. Unit: nanoseconds since the Unix epoch.
 package struct TimeSlots: Sendable {
+    package let interval: Range<Int64>
     package let length: Int64
     fileprivate let numbers: ClosedRange<Int64>
 
@@ -13,6 +15,7 @@ package struct TimeSlots: Sendable {
 
     /// Between 16 and 32 slots, and long enough for the delay of datagrams: at least 17 seconds.
     package init(covering interval: Range<Int64>) {
+        self.interval = interval
         length = 1 << max(34, 59 - interval.count.leadingZeroBitCount)
         numbers = interval.lowerBound / length...interval.upperBound / length
     }
@@ -85,5 +88,17 @@ package struct CountingPhases: Sendable {
             if isInterrupted[index] { return .interrupted }
             return isInterrupted[(index - 1..<index + 2).clamped(to: all.indices)].contains(true) ? .changing : .steady
         }
+    }
+}
+
+extension CountingPhases: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(periods)
+        writer.write(overall)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        periods = try reader.value()
+        overall = try reader.value()
     }
 }
