@@ -41,9 +41,10 @@ func listed(_ names: [String], most: Int = 5) -> String {
 }
 
 /// Text from agents and other hosts, without control characters and shortened, for the terminal.
-func harmless(_ text: String) -> String { harmless(text, lengthMax: 64) }
+package func harmless(_ text: String) -> String { harmless(text, lengthMax: 64) }
 
 func harmless(_ text: String, lengthMax: Int) -> String {
+    if text.utf8.count <= lengthMax, text.utf8.allSatisfy({ $0 >= 0x20 && $0 < 0x7F }) { return text }
     let visible = text.unicodeScalars.prefix(lengthMax).map { scalar in
         scalar.properties.generalCategory == .control || scalar.properties.generalCategory == .format ? "?" : Character(scalar)
     }

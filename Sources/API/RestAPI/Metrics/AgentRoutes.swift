@@ -4,7 +4,7 @@ internal import Bytes
 internal import HTTPRouter
 internal import JSON
 internal import NetworkModel
-internal import Queries
+package import Queries
 internal import QueryDistribution
 internal import SFlow
 internal import ShardEngine
@@ -87,13 +87,7 @@ enum AgentRoutes {
 
     /// Writes the decoding errors in the agent's datagrams, if there are any.
     private static func writeFaults(_ agent: AgentSummary, _ json: inout JSONWriter) {
-        let faults =
-            agent.statistics.faults.map { ($0.key.rawValue, $0.value) }
-            + [
-                ("too_many_sources", agent.statistics.sourcesRefused), ("too_many_structures", agent.statistics.tablesRefused),
-                ("too_many_custom_metrics", agent.statistics.customRefused), ("too_many_hosts", agent.statistics.hostsRefused),
-                ("too_many_adapters", agent.statistics.adaptersRefused),
-            ].filter { $0.1 > 0 }
+        let faults = agent.faultCounts
         guard !faults.isEmpty else { return }
         json.member("faults") { json in
             json.object { json in
@@ -171,5 +165,17 @@ enum AgentRoutes {
                 }
             }
         }
+    }
+}
+
+extension AgentSummary {
+    /// The decoding errors and exceeded limits, by their names in the API.
+    package var faultCounts: [(String, UInt64)] {
+        statistics.faults.map { ($0.key.rawValue, $0.value) }
+            + [
+                ("too_many_sources", statistics.sourcesRefused), ("too_many_structures", statistics.tablesRefused),
+                ("too_many_custom_metrics", statistics.customRefused), ("too_many_hosts", statistics.hostsRefused),
+                ("too_many_adapters", statistics.adaptersRefused),
+            ].filter { $0.1 > 0 }
     }
 }

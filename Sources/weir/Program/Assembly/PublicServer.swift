@@ -86,7 +86,9 @@ final class PublicServer: Sendable {
             guard withAPI else { return own }
             var builtIn = clusterRoutes(context) + PublicServer.routes(settings, context, control)
             builtIn += accessRoutes.apiRoutes + [SNMPRoute.route(context, control.poller)]
-            let diagnosis = SelfDiagnosis(Router(builtIn, access: access, logger: logger), node, externalPort: settings.sflowExternalPort),
+            let
+                diagnosis = SelfDiagnosis(
+                    Router(builtIn, access: access, logger: logger), node, control.queries, externalPort: settings.sflowExternalPort),
                 isDemo = node.cluster == nil && settings.demo != .no
             builtIn.append(
                 SetupRoute.route(

@@ -1,5 +1,6 @@
 // Runs the checks of `weir doctor` inside the server, on the responses of its own routes.
 
+internal import Bytes
 internal import ClusterLeadership
 internal import DataFiles
 internal import Diagnosis
@@ -8,6 +9,10 @@ internal import HTTPRouter
 internal import JSON
 internal import Membership
 internal import NIOCore
+internal import Queries
+internal import QueryDistribution
+internal import RestAPI
+internal import ShardEngine
 internal import Transport
 
 actor SelfDiagnosis {
@@ -15,13 +20,15 @@ actor SelfDiagnosis {
 
     private let router: Router
     private let node: ControlPlane.Node
+    private let queries: QueryCoordinator
     private let externalPort: Int?
     /// The last state, against which the next one shows the counters that are growing.
     private var previous: (look: ServerLook, time: ContinuousClock.Instant)?
     /// Simultaneous requests share it.
     private var running: Task<Outcome, Never>?
 
-    init(_ router: Router, _ node: ControlPlane.Node, externalPort: Int?) {
+    init(_ router: Router, _ node: ControlPlane.Node, _ queries: QueryCoordinator, externalPort: Int?) {
+        self.queries = queries
         self.router = router
         self.node = node
         self.externalPort = externalPort
@@ -76,10 +83,25 @@ actor SelfDiagnosis {
     }
 
     private func look() async -> ServerLook? {
-        guard let agents = await get("/agents/json"), let analyzer = await get("/analyzer/json") else { return nil }
-        return ServerLook(
-            agents: agents, analyzer: analyzer, cluster: await get("/cluster/json"),
+        let completeness = Completeness()
+        let agents = try? await Completeness.$current.withValue(completeness) { try await self.agents() }
+        let hasWorkers = completeness.share?.all != 0
+        guard let agents, hasWorkers, let analyzer = await get("/analyzer/json") else { return nil }
+        var look = ServerLook(
+            agents: .null, analyzer: analyzer, cluster: await get("/cluster/json"),
             warnings: await get("/warnings/json"))
+        look.agents = agents
+        return look
+    }
+
+    /// Writing and parsing `/agents/json` would take half a second for 10,000 agents.
+    private func agents() async throws -> [ServerLook.Agent] {
+        let instant = queries.now
+        let shared = try await queries.gather(AgentSharingQuery(agents: .all), at: instant)
+        let devices = Dictionary(shared.map { ($0.agent, $0.devices) }) { first, _ in first }
+        return try await queries.gather(AgentQuery(agents: .all), at: instant).map {
+            ServerLook.Agent($0, sharedBy: devices[$0.address] ?? [], at: instant)
+        }
     }
 
     /// With the role `read`, so that the findings reveal nothing that a reader could not request.
@@ -95,5 +117,26 @@ actor SelfDiagnosis {
         case .stream(let stream): while let buffer = try? await stream.next() { bytes += buffer.readableBytesView }
         }
         return try? RelaxedJSON.parse(bytes, sizeMax: bytes.count)
+    }
+}
+
+extension ServerLook.Agent {
+    fileprivate init(_ summary: AgentSummary, sharedBy devices: [IPAddress], at instant: Instant) {
+        self.init(address: summary.address.description)
+        let statistics = summary.statistics
+        hostName = summary.hostName.map(harmless)
+        sources = statistics.udpSources.map { $0.description }
+        sharedBy = devices.map { $0.description }
+        received = Double(statistics.datagrams)
+        lost = Double(statistics.lost)
+        outOfOrder = Double(statistics.outOfOrder)
+        duplicates = Double(statistics.duplicates)
+        restarts = Double(statistics.restarts)
+        flowSamples = Double(summary.flow.samples)
+        counterSamples = Double(summary.counter.samples)
+        agentDrops = Double(summary.flow.drops)
+        for (reason, count) in summary.faultCounts { faults[reason] = Double(count) }
+        silence = Double(instant.age(of: summary.lastArrival)) / 1000
+        known = Double(instant.age(of: summary.firstArrival)) / 1000
     }
 }
