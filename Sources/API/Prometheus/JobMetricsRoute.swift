@@ -22,7 +22,7 @@ package enum JobMetricsRoute {
                 "sflow_jobs_known", help: "0 while the history cannot be read.", type: "gauge")
             do {
                 let report = try await monitor.current()
-                let pauses = report.jobs.isEmpty ? [:] : try await monitor.pauses()
+                let pauses = try await monitor.pauses(of: report.jobs, in: report)
                 return .text(header + "sflow_jobs_known 1\n" + text(report, pauses))
             } catch is HistoryError {
                 return .text(header + "sflow_jobs_known 0\n")

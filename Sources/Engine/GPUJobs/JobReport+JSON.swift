@@ -10,7 +10,7 @@ package typealias PauseRates = [SwitchPort: (sent: Double?, received: Double?)]
 
 package struct JobSelection: Sendable {
     let page: ListPage
-    /// Whether jobs are ordered by status.
+    /// Whether jobs are ordered by status, and the ports of one job by their problems and pauses.
     package var isRanked = false
     /// Whether addresses and hosts are omitted.
     package var isBrief = false
@@ -63,7 +63,7 @@ extension JobReport {
         return [job.id, job.status.rawValue] + hosts + addresses
     }
 
-    package func json(of job: GPUJob, pauses: PauseRates) -> JSONValue {
+    package func json(of job: GPUJob, pauses: PauseRates, _ selection: JobSelection) -> JSONValue {
         var object = coverage
         let traffic = job.traffic
         let seconds = Double(traffic.trend.step) / 1e9
@@ -86,14 +86,50 @@ extension JobReport {
                 "gpuUtilization": gpuSeries(of: job) { $0.utilization },
                 "gpuWatts": gpuSeries(of: job) { $0.watts },
             ]),
-            "steps": .array(steps), "servers": .array(job.hosts.map(json(ofHost:))),
-            "nics": .array(job.nics.map(json(of:))),
-            "ports": .array(job.pathPorts(in: survey).ordered().map { json(of: $0, traffic, pauses) }),
+            "steps": .array(steps),
         ])
-        for member in summary(of: job, suspects).members + (details.object?.members ?? []) {
-            object.set(member.name, member.value)
+        var summary = summary(of: job, suspects)
+        if selection.isBrief { summary = summary.without("addresses").without("hosts") }
+        for part in [summary, details.object, lists(of: job, pauses, selection).object] {
+            for member in part?.members ?? [] { object.set(member.name, member.value) }
         }
         return .object(object)
+    }
+
+    private func lists(of job: GPUJob, _ pauses: PauseRates, _ selection: JobSelection) -> JSONValue {
+        func name(_ port: SwitchPort) -> String {
+            environment.report.location(agent: port.agent, ifIndex: port.ifIndex).description
+        }
+        func texts(_ nic: GPUJob.NIC) -> [String?] { [nic.address.description, nic.host.map(self.name(ofHost:))] }
+        func pauseRate(_ port: SwitchPort) -> Double { (pauses[port]?.sent ?? 0) + (pauses[port]?.received ?? 0) }
+        let page = selection.page
+        let servers = job.hosts.filter { page.matches([self.name(ofHost: $0), $0.description]) }
+        let nics = job.nics.filter { page.matches(texts($0) + $0.ports.map(name)) }
+        let nicAt = Dictionary(job.nics.flatMap { nic in nic.ports.map { ($0, nic) } }) { $1 }
+        let all = job.pathPorts(in: survey).ordered()
+        var ports = all.filter { port in
+            page.matches([name(port), survey.link(at: port)?.peer.map(name)] + (nicAt[port].map(texts) ?? []))
+        }
+        if selection.isRanked {
+            var faulty: Set<SwitchPort> = []
+            for location in suspects.problems(on: job).map(\.location) {
+                if let agent = location.agent, let ifIndex = location.ifIndex {
+                    faulty.insert(SwitchPort(agent, ifIndex))
+                }
+            }
+            let ranks: [(Int, Double)] = ports.map { (faulty.contains($0) ? 1 : 0, pauseRate($0)) }
+            ports = ports.indices.ordered { ranks[$0] > ranks[$1] }.map { ports[$0] }
+        }
+        return .members([
+            "servers": .array(page.part(of: servers).map(json(ofHost:))),
+            "nics": .array(page.part(of: nics).map(json(of:))),
+            "ports": .array(page.part(of: ports).map { json(of: $0, nic: nicAt[$0], job.traffic, pauses) }),
+            "portCounts": .members([
+                "all": .count(all.count), "matching": .count(ports.count),
+                "withPfcCounters": .count(all.count { pauses[$0] != nil }),
+                "withPauses": .count(all.count { pauseRate($0) > 0 }),
+            ]),
+        ])
     }
 
     /// The mean load of the hosts that report, and the power of all hosts if each reports it.
@@ -180,10 +216,11 @@ extension JobReport {
         ])
     }
 
-    private func json(of port: SwitchPort, _ traffic: JobTraffic, _ pauses: PauseRates) -> JSONValue {
+    private func json(of port: SwitchPort, nic: GPUJob.NIC?, _ traffic: JobTraffic, _ pauses: PauseRates) -> JSONValue {
         let link = survey.link(at: port)
         return .members([
             "location": location(port), "link": link.map { .string($0.name) }, "peer": link?.peer.map(location),
+            "address": nic.map { .string($0.address.description) }, "host": nic?.host.map { .string(name(ofHost: $0)) },
             "sentBitsPerSecond": .rounded(traffic.outputs[port].flatMap { traffic.rate(8 * $0) }),
             "pfcSentPerSecond": .rounded(pauses[port]?.sent), "pfcReceivedPerSecond": .rounded(pauses[port]?.received),
         ])

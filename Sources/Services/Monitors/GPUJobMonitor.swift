@@ -18,6 +18,8 @@ package actor GPUJobMonitor {
     private let fabric: FabricMonitor
     private let directory: HostMonitor
     private let workloads: CurrentWorkloads
+    /// RDMA samples beyond this rate are downsampled. Unit: samples per second.
+    private let sampleRateMax: Int
     private let refreshes = SharedComputation<Int64?>()
     private let requests = RequestAnalyzer()
     private var requestCount = 0
@@ -33,13 +35,16 @@ package actor GPUJobMonitor {
     package static let lengthMax = 3_600 * second
     /// Requests for other intervals than the default, each of which has a window.
     private static let requestsMax = 4
-    /// RDMA samples beyond this rate, about 10,000 per second, are downsampled.
-    private static let bytesPerSecond = 2 << 20
+    /// The budget of one read, and that of the window, in seconds at `sampleRateMax`.
+    private static let readSeconds = (min: 10, max: 48), windowSeconds = 400
     /// The analysis is repeated at most at this rate, which bounds its share of the CPU.
     private static let samplesPerSecond = 200_000
 
-    package init(queries: QueryCoordinator, fabric: FabricMonitor, directory: HostMonitor, workloads: CurrentWorkloads)
-    {
+    package init(
+        queries: QueryCoordinator, fabric: FabricMonitor, directory: HostMonitor, workloads: CurrentWorkloads,
+        sampleRateMax: Int = 10_000
+    ) {
+        self.sampleRateMax = sampleRateMax
         (self.queries, self.fabric, self.workloads) = (queries, fabric, workloads)
         self.directory = directory
     }
@@ -109,17 +114,23 @@ package actor GPUJobMonitor {
             (samples, interval) = (window, interval.clamped(to: window.interval))
         } else {
             samples.append(
-                try await queries.history.rdmaSamples(in: start..<interval.upperBound), until: interval.upperBound)
+                try await queries.history.rdmaSamples(
+                    in: start..<interval.upperBound, countMax: Self.readSeconds.max * sampleRateMax),
+                until: interval.upperBound)
         }
         return await requests.run { [tracker, samples, interval] in
             tracker.report(samples, interval: interval, environment, isCurrent: isCurrent)
         }
     }
 
-    /// The latest PFC counters of all ports.
-    package func pauses() async throws -> PauseRates {
+    /// The latest PFC counters of the switches on the paths of some jobs.
+    package func pauses(of jobs: [GPUJob], in report: JobReport) async throws -> PauseRates {
+        let switches = Set(jobs.flatMap { $0.pathPorts(in: report.survey).map(\.agent) })
+        guard !switches.isEmpty else { return [:] }
+        let agents: AgentSelector =
+            switches.count <= QueryLimits.agentsMax ? .listed(addresses: switches, names: []) : .all
         var rates = PauseRates()
-        for (place, readings) in try await read(["pfc_requests", "pfc_indications"], at: queries.now) {
+        for (place, readings) in try await read(["pfc_requests", "pfc_indications"], of: agents, at: queries.now) {
             guard case .numbered(let source) = place.source else { continue }
             let sent = fabric.pfcReversed.contains(place.agent) ? 1 : 0
             rates[SwitchPort(place.agent, source.index)] = (readings[sent]?.value, readings[1 - sent]?.value)
@@ -139,19 +150,19 @@ package actor GPUJobMonitor {
         // The clock has been stepped, or the history could not be read for long.
         if let window, !(start..<end).contains(window.finalUntil) { self.window = nil }
         let unread = (window?.finalUntil ?? start)..<end
-        let bytesMax = max(10, unread.count / 1_000_000_000) * GPUJobMonitor.bytesPerSecond
+        let seconds = min(max(unread.count / 1_000_000_000, Self.readSeconds.min), Self.readSeconds.max)
         // The query also waits for the datagrams that are queued.
         let readings = try await gpuReadings(at: Instant(nanoseconds: now))
         let fabricReport = await fabric.report
         let samples = try await Completeness.$current.withValue(completeness) {
-            try await queries.history.rdmaSamples(in: unread, bytesMax: bytesMax)
+            try await queries.history.rdmaSamples(in: unread, countMax: seconds * sampleRateMax)
         }
         try await directory.refresh()
         let outages = await queries.history.outages()
         var window = window.take() ?? SampleWindow(from: unread.lowerBound)
         window.append(samples, until: end)
         window.note(outages: outages)
-        window.removeSamples(before: start)
+        window.removeSamples(before: start, countMax: Self.windowSeconds * sampleRateMax)
         self.window = window
         hosts = await directory.read { [hosts, window] in
             hosts.updated(from: $0, fabricReport.survey, for: window, readings: readings)
@@ -173,11 +184,11 @@ package actor GPUJobMonitor {
         }
     }
 
-    private func read(_ metrics: [String], at instant: Instant) async throws -> [(
+    private func read(_ metrics: [String], of agents: AgentSelector = .all, at instant: Instant) async throws -> [(
         place: Place, readings: [(value: Double, arrival: Int64)?]
     )] {
         let query = RowQuery(
-            agents: .all, columns: .anyOf(try metrics.map { try MetricReference($0, in: .standard) }), filter: .none)
+            agents: agents, columns: .anyOf(try metrics.map { try MetricReference($0, in: .standard) }), filter: .none)
         var rows = try await queries.rows(query, at: instant)
         var found: [(place: Place, readings: [(value: Double, arrival: Int64)?])] = []
         while let row = try await rows.next() {

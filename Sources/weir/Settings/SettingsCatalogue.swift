@@ -161,6 +161,10 @@ package final class SettingKeys: Sendable {
         "pfc.reversed", .list(of: .addressPrefix), default: [], for: [.serve, .coordinator],
         help: "Agents that export sent PFC frames as received and the reverse, as hsflowd on SONiC does")
 
+    package let rdmaSamplesMax = SettingKey<Int>(
+        "rdma.samples.max", .integer(100...50_000), default: 10_000, for: [.serve, .coordinator],
+        help: "RDMA samples per second beyond which the analysis of GPU jobs is downsampled")
+
     package let protect = SettingKey<[String]>(
         "protect", .list(of: .prefix), default: [], for: [.serve, .coordinator],
         help: "Enable DDoS detection and alerts for these prefixes, such as 192.0.2.0/24,2001:db8::/48")

@@ -320,3 +320,12 @@ def test_without_rdma():
             [server.ask(path).status for path in ("/job/x/json", "/jobs/json?from=x", "/jobs/json?to=4000000000000")],
             [404, 400, 400],
         )
+
+
+@pytest.mark.parametrize("limit", [100, 50_000])
+def test_the_limit_of_samples(limit, directory):
+    options = ["--gpu-jobs", "ring", "--rate", 100_000, "--duration", 60]
+    with fabric(directory, *options, settings=["--rdma-samples-max", limit]) as (server, [truth], _):
+        equal("only the lower one downsamples", server.json("/jobs/json")["oneIn"] > 1, limit == 100)
+        [job] = jobs_of(server, truth)
+        near("the rate", job["bitsPerSecond"], truth["bitsPerSecond"], 0.2)

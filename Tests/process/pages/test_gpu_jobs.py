@@ -100,3 +100,18 @@ def test_host_with_several_nics(browser, directory):
         console.wait_text("#sent-flows", "Gbit/s")
         sent = sum(float(row["Mean (bit/s)"]) for row in console.download("#sent-flows", directory))
         check("the page has the traffic of both rails", abs(sent / flow["rate"] - 1) < 0.1, (sent, flow["rate"]))
+
+
+def test_a_large_job(browser, directory):
+    options = ["--leaves", 16, "--hosts", 16, "--gpu-jobs", "ring", "--duration", 40]
+    with fabric(directory, *options) as (server, [truth], _):
+        [job] = jobs_of(server, truth)
+        nics = server.json(f"/job/{job['id']}/json")["nics"]
+        equal("a page", server.json(f"/job/{job['id']}/json?offset=500&limit=3")["nics"], nics[500:503])
+        console = console_of(browser, server)
+        console.open(f"job.html?id={job['id']}")
+        console.wait_text("#subtitle", "512 NICs")
+        console.wait_text("#caveats", "At most 400")
+        console.page.type("#find", nics[-1]["address"])
+        for table in "#nics", "#ports":
+            console.wait_text(table, nics[-1]["address"])

@@ -19,10 +19,11 @@ package enum JobRoutes {
             example: "-2m"),
         Route.Parameter("to", "End; by default now.", example: "-1s"),
     ]
+    private static let brief = Route.Parameter("brief", "true omits `addresses` and `hosts`.", example: "true")
     private static let selection =
         [
             Route.Parameter("ranked", "true lists stalled and slowed jobs first.", example: "true"),
-            Route.Parameter("brief", "true omits `addresses` and `hosts`.", example: "true"), .label,
+            brief, .label,
         ] + Route.Parameter.paging(searching: "the ID, the status, a host or an address of a job")
 
     package static func routes(_ context: APIContext, _ monitor: GPUJobMonitor) -> [Route] {
@@ -50,19 +51,26 @@ package enum JobRoutes {
             details:
                 """
                 Weir extension. Adds to the members of `/jobs/json` the job's `series`, `steps`, `servers`, `nics` \
-                and `ports`.
+                and `ports`. The last three are paged, and `portCounts` counts the ports on all pages.
                 """,
             pathParameters: [Route.Parameter("id", "The job's ID.", example: "rdma-10.1.0.1")],
-            queryParameters: interval,
+            queryParameters: interval + [
+                Route.Parameter("ranked", "true lists ports with problems, then with pauses, first.", example: "true"),
+                brief,
+            ] + Route.Parameter.paging(searching: "the names and addresses of a server, NIC or port"),
             answer: FabricRoutes.object,
             problems: HistoryRoutes.problems.merging([404: "no such job, or the history is disabled"]) { $1 }
         ) { request in
             let id = request.parameter("id")
+            var selection = JobSelection(page: try request.page())
+            selection.isRanked = try request.isSet("ranked")
+            selection.isBrief = try request.isSet("brief")
             let report = try await report(request, context, monitor)
             guard let job = report.jobs.first(where: { $0.id == id }) else {
                 throw HTTPProblem.notFound("no job '\(id)' in this interval")
             }
-            let json = report.json(of: job, pauses: report.isCurrent ? try await monitor.pauses() : [:])
+            let pauses = report.isCurrent ? try await monitor.pauses(of: [job], in: report) : [:]
+            let json = report.json(of: job, pauses: pauses, selection)
             return .json(indent: context.indent) { $0.value(json) }
         }
         return [list, one]

@@ -63,7 +63,7 @@ package struct SampleWindow: Sendable {
     private(set) var macs: [(mac: MACAddress, distance: UInt16)] = []
     private var finalCount = 0, tableSizeInUse = 0
 
-    private static let samplesMax = 4_000_000, addressesMax = 1 << 18, pointsMax = 1 << 20
+    private static let addressesMax = 1 << 20, pointsMax = 1 << 21
     private static let queueDelayMax = 5 * second
 
     package init(from start: Int64) { (interval, finalUntil) = (start..<start, start) }
@@ -119,10 +119,10 @@ package struct SampleWindow: Sendable {
     }
 
     /// Also removes later ones if there are too many.
-    package mutating func removeSamples(before time: Int64) {
+    package mutating func removeSamples(before time: Int64, countMax: Int) {
         var start = max(time, interval.lowerBound)
-        if samples.count > SampleWindow.samplesMax {
-            start += max(0, Int64(samples[samples.count - SampleWindow.samplesMax].bin(after: start))) * binLength
+        if samples.count > countMax {
+            start += max(0, Int64(samples[samples.count - countMax].bin(after: start))) * binLength
         }
         start = min(start, finalUntil)
         let count = samples[..<finalCount].firstIndex { $0.bin(after: start) >= 0 } ?? finalCount

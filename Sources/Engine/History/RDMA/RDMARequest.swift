@@ -40,12 +40,26 @@ extension HistoryCoordinator {
     private static let bytesPerSample = 200
     private static let otherTrafficFactor = 16
 
-    /// - Parameter bytesMax: a coarser tier is read if the interval has more bytes of RDMA samples.
-    package func rdmaSamples(in interval: Range<Int64>, bytesMax: Int = .max) async throws -> RDMASamples {
+    /// - Parameter countMax: a coarser tier is read if the interval has more RDMA samples.
+    package func rdmaSamples(in interval: Range<Int64>, countMax: Int) async throws -> RDMASamples {
+        let budget = countMax * Self.bytesPerSample
+        // Several scans bound the size of each response.
+        let scanCount = (budget - 1) / ScanPlan.costMax + 1
+        let length = interval.count / scanCount + 1
+        var parts: [RDMASamples] = []
+        for start in stride(from: interval.lowerBound, to: interval.upperBound, by: length) {
+            let slice = start..<min(start + Int64(length), interval.upperBound)
+            parts.append(try await scanRDMASamples(in: slice, costMax: budget / scanCount))
+        }
+        guard parts.count != 1 else { return parts[0] }
+        return RDMASamples(
+            samples: parts.flatMap(\.samples), gaps: parts.flatMap(\.gaps), oneIn: parts.map(\.oneIn).max() ?? 1)
+    }
+
+    private func scanRDMASamples(in interval: Range<Int64>, costMax: Int) async throws -> RDMASamples {
         let survey = SurveyRequest(agents: .all, interval: interval, reading: .datagrams)
         let steps = try Steps(interval, step: nil)
         return try await admitted {
-            let costMax = min(bytesMax, ScanPlan.costMax)
             let plan = try await plan(survey, isExact: false, costMax: costMax)
             var all: [RDMASample] = []
             var report = try await plan.scan(RDMARequest.init(selection:)) { all += $0 }

@@ -26,10 +26,10 @@ const addressesMax = 128;
  * @param {string} [filter]
  * @returns {(job: JobDetails) => Subject}
  */
-const sent = (unit, filter) => ({ addresses }) =>
-  addresses.length === 0 || addresses.length > addressesMax
-    ? {}
-    : { flows: { keys: [], unit, filter: allOf(filter, addressCondition('source', ...addresses)) } };
+const sent = (unit, filter) => ({ nics, addressCount }) =>
+  addressCount === 0 || addressCount > addressesMax || nics.length < addressCount ? {} : {
+    flows: { keys: [], unit, filter: allOf(filter, addressCondition('source', ...nics.map((nic) => nic.address))) },
+  };
 
 /**
  * Steps are measured in windows that may overlap or lie up to two steps apart: each point has the nearest one.

@@ -24,11 +24,11 @@ import { range } from './time-range.js';
 /** @typedef {{address: string, host?: string, ports: Location[]}} NIC */
 /**
  * @typedef {{location: Location, link?: string, peer?: Location, sentBitsPerSecond: number | null, pfcSentPerSecond:
- *   number | null, pfcReceivedPerSecond: number | null}} Port
+ *   number | null, pfcReceivedPerSecond: number | null, address?: string, host?: string}} Port
  */
 /**
  * @typedef {Job & Coverage & {series: Record<string, Series>, steps: {from: number, to: number, seconds: number}[],
- *   servers: Server[], nics: NIC[], ports: Port[]}} JobDetails
+ *   servers: Server[], nics: NIC[], ports: Port[], portCounts: Record<string, number>}} JobDetails
  */
 
 /** Unit: milliseconds. */
@@ -37,7 +37,7 @@ const foundMax = 20;
 
 /**
  * The server has the default interval ready, and analyzes any other on request.
- * @param {string} [id] of one job @param {import('./api.js').Parameters} [selection] of the list
+ * @param {string} [id] of one job @param {import('./api.js').Parameters} [selection]
  */
 export const jobsPath = (id, selection) =>
   withQuery(

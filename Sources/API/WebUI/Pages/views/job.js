@@ -1,7 +1,7 @@
 // @ts-check
 // One GPU job: the verdict, and then its network, hosts and GPUs.
 
-import { count, counted, isNumber, nothing, percent, scaled } from '../format.js';
+import { count, counted, nothing, percent, scaled } from '../format.js';
 import { showCurl } from '../frame.js';
 import { addressText } from '../data/addresses.js';
 import { get, unlessMissing } from '../data/api.js';
@@ -35,6 +35,9 @@ import { textFilter } from '../components/text-filter.js';
 
 /** In a larger fabric, only the job's switches are drawn. */
 const allNodesMax = 24;
+/** The tables of a larger job are searched on the server. */
+const rowsMax = 400;
+let isLarge = false;
 const id = parameter('id');
 /** @type {Pick<JobDetails, 'servers' | 'nics'> & {ports: PortRow[]}} */
 let rows = { servers: [], nics: [], ports: [] };
@@ -77,7 +80,7 @@ const hosts = table(byId('hosts'), {
     numberColumn('GPU processes', (host) => host.gpuProcesses, count),
   ],
   empty: () =>
-    rows.servers.length > 0 ? noMatch() : notice(
+    rows.servers.length > 0 || isLarge && parameter('find') ? noMatch() : notice(
       'Its hosts are unknown.',
       'Run hsflowd with nvml {} on them. Until then, each rail may appear as a separate job.',
     ),
@@ -98,7 +101,7 @@ const nics = table(byId('nics'), {
     ),
   ],
 });
-const matches = textFilter(byId('find'), showTables),
+const matches = textFilter(byId('find'), () => isLarge ? reload() : showTables()),
   showCharts = jobCharts(),
   drawing = new FabricDrawing(byId('fabric'));
 
@@ -113,13 +116,9 @@ function showTables() {
 /** @param {JobDetails} job @param {Problem[]} problems the most severe last @returns {PortRow[]} */
 function portRows(job, problems) {
   const problemAt = new Map(problems.map((problem) => [keyOf(problem.location), problem]));
-  const nicAt = new Map(
-    job.nics.flatMap((nic) =>
-      nic.ports.map((port) => [keyOf(port), { node: nic.host ?? '', port: addressText(nic.address) }])
-    ),
-  );
   return job.ports.map((port) => {
-    const key = keyOf(port.location), nic = nicAt.get(key);
+    const key = keyOf(port.location),
+      nic = port.address ? { node: port.host ?? '', port: addressText(port.address) } : null;
     // The rates of single NICs differ by sampling error, and would suggest a ranking of GPUs.
     return { ...port, problem: problemAt.get(key), ...nic && { peer: nic, sentBitsPerSecond: null } };
   }).sort((a, b) => Number(!a.problem) - Number(!b.problem) || pausesAt(b) - pausesAt(a));
@@ -133,7 +132,9 @@ function portRows(job, problems) {
 function draw(job, problems, known) {
   const own = new Set(job.ports.map((port) => port.location.node)), used = new Set(job.ports.map((port) => port.link));
   const isSmall = new Set(known.flatMap((link) => link.ends.map((end) => end.node))).size <= allNodesMax;
-  const drawn = known.filter(({ ends }) => ends.length === 2 && (isSmall || ends.every((end) => own.has(end.node))));
+  const drawn = known.filter(({ name, ends }) =>
+    ends.length === 2 && (isLarge ? used.has(name) : isSmall || ends.every((end) => own.has(end.node)))
+  );
   const atLink = new Map(problems.map((problem) => [problem.link, problem])),
     atNode = new Map(problems.map((problem) => [problem.location.node, problem]));
   const agents = new Map(
@@ -172,7 +173,7 @@ function draw(job, problems, known) {
 
 /** @param {JobDetails} job */
 function showFigures(job) {
-  const polled = job.ports.filter((port) => isNumber(port.pfcSentPerSecond ?? port.pfcReceivedPerSecond));
+  const { withPfcCounters, withPauses } = job.portCounts;
   render(
     byId('figures'),
     figure('Step', stepText(stepOf(job)), job.status === 'slowed' ? 'warn' : ''),
@@ -182,15 +183,17 @@ function showFigures(job) {
     figure('CNPs', scaled(job.cnpPerSecond, 'pps')),
     figure(
       'Ports with PFC',
-      polled.length > 0
-        ? [count(polled.filter(pausesAt).length), element('small', {}, ` of ${count(polled.length)}`)]
-        : nothing,
+      withPfcCounters > 0 ? [count(withPauses), element('small', {}, ` of ${count(withPfcCounters)}`)] : nothing,
     ),
     figure('NAK samples', count(job.nakSamples)),
     figure('GPU load', percent(job.gpuUtilization)),
     figure('GPU power', scaled(job.gpuWatts, 'W')),
   );
-  render(byId('caveats'), jobCaveats(job));
+  render(
+    byId('caveats'),
+    jobCaveats(job),
+    isLarge && ` At most ${rowsMax} ports, hosts and NICs are listed and drawn; filter to find others.`,
+  );
   render(
     byId('burst-note'),
     'its last minute in this range; drag to zoom',
@@ -201,9 +204,18 @@ function showFigures(job) {
 setTitle(`Job ${id}`);
 render(byId('title'), sentence(`Job ${id}`));
 showIncidentsInRange(byId('incidents'), () => id ? { agent: id } : null);
-refresh(byId('job'), async (signal) => {
-  /** @type {JobDetails | null} */
-  const job = id ? await unlessMissing(get(jobsPath(id), {}, signal)) : null;
+/** @param {AbortSignal} signal @returns {Promise<JobDetails | null>} */
+async function loadJob(signal) {
+  const search = isLarge ? parameter('find').replaceAll(',', ' ').slice(0, 60) : '';
+  const selection = { ranked: true, brief: true, limit: rowsMax, search };
+  const job = await unlessMissing(get(jobsPath(id, selection), {}, signal));
+  if (!job || isLarge || Math.max(job.portCounts.all, job.addressCount) <= rowsMax) return job;
+  isLarge = true;
+  return parameter('find') ? loadJob(signal) : job;
+}
+
+const reload = refresh(byId('job'), async (signal) => {
+  const job = id ? await loadJob(signal) : null;
   // After the job, whose analysis updates the problems.
   const [report, known] = await Promise.all([
     currentProblems(signal),
@@ -215,8 +227,8 @@ refresh(byId('job'), async (signal) => {
     byId('subtitle'),
     job &&
       [
-        counted(job.nics.length, 'NIC'),
-        job.hosts.length > 0 && ` in ${counted(job.hosts.length, 'host')}`,
+        counted(job.addressCount, 'NIC'),
+        job.hostCount > 0 && ` in ${counted(job.hostCount, 'host')}`,
         job.source === 'workload' ? ', named by its workload' : ', inferred from RDMA traffic',
       ],
   );
