@@ -7,6 +7,7 @@ internal import Bytes
 internal import Definitions
 package import HTTPRouter
 internal import JSON
+internal import NetworkModel
 internal import Labels
 internal import Notifications
 internal import Transport
@@ -25,22 +26,25 @@ package enum AlertRoutes {
                 destination and is not muted. `suppressed` counts conditions beyond the limits. `destinations` has the \
                 delivery statistics.
                 """,
-            queryParameters: [.label],
+            queryParameters: [.label] + Route.Parameter.paging(searching: "the summary of an alert"),
             answer: .json(
                 schema: #"{"type":"object","properties":{"alerts":{"type":"array"},"destinations":{"type":"object"}}}"#)
         ) { request in
             let scope = try await context.labelScope(of: request)
-            let firing = await service.firing.filter { $0.matches(scope.selector, in: scope.table) }
+            let page = try request.page()
+            let firing = await service.firing.filter {
+                $0.matches(scope.selector, in: scope.table) && page.matches([$0.summary])
+            }
             let statistics = service.notifier.statistics
             let destinations = statistics.ordered { $0.key < $1.key }.reduce(into: JSONObject()) {
                 $0.set($1.key, $1.value.json)
             }
             let body = JSONObject([
-                "alerts": .array(firing.map { $0.alertJSON(.firing) }),
+                "alerts": .array(page.part(of: firing).map { $0.alertJSON(.firing) }),
                 "suppressed": .number(Double(await service.suppressedCount)),
                 "destinations": .object(destinations),
             ])
-            return .json(indent: context.indent) { $0.value(.object(body)) }
+            return .json(indent: context.indent) { $0.value(.object(body)) }.counting(firing.count)
         }
     }
 

@@ -105,7 +105,10 @@ private struct DefinitionResource: Sendable {
                 throw HTTPProblem.notFound("\(kind.noun) not found; see \(kind.path)/json")
             }
             let shown = await withState(definition, name: name, in: set)
-            guard kind == .topology, let page = try TopologyPage(of: shown, request) else { return json(shown) }
+            guard kind == .topology else { return json(shown) }
+            guard let page = try TopologyPage(of: shown, request) else {
+                return TopologyPage.isTooLargeToIndent(shown) ? .json(indent: 0) { $0.value(shown) } : json(shown)
+            }
             return json(.object(page.document)).counting(page.count)
         }
     }

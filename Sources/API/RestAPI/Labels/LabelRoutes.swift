@@ -22,16 +22,16 @@ package enum LabelRoutes {
             queryParameters: [
                 Route.Parameter("name", "Only this label; may be repeated.", example: "tier"),
                 Route.Parameter("limit", "Maximum number of values per label (default 1000).", example: "10"), .label,
-            ],
+            ] + Route.Parameter.paging(searching: "a value", limit: nil),
             answer: FabricRoutes.object, problems: [400: "invalid parameter", 503: "the labels are not loaded yet"]
         ) { request in
-            let limit = try request.count("limit", default: 1_000, max: 1_000_000)
+            let page = try request.page(size: request.count("limit", default: 1_000, max: 1_000_000))
             let names = request.values("name").filter { !$0.isEmpty }
             let counts = try await context.labelTable(for: request).counts(matching: request.labelSelector())
             let wanted = counts.filter { names.isEmpty || names.contains($0.key) }.ordered { $0.key < $1.key }
             return .json(indent: context.indent) { json in
                 json.object { json in
-                    json.member("labels", objects: wanted) { $0.members(ofLabel: $1.key, $1.value, limit: limit) }
+                    json.member("labels", objects: wanted) { $0.members(ofLabel: $1.key, $1.value, page) }
                 }
             }
         }
@@ -44,18 +44,21 @@ package enum LabelRoutes {
             details: "Weir extension. An object keyed by agent address.", pathParameters: [RestAPI.agents],
             queryParameters: [
                 Route.Parameter("ports", "true adds the ports by ifIndex, without inherited labels.", example: "true")
-            ],
+            ] + Route.Parameter.paging(searching: "the address or name of a device"),
             answer: FabricRoutes.object, problems: [400: "invalid parameter", 503: "the labels are not loaded yet"]
         ) { request in
             let includesPorts = try request.isSet("ports")
-            let selected = try await context.labeledDevices(of: request)
+            let page = try request.page()
+            let selected = try await context.labeledDevices(of: request).filter {
+                page.matches([$0.agent, $0.device.name])
+            }
             return .json(indent: context.indent) { json in
                 json.object { json in
-                    for device in selected {
+                    for device in page.part(of: selected) {
                         json.member(device.agent) { $0.value(device.json(includesPorts: includesPorts)) }
                     }
                 }
-            }
+            }.counting(selected.count)
         }
     }
 }
@@ -124,11 +127,12 @@ extension RuleOutcome {
 }
 
 extension JSONWriter {
-    fileprivate mutating func members(ofLabel name: String, _ values: [String: LabelCounts], limit: Int) {
+    fileprivate mutating func members(ofLabel name: String, _ values: [String: LabelCounts], _ page: ListPage) {
+        let values = values.filter { page.matches([$0.key]) }
         member("name", name)
         members(of: values.values.reduce(into: LabelCounts()) { $0.add($1) })
         member("valueCount", values.count)
-        member("values", objects: values.ordered { $0.key < $1.key }.prefix(limit)) { json, entry in
+        member("values", objects: page.part(of: values.ordered { $0.key < $1.key })) { json, entry in
             json.member("value", entry.key)
             json.members(of: entry.value)
         }

@@ -11,7 +11,9 @@ extension Route {
     /// Their responses do not depend on the caller, and they never wait for an event.
     private static let sharedPrefixes = [
         "/fabric/", "/history/flows/", "/history/metric/", "/history/compare/", "/agents/", "/inventory/", "/setup/",
-        "/topology/discovered/",
+        "/history/usage/", "/jobs/", "/job/", "/labels/", "/topology/discovered/", "/topology/links/",
+        "/topology/nodes/",
+        "/topology/ports/", "/topology/hosts/", "/topology/status/",
     ]
 
     var sharingEqualRequests: Route {

@@ -5,6 +5,7 @@ internal import Bytes
 internal import Definitions
 internal import HTTPRouter
 internal import JSON
+internal import NetworkModel
 internal import NetworkTopology
 internal import Queries
 internal import QueryDistribution
@@ -71,13 +72,16 @@ extension TopologyQuestions {
                 names that the \
                 agent reports. `pending` is true while it may not have reported all interfaces yet.
                 """,
+            queryParameters: Route.Parameter.paging(searching: "the names of a port and its node"),
             answer: .json(schema: #"{"type":"array","items":{"type":"object"}}"#)
-        ) { _ in
+        ) { request in
+            let page = try request.page()
             let topology = await definitions.current.topology
             let ports = try await NodeInterfaces(topology, context.queries).unmatchedPorts(of: topology)
+                .filter { page.matches([$0.place.node, $0.place.port]) }
             return .json(indent: context.indent) { json in
                 json.array { json in
-                    for port in ports {
+                    for port in page.part(of: ports) {
                         json.element { json in
                             json.object { json in
                                 json.member("node", port.place.node)
@@ -90,7 +94,7 @@ extension TopologyQuestions {
                         }
                     }
                 }
-            }
+            }.counting(ports.count)
         }
     }
 }

@@ -12,6 +12,13 @@ struct TopologyPage {
     /// Of the links on all pages.
     let count: Int
 
+    private static let indentedLinksMax = 100_000
+
+    /// Indentation could make the document too large to be sent back.
+    static func isTooLargeToIndent(_ topology: JSONValue) -> Bool {
+        topology.object?["links"]?.object?.count ?? 0 > indentedLinksMax
+    }
+
     /// nil if the request is for the entire document.
     init?(of topology: JSONValue, _ request: RouteRequest) throws {
         let isPaged = Self.parameters.contains { request.text($0.name) != nil }

@@ -23,7 +23,7 @@ extension TopologyQuestions {
                 throw HTTPProblem.badRequest("missing parameter address: add ?address=…")
             }
             let address = try understanding { try HostAddress(text) }
-            return try await hosts(HostQuery(agents: .topology, address: address, hostsMax: HostQuery.hostsMaxMax))
+            return try await hosts(HostQuery(agents: .topology, address: address, hostsMax: HostQuery.hostsMaxMax), for: request)
         }
     }
 
@@ -34,6 +34,7 @@ extension TopologyQuestions {
             queryParameters: [
                 Route.Parameter("ifindex", "Filter by ifIndex.", example: "3"),
                 Route.Parameter("maxHosts", "Maximum number of hosts (default 1000).", example: "100"),
+                Route.Parameter("offset", "Number of hosts to skip.", example: "0"),
             ],
             answer: .json(schema: #"{"type":"array","items":\#(APISchemas.hostLocation)}"#),
             problems: [400: "invalid parameter"]
@@ -42,10 +43,10 @@ extension TopologyQuestions {
                 guard let number = UInt32(text) else { throw HTTPProblem.badRequest("ifindex=\(text): expected a number") }
                 return number
             }
-            return try await hosts(
-                HostQuery(
-                    agents: try await context.agents(of: request), ifIndex: ifIndex,
-                    hostsMax: Int(try request.number("maxHosts") ?? 1000)))
+            let offset = try request.count("offset", default: 0, max: HostQuery.hostsMaxMax)
+            let count = min(Int(try request.number("maxHosts") ?? 1000), HostQuery.hostsMaxMax)
+            let query = HostQuery(agents: try await context.agents(of: request), ifIndex: ifIndex, hostsMax: offset + count)
+            return try await hosts(query, from: offset, for: request)
         }
     }
 
@@ -54,10 +55,14 @@ extension TopologyQuestions {
             + "packet. `ipaddress` and `ip6address` are the most recently seen; for a router they belong to hosts behind it."
     }
 
-    private func hosts(_ query: HostQuery) async throws -> HTTPResponse {
+    private func hosts(_ query: HostQuery, from offset: Int = 0, for request: RouteRequest) async throws -> HTTPResponse {
         let instant = context.queries.now
         let vendors = await definitions.vendorNames
-        let found = try await context.queries.gather(query, at: instant).latestPerPort
+        let all = try await context.queries.gather(query, at: instant)
+        if all.count == HostQuery.hostsMaxMax {
+            request.warnings.add("only the first \(all.count) hosts can be listed; select fewer agents for the others")
+        }
+        let found = all.latestPerPort.dropFirst(offset)
         return .json(indent: context.indent) { json in
             json.array { json in
                 for location in found { json.element { write(location, vendors, instant, &$0) } }

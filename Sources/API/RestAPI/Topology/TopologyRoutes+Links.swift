@@ -4,6 +4,7 @@ internal import ActiveDefinitions
 internal import Definitions
 internal import HTTPRouter
 internal import JSON
+internal import NetworkModel
 internal import NetworkTopology
 internal import Queries
 internal import QueryDistribution
@@ -15,15 +16,21 @@ extension TopologyQuestions {
         Route(
             .get, "/topology/links/json", needs: .read, group: Self.group, summary: "List all links",
             details: Self.own + "An object keyed by name. " + linkDetails,
+            queryParameters: Route.Parameter.paging(searching: "the names of a link and its nodes"),
             answer: .json(schema: #"{"type":"object","additionalProperties":\#(APISchemas.topologyLink)}"#)
-        ) { _ in
+        ) { request in
+            let page = try request.page()
             let topology = await definitions.current.topology
-            let ends = try await linkEnds(of: .topology, topology, at: context.queries.now)
+            let links = topology.links.filter { page.matches([$0.name, $0.end1.node, $0.end2.node]) }
+            let listed = page.part(of: links)
+            let areFew = listed.count < min(topology.links.count, QueryLimits.agentsMax / 2)
+            let agents = areFew ? topology.selector(ofNodes: listed.flatMap { [$0.end1.node, $0.end2.node] }) : .topology
+            let ends = try await linkEnds(of: agents, topology, at: context.queries.now)
             return .json(indent: context.indent) { json in
                 json.object { json in
-                    for link in topology.links { json.member(link.name) { write(link, ends, &$0) } }
+                    for link in listed { json.member(link.name) { write(link, ends, &$0) } }
                 }
-            }
+            }.counting(links.count)
         }
     }
 

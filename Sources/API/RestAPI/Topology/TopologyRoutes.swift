@@ -6,6 +6,7 @@ internal import Bytes
 internal import Definitions
 package import HTTPRouter
 internal import JSON
+internal import NetworkModel
 internal import NetworkTopology
 internal import Queries
 internal import QueryDistribution
@@ -37,15 +38,18 @@ struct TopologyQuestions: Sendable {
         Route(
             .get, "/topology/nodes/json", needs: .read, group: Self.group, summary: "List all nodes",
             details: Self.own + "An object keyed by name. " + nodeDetails,
+            queryParameters: Route.Parameter.paging(searching: "the name or the configured address of a node"),
             answer: .json(schema: #"{"type":"object","additionalProperties":\#(APISchemas.topologyNode)}"#)
-        ) { _ in
+        ) { request in
+            let page = try request.page()
             let topology = await definitions.current.topology
+            let nodes = topology.nodes.filter { page.matches([$0.name, $0.agent?.description]) }
             let agents = try await NodeAgents(context.queries.gather(AgentQuery(agents: .topology), at: context.queries.now), topology)
             return .json(indent: context.indent) { json in
                 json.object { json in
-                    for node in topology.nodes { json.member(node.name) { write(node, agents, topology, &$0) } }
+                    for node in page.part(of: nodes) { json.member(node.name) { write(node, agents, topology, &$0) } }
                 }
-            }
+            }.counting(nodes.count)
         }
     }
 
@@ -79,15 +83,19 @@ struct TopologyQuestions: Sendable {
             summary: "List the interfaces of agents in the topology",
             details: Self.own + "EDGE lists the edge ports and CORE the link ports. " + portDetails,
             pathParameters: [RestAPI.agents],
+            queryParameters: Route.Parameter.paging(searching: "a port's name, node, agent or link"),
             answer: .json(schema: #"{"type":"array","items":\#(APISchemas.topologyPort)}"#),
             problems: [400: "invalid agents"]
         ) { request in
+            let page = try request.page()
             let selector = try await context.agents(of: request)
             let topology = await definitions.current.topology
-            let ports = try await context.queries.gather(PortQuery(agents: selector), at: context.queries.now)
+            var ports = try await context.queries.gather(PortQuery(agents: selector), at: context.queries.now)
+            ports.removeAll { !page.matches([$0.node, $0.agent.description, $0.port, $0.link]) }
+            let listed = page.part(of: ports)
             return .json(indent: context.indent) { json in
-                json.array { json in for port in ports { json.element { write(port, topology, &$0) } } }
-            }
+                json.array { json in for port in listed { json.element { write(port, topology, &$0) } } }
+            }.counting(ports.count)
         }
     }
 
@@ -145,13 +153,16 @@ struct TopologyQuestions: Sendable {
     var unknown: Route {
         Route(
             .get, "/topology/unknown/json", needs: .read, group: Self.group, summary: "List agents that are not in the topology",
-            details: Self.own, answer: .json(schema: #"{"type":"array","items":{"type":"object"}}"#)
-        ) { _ in
+            details: Self.own, queryParameters: Route.Parameter.paging(searching: "the address or name of an agent"),
+            answer: .json(schema: #"{"type":"array","items":{"type":"object"}}"#)
+        ) { request in
+            let page = try request.page()
             let topology = await definitions.current.topology
             let found = try await context.queries.gather(AgentQuery(agents: .all), at: context.queries.now)
+            let unknown = NodeAgents(found, topology).unknown.filter { page.matches([$0.address.description, $0.hostName]) }
             return .json(indent: context.indent) { json in
                 json.array { json in
-                    for agent in NodeAgents(found, topology).unknown {
+                    for agent in page.part(of: unknown) {
                         json.element { json in
                             json.object { json in
                                 json.member("agent", agent.address.description)
@@ -160,7 +171,7 @@ struct TopologyQuestions: Sendable {
                         }
                     }
                 }
-            }
+            }.counting(unknown.count)
         }
     }
 }

@@ -10,7 +10,7 @@ import { currentProblems } from '../data/fabric.js';
 import { explorerState } from '../data/flow-language.js';
 import { topFlows } from '../data/flows.js';
 import { changeText, eventsInRange, eventsPath, incompleteness } from '../data/incidents.js';
-import { loadNames } from '../data/names.js';
+import { loadHostNames, loadNames } from '../data/names.js';
 import { around, range } from '../data/time-range.js';
 import { isPort, metricURL, pageURL, parameter, portURL } from '../data/urls.js';
 import { currentVerdict } from '../components/current-verdict.js';
@@ -28,6 +28,8 @@ import { textFilter } from '../components/text-filter.js';
  */
 
 const eventsMax = 500;
+/** The events of further switches show an ifIndex, because names are loaded for all ports of a switch. */
+const namedSwitchesMax = 50;
 /** Limits the list to the events of one threshold. */
 const threshold = parameter('threshold');
 
@@ -74,9 +76,12 @@ async function eventEntries(signal) {
     get('events/json', { maxEvents: eventsMax, thresholdID: threshold }, signal),
     get('flow/json', {}, signal),
   ]);
-  await loadNames(events.map((event) => event.agent));
   const { from, to } = range.interval;
-  return events.filter(({ timestamp }) => timestamp >= from && (range.isLive || timestamp < to)).map((event) => {
+  const shown = events.filter(({ timestamp }) => timestamp >= from && (range.isLive || timestamp < to));
+  const agents = [...new Set(shown.map((event) => event.agent))];
+  await loadNames(agents.slice(0, namedSwitchesMax));
+  await loadHostNames(agents);
+  return shown.map((event) => {
     const subject = event.flowKey ? `${event.metric} of ${event.flowKey}` : event.metric;
     return moment('event', event.timestamp, {
       id: String(event.eventID),
@@ -125,9 +130,8 @@ function headline(incidents) {
 }
 
 let suppressed = 0;
-// The response has all firing alerts, so it is requested seldom.
 new Poll(60_000, async (/** @type {AbortSignal} */ signal) => {
-  ({ suppressed } = await get('alerts/json', {}, signal));
+  ({ suppressed } = await get('alerts/json', { limit: 0 }, signal));
 });
 
 const reload = refresh(byId('list'), async (signal) => {
