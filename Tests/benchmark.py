@@ -37,7 +37,7 @@ ROUNDS = 3
 DAY = 86_400_000
 SITE = "--leaves 200 --spines 16 --hosts 24 --elephants 600 --mice 1500 --rate 4000"
 FABRIC = "--spines 16 --hosts 16 --rate 5000 --polling 10 --duration 25"
-QUIET_FABRIC = "--leaves 2 --spines 4 --hosts 1 --polling 20 --rate 10000000"
+SMALL_FABRIC = "--leaves 2 --spines 4 --hosts 1 --polling 20 --rate 10000000"
 TUNNELS = {"VXLAN": "--vxlan", "Geneve": "--geneve", "MPLS": "--mpls"}
 QUERIES = {
     "A maximum and a median": "/metric/ALL/max:ifinutilization,med:ifinutilization/json",
@@ -412,10 +412,10 @@ class Benchmark:
         for name, option in TUNNELS.items():
             yield [name, spread([rate() / rate(option) for _ in range(ROUNDS)], 2)]
 
-    def release_round(self, quiet_capture: pathlib.Path) -> Iterator[tuple[str, float]]:
-        replay = ["--replay", quiet_capture, "--replay-pace", "fast", "--replay-end", "exit", "--http-port", 0]
+    def release_round(self, long_capture: pathlib.Path) -> Iterator[tuple[str, float]]:
+        replay = ["--replay", long_capture, "--replay-pace", "fast", "--replay-end", "exit", "--http-port", 0]
         replay += ["--http-hostname", "127.0.0.1", "--log-level", "error"]
-        yield "Fast replay of 2¼ hours of six switches, CPU s", command_seconds(weir(), "serve", *replay)
+        yield "Fast replay of 2¼ hours of six congested switches, CPU s", command_seconds(weir(), "serve", *replay)
         with serving() as server:
             before = sum(thread_seconds([server.process.pid]).values())
             time.sleep(seconds := 20 * self.scale)
@@ -430,8 +430,8 @@ class Benchmark:
         yield "Production, loss in %", 100 * cost.loss
 
     def releases(self, others: list[str]) -> Table:
-        capture = self.work / "quiet.pcap"
-        run(weir(), "simulate", "--write", capture, "--duration", int(8100 * self.scale), *QUIET_FABRIC.split())
+        capture = self.work / "long.pcap"
+        run(weir(), "simulate", "--write", capture, "--duration", int(8100 * self.scale), *SMALL_FABRIC.split())
         yield ["Measurement", "This build", *map(version, others)]
         columns = []
         for executable in weir(), *others:

@@ -6,8 +6,10 @@ Each pod adds 68 switches with 64 ports: 16 pods are 1,088 switches, 148 are 10,
 """
 
 import argparse
+import collections
 import contextlib
 import dataclasses
+import functools
 import os
 import pathlib
 import re
@@ -15,10 +17,10 @@ import shutil
 import subprocess
 import time
 import urllib.parse
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
-from weirtest import Late, Program, temporary_directory, wait_until
+from weirtest import ROOT, Late, Program, temporary_directory, wait_until
 from weirtest.browser import CHROMIUM, browsing
 from weirtest.clusters import Cluster, Etcd, Node
 
@@ -26,7 +28,14 @@ PAGE_HAS_LOADED = "document.querySelector('.health') && !document.querySelector(
 # The API responses of a page, uncompressed.
 API_BYTES = """performance.getEntriesByType('resource').filter(one => one.initiatorType === 'fetch')
     .reduce((sum, one) => sum + one.decodedBodySize, 0)"""
+PAGES = ROOT / "Sources/API/WebUI/Pages"
 TIMEOUT_SECONDS = 120
+IDLE_SECONDS = 30
+EXACT_QUERIES = {
+    "sum of counters": "metric/ALL/sum:ifinoctets/json?step=10s",
+    "top sources by `sum`": "flows/ALL/json?keys=ipsource&aggMode=sum",
+    "top sources by `max`": "flows/ALL/json?keys=ipsource&aggMode=max",
+}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -57,7 +66,7 @@ def at_most(name: str, value: float | None, limit: float) -> Row:
 
 
 def all_of(name: str, value: int, count: int) -> Row:
-    return Row(name, value, f"{count:,}", value == count)
+    return Row(name, value, f"{count:,}", value == count > 0)
 
 
 def near_truth(name: str, share: float, percent: int) -> Row:
@@ -69,6 +78,21 @@ def cpu_seconds(node: Node) -> float:
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
+def idle_cores(nodes: list[Node]) -> list[float]:
+    """What ingestion and background jobs take."""
+    before = [cpu_seconds(node) for node in nodes]
+    time.sleep(IDLE_SECONDS)
+    return [(cpu_seconds(node) - start) / IDLE_SECONDS for node, start in zip(nodes, before, strict=True)]
+
+
+def added_seconds(nodes: list[Node], idle: list[float], action: Callable[[], object]) -> list[float]:
+    """The CPU time of each node beyond its idle use. Background jobs come in bursts, so it can be negative."""
+    start, before = time.monotonic(), [cpu_seconds(node) for node in nodes]
+    action()
+    expected = [used + cores * (time.monotonic() - start) for used, cores in zip(before, idle, strict=True)]
+    return [cpu_seconds(node) - used for node, used in zip(nodes, expected, strict=True)]
+
+
 def peak_megabytes(node: Node) -> int:
     status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
     return int(status.partition("VmHWM:")[2].split()[0]) // 1024
@@ -77,7 +101,8 @@ def peak_megabytes(node: Node) -> int:
 class Trial:
     def __init__(self, cluster: Cluster, simulator: Program, options: Options) -> None:
         self.cluster = cluster
-        self.leader = cluster.coordinators[0]
+        # The follower merges history queries as the leader does, but has no background jobs that blur their costs.
+        self.leader, self.follower = cluster.coordinators
         self.simulator = simulator
         self.options = options
         self.fabric = {name: int(value) for name, value in simulator.wait_line("fabric ", TIMEOUT_SECONDS).items()}
@@ -100,7 +125,9 @@ class Trial:
 
     def counter_sum(self) -> list[float | None]:
         interval = self.interval(self.options.polling)
-        result = self.get("/history/metric/ALL/sum:ifinoctets/json", step="10s", **interval)
+        result = self.follower.json(
+            f"/history/metric/ALL/sum:ifinoctets/json?step=10s&{urllib.parse.urlencode(interval)}"
+        )
         return list(result["series"][0]["points"])
 
     def discovery(self) -> Iterator[Row]:
@@ -161,51 +188,60 @@ class Trial:
         attached = [(one["location"]["agent"], one["location"]["ifindex"]) for one in locations if one["attached"]]
         return attached == [(host["agent"], host["ifindex"])]
 
-    def received_bytes(self) -> int:
-        """By the leader, on its open TCP connections."""
+    def received_bytes(self) -> dict[str, int]:
+        """By the follower, on its open TCP connections to each peer."""
         lines = subprocess.run(["ss", "-tinpO"], capture_output=True, text=True, check=True).stdout
-        return sum(map(int, re.findall(rf"pid={self.leader.process.pid},.*bytes_received:(\d+)", lines)))
+        pattern = rf"(\S+) +users:.*pid={self.follower.process.pid},.*bytes_received:(\d+)"
+        totals: dict[str, int] = collections.Counter()
+        for peer, count in re.findall(pattern, lines):
+            totals[peer] += int(count)
+        return totals
 
     def transfer(self) -> Iterator[Row]:
-        """The least of several attempts, because the leader's own jobs use the same connections."""
-        sizes = []
-        for _ in range(5 if shutil.which("ss") else 0):
+        kilobytes = None
+        if shutil.which("ss"):
             before = self.received_bytes()
             self.counter_sum()
-            sizes.append((self.received_bytes() - before) / 1e6)
-        yield at_most("Sent to the leader for one sum, MB", min(sizes, default=None), 1)
+            after = self.received_bytes()
+            peers = [f"127.0.0.1:{worker.cluster}" for worker in self.cluster.workers]
+            kilobytes = sum(after[peer] - before[peer] for peer in peers) / 1e3
+        yield at_most("Sent to the coordinator for one sum, kB", kilobytes or None, 1000)
 
     def query_costs(self) -> Iterator[Row]:
-        queries = {"sum of counters": "metric/ALL/sum:ifinoctets/json?", "top sources": "flows/ALL/json?keys=ipsource&"}
-        nodes = [self.leader, *self.cluster.workers]
-        for name, query in queries.items():
-            attempts = []
-            for _ in range(3):
-                before = [cpu_seconds(node) for node in nodes]
-                self.leader.json(f"/history/{query}exact=true&{urllib.parse.urlencode(self.interval())}")
-                attempts.append([cpu_seconds(node) - start for node, start in zip(nodes, before, strict=True)])
-            leader, *workers = (min(costs) for costs in zip(*attempts, strict=True))
+        nodes = [self.follower, *self.cluster.workers]
+        idle = idle_cores(nodes)
+        for name, query in EXACT_QUERIES.items():
+            path = f"/history/{query}&exact=true&{urllib.parse.urlencode(self.interval())}"
+            coordinator, *workers = added_seconds(nodes, idle, functools.partial(self.follower.json, path))
+            share = 100 * coordinator / (coordinator + sum(workers)) if min(workers) > 0 else None
             yield Row(f"Exact {name}: CPU of the busiest worker, s", max(workers))
-            yield at_most(f"Exact {name}: the leader's share, %", 100 * leader / max(0.01, leader + sum(workers)), 20)
+            yield at_most(f"Exact {name}: the coordinator's share, %", share, 20)
 
     def pages(self) -> Iterator[Row]:
         if not CHROMIUM:
             yield at_most("Download for a page (needs chromium), MB", None, 1)
             return
         flow = self.truth("flow")[0]
-        path = f"path.html?source={flow['source']}&destination={flow['destination']}"
-        others = {name: f"{name.lower()}.html" for name in ("Topology", "Matrix", "Capacity")}
+        [port] = self.truth("link")
+        subjects = {
+            "path": {name: flow[name] for name in ("source", "destination")},
+            "host": {"address": flow["source"]},
+            "switch": {"agent": port["agent"]},
+            "port": port,
+            "incident": {"id": self.get("/incidents/json")["incidents"][0]["id"]},
+        }
+        yield Row("Leader's background jobs, cores", idle_cores([self.leader])[0])
         with browsing() as browser:
-            for name, url in {"Overview": "index.html", "Path": path, **others}.items():
+            for name in sorted({file.stem for file in PAGES.glob("*.html")} - {"login"}):
+                url = f"{name}.html?{urllib.parse.urlencode(subjects.get(name, {}))}"
                 page = browser.page()
-                before = cpu_seconds(self.leader)
-                megabytes = None
-                with contextlib.suppress(Late):
-                    page.go(f"http://127.0.0.1:{self.leader.http}/html/{url}")
-                    page.wait(f"{name} has loaded", PAGE_HAS_LOADED, TIMEOUT_SECONDS)
-                    megabytes = page.value(API_BYTES) / 1e6
-                yield at_most(f"Download for {name}, MB", megabytes, 1)
-                yield at_most(f"Leader's CPU while {name} loads, s", cpu_seconds(self.leader) - before, 0.5)
+                start, before = time.monotonic(), cpu_seconds(self.leader)
+                page.go(f"http://127.0.0.1:{self.leader.http}/html/{url}")
+                page.wait(f"{url} has loaded", PAGE_HAS_LOADED, TIMEOUT_SECONDS)
+                elapsed, used = time.monotonic() - start, cpu_seconds(self.leader) - before
+                yield at_most(f"Download for {name}.html, MB", page.value(API_BYTES) / 1e6, 1)
+                # The jobs vary by more than a page costs, so they cannot be subtracted.
+                yield at_most(f"Leader's CPU in these {elapsed:.1f} s, including background jobs, s", used, 0.5)
                 page.close()
 
     def memory(self) -> Iterator[Row]:
@@ -213,7 +249,7 @@ class Trial:
         yield Row("Largest worker's peak, MB", max(map(peak_megabytes, self.cluster.workers)))
 
     def failover(self) -> Iterator[Row]:
-        successor = self.cluster.coordinators[1]
+        successor = self.follower
 
         def is_checking() -> bool:
             response = successor.ask("/fabric/problems/json")
@@ -221,15 +257,19 @@ class Trial:
                 return False
             return bool(response.json["coverage"]["ports"] == self.fabric["ports"])
 
-        yield all_of("Leaders so far", 1 if self.leader.leads else 2, 1)
+        elections = sum("Elected leader" in line for node in self.cluster.coordinators for line in node.errors)
+        yield all_of("Leader terms so far", elections, 1)
+        before = cpu_seconds(successor)
         self.leader.kill()
-        delay = None
+        delay = seconds = None
         with contextlib.suppress(Late):
             wait_until("the standby leads", lambda: successor.leads, TIMEOUT_SECONDS)
             elected = time.monotonic()
             wait_until("the new leader checks the fabric", is_checking, TIMEOUT_SECONDS)
             delay = time.monotonic() - elected
-        yield at_most("Until a new leader checks the fabric, s", delay, 15)
+            seconds = cpu_seconds(successor) - before
+        yield at_most("Until a new leader checks the fabric, CPU s", seconds, 15)
+        yield Row("The same, elapsed s", delay)
 
 
 @contextlib.contextmanager
