@@ -22,6 +22,7 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case sharedShards = 46
     case discardedSamples = 47
     case firstScan = 48
+    case usesCurrentIfIndexes = 49
     case summaryNeeds = 80
     case offeredSummaries = 81
     case selectedSummaries = 82

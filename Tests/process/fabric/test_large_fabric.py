@@ -3,9 +3,10 @@
 import concurrent.futures
 import json
 import subprocess
+import urllib.parse
 
 import pytest
-from weirtest import ROOT, check, equal, skip
+from weirtest import ROOT, check, equal, skip, weir
 from weirtest.browser import CHROMIUM, MISSING, browsing
 from weirtest.switches import replayed
 
@@ -14,13 +15,18 @@ DOWNLOADED = """[...new Map(performance.getEntriesByType('resource').map(r => [r
 
 
 @pytest.fixture(scope="module")
-def fabric(tmp_path_factory):
+def capture(tmp_path_factory):
     directory = tmp_path_factory.mktemp("clos")
     subprocess.check_call(["clang", "-O1", "-o", directory / "clos", ROOT / "Tests/Load/clos.c", "-lm"])
     subprocess.check_output(
         [directory / "clos", "4", "200000", directory / "clos.pcap", "200", "1:loss 9", "150:cut 5"]
     )
-    with replayed(directory / "clos.pcap") as server:
+    return directory / "clos.pcap"
+
+
+@pytest.fixture(scope="module")
+def fabric(capture):
+    with replayed(capture) as server:
         yield server
 
 
@@ -70,5 +76,56 @@ def test_pages(fabric):
             page.wait("the next page", f"document.querySelector('.pager span').textContent.startsWith('{second}')", 30)
         page.type("#find", listed(fabric, "/fabric/links/json?status=down")[0][0].split(":")[0])
         page.wait("a part is drawn", "document.querySelector('svg.fabric path.down') !== null", 30)
+        equal("the console is silent", page.console, [])
+        page.close()
+
+
+def test_lists_of_the_topology(capture):
+    def check_pages(path, search):
+        items, count = listed(server, path)
+        equal(f"{path}: a page", listed(server, f"{path}?offset=7&limit=3"), (items[7:10], len(items)))
+        check(f"{path}: a search", 0 < listed(server, f"{path}?search={search}")[1] < count)
+
+    with replayed(capture) as server:
+        for path in ("/topology/unknown/json", "/labels/ALL/json"):
+            check_pages(path, "LEAF9")
+        check("the links are adopted", server.ask("/topology/discovered/json", "POST").status < 300)
+        for name in ("nodes", "links", "ports/ALL"):
+            check_pages(f"/topology/{name}/json", "LEAF9")
+        links = list(server.json("/topology/links/json").items())
+        equal("a page has the same ends", list(server.json("/topology/links/json?limit=9").items()), links[:9])
+
+
+def test_a_path_is_followed_hop_by_hop(directory):
+    command = [weir(), "simulate", "--pods=2", "--rate=2000", "--duration=30", f"--write={directory}/a.pcap"]
+    line = next(one for one in subprocess.check_output(command, text=True).splitlines() if one.startswith("flow "))
+    flow = dict(word.split("=") for word in line.split()[1:])
+    # No index of addresses helps with patterns.
+    condition = urllib.parse.quote(f"ipsource~{flow['source']}&ipdestination~{flow['destination']}")
+    with replayed(directory / "a.pcap", "--history-memory", "2G") as server:
+        path = server.json(f"/fabric/path/json?filter={condition}&from=-1m")
+        exact = server.json(f"/history/flows/ALL/json?filter={condition}&from=-1m&keys=agent&aggMode=sum&exact=true")
+    check("the scan of all switches is downsampled", path["history"]["oneIn"] > 1)
+    equal("all hops", [hop["agent"] for hop in path["hops"]], flow["agents"].split(","))
+    samples = {hop["agent"]: sum(branch["samples"] for branch in hop["branches"]) for hop in path["hops"]}
+    equal("with all their samples", samples, {one["key"]: one["samples"] for one in exact["flows"]})
+
+
+def test_the_path_of_all_traffic(fabric):
+    route = "/fabric/path/json?source=0.0.0.0/0"
+    check("hop numbers", max(hop["hop"] for hop in fabric.json(route)["hops"]) < 10)
+    path = fabric.json(f"{route}&maxBranches=50")
+    check("the largest branches", 40 < sum(len(hop["branches"]) for hop in path["hops"]) <= 50)
+    equal("which are a part", (path["history"]["truncated"], path["history"]["complete"]), (True, False))
+    verdict = fabric.json("/fabric/verdict/json?source=0.0.0.0/0&maxBranches=1")
+    equal("a part proves nothing", (verdict["status"], "largest" in verdict["summary"]), ("unknown", True))
+    if not CHROMIUM:
+        return skip("the page of a prefix", MISSING)
+    with browsing() as browser:
+        page = browser.page()
+        page.go(f"http://127.0.0.1:{fabric.http}/html/path.html?source=0.0.0.0/0")
+        page.wait("the path is drawn", "document.querySelector('#reverse').textContent.includes('largest')", 30)
+        size = page.value(DOWNLOADED)
+        check("it downloads at most 1 MB", size < 1e6, size)
         equal("the console is silent", page.console, [])
         page.close()

@@ -56,6 +56,52 @@ def flows(server, agents, first, last, keys="agent"):
     return server.json(f"/history/flows/{agents}/json?keys={keys}&value=frames&aggMode=sum&step=100s&{interval}")
 
 
+def test_late_datagrams_are_no_loss(directory):
+    net = Agents()
+    delays = {1: 3, 2: 8, 3: 30}
+    for second in range(300):
+        for agent, delay in delays.items():
+            net.send(second, agent, net.samples(agent, 1))
+            if second % 7 == 3 and second < 200:
+                net.sent[-1] = (second + delay, *net.sent[-1][1:])
+    net.sent.sort(key=lambda sent: sent[0])
+    with net.replayed(directory) as server:
+        for agent, delay in delays.items():
+            result = flows(server, f"10.0.0.{agent}", 0, 300)
+            equal(f"{delay} s late", (result["flows"][0]["total"], result["lostShare"]), (3000 * RATE, 0))
+
+
+def test_reordering_does_not_move_a_loss(directory):
+    net = Agents()
+    for second in range(300):
+        for _ in range(2):
+            net.send(second, 1, net.samples(1, 1))
+        net.sent[-2:] = net.sent[-1:] if 40 <= second < 60 else net.sent[-2:][::-1]
+    with net.replayed(directory) as server:
+        shares = [flows(server, "ALL", start, start + 100)["lostShare"] for start in (0, 100, 200)]
+        equal("20 of the first 200 datagrams", [round(share, 2) for share in shares], [0.1, 0, 0])
+
+
+def test_the_past_of_a_host_follows_its_port(directory):
+    net = Agents()
+    for second in range(0, 600, 10):
+        port, boot = (1, -1) if second < 300 else (2, 295)
+        polls = net.poll(1, port, second - boot, "swp1") + net.poll(1, 3 - port, 0, "swp2")
+        net.send(second, 1, net.samples(1, port) + polls, boot=boot)
+    with net.replayed(directory) as server:
+        start = server.json("/history/json")["from"]
+        past, host = between(start, 20, 280), flows(server, "ALL", 0, 600, "ipsource")["flows"][0]["key"]
+        for selection in f"source={host}", "filter=ifname:inputifindex%3Dswp1":
+            [hop] = server.json(f"/fabric/path/json?{selection}&{past}")["hops"]
+            equal(f"the path of {selection}", [branch["input"]["port"] for branch in hop["branches"]], ["swp1"])
+        locations = server.json(f"/fabric/host/json?address={host}&{past}")["locations"]
+        equal("its location", [one["location"]["port"] for one in locations], ["swp1"])
+        baseline = past.replace("from", "baselineFrom").replace("to", "baselineTo")
+        comparison = server.get(f"/history/compare/ALL/json?{between(start, 320, 580)}&{baseline}").text
+        check("the idle port has not changed", "swp2" not in comparison, comparison)
+        equal("keys are as sent", [one["key"] for one in flows(server, "ALL", 20, 280, "inputifindex")["flows"]], ["1"])
+
+
 def test_changes_that_are_no_loss(directory):
     net = Agents()
     for second in range(0, 1200, 10):

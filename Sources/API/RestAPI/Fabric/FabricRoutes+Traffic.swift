@@ -21,6 +21,10 @@ extension FabricRoutes {
         Route.Parameter.match,
     ]
 
+    static let maxBranches = Route.Parameter(
+        "maxBranches", "Only the largest branches of a path; `history.truncated` is true if there are more.",
+        example: "100")
+
     static func interval(seconds: Int) -> [Route.Parameter] {
         [
             Route.Parameter(
@@ -113,18 +117,20 @@ extension FabricRoutes {
                 "Weir extension. The switches that sampled the selected traffic, in order, with its rate and drops "
                 + "at each. Switches on different ECMP branches have the same `hop`. Requires `source`, `destination` "
                 + "or `filter`, and the history.",
-            queryParameters: FabricRoutes.selection + FabricRoutes.interval(seconds: 30), answer: FabricRoutes.object,
+            queryParameters: FabricRoutes.selection + FabricRoutes.interval(seconds: 30) + [FabricRoutes.maxBranches],
+            answer: FabricRoutes.object,
             problems: [400: "invalid parameter"]
         ) { request in
             guard let filter = try await request.trafficFilter(context) else {
                 throw HTTPProblem.badRequest("missing parameter: add source=…, destination=… or filter=…")
             }
             var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 30))
-            let samples = try await traffic.pathSamples(filter: filter)
-            let drops = try await traffic.drops(filter: filter)
+            traffic.branchesMax = try request.branchesMax()
+            let hosts = ["source", "destination"].compactMap { request.text($0).flatMap { IPAddress($0) } }
+            let ends = await context.hostDirectory?.read { table in hosts.flatMap(table.observations.agents) } ?? []
             let report = await monitor.current()
-            let hops = FlowPath(samples, drops: drops, try request.survey(of: report, context)).json(
-                problems: request.text("to") == nil ? report.problems : [])
+            let path = try await traffic.path(filter: filter, ends: ends, request.survey(of: report, context))
+            let hops = path.json(problems: request.text("to") == nil ? report.problems : [])
             return response(.members(["history": traffic.status, "hops": hops]))
         }
     }
@@ -166,5 +172,11 @@ extension RouteRequest {
         }
         if let filter = text("filter") { terms.append(terms.isEmpty ? filter : "(\(filter))") }
         return terms.isEmpty ? nil : terms.joined(separator: "&")
+    }
+}
+
+extension RouteRequest {
+    func branchesMax() throws -> Int? {
+        text("maxBranches") == nil ? nil : try count("maxBranches", default: 0, max: HistoryFlowsQuery.countMax - 1)
     }
 }

@@ -173,7 +173,7 @@ package struct HostRoutes: Sendable {
                 Route.Parameter(
                     "filter", "A filter as in flow definitions. Its addresses and ports are swapped for `reverse`.",
                     example: "ipprotocol=tcp"),
-                Route.Parameter.match,
+                Route.Parameter.match, FabricRoutes.maxBranches,
             ] + FabricRoutes.interval(seconds: 60),
             answer: FabricRoutes.object, problems: [400: "invalid parameter", 404: "unknown host name"]
         ) { request in
@@ -193,6 +193,7 @@ package struct HostRoutes: Sendable {
             source.locations = try await locate(source, survey, around: interval)
             destination.locations = try await locate(destination, survey, around: interval)
             var traffic = RecordedTraffic(context, interval)
+            traffic.branchesMax = try request.branchesMax()
             var results: [(verdict: PathVerdict, json: JSONValue)] = []
             for (from, to, own) in [
                 (source, destination, filter), (destination, source, filter.map(HostRoutes.mirrored)),
@@ -271,8 +272,8 @@ package struct HostRoutes: Sendable {
     ) async throws -> (verdict: PathVerdict, json: JSONValue) {
         let filter = [direction.from.filter(as: "source"), direction.to.filter(as: "destination"), direction.filter]
             .compactMap { $0.map { "(\($0))" } }.joined(separator: "&")
-        let path = FlowPath(
-            try await traffic.pathSamples(filter: filter), drops: try await traffic.drops(filter: filter), survey)
+        let ends = (direction.from.locations + direction.to.locations).map(\.port.agent)
+        let path = try await traffic.path(filter: filter, ends: ends, survey)
         var verdict = PathVerdict(path, source: direction.from.locations, destination: direction.to.locations)
         verdict.checkCounters(try await traffic.peaks(of: verdict.ports))
         for problem in problems {
@@ -311,7 +312,9 @@ package struct HostRoutes: Sendable {
             verdict.unchecked.append(
                 "Some incidents are not available, so past silent loss, PFC and optics are not known")
         }
-        if !traffic.isComplete { verdict.unchecked.append("The history does not cover all traffic of this interval") }
+        if !traffic.isComplete, !path.isTruncated {
+            verdict.unchecked.append("The history does not cover all traffic of this interval")
+        }
         let json = JSONValue.members([
             "status": .string(verdict.status.rawValue), "summary": .string(verdict.summary), "filter": .string(filter),
             "findings": verdict.findingsJSON, "unchecked": .array(verdict.unchecked.map(JSONValue.string)),

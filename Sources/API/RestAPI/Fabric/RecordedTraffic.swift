@@ -19,6 +19,8 @@ struct RecordedTraffic {
     private var isTruncated = false
     /// nil before the first query.
     private var recorded: (seconds: Double, hasGaps: Bool, oneIn: Int)?
+    /// Limits a path to its largest branches, and to the drops of as many ports.
+    var branchesMax: Int?
     private var sharedQueries: [HistoryFlowsQuery] = []
 
     private static let ports = ["null:inputifindex:0", "null:outputifindex:0"], ttl = "null:[or:ipttl:ip6ttl]:-"
@@ -44,12 +46,14 @@ struct RecordedTraffic {
             .members([
                 "enabled": .bool(true), "from": .time(interval.lowerBound), "to": .time(interval.upperBound),
                 "recordedSeconds": .number($0.seconds), "complete": .bool(isComplete), "oneIn": .count($0.oneIn),
+                "truncated": isTruncated ? .bool(true) : nil,
             ])
         }
     }
 
     private func query(_ definition: FlowDefinition, agents: AgentSelector = .all) -> HistoryFlowsQuery {
         var query = HistoryFlowsQuery(definition, agents: agents, interval: interval)
+        query.usesCurrentIfIndexes = true
         query.mode = .ports
         return query
     }
@@ -81,14 +85,50 @@ struct RecordedTraffic {
         }
     }
 
-    /// Its scan also counts the drops with the same filter.
-    mutating func pathSamples(filter: String) async throws -> [PathSamples] {
+    /// - Parameter ends: the switches at which the source and the destination are attached, as far as they are known.
+    mutating func path(filter: String, ends: [IPAddress], _ survey: FabricSurvey) async throws -> FlowPath {
         let hops = FlowDefinition(keys: Self.ports + ["null:direction:-", Self.ttl], value: "bytes", filter: filter)
-        let drops = [true, false].map {
+        let dropped = [true, false].map {
             FlowDefinition(keys: Self.dropKeys, value: "frames", filter: filter, dropped: $0)
         }
-        sharedQueries = history.sharingScan(([hops] + drops).map { query($0) })
-        return try await rows(hops.keys, value: hops.value, filter: filter).map {
+        sharedQueries = history.sharingScan(([hops] + dropped).map { query($0) })
+        var trace = PathTrace(try await pathSamples(hops, at: .all), ends: ends) { survey.neighbor(of: $0, $1) }
+        let isDownsampled = recorded?.oneIn ?? 1 > 1
+        let limit = branchesMax ?? .max
+        let coarse = try await drops(filter: filter)
+        var needsTracing: Bool { isDownsampled && !trace.frontier.isEmpty && trace.samples.count <= limit }
+        guard needsTracing else { return limitedPath(trace.samples, drops: coarse, isCut: false, survey) }
+        while needsTracing {
+            trace.add(try await pathSamples(hops, at: .listed(addresses: trace.frontier, names: [])))
+        }
+        let traced = try await drops(filter: filter, agents: .listed(addresses: trace.visited, names: []))
+        let read = Set(traced.map(\.agent))
+        return limitedPath(
+            trace.samples, drops: traced + coarse.filter { !read.contains($0.agent) }, isCut: trace.isTruncated, survey)
+    }
+
+    /// - Parameter isCut: whether the trace has left switches out.
+    private mutating func limitedPath(_ samples: [PathSamples], drops: [Drop], isCut: Bool, _ survey: FabricSurvey)
+        -> FlowPath
+    {
+        let limit = branchesMax ?? .max
+        let largest = samples.ordered { $0.bitsPerSecond > $1.bitsPerSecond }.prefix(limit)
+        // All drops at a port stay together, because their sum is shown.
+        var ports: Set<SwitchPort> = []
+        for drop in drops.ordered(by: { $0.packetsPerSecond > $1.packetsPerSecond }) where ports.count < limit {
+            ports.insert(SwitchPort(drop.agent, drop.input))
+        }
+        let worst = drops.filter { ports.contains(SwitchPort($0.agent, $0.input)) }
+        var path = FlowPath(Array(largest), drops: worst, survey)
+        path.isTruncated = isCut || largest.count < samples.count || worst.count < drops.count
+        if path.isTruncated { isTruncated = true }
+        return path
+    }
+
+    private mutating func pathSamples(_ hops: FlowDefinition, at agents: AgentSelector) async throws -> [PathSamples] {
+        try await rows(
+            hops.keys, value: hops.value, filter: hops.filter, agents: agents, count: branchesMax.map { $0 + 1 }
+        ).map {
             PathSamples(
                 agent: $0.place.agent, input: UInt32($0.fields[0]) ?? 0, output: UInt32($0.fields[1]) ?? 0,
                 isIngress: $0.fields[2] == "ingress",

@@ -84,6 +84,7 @@ package struct ComparisonRoute {
         if groupsByHost { await context.hostDirectory?.catchUp() }
         var query = try await HistoryRoutes.flowsQuery(
             request, context, hasPoints: false, mode: .dedup, parameters: Self.parameters)
+        query.usesCurrentIfIndexes = true
         query.count = ComparisonRoute.depth
         query.definition.fs = String(ComparisonRoute.separator)
         during = query

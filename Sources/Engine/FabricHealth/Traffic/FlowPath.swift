@@ -25,6 +25,8 @@ package struct FlowPath: Sendable {
     let survey: FabricSurvey
     private var branches: [Branch]
     let drops: [Drop]
+    /// Whether branches were left out. A switch that it lacks may then have samples.
+    package var isTruncated = false
 
     /// Ends the search in a forwarding loop.
     private static let hopsMax = 32
@@ -62,7 +64,8 @@ package struct FlowPath: Sendable {
             link(branch.ports.agent, branch.ports.output)?.peer.flatMap { survey.peers[$0] }
         }
         let routers = branches.map(\.hop)
-        for _ in 0..<FlowPath.hopsMax {
+        let byTTL = hops
+        for round in 1...FlowPath.hopsMax {
             let leaving = Dictionary(zip(outputs, hops).filter { $0.0 != nil }, uniquingKeysWith: min)
             // Bridges do not change the TTL, but postpone all later hops.
             let latest = Dictionary(zip(routers, hops).filter { $0.0 != nil }, uniquingKeysWith: max)
@@ -70,7 +73,8 @@ package struct FlowPath: Sendable {
                 max(hops[index], (leaving[inputs[index]] ?? routers[index].flatMap { latest[$0 - 1] } ?? 0) + 1)
             }
             if next == hops { break }
-            hops = next
+            // The links of a loop, or of many flows together, form a cycle and give no order.
+            hops = round < FlowPath.hopsMax ? next : byTTL
         }
         for index in branches.indices { branches[index].hop = hops[index] }
     }

@@ -11,7 +11,7 @@ package struct PathSamples: Sendable {
     private(set) var input: UInt32, output: UInt32
     private(set) var isIngress: Bool
     private(set) var ttl: Int?
-    private(set) var bitsPerSecond: Double
+    package private(set) var bitsPerSecond: Double
     let samples: Int
 
     package init(

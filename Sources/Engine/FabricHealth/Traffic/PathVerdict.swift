@@ -73,6 +73,8 @@ package struct PathVerdict: Sendable {
     private static let findingsMax = 50
     /// With so many samples at one hop, a lack of them at the next is no coincidence.
     private static let samplesMin = 20
+    private let isTruncated: Bool
+
     private static let congestionReasons = ["no_buffer_space": "queue full", "red": "early drop (WRED)"]
     private static let otherReasons = [
         "acl": "denied by an ACL", "ttl_exceeded": "TTL exceeded", "pkt_too_big": "larger than the MTU",
@@ -82,6 +84,7 @@ package struct PathVerdict: Sendable {
     ///   if no packet of this traffic was sampled there, as with a small flow or an unplugged cable.
     package init(_ path: FlowPath, source: [HostAttachment], destination: [HostAttachment]) {
         survey = path.survey
+        isTruncated = path.isTruncated
         let steps = path.steps
         let hops = Set(steps.map(\.hop))
         let agents = Set(steps.map(\.agent))
@@ -144,10 +147,14 @@ package struct PathVerdict: Sendable {
         let portless = agents.subtracting(forwarding).filter { !survey.isServer($0) }.map {
             inventory.location(agent: $0, ifIndex: nil).node
         }
-        note(
-            "No switch has sampled this traffic at hop",
-            (1...max(1, hops.max() ?? 1)).filter { !hops.isEmpty && !hops.contains($0) }.map { "\($0)" })
-        note("No packet of this traffic was sampled at", unsampled)
+        if isTruncated {
+            unchecked.append("This traffic takes too many paths, so only the largest were checked")
+        } else {
+            note(
+                "No switch has sampled this traffic at hop",
+                (1...max(1, hops.max() ?? 1)).filter { !hops.isEmpty && !hops.contains($0) }.map { "\($0)" })
+            note("No packet of this traffic was sampled at", unsampled)
+        }
         note("The samples name no output port at", portless)
         note("Silent loss cannot be measured on the link to", uncompared)
         // Samples and notifications are about the same drops, and may not both name the port.
@@ -314,8 +321,9 @@ package struct PathVerdict: Sendable {
     private var checkedHopCount: Int { switchesOfHops.count { $0.allSatisfy(checked.contains) } }
 
     package var status: Status {
-        !findings.isEmpty
-            ? .problem : checkedHopCount > 0 && deadEnd == nil && silence == nil && survey.isComplete ? .ok : .unknown
+        guard findings.isEmpty else { return .problem }
+        let isConclusive = deadEnd == nil && silence == nil && survey.isComplete && !isTruncated
+        return checkedHopCount > 0 && isConclusive ? .ok : .unknown
     }
 
     package var summary: String {
@@ -324,6 +332,7 @@ package struct PathVerdict: Sendable {
         if let first = findings.first { return first.summary }
         if !survey.isComplete { return "Some shards do not respond, so the path cannot be checked" }
         if let silence { return silence }
+        if isTruncated { return "No loss or congestion found on the largest paths; select fewer hosts to check all" }
         if count == 0 { return "No packets of this traffic were sampled at a switch, so its path is unknown" }
         if let deadEnd {
             return "The traffic is not seen at \(deadEnd): it is lost on the way, or that switch does not sample it"

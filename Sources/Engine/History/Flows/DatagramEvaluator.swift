@@ -58,13 +58,14 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
     /// The index of the datagram that the consumer has been given, if any.
     private var counted: Int?
     // Of the current datagram and sample.
+    private var renumbering: PortRenumbering?
     private var inferred = InferredSamples()
     private var origin = Origin()
     private var label = 0, isInferredEgress = false
     private var facts: Uncounted<SampleFacts>
 
-    init(_ definition: CompiledFlow, _ context: ScanContext, consumer: Consumer) {
-        let names = ScannedNames(context.topology)
+    init(_ definition: CompiledFlow, _ context: ScanContext, consumer: Consumer, usesCurrentIfIndexes: Bool = false) {
+        let names = ScannedNames(context.topology, usesCurrentIfIndexes: usesCurrentIfIndexes)
         let bound = definition.bound(to: names)
         self.consumer = consumer
         stack = consumer.readsPackets ? LayerStack() : nil
@@ -103,6 +104,7 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
     mutating func begin(_ datagram: ScannedDatagram) {
         if datagrams.count >= SampleRows.capacity { flush() }
         datagrams.append(datagram)
+        if names.usesCurrentIfIndexes { renumbering = datagram.agent.renumbering }
     }
 
     /// - Parameter bytes: an expanded sample with its tag and length.
@@ -123,7 +125,7 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
     /// - Returns: false if the sample has to be decoded.
     @inline(__always)
     private mutating func addCommon(_ sample: FastPathSample, at offset: Int32, in datagram: RawSpan) -> Bool {
-        guard !rows.prepare(sample, at: offset, in: datagram).isEmpty else { return false }
+        guard renumbering == nil, !rows.prepare(sample, at: offset, in: datagram).isEmpty else { return false }
         let source =
             sample.dataSource.isInterface || sample.input == 0
             ? sample.dataSource : DataSource(classNumber: 0, index: sample.input)
@@ -184,6 +186,8 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
         origin = Origin(
             source: sample.portOrDataSource, isIngress: sample.direction == .ingress, input: sample.input.ifIndex ?? 0,
             output: sample.output.ifIndex ?? 0)
+        // The origin retains the recorded ifIndexes, which the counting rules of its time have.
+        renumbering?.apply(to: &sample)
         facts = rows.nextFacts
         facts.with { $0.beginPacketSample(sample) }
         return true
@@ -202,6 +206,8 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
 
     mutating func beginDiscardedPacket(_ sample: DiscardedPacket) -> Bool {
         origin = Origin(source: sample.dataSource)
+        var sample = sample
+        renumbering?.apply(to: &sample)
         facts = rows.nextFacts
         facts.with { $0.beginNotification(sample) }
         return true

@@ -65,6 +65,8 @@ final class FlowCounter: HitConsumer {
         return ScanTotals(report: report, cells: cells, log: scan.retainsLog && isLogValid ? log : nil)
     }
 
+    var usesCurrentIfIndexes: Bool { scan.usesCurrentIfIndexes }
+
     /// Whether ``findCells(_:of:found:)`` gives the numbers of keys, for ``consume(_:key:number:)``.
     var numbersKeys: Bool { deferred != nil }
 
@@ -294,6 +296,7 @@ final class FlowCounter: HitConsumer {
             fallthrough
         case .source:
             if let name { return CellOrigin(agent: origin.agent, kind: .named, source: UInt64(name.utf8.count)) }
+            let source = usesCurrentIfIndexes ? agent?.renumbering?[source] ?? source : source
             origin.source = UInt64(source.classNumber) << 32 | UInt64(source.index)
         }
         return origin

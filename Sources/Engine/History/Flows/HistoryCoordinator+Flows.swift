@@ -97,6 +97,7 @@ private struct FlowQueryRun {
         if [.max, .min, .core, .agent].contains(mode) { scan.keptCell = mode == .min ? .smallest : .largest }
         // The points of `avg` have other cells than its totals.
         scan.retainsLog = steps.count > 1 && mode != .avg
+        scan.usesCurrentIfIndexes = query.usesCurrentIfIndexes
         scan.roles = query.roles
         if mode == .dedup { scan.schedule = query.schedule }
     }

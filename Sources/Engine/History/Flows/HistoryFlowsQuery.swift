@@ -29,6 +29,9 @@ package struct HistoryFlowsQuery: Sendable {
     package var roles = PortRoles()
     /// Restricts the query to one data source of the selected agents.
     package var source: SourceName?
+    /// Whether keys, filters and places have the ifIndexes that the ports have now, as the network model does, instead
+    /// of those that the agent sent.
+    package var usesCurrentIfIndexes = false
     /// Number of flows.
     package var count = 10
     /// nil for totals without points. Unit: nanoseconds.

@@ -76,9 +76,10 @@ private final class SampleEvaluators {
 
     init(_ flow: CountedFlow, _ selection: Selection, _ context: ScanContext) {
         let periods = flow.compiled.usesWorkloads ? selection.bounds.flatMap(context.workloads.periods) : nil
-        datagrams = DatagramEvaluator(flow.compiled, context, consumer: flow.counter)
+        let renumbers = flow.scan.usesCurrentIfIndexes
+        datagrams = DatagramEvaluator(flow.compiled, context, consumer: flow.counter, usesCurrentIfIndexes: renumbers)
         frames = FrameEvaluator(flow.compiled, counter: flow.counter, periods: periods)
-        ofFrames = DatagramEvaluator(flow.compiled, context, consumer: frames)
+        ofFrames = DatagramEvaluator(flow.compiled, context, consumer: frames, usesCurrentIfIndexes: renumbers)
         projected = ProjectedEvaluator(flow.compiled, context, counter: flow.counter)
     }
 }

@@ -52,6 +52,7 @@ private struct ObservationCollector: DatagramVisitor {
     // The current datagram and sample.
     private var inferred = InferredSamples()
     private var agent = IPAddress(v4: 0)
+    private var renumbering: PortRenumbering?
     private var arrival: Int64 = 0
     private var weight: UInt64 = 1
     private var sample: FlowSample?
@@ -73,6 +74,7 @@ private struct ObservationCollector: DatagramVisitor {
         let bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
         guard let header = try? DatagramHeader(bytes, udpSource: datagram.entry.agent) else { return }
         agent = datagram.entry.agent
+        renumbering = datagram.agent.renumbering
         arrival = datagram.entry.arrival
         weight = UInt64(UInt32(clamping: datagram.weight))
         inferred.read(payload)
@@ -80,7 +82,9 @@ private struct ObservationCollector: DatagramVisitor {
     }
 
     mutating func beginFlowSample(_ sample: FlowSample) -> Bool {
-        self.sample = inferred.completed(sample)
+        var sample = inferred.completed(sample)
+        renumbering?.apply(to: &sample)
+        self.sample = sample
         frame = 0..<0
         reportedVLAN = nil
         return true

@@ -24,7 +24,7 @@ final class ScannedAgent {
     /// The ports that the query's restriction lists, and those that have its attributes; nil for all.
     private let listedPorts: PortSet?, matchingPorts: Set<UInt32>?
     /// nil if its ifIndexes are the current ones.
-    private let renumbering: PortRenumbering?
+    let renumbering: PortRenumbering?
     /// The agent with its earlier ifIndexes, oldest first; nil where they equal the current ones.
     private var former: [(until: Int64, agent: ScannedAgent?)] = []
 
@@ -156,16 +156,27 @@ final class ScannedNames: TopologyNames, HostDirectory, @unchecked Sendable {
     var current: ScannedAgent?
     private let topology: Topology
 
-    init(_ topology: Topology) { self.topology = topology }
+    let usesCurrentIfIndexes: Bool
+
+    init(_ topology: Topology, usesCurrentIfIndexes: Bool) {
+        self.topology = topology
+        self.usesCurrentIfIndexes = usesCurrentIfIndexes
+    }
+
+    private func recorded(_ ifIndex: UInt32) -> UInt32 {
+        usesCurrentIfIndexes ? current?.renumbering?.formerIfIndex(of: ifIndex) ?? ifIndex : ifIndex
+    }
 
     private func agent(_ address: IPAddress) -> ScannedAgent? { current?.address == address ? current : nil }
 
-    func interfaceName(agent address: IPAddress, ifIndex: UInt32) -> String? { agent(address)?.interfaceName(ifIndex) }
+    func interfaceName(agent address: IPAddress, ifIndex: UInt32) -> String? {
+        agent(address)?.interfaceName(recorded(ifIndex))
+    }
 
-    func linkName(agent address: IPAddress, ifIndex: UInt32) -> String? { agent(address)?.link(ifIndex) }
+    func linkName(agent address: IPAddress, ifIndex: UInt32) -> String? { agent(address)?.link(recorded(ifIndex)) }
 
     func currentIfIndex(agent address: IPAddress, ifIndex: UInt32) -> UInt32 {
-        agent(address)?.currentIfIndex(ifIndex) ?? ifIndex
+        agent(address)?.currentIfIndex(recorded(ifIndex)) ?? ifIndex
     }
 
     func nodeName(agent address: IPAddress) -> String? {

@@ -76,7 +76,8 @@ final class SummaryScan: HitConsumer {
 
     func run(schedule: CountingSchedule?) -> ScanReport {
         var report = ScanReport()
-        var evaluator = DatagramEvaluator(definition, context, consumer: self)
+        var evaluator = DatagramEvaluator(
+            definition, context, consumer: self, usesCurrentIfIndexes: counter.usesCurrentIfIndexes)
         let snapshot = HistorySnapshot(context.store)
         defer { counter.summary = nil }
         for tier in SummaryTier.allCases {

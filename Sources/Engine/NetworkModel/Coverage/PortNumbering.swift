@@ -1,5 +1,6 @@
 // Which port had which ifIndex. The history stores ifIndexes, and a restart may give them to other ports.
 
+package import SFlow
 package import ShardEngine
 package import Wire
 
@@ -38,6 +39,28 @@ package struct PortRenumbering: Sendable {
     }
 
     package subscript(former: UInt32) -> UInt32 { changes[former] ?? former }
+
+    package func formerIfIndex(of current: UInt32) -> UInt32 { changes.first { $0.value == current }?.key ?? current }
+
+    package subscript(source: DataSource) -> DataSource {
+        source.isInterface ? DataSource(classNumber: 0, index: self[source.index]) : source
+    }
+
+    private subscript(interface: Interface) -> Interface {
+        interface.ifIndex.map { Interface(kind: .single, value: self[$0]) } ?? interface
+    }
+
+    package func apply(to sample: inout FlowSample) {
+        sample.dataSource = self[sample.dataSource]
+        sample.input = self[sample.input]
+        sample.output = self[sample.output]
+    }
+
+    package func apply(to notification: inout DiscardedPacket) {
+        notification.dataSource = self[notification.dataSource]
+        notification.inputIndex = self[notification.inputIndex]
+        notification.outputIndex = self[notification.outputIndex]
+    }
 }
 
 extension FormerNumbering: WireCodable {

@@ -34,6 +34,8 @@ import { refresh } from '../components/refresh.js';
 const allNodesMax = 24;
 /** More agents would make a URL too long. */
 const entriesMax = 300;
+/** The traffic of a prefix can pass every link. */
+const maxBranches = 300;
 const source = parameter('source'), destination = parameter('destination'), filter = parameter('filter');
 const [form, fields] = formById('query');
 for (const [name, value] of Object.entries({ source, destination, filter })) fields[name].value = value;
@@ -66,7 +68,8 @@ function linksToDraw(hops, known) {
       ends: [other, hop].map(({ node, agent }) => ({ node, agent })),
     }));
   });
-  return [...drawn, ...inferred];
+  // Among many switches, consecutive hops say little about which are connected.
+  return inferred.length > maxBranches ? drawn : [...drawn, ...inferred];
 }
 
 /** @param {FabricDrawing} drawing @param {Hop[]} hops @param {Link[]} known */
@@ -161,6 +164,7 @@ function showPath() {
       source,
       destination,
       filter: translated(filter),
+      maxBranches,
       ...range.parameters,
     });
     /** During a rolling upgrade, the leader may not have that route yet. @param {Error & {status?: number}} error */
@@ -200,6 +204,7 @@ function showPath() {
       byId('reverse'),
       resolved.map((host) => sentence(`${host.name} is ${host.addresses.join(', ')} · `)),
       element('a', { href: pathURL(destination, source) }, 'Return path'),
+      response.history?.truncated && ' · Only the largest branches are shown; select fewer hosts for the others.',
     );
     showCurl([['Path', path]]);
     const entries = hops.filter((hop) => hop.hop === hops[0].hop).map((hop) => hop.agent).slice(0, entriesMax);
