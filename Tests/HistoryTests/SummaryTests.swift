@@ -159,7 +159,8 @@ extension HistoryFlow {
         var known = KnownPorts()
         known.neighbor = { agent, _ in agent == first.agent ? nil : first.agent }
         if hasStatedKinds { known.statedKinds = [first.agent: [first.source.index: .fabric]] }
-        let request = try InferenceRequest(wireBytes: InferenceRequest(days(0), collected, known).wireBytes)
+        let request = try InferenceRequest(
+            wireBytes: InferenceRequest(days(0), collected, known).encoded(.tagged), .tagged)
         let local = CountingPhases(of: days(0), collected.evidence, collected.slots, known)
         #expect(try CountingPhases(wireBytes: request.phases.wireBytes).periods == local.periods)
     }
