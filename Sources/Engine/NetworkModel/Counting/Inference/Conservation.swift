@@ -10,8 +10,7 @@ struct Conservation {
     /// By port: whether the packets of hosts count there.
     private let isEdge: [Bool]
 
-    /// A site has tens of comparisons, and any that fails by chance widens its range.
-    private static let deviations = 3.75
+    private static let deviations = 3.0
     private static let deliveryDeviations = 4.0
     private static let slotDeviations = 5.0
     /// The unsampled packets are spread over paths of different lengths, so the excess shows only a part of them.
