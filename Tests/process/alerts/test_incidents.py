@@ -26,7 +26,7 @@ def post(server, incident, action):
 
 
 def test_an_escalation_pages_again_after_an_acknowledgement():
-    with serving(**QUIET) as server, Switch(server.sflow) as switch, hooks() as receiver:
+    with serving(*LOOPBACK, **QUIET) as server, Switch(server.sflow) as switch, hooks() as receiver:
         put(server, "/notification/noc/json", url=receiver.url("pagerduty"), format="pagerduty", key=SECRET)
         threshold(server, "noc", severity="warning")
         switch.fast = {2}
