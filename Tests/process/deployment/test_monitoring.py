@@ -30,13 +30,6 @@ def configuration(directory, port, seconds=2, smoothing=15):
     return set(re.findall(r"job_name: (\S+)", text))
 
 
-def free_port():
-    """A free port, because Prometheus cannot choose one itself and report it."""
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
-
-
 @contextlib.contextmanager
 def prometheus(directory, *options):
     port = free_port()

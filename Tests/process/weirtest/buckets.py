@@ -6,8 +6,8 @@ import pathlib
 import subprocess
 from collections.abc import Iterator
 
-from weirtest import wait_until
-from weirtest.clusters import free_port
+from weirtest import Late, wait_until
+from weirtest.ports import free_port
 
 ACCESS_KEY, SECRET_KEY = "weir-test", "not/a+real:secret"
 
@@ -26,7 +26,21 @@ class Bucket:
         done = subprocess.run(
             [*command, f"http://127.0.0.1:{self.port}/history{path}"], capture_output=True, check=False
         )
+        if done.returncode != 0:
+            raise ConnectionError(f"curl has exited with {done.returncode}")
         return {int(status) for status in done.stderr.split()}
+
+
+def created_bucket(port: int, log: pathlib.Path) -> Bucket:
+    bucket = Bucket(port)
+    try:
+        # A request that has failed during the start may still have created it.
+        wait_until("SeaweedFS creates the bucket", lambda: bucket.request("PUT") in ({200}, {409}), 60)
+        wait_until("it has volumes", lambda: bucket.request("PUT", "/ready", "ready") == {200}, 60)
+    except Late as error:
+        error.add_note(log.read_text(errors="replace")[-3000:])
+        raise
+    return bucket
 
 
 @contextlib.contextmanager
@@ -39,10 +53,7 @@ def seaweedfs(program: str, directory: pathlib.Path) -> Iterator[Bucket]:
     }
     (directory / "s3.json").write_text(json.dumps({"identities": [identity]}))
     names = [f"{role}.{port}" for role in ("master", "volume", "filer", "s3") for port in ("port", "port.grpc")]
-    numbers: set[int] = set()
-    while len(numbers) < len(names):
-        numbers.add(free_port())
-    ports = dict(zip(names, numbers, strict=True))
+    ports = {name: free_port() for name in names}
     command = [program, "-logtostderr", "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1"]
     command += ["-s3", "-s3.config=s3.json", "-s3.port.iceberg=0", "-master.telemetry=false"]
     command += ["-master.volumeSizeLimitMB=64", "-volume.max=32", *(f"-{name}={port}" for name, port in ports.items())]
@@ -51,9 +62,6 @@ def seaweedfs(program: str, directory: pathlib.Path) -> Iterator[Bucket]:
         subprocess.Popen(command, cwd=directory, stdout=log, stderr=log) as process,
     ):
         try:
-            bucket = Bucket(ports["s3.port"])
-            wait_until("SeaweedFS creates the bucket", lambda: bucket.request("PUT") == {200}, 60)
-            wait_until("it has volumes", lambda: bucket.request("PUT", "/ready", "ready") == {200}, 60)
-            yield bucket
+            yield created_bucket(ports["s3.port"], directory / "log")
         finally:
             process.kill()

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import Self
 
 from weirtest import *
+from weirtest.ports import free_port
 
 
 class Node(Program):
@@ -131,12 +132,6 @@ class Etcd:
         if self.process:
             self.process.kill()
             self.process.wait(10)
-
-
-def free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 class Cluster:

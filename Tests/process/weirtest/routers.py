@@ -10,14 +10,10 @@ import shutil
 import socket
 import subprocess
 
+from weirtest.ports import free_port
+
 WEIR_AS = 65000
 FAMILIES = ("ipv4", "ipv6", "flowspec", "flowspec6")
-
-
-def free_port(address):
-    with socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET) as probe:
-        probe.bind((address, 0))
-        return probe.getsockname()[1]
 
 
 def library_path(program):
