@@ -91,6 +91,49 @@ package struct HostObservation: Equatable, Sendable {
     }
 }
 
+/// An observation without its agent, ordered to need no padding.
+struct PackedObservation: Sendable {
+    let mac: MACAddress
+    fileprivate let first: Int64, resumed: Int64, last: Int64
+    fileprivate let source: UInt32, input: UInt32, samples: UInt32, samplingRate: UInt32
+    fileprivate let address: IPAddress?
+    fileprivate let evidence: HostObservation.Evidence
+    fileprivate let isIngress: Bool, isTagged: Bool
+    fileprivate let vlan: UInt16?
+
+    init(_ observation: HostObservation) {
+        let key = observation.key
+        mac = key.mac
+        first = observation.first
+        resumed = observation.resumed
+        last = observation.last
+        source = key.source
+        input = key.input
+        samples = observation.samples
+        samplingRate = observation.samplingRate
+        address = key.address
+        evidence = key.evidence
+        isIngress = key.isIngress
+        isTagged = key.isTagged
+        vlan = key.vlan
+    }
+}
+
+extension HostObservation {
+    init(_ packed: PackedObservation, agent: IPAddress) {
+        var key = Key(mac: packed.mac, agent: agent, source: packed.source)
+        key.input = packed.input
+        key.address = packed.address
+        key.evidence = packed.evidence
+        key.isIngress = packed.isIngress
+        key.isTagged = packed.isTagged
+        key.vlan = packed.vlan
+        self.init(key, at: packed.last, samples: packed.samples, samplingRate: packed.samplingRate)
+        first = packed.first
+        resumed = packed.resumed
+    }
+}
+
 package enum ObservationFilter: Sendable {
     /// Packets that ports have received from an IP address, or from MAC addresses.
     case address(IPAddress)
