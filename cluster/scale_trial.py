@@ -20,7 +20,7 @@ import urllib.parse
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from weirtest import ROOT, Late, Program, temporary_directory, wait_until
+from weirtest import ROOT, Late, Program, probes, temporary_directory, wait_until
 from weirtest.browser import CHROMIUM, browsing
 from weirtest.clusters import Cluster, Etcd, Node
 
@@ -28,6 +28,8 @@ PAGE_HAS_LOADED = "document.querySelector('.health') && !document.querySelector(
 # The API responses of a page, uncompressed.
 API_BYTES = """performance.getEntriesByType('resource').filter(one => one.initiatorType === 'fetch')
     .reduce((sum, one) => sum + one.decodedBodySize, 0)"""
+API_MILLISECONDS = """performance.getEntriesByType('resource').flatMap(one => one.serverTiming)
+    .reduce((sum, one) => sum + one.duration, 0)"""
 PAGES = ROOT / "Sources/API/WebUI/Pages"
 TIMEOUT_SECONDS = 120
 IDLE_SECONDS = 30
@@ -46,6 +48,8 @@ class Options:
     polling: int = 20
     # The results are measured after this time, and then a link fails.
     seconds: int = 120
+    # Long ranges and the memory are measured after this time at the earliest.
+    minutes: int = 0
 
 
 @dataclasses.dataclass(frozen=True)
@@ -99,7 +103,8 @@ def peak_megabytes(node: Node) -> int:
 
 
 class Trial:
-    def __init__(self, cluster: Cluster, simulator: Program, options: Options) -> None:
+    def __init__(self, cluster: Cluster, simulator: Program, probe: probes.Probes, options: Options) -> None:
+        self.probe = probe
         self.cluster = cluster
         # The follower merges history queries as the leader does, but has no background jobs that blur their costs.
         self.leader, self.follower = cluster.coordinators
@@ -130,11 +135,30 @@ class Trial:
         )
         return list(result["series"][0]["points"])
 
+    def probe_links(self) -> int:
+        # Each request searches all switches, and would otherwise slow the leader down.
+        time.sleep(0.25)
+        return len(self.get("/inventory/json", search="probe")["links"])
+
+    def delay_of_link(self, port: int) -> float:
+        start = time.monotonic()
+        self.probe.show_link(port)
+        wait_until("the link is known", lambda: self.probe_links() == port, TIMEOUT_SECONDS)
+        return time.monotonic() - start
+
+    def link_delay(self) -> Iterator[Row]:
+        """While the other links are being discovered."""
+        time.sleep(3 * probes.POLLING_SECONDS)
+        end = self.start + self.options.seconds - 10
+        delays = [self.delay_of_link(port) for port in probes.PORTS if port == 1 or time.time() < end]
+        yield at_most(f"From its evidence to a link, worst of {len(delays)}, s", max(delays), 10)
+
     def discovery(self) -> Iterator[Row]:
         time.sleep(max(0, self.start + self.options.seconds - time.time()))
         known = self.get("/fabric/problems/json")["coverage"]
-        yield all_of("Switches known", known["agents"], self.fabric["switches"])
-        yield Row(f"Links known after {self.options.seconds} s, %", 100 * known["links"] / self.fabric["links"])
+        yield all_of("Switches known", known["agents"] - len(probes.SWITCHES), self.fabric["switches"])
+        links = known["links"] - self.probe_links()
+        yield Row(f"Links known after {self.options.seconds} s, %", 100 * links / self.fabric["links"])
 
     def link_failure(self) -> Iterator[Row]:
         [port] = self.truth("link")
@@ -235,14 +259,21 @@ class Trial:
             for name in sorted({file.stem for file in PAGES.glob("*.html")} - {"login"}):
                 url = f"{name}.html?{urllib.parse.urlencode(subjects.get(name, {}))}"
                 page = browser.page()
-                start, before = time.monotonic(), cpu_seconds(self.leader)
+                page.command("Network.enable")
+                page.command("Network.setExtraHTTPHeaders", {"headers": {"Weir-Timing": "cpu"}})
+                start = time.monotonic()
                 page.go(f"http://127.0.0.1:{self.leader.http}/html/{url}")
                 page.wait(f"{url} has loaded", PAGE_HAS_LOADED, TIMEOUT_SECONDS)
-                elapsed, used = time.monotonic() - start, cpu_seconds(self.leader) - before
+                elapsed, used = time.monotonic() - start, page.value(API_MILLISECONDS) / 1e3
                 yield at_most(f"Download for {name}.html, MB", page.value(API_BYTES) / 1e6, 1)
-                # The jobs vary by more than a page costs, so they cannot be subtracted.
-                yield at_most(f"Leader's CPU in these {elapsed:.1f} s, including background jobs, s", used, 0.5)
+                yield at_most(f"Leader's CPU for it, in {elapsed:.1f} s, s", used or None, 0.5)
                 page.close()
+
+    def ranges(self) -> Iterator[Row]:
+        time.sleep(max(0, self.start + 60 * self.options.minutes - time.time()))
+        for length in ("1m", "5m", "15m", "1h", "1d"):
+            [total] = self.get("/history/flows/ALL/json", aggMode="dedup", **{"from": f"-{length}"})["flows"]
+            yield near_truth(f"Total of the last {length}, %", total["rate"] / self.fabric["bytesPerSecond"], 5)
 
     def memory(self) -> Iterator[Row]:
         yield at_most("Leader's peak, MB", peak_megabytes(self.leader), 512 if self.fabric["ports"] < 700_000 else 1024)
@@ -255,7 +286,8 @@ class Trial:
             response = successor.ask("/fabric/problems/json")
             if response.status != 200 or not response.json["complete"]:
                 return False
-            return bool(response.json["coverage"]["ports"] == self.fabric["ports"])
+            ports = self.fabric["ports"] + len(probes.SWITCHES) * len(probes.PORTS)
+            return bool(response.json["coverage"]["ports"] == ports)
 
         elections = sum("Elected leader" in line for node in self.cluster.coordinators for line in node.errors)
         yield all_of("Leader terms so far", elections, 1)
@@ -289,7 +321,8 @@ def trial(options: Options) -> Iterator[Trial]:
             f"--target=127.0.0.1:{ingest.ready['sflow']}",
         )
         stack.callback(simulator.kill)
-        yield Trial(cluster, simulator, options)
+        probe = stack.enter_context(contextlib.closing(probes.Probes(int(ingest.ready["sflow"]))))
+        yield Trial(cluster, simulator, probe, options)
 
 
 def main() -> int:
@@ -302,8 +335,8 @@ def main() -> int:
     status = 0
     with trial(options) as run:
         print(f"| Switches | {run.fabric['switches']:,} | Target | |\n| --- | --- | --- | --- |", flush=True)
-        results = [run.discovery, run.link_failure, run.accuracy]
-        for measure in [*results, run.transfer, run.query_costs, run.pages, run.memory, run.failover]:
+        results = [run.link_delay, run.discovery, run.link_failure, run.accuracy]
+        for measure in [*results, run.transfer, run.query_costs, run.pages, run.ranges, run.memory, run.failover]:
             try:
                 for row in measure():
                     print(row, flush=True)

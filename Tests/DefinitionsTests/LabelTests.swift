@@ -130,3 +130,23 @@ import Wire
         #expect(table.label("x", ofAddress: parsed) == expected)
     }
 }
+
+struct AccessPortsTests {
+    @Test func agreeWithADictionary() {
+        let addresses = (0..<200).flatMap { [IPAddress(v4: .max - UInt32($0)), IPAddress(v6High: 1, low: UInt64($0))] }
+        var table = LabelTable()
+        var replica = LabelTable()
+        var reference: [IPAddress: LabelTable.AccessPort] = [:]
+        for round in 1...10 {
+            let old = table
+            for (index, address) in addresses.enumerated().reversed() where index % round == 0 {
+                let port = LabelTable.AccessPort(agent: address, ifIndex: UInt32(round))
+                reference[address] = (index + round) % 3 == 0 ? nil : port
+                table.hosts[address] = reference[address]
+            }
+            for update in LabelUpdate.messages(from: old, to: table) { update.apply(to: &replica) }
+            #expect(addresses.map { replica.hosts[$0] } == addresses.map { reference[$0] })
+            #expect(Set(table.hosts.addresses) == Set(reference.keys))
+        }
+    }
+}

@@ -66,10 +66,10 @@ import Testing
         var network = handover([.addresses, .neighbors])
         network.describe(200, "old", name: "other")
         let stored = network.report().liveness.inventory
-        let former = try #require(stored.formerAddresses.values.first?.first)
+        let former = try #require(stored.identities.uses.first)
         #expect(stored.currentAddresses.isEmpty)
-        #expect(former.applies(to: epoch..<epoch + 90 * second))
-        #expect(!former.applies(to: epoch..<epoch + 220 * second))
+        #expect(former.interval.contains(epoch + 50 * second))
+        #expect(!former.interval.contains(epoch + 200 * second))
     }
 
     /// A reboot gives the ports random ifIndexes, which are polled in a random order. swp1 and swp2 have links, swp3

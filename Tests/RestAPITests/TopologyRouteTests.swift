@@ -195,6 +195,7 @@ private func text(_ object: [String: Any], without names: String...) -> String {
             }
             #expect(try await hosts("ALL/json") == [second, first])
             #expect(try await hosts("ALL/json?maxHosts=1") == [second])
+            #expect(try await hosts("ALL/json?maxHosts=1&minMac=000000000003") == [first])
             #expect(try await hosts("leaf1/json?ifindex=1") == [second, first])
             #expect(try await hosts("leaf1/json?ifindex=2").isEmpty)
             #expect(try await hosts("leaf2/json").isEmpty)

@@ -17,7 +17,7 @@ package struct LabelTable: Equatable, Sendable {
     package var devices = PersistentDictionary<IPAddress, DeviceLabels>()
     /// The current address of a switch by its former ones, under which the history has its samples.
     package var successors = PersistentDictionary<IPAddress, IPAddress>()
-    package var hosts = PersistentDictionary<IPAddress, AccessPort>()
+    package var hosts = AccessPorts()
     package var prefixes = PrefixLabels()
 
     package init() {}

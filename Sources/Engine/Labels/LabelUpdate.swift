@@ -32,7 +32,7 @@ package struct LabelUpdate: Sendable {
             setCount += 1 + (new.devices[agent]?.portSets.count ?? 0)
             endMessageIfFull()
         }
-        for address in new.hosts.changedKeys(since: old.hosts) {
+        for address in new.hosts.changedAddresses(since: old.hosts) {
             next.hosts.updateValue(new.hosts[address], forKey: address)
             endMessageIfFull()
         }

@@ -36,5 +36,9 @@ package struct AgentQuery: GatheredQuery {
     }
 
     /// Sorted by address.
-    package func sorted(_ answer: [AgentSummary]) -> [AgentSummary] { answer.ordered { $0.address < $1.address } }
+    package func sorted(_ answer: [AgentSummary]) -> [AgentSummary] {
+        // Summaries are expensive to copy.
+        let addresses = answer.map(\.address)
+        return answer.indices.ordered { addresses[$0] < addresses[$1] }.map { answer[$0] }
+    }
 }

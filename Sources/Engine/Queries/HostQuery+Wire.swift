@@ -18,6 +18,7 @@ extension HostQuery: WireCodable {
         }
         writer.write(ifIndex)
         writer.write(hostsMax)
+        writer.write(lowestMAC?.bits, tag: .lowestHostMAC)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -30,6 +31,7 @@ extension HostQuery: WireCodable {
         default: throw reader.fault(.badValue)
         }
         self.init(agents: agents, address: address, ifIndex: try reader.value(), hostsMax: try reader.value())
+        lowestMAC = try reader.value(UInt64.self, tag: .lowestHostMAC).map { MACAddress($0) }
     }
 }
 

@@ -12,9 +12,13 @@ package struct HostQuery: Hashable, Sendable {
     /// nil for all ports.
     package let ifIndex: UInt32?
     package let hostsMax: Int
+    /// Where the list starts. Workers of release 0.3 ignore it.
+    package var lowestMAC: MACAddress?
 
     /// Largest number of hosts in an answer.
     package static let hostsMaxMax = 100_000
+    /// The first version of the node protocol with `lowestMAC`.
+    package static let lowestMACVersion = 6
 
     package init(agents: AgentSelector, address: HostAddress? = nil, ifIndex: UInt32? = nil, hostsMax: Int) {
         self.agents = agents
@@ -64,8 +68,10 @@ extension HostQuery: GatheredQuery {
 
     package func answer(of shards: [Shard], at instant: Instant) -> [HostLocation] {
         let found = shards.views(of: agents, at: instant).flatMap { view in
-            view.hosts(with: address).filter { ifIndex == nil || ifIndex == $0.ifIndex }
-                .filter { agents.restriction.selects(view, source: $0.source) }.map { view.location(of: $0) }
+            view.hosts(with: address).filter { ifIndex == nil || ifIndex == $0.ifIndex }.filter {
+                $0.mac >= lowestMAC ?? $0.mac
+            }
+            .filter { agents.restriction.selects(view, source: $0.source) }.map { view.location(of: $0) }
         }
         return merge([found])
     }

@@ -10,7 +10,7 @@ struct ForwardedRequest: WireCodable {
 
     /// Header fields that influence the response; the others only concern the connection between the client and this
     /// coordinator.
-    private static let passedFields = ["accept", "content-type", "if-none-match", "weir-require"]
+    private static let passedFields = ["accept", "content-type", "if-none-match", "weir-require", "weir-timing"]
 
     init(_ request: HTTPRequest) { self.request = request }
 

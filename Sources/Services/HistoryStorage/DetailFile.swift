@@ -1,21 +1,51 @@
 // The files of a history directory besides its index and its segments. The history can be read without them.
 
+internal import DataFiles
 internal import History
 internal import Logging
 internal import Wire
 
 enum DetailFile: String, CaseIterable {
     case names, ports, coverage
+
+    /// Without the names and ports, the past would belong to other ports. Lost coverage only becomes unknown, and is
+    /// written too often for a second copy.
+    var fileNames: [String] { self == .coverage ? [rawValue] : [rawValue, rawValue + ".backup"] }
+
+    /// The first copy that is intact, which replaces a damaged one; nil if none exists.
+    func read(from directory: DataDirectory) throws -> VersionedFile? {
+        var intact: VersionedFile?
+        var failures: [String: any Error] = [:]
+        for name in fileNames {
+            do {
+                let file = try VersionedFile(name, in: directory)
+                intact = intact ?? file
+            } catch { failures[name] = error }
+        }
+        guard let intact else {
+            if let failure = failures.values.first { throw failure }
+            return nil
+        }
+        // Flushes report a disk that cannot be written.
+        for name in failures.keys {
+            try? directory.replace(name, with: VersionedFile.bytes(intact.contents), isPrivate: true)
+        }
+        return intact
+    }
 }
 
 extension HistoryStore {
     /// Continues the history of a directory or an archive.
     /// - Parameter file: returns nil for a file that does not exist.
-    func restore(_ reader: SegmentReader, logger: Logger, file: (DetailFile) throws -> VersionedFile?) {
+    /// - Returns: the files that could not be read.
+    @discardableResult
+    func restore(_ reader: SegmentReader, logger: Logger, file: (DetailFile) throws -> VersionedFile?) -> [DetailFile] {
+        var damaged: [DetailFile] = []
         func read(_ name: DetailFile, _ restore: ([UInt8]) throws -> Void) {
             do {
                 if let file = try file(name) { try restore(file.contents) }
             } catch {
+                damaged.append(name)
                 logger.warning(
                     "Failed to read a file of the history; continuing without it",
                     metadata: ["file": "\(name)", "error": "\(error)"])
@@ -26,5 +56,6 @@ extension HistoryStore {
         read(.ports) { try profiles.restore(ports: $0) }
         restore(reader, until: reader.index.until, reader.index.metadata, profiles)
         read(.coverage) { try restore(coverage: $0) }
+        return damaged
     }
 }

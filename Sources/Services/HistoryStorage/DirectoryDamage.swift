@@ -1,4 +1,4 @@
-// The segments of a directory that were found to be damaged or missing.
+// The files of a directory that were found to be damaged or missing.
 
 internal import Clocks
 internal import DataFiles
@@ -13,6 +13,7 @@ final class DirectoryDamage: Sendable {
     private let log: DamageLog
     /// The monotonic time at which each was found, by its number.
     private let found = Mutex<[Int: Int64]>([:])
+    private let lostDetails = Mutex<(files: [DetailFile], found: Int64)>(([], 0))
 
     /// A segment may stay in the index for a year, and an incident that long would hide later failures.
     private static let reportDuration: Int64 = 86_400_000_000_000
@@ -31,6 +32,8 @@ final class DirectoryDamage: Sendable {
         found.withLock { $0[number] = $0[number] ?? monotonicNow }
     }
 
+    func note(lost files: [DetailFile]) { lostDetails.withLock { $0 = (files, monotonicNow) } }
+
     func noteIntact(_ segment: Segment) { found.withLock { $0[segment.number] = nil } }
 
     /// Forgets the segments that have left the index.
@@ -40,6 +43,19 @@ final class DirectoryDamage: Sendable {
     }
 
     func error(in index: SegmentIndex, now: Int64 = monotonicNow) -> String? {
+        segmentError(in: index, now: now) ?? detailError(now: now)
+    }
+
+    private func detailError(now: Int64) -> String? {
+        let (files, found) = lostDetails.withLock { $0 }
+        guard let file = files.first, now - found < DirectoryDamage.reportDuration else { return nil }
+        let effect =
+            file == .coverage
+            ? "earlier losses of samples are unknown" : "the past does not follow ifIndexes that changed earlier"
+        return "\(path)/\(file) was damaged and has started over, so \(effect)"
+    }
+
+    private func segmentError(in index: SegmentIndex, now: Int64) -> String? {
         let recent = found.withLock { $0.filter { now - $0.value < DirectoryDamage.reportDuration } }
         guard !recent.isEmpty else { return nil }
         let segments = index.segments.joined().filter { recent[$0.number] != nil }

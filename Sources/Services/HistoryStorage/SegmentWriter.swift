@@ -47,7 +47,10 @@ final class SegmentWriter {
         self.logger = logger
         segments = try SegmentSet(path: path, bytesMax: bytesMax, logger: logger)
         claim = try ArchiveClaim(in: segments.directory, index: segments.index)
-        store.restore(segments.reader(error: nil), logger: logger) { try VersionedFile($0.rawValue, in: directory) }
+        let damaged = store.restore(segments.reader(error: nil), logger: logger) { try $0.read(from: directory) }
+        segments.damage.note(lost: damaged)
+        // The directory may lack a copy.
+        if segments.index.until > 0 { profilesVersion = nil }
     }
 
     var directory: DataDirectory { segments.directory }
@@ -204,6 +207,7 @@ final class SegmentWriter {
     }
 
     private func replace(_ file: DetailFile, with contents: [UInt8]) throws(StoreError) {
-        try segments.directory.replace(file.rawValue, with: VersionedFile.bytes(contents), isPrivate: true)
+        let bytes = VersionedFile.bytes(contents)
+        for name in file.fileNames { try segments.directory.replace(name, with: bytes, isPrivate: true) }
     }
 }

@@ -37,6 +37,7 @@ package actor CountingMonitor: PersistentService {
         let scope: CountingScope
         let window: Range<Int64>
         let topologyVersion: UInt64
+        let identities: IdentityHistory
 
         var includesPresent: Bool { window.upperBound == .max }
     }
@@ -53,6 +54,13 @@ package actor CountingMonitor: PersistentService {
         let usableUntil: ContinuousClock.Instant
     }
 
+    private struct UnsampledSearch {
+        let agents: AgentSelector
+        let intervals: [IPAddress: Range<Int64>]
+        let result: UnsampledSwitches
+        let expiry = ContinuousClock.now + CountingMonitor.presentReuse.limit
+    }
+
     private let queries: QueryCoordinator
     private let fabric: FabricMonitor
     private let store: RecordStore
@@ -66,6 +74,9 @@ package actor CountingMonitor: PersistentService {
     private var topologyVersion: UInt64?
     /// The latest last.
     private var inferences: [Inference] = []
+    private var searches: [UnsampledSearch] = []
+    /// The time for which the job has last prepared the rules.
+    private var prepared: Int64?
     /// One at a time, which bounds the memory. nil stands for an update of the timeline.
     private let computations = SharedComputation<Request?>()
     /// Live queries must not wait for those of the past.
@@ -89,7 +100,13 @@ package actor CountingMonitor: PersistentService {
         persistence = Persistence(of: "the counting rules", leader: leader)
     }
 
-    private var now: Int64 { max(0, queries.now.nanoseconds) }
+    private var dataTime: Int64 { max(0, queries.now.nanoseconds) }
+
+    /// Queries enter a new epoch when its rules are ready, unless the job is late.
+    private var now: Int64 {
+        guard let prepared, (0..<CountingTimeline.epoch / 2).contains(dataTime - prepared) else { return dataTime }
+        return prepared
+    }
 
     // MARK: Queries
 
@@ -98,17 +115,42 @@ package actor CountingMonitor: PersistentService {
     package func schedule(
         for scope: CountingScope, in interval: Range<Int64>
     ) async throws -> (schedule: CountingSchedule, roles: PortRoles) {
-        if scope == .network { try await updateTimeline() }
+        let now = now
+        if scope == .network { try await updateTimeline(at: now) }
+        let identities = await queries.history.identities()
         let known = scope == .network ? timeline : CountingTimeline()
         var schedule = CountingSchedule()
         var roles = PortRoles()
-        schedule.periods = known.periods.filter { $0.interval.overlaps(interval) }
+        schedule.periods = known.periods.filter { $0.interval.overlaps(interval) }.map {
+            $0.withCurrentAddresses(identities)
+        }
         for window in CountingTimeline.windows(at: now).reversed() where !known.covers(window.clamped(to: interval)) {
             let inference = try await inference(scope, window)
             schedule.windows += inference.periods.filter { $0.interval.overlaps(interval) }
             if inference.needsRoles { inference.roles?.update(&roles) }
         }
         return (schedule, roles)
+    }
+
+    /// nil if all selected switches have sampled.
+    package func unsampledSwitches(among agents: AgentSelector, in interval: Range<Int64>) async -> UnsampledSwitches? {
+        let report = await fabric.report
+        let stored = report.liveness.inventory
+        let needsNode = [.topology, .edge, .core].contains(agents.base)
+        func isSelected(_ agent: IPAddress) -> Bool {
+            agents.mayInclude(agent) && (!needsNode || stored.switches[agent]?.node != nil)
+        }
+        let intervals = stored.unsampledIntervals(overlapping: interval).filter { isSelected($0.key) }
+        guard !intervals.isEmpty else { return nil }
+        searches.removeAll { $0.expiry < .now }
+        if let known = searches.first(where: { $0.agents == agents && $0.intervals == intervals }) {
+            return known.result
+        }
+        let result = UnsampledSwitches(intervals, in: report.survey.graph, isSelected: isSelected)
+        if report.survey.portCount > DeviceReader.pageSize, searches.count < Self.inferencesMax {
+            searches.append(UnsampledSearch(agents: agents, intervals: intervals, result: result))
+        }
+        return result
     }
 
     /// Of the last five to ten minutes.
@@ -131,7 +173,9 @@ package actor CountingMonitor: PersistentService {
     // MARK: Inference
 
     private func inference(_ scope: CountingScope, _ window: Range<Int64>) async throws -> Inference {
-        let request = Request(scope: scope, window: window, topologyVersion: queries.definitions().topology.version)
+        let moves = await queries.history.identities().filter { $0.hasMoved && $0.affects(window) }
+        let request = Request(
+            scope: scope, window: window, topologyVersion: queries.definitions().topology.version, identities: moves)
         if !isCurrent(request) {
             let isUsable = inferences.contains { $0.request == request && $0.usableUntil > .now }
             let queue = request.includesPresent ? presentComputations : computations
@@ -184,9 +228,11 @@ package actor CountingMonitor: PersistentService {
             let hasAllPorts = scope.source == nil && scope.agents.selectsAllSources
             if hasAllPorts, collected.evidence.count > 0 {
                 let survey = await fabric.current().survey(during: window)
-                known.neighbor = { survey.neighbor(of: $0, $1) }
+                // The evidence has the ifIndexes that were sent.
+                let renumbered = await queries.history.identities().renumbered(since: window.lowerBound)
+                known.neighbor = { renumbered.contains($0) ? nil : survey.neighbor(of: $0, $1) }
                 // In a part of the network, packets also enter at fabric ports.
-                if scope == .network { known.statedKinds = survey.statedKinds }
+                if scope == .network { known.statedKinds = survey.statedKinds.filter { !renumbered.contains($0.key) } }
             }
             return (collected, try await queries.history.countingPhases(of: window, collected, known))
         }
@@ -199,10 +245,7 @@ package actor CountingMonitor: PersistentService {
             try await self.load()
             do {
                 // The time of a fast replay runs ahead of its workers.
-                if !self.isReplay(), await self.fabric.hasPolled {
-                    try await self.updateTimeline()
-                    try await self.preparePresent()
-                }
+                if !self.isReplay(), await self.fabric.hasPolled { try await self.prepare() }
             } catch is HistoryError {
                 // The history is disabled or busy, or a worker runs release 0.2. Queries report that.
             }
@@ -213,29 +256,32 @@ package actor CountingMonitor: PersistentService {
         return job
     }
 
-    /// In a huge fabric an inference takes seconds, for which no page should wait.
-    private func preparePresent() async throws {
+    private func prepare() async throws {
+        let now = dataTime
+        try await updateTimeline(at: now)
+        // In a huge fabric an inference takes seconds, for which no page should wait.
         guard await fabric.report.isComplete, await fabric.report.survey.portCount > FabricMonitor.hugeFabric else {
             return
         }
         _ = try await inference(.network, CountingTimeline.windows(at: now)[0])
+        prepared = now
     }
 
-    private var unexaminedEpochs: [Range<Int64>] {
+    private func unexaminedEpochs(at now: Int64) -> [Range<Int64>] {
         CountingTimeline.recentEpochs(at: now).filter { !timeline.covers($0) && !examined.contains($0) }
     }
 
-    private func updateTimeline() async throws {
+    private func updateTimeline(at now: Int64) async throws {
         // A coordinator that does not lead, or cannot reach its store, infers all that it needs.
         if !persistence.isLoaded, !persistence.isFailing {
             await JobClock.machine.wait(for: Task { _ = try? await load() }, atMost: .seconds(1))
         }
         let version = queries.definitions().topology.version
-        guard version != topologyVersion || !unexaminedEpochs.isEmpty else { return }
-        try await computations.run(nil) { try await self.addEpochs(topologyVersion: version) }
+        guard version != topologyVersion || !unexaminedEpochs(at: now).isEmpty else { return }
+        try await computations.run(nil) { try await self.addEpochs(topologyVersion: version, at: now) }
     }
 
-    private func addEpochs(topologyVersion version: UInt64) async throws {
+    private func addEpochs(topologyVersion version: UInt64, at now: Int64) async throws {
         let recent = CountingTimeline.recentEpochs(at: now)
         // Whoever corrects the topology expects to see the effect on the last minutes.
         if version != topologyVersion ?? version, let start = recent.first?.lowerBound {
@@ -244,14 +290,20 @@ package actor CountingMonitor: PersistentService {
         }
         topologyVersion = version
         defer { if timeline.periods != stored { writeBehind() } }
-        for epoch in unexaminedEpochs {
-            for period in try await lastingPeriods(of: epoch, previous: timeline.rules(endingAt: epoch.lowerBound)) {
-                timeline.add(period)
+        for epoch in unexaminedEpochs(at: now) {
+            let identities = await queries.history.identities()
+            let previous = timeline.periods.last { $0.interval.upperBound == epoch.lowerBound }
+            let periods = try await lastingPeriods(
+                of: epoch, previous: previous?.withCurrentAddresses(identities).rules)
+            // The evidence may have the addresses from before or after a move that was recognized meanwhile.
+            guard await queries.history.identities().filter(\.hasMoved) == identities.filter(\.hasMoved) else { return }
+            for period in periods {
+                timeline.add(period.withAddressesOfItsEnd(identities))
                 if !timeline.covers(period.interval) {
                     logger.notice("The counting rules are too large to store; queries infer them from the history")
                 }
             }
-            examined = examined.filter(recent.contains) + [epoch]
+            examined = examined.suffix(recent.count) + [epoch]
         }
     }
 

@@ -121,7 +121,7 @@ extension FabricMonitor {
         guard !agents.isEmpty else { return [] }
         var query = HistoryFlowsQuery(
             definition, agents: .listed(addresses: Set(agents), names: []), interval: interval)
-        query.usesCurrentIfIndexes = true
+        query.usesCurrentPorts = true
         query.mode = .sum
         query.count = HistoryFlowsQuery.countMax
         query.needsOther = false

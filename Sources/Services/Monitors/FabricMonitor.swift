@@ -16,6 +16,7 @@ package import QueryDistribution
 package import RecordStorage
 internal import ShardEngine
 package import Supervision
+internal import Synchronization
 
 package actor FabricMonitor: PersistentService {
     struct Evaluation: Equatable {
@@ -30,7 +31,10 @@ package actor FabricMonitor: PersistentService {
     private let reportedNeighbors: @Sendable () async -> [PolledDevice]
     private let collector: @Sendable () -> CollectorStatus
     private let storage: InventoryStorage
-    private let storedAddresses: StoredAddresses
+    private let storedIdentities: StoredIdentities
+    /// Every query of the history needs them, and must not wait for a poll. nil without the inventory.
+    private let ownIdentities = Mutex<IdentityHistory?>(nil)
+    private let catchingUp = Atomic(false)
     private let isDurable: Bool
     /// The agents that export the two directions of PFC frames reversed.
     let pfcReversed: PrefixSet
@@ -81,10 +85,11 @@ package actor FabricMonitor: PersistentService {
         self.collector = collector
         self.pfcReversed = PrefixSet(pfcReversed)
         storage = InventoryStorage(in: records, logger: logger)
-        storedAddresses = StoredAddresses(in: records, logger: logger)
+        storedIdentities = StoredIdentities(in: records, logger: logger)
         persistence = Persistence(of: "the inventory", leader: leader)
         isDurable = records.isDurable
         self.reportedNeighbors = reportedNeighbors
+        queries.history.identities = { [weak self] in await self?.identities() ?? IdentityHistory() }
     }
 
     /// The last evaluation.
@@ -93,6 +98,9 @@ package actor FabricMonitor: PersistentService {
     /// Other jobs wait for this, so that their catching up does not delay a new leader's first checks.
     var hasPolled: Bool { report.time > 0 }
 
+    /// Whether polls follow each other without a pause. Less urgent jobs then leave the CPU to them.
+    nonisolated var isCatchingUp: Bool { catchingUp.load(ordering: .relaxed) }
+
     /// One second per thousand ports.
     var surveySeconds: Int { min(max(report.survey.portCount / 1_000, FabricMonitor.intervalSeconds), 300) }
 
@@ -100,6 +108,7 @@ package actor FabricMonitor: PersistentService {
         var job = Job("fabric-health", every: .seconds(FabricMonitor.intervalSeconds), [.leaderOnly, .followsData]) {
             try await self.refresh(on: $0)
         }
+        job.pause = { _ in self.isCatchingUp ? .zero : .seconds(FabricMonitor.intervalSeconds) }
         job.onStandby = { await self.reset() }
         job.onStop = { try? await self.storeNow() }
         return job
@@ -107,6 +116,8 @@ package actor FabricMonitor: PersistentService {
 
     private func refresh(on clock: JobClock) async throws {
         self.clock = clock
+        var hasBacklog = false
+        defer { catchingUp.store(hasBacklog, ordering: .relaxed) }
         // Without the inventory, the links of a dead switch would look like unknown ones that have failed.
         try await waitForLoad(on: clock)
         let instant = Instant(nanoseconds: clock.dataTime())
@@ -114,6 +125,7 @@ package actor FabricMonitor: PersistentService {
         let surveys = !takesTurns && secondsSinceSurvey >= surveySeconds || isSurveyOutdated(at: instant)
         if surveys { secondsSinceSurvey = 0 }
         try await evaluate(Evaluation(surveys: surveys, instant: clock.isStepped ? instant : nil, isPeriodic: true))
+        hasBacklog = schedule.isCatchingUp && report.survey.isComplete && takesTurns && !clock.isStepped
         writeBehind()
         try await reportStoreFailure(on: clock)
     }
@@ -121,11 +133,13 @@ package actor FabricMonitor: PersistentService {
     private func reset() {
         guard clock != nil || persistence.term != nil else { return }
         endTerm()
+        ownIdentities.withLock { $0 = nil }
         clock = nil
         lastPoll = nil
         lastRequested = nil
         tracker = FabricTracker()
         schedule = ReadSchedule()
+        catchingUp.store(false, ordering: .relaxed)
         takesTurns = false
         secondsSinceSurvey = .max / 2
     }
@@ -216,6 +230,7 @@ package actor FabricMonitor: PersistentService {
             noteInterruptions(in: &status, now: now, begin: begin, end: clock.elapsed())
         }
         tracker.update(devices, status, at: instant.nanoseconds)
+        publishIdentities()
         if let failure { throw failure }
     }
 
@@ -306,11 +321,14 @@ package actor FabricMonitor: PersistentService {
 
     // MARK: The inventory
 
-    /// The other addresses that these switches had in an interval.
-    package func formerAddresses(of agents: Set<IPAddress>, in interval: Range<Int64>) async -> [IPAddress] {
-        let stored = persistence.isLoaded ? [:] : await storedAddresses.current(on: .machine)
-        let former = agents.flatMap { stored[$0] ?? report.liveness.inventory.switches[$0]?.formerAddresses ?? [] }
-        return former.filter { $0.applies(to: interval) }.map(\.address)
+    private nonisolated func identities() async -> IdentityHistory {
+        if let own = ownIdentities.withLock({ $0 }) { return own }
+        return await storedIdentities.current(on: .machine)
+    }
+
+    private func publishIdentities() {
+        let identities = persistence.isLoaded ? report.liveness.inventory.identities : nil
+        ownIdentities.withLock { $0 = identities }
     }
 
     /// Forgets a switch and its links until it reports again.

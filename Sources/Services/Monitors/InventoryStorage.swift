@@ -9,7 +9,7 @@ internal import RecordStorage
 
 actor InventoryStorage {
     private let switches: RecordStore, collector: RecordStore
-    /// Repeats the former addresses, so that other coordinators need not read all switches.
+    /// Repeats the former addresses and ifIndexes, so that other coordinators need not read all switches.
     private let addresses: RecordStore
     private let logger: Logger
     private var lastCollectorWrite: Duration?
@@ -21,7 +21,7 @@ actor InventoryStorage {
     init(in backend: RecordBackend, logger: Logger) {
         switches = RecordStore("inventory", in: backend, logger: logger)
         collector = RecordStore("collector", in: backend, logger: logger)
-        addresses = RecordStore(StoredAddresses.storeName, in: backend, logger: logger)
+        addresses = RecordStore(StoredIdentities.storeName, in: backend, logger: logger)
         self.logger = logger
     }
 
@@ -46,11 +46,7 @@ actor InventoryStorage {
         async throws
     {
         for (agent, record) in changes { await switches.apply([(agent.description, record?.record)]) }
-        await addresses.apply(
-            changes.map { agent, record in
-                let former = record?.formerAddresses ?? []
-                return (agent.description, former.isEmpty ? nil : .array(former.map(\.json)))
-            })
+        await addresses.apply(changes.map { ($0.description, $1?.past.json) })
         try await switches.flush()
         try await addresses.flush()
         if let elapsed, let last = lastCollectorWrite, elapsed - last < InventoryStorage.collectorInterval { return }

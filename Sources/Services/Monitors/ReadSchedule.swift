@@ -11,45 +11,61 @@ struct ReadSchedule {
         var read = 0, compared = 0
         /// Until when it is compared more often.
         var watched = 0
+        /// As it was read.
+        var linkRevision: UInt64?
     }
 
     private var turns: [IPAddress: Turns] = [:]
-    private var poll = 1
+    private var poll = 1, comparingPolls = 1
+    /// Whether the next poll should follow at once, because agents that may have new links are still waiting.
+    private(set) var isCatchingUp = false
+    /// Each such poll takes one, and each other one returns half, so endless changes cannot occupy the leader.
+    private var credit = ReadSchedule.creditMax
 
     /// While much changes, as after a start, each agent is read with every fourth poll.
     private static let pollsPerRoundOfChanges = 4
+    private static let creditMax = 60.0
     private static let changedAgentsMin = 500
     /// A new leader knows nothing of silent loss.
     private static let firstRoundSeconds = 60
     /// The usual polling interval, and a time in which most problems show their recovery.
     private static let watch = (period: 20 / FabricMonitor.intervalSeconds, length: 600 / FabricMonitor.intervalSeconds)
 
-    /// New agents, and as many others as the budget allows. Those with a port that has gone down or up come first.
-    func select(changed: [IPAddress], among all: [DeviceState]) -> [IPAddress] {
+    /// New agents, and as many others as the budget allows. Those with a port that has gone down or up come first, and
+    /// those with only new hosts last.
+    mutating func select(changed: [IPAddress], among all: [DeviceState]) -> [IPAddress] {
         let budget = max(Self.changedAgentsMin, all.count / Self.pollsPerRoundOfChanges + 1)
         let flapped = Set(all.filter { $0.ports.contains(where: \.counters.hasChanged) }.map(\.agent))
-        let waiting = changed.map { (agent: $0, read: turns[$0]?.read ?? 0) }.ordered { $0.read < $1.read }
+        let relinked = Set(all.filter { $0.linkRevision != turns[$0.agent]?.linkRevision }.map(\.agent))
+        let waiting = changed.map { (agent: $0, rank: relinked.contains($0) ? 0 : 1, read: turns[$0]?.read ?? 0) }
+            .ordered { ($0.rank, $0.read) < ($1.rank, $1.read) }
         let count = budget + waiting.count { $0.read == 0 }
         let urgent = waiting.dropFirst(count).filter { flapped.contains($0.agent) }
+        isCatchingUp = credit >= 1 && waiting.dropFirst(count).first?.rank == 0
+        credit = isCatchingUp ? credit - 1 : min(credit + 0.5, Self.creditMax)
         return (urgent.prefix(budget) + waiting.prefix(count)).map(\.agent)
     }
 
     mutating func note(read devices: [DeviceState]) {
         for device in devices {
             turns[device.agent, default: Turns()].read = poll
+            turns[device.agent]?.linkRevision = device.linkRevision
             if device.series.count == device.ports.count { turns[device.agent]?.compared = poll }
         }
     }
 
     /// Those whose turn it is, and up to as many that have or had a problem. Call it once per periodic poll.
+    /// New links take precedence.
     mutating func nextCompared(among all: [IPAddress], problems: [FabricProblem], roundSeconds: Int) -> [IPAddress] {
         poll += 1
+        guard !isCatchingUp || poll.isMultiple(of: Self.pollsPerRoundOfChanges) else { return [] }
         for case let agent? in problems.flatMap({ [$0.location.agent, $0.peer?.agent] }) { watch(agent) }
         let waiting = all.map { (agent: $0, turns: turns[$0] ?? Turns()) }.ordered {
             $0.turns.compared < $1.turns.compared
         }
         if turns.count > 2 * all.count { turns = Dictionary(waiting.map { ($0, $1) }) { $1 } }
-        let isFirstRound = poll * FabricMonitor.intervalSeconds <= Self.firstRoundSeconds
+        comparingPolls += 1
+        let isFirstRound = comparingPolls * FabricMonitor.intervalSeconds <= Self.firstRoundSeconds
         let seconds = isFirstRound ? min(roundSeconds, Self.firstRoundSeconds) : roundSeconds
         let count = all.count * FabricMonitor.intervalSeconds / seconds + 1
         let watched = waiting.dropFirst(count).filter { _, turns in

@@ -34,7 +34,7 @@ package struct RecordedBursts {
             FlowDefinition(
                 keys: ["outputifindex", "null:inputifindex:0"], value: "bytes", filter: filter, dropped: false),
             agents: .listed(addresses: Set(outputs.map(\.agent)), names: []), interval: interval)
-        query.usesCurrentIfIndexes = true
+        query.usesCurrentPorts = true
         query.mode = .ports
         query.count = Self.seriesMax
         query.step = step

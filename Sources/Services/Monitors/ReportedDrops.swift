@@ -55,7 +55,7 @@ struct ReportedDrops {
             FlowDefinition(keys: [portKey, "reason"], value: "frames", filter: nil, dropped: isNotification),
             agents: .listed(addresses: Set(Set(agents).ordered().prefix(QueryLimits.agentsMax)), names: []),
             interval: max(0, report.time - Self.window)..<report.time + 1)
-        query.usesCurrentIfIndexes = true
+        query.usesCurrentPorts = true
         query.mode = .ports
         query.count = HistoryFlowsQuery.countMax
         let flows: [HistoryFlow]

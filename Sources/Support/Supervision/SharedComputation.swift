@@ -10,6 +10,8 @@ package final class SharedComputation<Request: Equatable & Sendable>: Sendable {
     private struct Computation {
         let request: Request
         let body: @Sendable () async throws -> Void
+        /// That of the first caller. The task may be started by the previous computation.
+        let meter = CPUMeter.current
         var waiters: [UInt64: CheckedContinuation<Void, any Error>]
         var task: Task<Void, Never>?
     }
@@ -46,9 +48,12 @@ package final class SharedComputation<Request: Equatable & Sendable>: Sendable {
 
     private func startFirst(_ queue: inout [Computation]) {
         guard let first = queue.first, first.task == nil else { return }
-        queue[0].task = Task(executorPreference: ReservedExecutor.ofStep) { [self, body = first.body] in
+        let executor: (any TaskExecutor)? = first.meter ?? ReservedExecutor.ofStep
+        queue[0].task = Task(executorPreference: executor) { [self, body = first.body, meter = first.meter] in
             let result: Result<Void, any Error>
-            do { result = .success(try await body()) } catch { result = .failure(error) }
+            do { result = .success(try await CPUMeter.$current.withValue(meter, operation: body)) } catch {
+                result = .failure(error)
+            }
             let waiters = self.queue.withLock { queue in
                 defer { startFirst(&queue) }
                 return queue.removeFirst().waiters

@@ -22,7 +22,11 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case sharedShards = 46
     case discardedSamples = 47
     case firstScan = 48
-    case usesCurrentIfIndexes = 49
+    case usesCurrentPorts = 49
+    case identities = 50
+    case portShards = 51
+    case lowestHostMAC = 52
+    case surveyedMoves = 53
     case summaryNeeds = 80
     case offeredSummaries = 81
     case selectedSummaries = 82

@@ -119,23 +119,20 @@ class Network:
         self.receive(*a, frame(macs[1], macs[0]), **options)
         self.receive(*b, frame(macs[0], macs[1]), **options)
 
+    def datagrams(self):
+        return [
+            (
+                seconds,
+                self.agent(switch),
+                datagram(
+                    self.agent(switch), self.number(switch, "datagram"), build(), uptime=self.uptime(switch, seconds)
+                ),
+            )
+            for seconds, switch, build in sorted(self.samples, key=lambda sample: sample[0])
+        ]
+
     def write(self, path):
-        return capture(
-            path,
-            [
-                (
-                    seconds,
-                    self.agent(switch),
-                    datagram(
-                        self.agent(switch),
-                        self.number(switch, "datagram"),
-                        build(),
-                        uptime=self.uptime(switch, seconds),
-                    ),
-                )
-                for seconds, switch, build in sorted(self.samples, key=lambda sample: sample[0])
-            ],
-        )
+        return capture(path, self.datagrams())
 
 
 @contextlib.contextmanager

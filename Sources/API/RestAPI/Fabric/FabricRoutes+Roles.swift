@@ -18,9 +18,10 @@ struct TopologyCoverage {
     private init(_ roles: RoleSurvey, _ survey: FabricSurvey, hasLink: (RoleSurvey.Point) -> Bool) {
         // The cables of servers are not links.
         let ports = roles.points.filter { $0.id.isIngress && $0.id.source.isInterface && !survey.isServer($0.id.agent) }
-        transit = ports.filter { $0.hasTransit || hasLink($0) }
-        linked = ports.filter(hasLink)
-        unknownCount = ports.count { $0.role == .unknown && !$0.hasTransit && !hasLink($0) }
+        let isLinked = ports.map(hasLink)
+        transit = ports.indices.filter { ports[$0].hasTransit || isLinked[$0] }.map { ports[$0] }
+        linked = ports.indices.filter { isLinked[$0] }.map { ports[$0] }
+        unknownCount = ports.indices.count { ports[$0].role == .unknown && !ports[$0].hasTransit && !isLinked[$0] }
     }
 
     init(configured roles: RoleSurvey, _ survey: FabricSurvey) { self.init(roles, survey, hasLink: \.hasLink) }

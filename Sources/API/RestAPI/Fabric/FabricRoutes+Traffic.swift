@@ -87,7 +87,7 @@ extension FabricRoutes {
             let filter = try await request.trafficFilter(context)
             let listed = try request.agentAddresses()
             let named: AgentSelector = listed.isEmpty ? .all : .listed(addresses: listed, names: [])
-            let agents = try await context.restrict(named, toLabelsOf: request, includesFormerAddresses: true)
+            let agents = try await context.restrict(named, toLabelsOf: request)
             var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 60))
             var counters: [DiscardRates]? = []
             if filter == nil {

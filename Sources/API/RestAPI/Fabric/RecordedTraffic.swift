@@ -53,7 +53,7 @@ struct RecordedTraffic {
 
     private func query(_ definition: FlowDefinition, agents: AgentSelector = .all) -> HistoryFlowsQuery {
         var query = HistoryFlowsQuery(definition, agents: agents, interval: interval)
-        query.usesCurrentIfIndexes = true
+        query.usesCurrentPorts = true
         query.mode = .ports
         return query
     }

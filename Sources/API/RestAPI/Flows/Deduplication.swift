@@ -139,6 +139,8 @@ extension RouteRequest {
 
 extension JSONWriter {
     mutating func member(range: ClosedRange<Double>?) {
-        if let range { member("range", points: [range.lowerBound, range.upperBound]) }
+        if let range {
+            member("range", points: [range.lowerBound, range.upperBound.isFinite ? range.upperBound : nil])
+        }
     }
 }

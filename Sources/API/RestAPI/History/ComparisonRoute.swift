@@ -84,7 +84,7 @@ package struct ComparisonRoute {
         if groupsByHost { await context.hostDirectory?.catchUp() }
         var query = try await HistoryRoutes.flowsQuery(
             request, context, hasPoints: false, mode: .dedup, parameters: Self.parameters)
-        query.usesCurrentIfIndexes = true
+        query.usesCurrentPorts = true
         query.count = ComparisonRoute.depth
         query.definition.fs = String(ComparisonRoute.separator)
         during = query
@@ -97,8 +97,6 @@ package struct ComparisonRoute {
             throw HTTPProblem.badRequest("the baseline is empty: baselineFrom must be before baselineTo")
         }
         query.interval = start..<end
-        query.agents = try await PortParameters(request: request, context: context, known: Self.parameters).agents(
-            in: query.interval)
         before = try await context.withCountingRules(query)
     }
 

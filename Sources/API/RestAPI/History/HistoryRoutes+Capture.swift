@@ -25,7 +25,7 @@ extension HistoryRoutes {
             pathParameters: [RestAPI.agents], queryParameters: interval, answer: .file, problems: problems
         ) { request in
             let interval = try request.interval(now: context.queries.now)
-            let agents = try await agents(of: request, context, in: interval)
+            let agents = try await agents(of: request, context)
             guard agents.restriction.isOfAgentsOnly else {
                 throw HTTPProblem.badRequest(
                     "a datagram has samples of all ports, so labels must select entire switches")

@@ -95,6 +95,9 @@ extension HistoryRoutes {
             query.step = RateStatistic.step(for: query)
             query.isStepFixed = true
         }
+        if query.mode == .dedup, query.source == nil, !query.definition.dropped {
+            query.unsampled = await context.counting?.unsampledSwitches(among: query.agents, in: query.interval)
+        }
         var result = try await run(query, request, context)
         statistic?.apply(to: &result, request)
         return (query, result)
@@ -106,6 +109,11 @@ extension HistoryRoutes {
         var result = try await readingHistory { try await context.queries.history.flows(query) }
         result.markUnknown(context.silence(of: query.agents), query)
         if let warning = result.coverage.warning { request.warnings.add(warning) }
+        if let agent = result.unsampledAgents.first {
+            let others = result.unsampledAgents.count > 1 ? " and others" : ""
+            request.warnings.add(
+                "values may be too low: \(agent)\(others) forwarded traffic but sent no packet samples")
+        }
         for warning in result.sourceWarnings(for: query) { request.warnings.add(warning) }
         if result.matchesOnlyRepeats {
             request.warnings.add("samples match only after the port at which their packets count; use aggMode=max")
@@ -130,8 +138,7 @@ extension HistoryRoutes {
         let interval = try request.interval(now: context.queries.now)
         var query = HistoryFlowsQuery(
             try await definition(request, context, value: value),
-            agents: try await PortParameters(request: request, context: context, known: parameters).agents(
-                in: interval),
+            agents: try await PortParameters(request: request, context: context, known: parameters).agents(),
             interval: interval)
         query.mode = mode
         if let text = request.text("aggMode") {

@@ -63,7 +63,7 @@ extension HistoryRoutes {
             }
             let interval = try request.interval(now: context.queries.now)
             var query = HistoryMetricsQuery(
-                terms, agents: try await agents(of: request, context, in: interval), interval: interval, step: 0)
+                terms, agents: try await agents(of: request, context), interval: interval, step: 0)
             (query.count, query.isExact) = (try request.count ?? query.count, try request.isSet("exact"))
             if let text = request.text("sort") {
                 guard let ranking = HistoryMetricsQuery.Ranking(rawValue: text) else {

@@ -63,7 +63,7 @@ extension HistoryRoutes {
     ) {
         try await readingHistory {
             let interval = try request.interval(now: context.queries.now)
-            var query = UsageQuery(agents: try await agents(of: request, context, in: interval), interval: interval)
+            var query = UsageQuery(agents: try await agents(of: request, context), interval: interval)
             query.count = try request.count ?? query.count
             query.isSum = try request.isSet("sum")
             if request.text("step") != nil { query.step = try request.step(for: interval, seriesCount: 1) }

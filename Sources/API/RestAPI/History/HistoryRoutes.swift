@@ -47,26 +47,19 @@ package enum HistoryRoutes {
         }
     }
 
-    static func agents(of request: RouteRequest, _ context: APIContext, in interval: Range<Int64>) async throws
-        -> AgentSelector
-    {
-        let named = try await namedAgents(of: request, context, in: interval)
-        return try await context.restrict(named, toLabelsOf: request, includesFormerAddresses: true)
+    static func agents(of request: RouteRequest, _ context: APIContext) async throws -> AgentSelector {
+        let named = try await namedAgents(of: request, context)
+        return try await context.restrict(named, toLabelsOf: request)
     }
 
-    /// Names are resolved by the live agents, and also passed on: the history knows those that are gone. A switch
-    /// includes the addresses that it had in the interval.
-    private static func namedAgents(of request: RouteRequest, _ context: APIContext, in interval: Range<Int64>)
-        async throws
-        -> AgentSelector
-    {
+    /// Names are resolved by the live agents, and also passed on: the history knows those that are gone.
+    private static func namedAgents(of request: RouteRequest, _ context: APIContext) async throws -> AgentSelector {
         let selector = try request.agents
         guard case .listed(_, let names) = selector,
             case .listed(let addresses, _) = try await context.resolve(selector),
             addresses.count + names.count <= QueryLimits.agentsMax
         else { return selector }
-        let all = addresses.union(await context.fabricMonitor?.formerAddresses(of: addresses, in: interval) ?? [])
-        return .listed(addresses: all.count + names.count <= QueryLimits.agentsMax ? all : addresses, names: names)
+        return .listed(addresses: addresses, names: names)
     }
 }
 

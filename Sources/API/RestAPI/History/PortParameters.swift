@@ -61,8 +61,8 @@ struct PortParameters {
     }
 
     /// The agents of a flow query, limited to the data sources that the parameters select.
-    func agents(in interval: Range<Int64>) async throws -> AgentSelector {
-        let agents = try await HistoryRoutes.agents(of: request, context, in: interval)
+    func agents() async throws -> AgentSelector {
+        let agents = try await HistoryRoutes.agents(of: request, context)
         let filter = try await readingHistory { try await self.filter(of: agents) }
         let ports = filter.list?.mapValues { PortSet(Array($0)) }
         return agents.restricted(to: PortRestriction(ports: ports, attributes: filter.attributes))

@@ -38,13 +38,9 @@ extension APIContext {
         return scope
     }
 
-    /// - Parameter includesFormerAddresses: for the history, which has the data of a switch under those of its time.
-    package func restrict(
-        _ agents: AgentSelector, toLabelsOf request: RouteRequest, includesFormerAddresses: Bool = false
-    ) async throws -> AgentSelector {
+    package func restrict(_ agents: AgentSelector, toLabelsOf request: RouteRequest) async throws -> AgentSelector {
         let scope = try await labelScope(of: request)
-        guard var ports = scope.ports else { return agents }
-        if includesFormerAddresses { ports = scope.table.addingFormerAddresses(to: ports) }
+        guard let ports = scope.ports else { return agents }
         let restricted = agents.restricted(to: PortRestriction(ports: ports))
         guard await allNodesSupport(restricted.protocolVersion) else {
             throw HTTPProblem(503, "a node runs an earlier release, which cannot select ports by labels; upgrade it")
@@ -69,12 +65,6 @@ extension LabelScope {
 }
 
 extension LabelTable {
-    func addingFormerAddresses(to ports: [IPAddress: PortSet]) -> [IPAddress: PortSet] {
-        var all = ports
-        for (former, current) in successors where devices[former] == nil { all[former] = ports[current] }
-        return all
-    }
-
     func warnings(aboutLabels names: [String]) -> [String] {
         guard !names.isEmpty else { return [] }
         let all = devices.values

@@ -39,6 +39,6 @@ extension APIContext {
         var distinct = ports
         for (agent, selected) in ports { distinct[agent] = table.devices[agent]?.withoutLAGsOfMembers(selected) }
         guard distinct != ports else { return agents }
-        return agents.restricted(to: PortRestriction(ports: table.addingFormerAddresses(to: distinct)))
+        return agents.restricted(to: PortRestriction(ports: distinct))
     }
 }

@@ -61,6 +61,6 @@ extension UsageQuery {
         for (agent, selected) in ports where filter == .none {
             distinct[agent] = table.devices[agent]?.withoutRepeatedLAGs(selected)
         }
-        return table.addingFormerAddresses(to: distinct)
+        return distinct
     }
 }

@@ -34,12 +34,14 @@ actor CachedChecks<Key: Hashable & Sendable, Value: Sendable> {
 
     private func start(_ key: Key, _ check: @escaping @Sendable () async throws -> Value) -> Task<Void, Never> {
         entries[key, default: Entry()].isRunning = true
-        return Task {
-            let begin = ContinuousClock.now
-            // Shards that the check lacks do not make the response partial.
-            let result = try? await Completeness.$current.withValue(nil) { try await check() }
-            let lifetime = min(max(begin.duration(to: .now) * reuse.factor, reuse.shortest), reuse.longest)
-            entries[key] = Entry(result: result ?? entries[key]?.result, expiry: .now + lifetime)
-        }
+        return Task(executorPreference: CPUMeter.current) { await self.run(key, check) }
+    }
+
+    private func run(_ key: Key, _ check: @Sendable () async throws -> Value) async {
+        let begin = ContinuousClock.now
+        // Shards that the check lacks do not make the response partial.
+        let result = try? await Completeness.$current.withValue(nil) { try await check() }
+        let lifetime = min(max(begin.duration(to: .now) * reuse.factor, reuse.shortest), reuse.longest)
+        entries[key] = Entry(result: result ?? entries[key]?.result, expiry: .now + lifetime)
     }
 }

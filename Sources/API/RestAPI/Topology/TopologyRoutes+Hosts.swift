@@ -1,6 +1,7 @@
 // Routes for hosts: the ports at which an address was seen, and the hosts seen at ports.
 
 internal import ActiveDefinitions
+internal import Bytes
 internal import HTTPRouter
 internal import JSON
 internal import Queries
@@ -35,6 +36,7 @@ extension TopologyQuestions {
                 Route.Parameter("ifindex", "Filter by ifIndex.", example: "3"),
                 Route.Parameter("maxHosts", "Maximum number of hosts (default 1000).", example: "100"),
                 Route.Parameter("offset", "Number of hosts to skip.", example: "0"),
+                Route.Parameter("minMac", "Start at this MAC address.", example: "000000000000"),
             ],
             answer: .json(schema: #"{"type":"array","items":\#(APISchemas.hostLocation)}"#),
             problems: [400: "invalid parameter"]
@@ -45,9 +47,19 @@ extension TopologyQuestions {
             }
             let offset = try request.count("offset", default: 0, max: HostQuery.hostsMaxMax)
             let count = min(Int(try request.number("maxHosts") ?? 1000), HostQuery.hostsMaxMax)
-            let query = HostQuery(agents: try await context.agents(of: request), ifIndex: ifIndex, hostsMax: offset + count)
+            var query = HostQuery(agents: try await context.agents(of: request), ifIndex: ifIndex, hostsMax: offset + count)
+            query.lowestMAC = try await lowestMAC(of: request)
             return try await hosts(query, from: offset, for: request)
         }
+    }
+
+    private func lowestMAC(of request: RouteRequest) async throws -> MACAddress? {
+        guard let text = request.text("minMac") else { return nil }
+        guard case .mac(let mac)? = try? HostAddress(text) else { throw HTTPProblem.badRequest("minMac=\(text): expected a MAC address") }
+        guard await context.allNodesSupport(HostQuery.lowestMACVersion) else {
+            throw HTTPProblem(503, "a node runs an earlier release, which does not support minMac; upgrade it")
+        }
+        return mac
     }
 
     private var hostDetails: String {
@@ -60,7 +72,7 @@ extension TopologyQuestions {
         let vendors = await definitions.vendorNames
         let all = try await context.queries.gather(query, at: instant)
         if all.count == HostQuery.hostsMaxMax {
-            request.warnings.add("only the first \(all.count) hosts can be listed; select fewer agents for the others")
+            request.warnings.add("only the first \(all.count) hosts are listed; continue with minMac")
         }
         let found = all.latestPerPort.dropFirst(offset)
         return .json(indent: context.indent) { json in

@@ -11,10 +11,13 @@ package protocol TopologyNames: Sendable {
     func nodeName(agent: IPAddress) -> String?
     /// The ifIndex that the port of a recorded sample has now.
     func currentIfIndex(agent: IPAddress, ifIndex: UInt32) -> UInt32
+    /// The same for the address of its agent.
+    func currentAddress(of agent: IPAddress) -> IPAddress
 }
 
 extension TopologyNames {
     package func currentIfIndex(agent: IPAddress, ifIndex: UInt32) -> UInt32 { ifIndex }
+    package func currentAddress(of agent: IPAddress) -> IPAddress { agent }
 }
 
 /// Attributes of hosts as the sample's own agent reports them: `host_name`, `machine_type`, `os_name`, `os_release`, `uuid`;

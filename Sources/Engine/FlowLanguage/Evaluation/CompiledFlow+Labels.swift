@@ -21,6 +21,7 @@ enum LabelSubject: UInt8 {
 }
 
 extension Op {
+    var isSwitchLabel: Bool { isPortLabel || code == .label && mode == LabelSubject.agent.rawValue }
     var isPortLabel: Bool { code == .label && mode == LabelSubject.port.rawValue }
 }
 
@@ -37,12 +38,12 @@ extension CompiledFlow {
         let name = program.names[Int(op.table)]
         var found: String?
         if op.mode == LabelSubject.agent.rawValue {
-            found = tables.labels.label(name, of: facts.agent, port: nil)
+            found = tables.labels.label(name, of: environment.topology.currentAddress(of: facts.agent), port: nil)
         } else if let address = value.address {
             found = tables.labels.label(name, ofAddress: address)
         } else if op.isPortLabel, let ifIndex = value.integer(text).flatMap({ UInt32(exactly: $0) }) {
             let port = environment.topology.currentIfIndex(agent: facts.agent, ifIndex: ifIndex)
-            found = tables.labels.label(name, of: facts.agent, port: port)
+            found = tables.labels.label(name, of: environment.topology.currentAddress(of: facts.agent), port: port)
         }
         guard let found else { return .null }
         return text.appendText(found)

@@ -4,7 +4,7 @@
 extension CompiledFlow {
     /// Whether a key, a value or the filter uses `link:`, `ifname:`, `node:`, `host:` or the label of a port.
     package var asksNames: Bool {
-        program.ops.contains { $0.code == .link || $0.code == .interfaceName || $0.code == .node || $0.code == .host || $0.isPortLabel }
+        program.ops.contains { $0.code == .link || $0.code == .interfaceName || $0.code == .node || $0.code == .host || $0.isSwitchLabel }
     }
 
     /// Whether it uses `link:` or `node:`, which have no value without a topology.

@@ -113,7 +113,7 @@ private struct EvidenceCollector: DatagramVisitor {
             request.source.map({ $0 == .numbered(source) }) ?? true
         else { return false }
         isSelected = true
-        let id = ObservationPoint(agent: agent.address, source: source, isIngress: sample.direction == .ingress)
+        let id = ObservationPoint(agent: agent.currentAddress, source: source, isIngress: sample.direction == .ingress)
         // Where the query selects only some ports, the switch at the other end of a link may not count its packets.
         let hasAllPorts = portClass == nil && request.source == nil && !agent.isRestricted
         let topology = topology
@@ -137,7 +137,7 @@ private struct EvidenceCollector: DatagramVisitor {
     }
 
     mutating func flowRecord(_ layout: FlowLayoutID, at body: Range<Int>, in datagram: RawSpan) {
-        if layout == .extendedGateway, let agent { evidence.bgpAgents.insert(agent.address) }
+        if layout == .extendedGateway, let agent { evidence.bgpAgents.insert(agent.currentAddress) }
         guard layout == .sampledHeader, !observation.packet.hasHeader else { return }
         observation.packet = stack.identify(sampledHeader: datagram.extracting(body))
     }

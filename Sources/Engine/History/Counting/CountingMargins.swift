@@ -24,6 +24,8 @@ struct CountingMargins: Sendable, WireCodable {
         }
     }
 
+    mutating func add(missing amount: Double, times weight: Int) { above.add(amount, times: weight) }
+
     mutating func merge(_ other: CountingMargins) {
         counted.add(other.counted)
         below.add(other.below)

@@ -58,14 +58,15 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
     /// The index of the datagram that the consumer has been given, if any.
     private var counted: Int?
     // Of the current datagram and sample.
+    private var agent = IPAddress(v4: 0)
     private var renumbering: PortRenumbering?
     private var inferred = InferredSamples()
     private var origin = Origin()
     private var label = 0, isInferredEgress = false
     private var facts: Uncounted<SampleFacts>
 
-    init(_ definition: CompiledFlow, _ context: ScanContext, consumer: Consumer, usesCurrentIfIndexes: Bool = false) {
-        let names = ScannedNames(context.topology, usesCurrentIfIndexes: usesCurrentIfIndexes)
+    init(_ definition: CompiledFlow, _ context: ScanContext, consumer: Consumer, usesCurrentPorts: Bool = false) {
+        let names = ScannedNames(context.topology, usesCurrentPorts: usesCurrentPorts)
         let bound = definition.bound(to: names)
         self.consumer = consumer
         stack = consumer.readsPackets ? LayerStack() : nil
@@ -86,7 +87,7 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
         guard let header = try? DatagramHeader(bytes, udpSource: entry.agent) else { return }
         if !rows.hasRoom(forSamples: header.sampleCount, byteCount: bytes.byteCount) { flush() }
         begin(datagram)
-        rows.beginDatagram(of: entry.agent, weight: 1, byteCount: bytes.byteCount, arrival: entry.arrival)
+        rows.beginDatagram(of: agent, weight: 1, byteCount: bytes.byteCount, arrival: entry.arrival)
         inferred.read(payload)
         ahead.removeAll()
         guard inferred.isEmpty, let indices = ahead.read(bytes, header) else {
@@ -104,14 +105,15 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
     mutating func begin(_ datagram: ScannedDatagram) {
         if datagrams.count >= SampleRows.capacity { flush() }
         datagrams.append(datagram)
-        if names.usesCurrentIfIndexes { renumbering = datagram.agent.renumbering }
+        agent = names.address(of: datagram.agent)
+        if names.usesCurrentPorts { renumbering = datagram.agent.renumbering }
     }
 
     /// - Parameter bytes: an expanded sample with its tag and length.
     mutating func add(sample bytes: RawSpan, isInferredEgress: Bool, label: Int) {
         if !rows.hasRoom(forSamples: 1, byteCount: bytes.byteCount) { flush() }
         let entry = datagrams[datagrams.count - 1].entry
-        rows.beginDatagram(of: entry.agent, weight: 1, byteCount: bytes.byteCount, arrival: entry.arrival)
+        rows.beginDatagram(of: agent, weight: 1, byteCount: bytes.byteCount, arrival: entry.arrival)
         (self.label, self.isInferredEgress) = (label, isInferredEgress)
         let isFlowSample = (try? bytes.uint32(at: 0)) == Tag.expandedFlowSample
         if isFlowSample, !isInferredEgress, let sample = FastPathSample(bytes, at: 0),

@@ -28,6 +28,7 @@ final class FlowCounter: HitConsumer {
     /// The counting rules of the current datagram, and those of its agent among them.
     private var period = CountingPeriod(0..<0, .countingAll)
     private var exceptions = CountingRules.Exceptions()
+    private var excessLoss = 0.0
     private var lastVerdict: (packet: PacketIdentity, inlet: Inlet, verdict: CountingVerdict)?
     private var origin = CellOrigin()
     private var step = 0
@@ -65,7 +66,7 @@ final class FlowCounter: HitConsumer {
         return ScanTotals(report: report, cells: cells, log: scan.retainsLog && isLogValid ? log : nil)
     }
 
-    var usesCurrentIfIndexes: Bool { scan.usesCurrentIfIndexes }
+    var usesCurrentPorts: Bool { scan.usesCurrentPorts }
 
     /// Whether ``findCells(_:of:found:)`` gives the numbers of keys, for ``consume(_:key:number:)``.
     var numbersKeys: Bool { deferred != nil }
@@ -81,11 +82,14 @@ final class FlowCounter: HitConsumer {
             agent = nil
         }
         guard readsSource, agent !== scanned.agent else { return }
-        if readsPackets { exceptions = period.rules.exceptions(of: entry.agent) }
+        if readsPackets {
+            exceptions = period.rules.exceptions(of: scanned.agent.currentAddress)
+            excessLoss = scan.schedule?.excessLoss[entry.agent] ?? 0
+        }
         lastVerdict = nil
         agent = scanned.agent
         if scan.grouping != .none, scan.grouping != .direction {
-            origin = CellOrigin(agent: entry.agent, kind: .numbered)
+            origin = CellOrigin(agent: usesCurrentPorts ? scanned.agent.currentAddress : entry.agent, kind: .numbered)
         }
         if scan.grouping == .role { roles = scan.roles.byAgent[entry.agent] ?? [:] }
     }
@@ -147,12 +151,19 @@ final class FlowCounter: HitConsumer {
         guard stepCount == 0 else { return }
         let value = isRate ? min(abs(operand.number), FixedSum.termMax) : 1
         cells.margins?.add(value * Double(hit.scale), times: datagram.weight, verdict)
-        guard isRate, verdict.uncertainty > 0 else { return }
-        var uncertain = hit.operand
-        uncertain.number = value * verdict.uncertainty
-        add(
-            uncertain, scale: hit.scale,
-            to: key, &number, at: CellOrigin(kind: verdict.isCounted ? .maybeRepeated : .maybeNew))
+        guard isRate else { return }
+        if verdict.uncertainty > 0 {
+            operand.number = value * verdict.uncertainty
+            let origin = CellOrigin(kind: verdict.isCounted ? .maybeRepeated : .maybeNew)
+            add(operand, scale: hit.scale, to: key, &number, at: origin)
+        }
+        guard excessLoss > 0, verdict.isCounted else { return }
+        operand.number = min(value * excessLoss, FixedSum.termMax)
+        add(operand, scale: hit.scale, to: key, &number, at: CellOrigin(kind: .maybeNew))
+        // The coordinator allows for the loss of all traffic, but a filter may select mostly this agent's.
+        if scan.definition.filter != nil {
+            cells.margins?.add(missing: operand.number * Double(hit.scale), times: datagram.weight)
+        }
     }
 
     /// Summaries have the rows of a source next to each other.
@@ -296,7 +307,7 @@ final class FlowCounter: HitConsumer {
             fallthrough
         case .source:
             if let name { return CellOrigin(agent: origin.agent, kind: .named, source: UInt64(name.utf8.count)) }
-            let source = usesCurrentIfIndexes ? agent?.renumbering?[source] ?? source : source
+            let source = usesCurrentPorts ? agent?.renumbering?[source] ?? source : source
             origin.source = UInt64(source.classNumber) << 32 | UInt64(source.index)
         }
         return origin

@@ -38,7 +38,7 @@ struct FlowScan: Sendable {
     var keptCell: KeptCell?
     /// Whether a request for points follows the first scan.
     var retainsLog = false
-    var usesCurrentIfIndexes = false
+    var usesCurrentPorts = false
 
     /// The first scan, for several queries at once.
     static func totals(of scans: [FlowScan], _ selection: Selection, _ context: ScanContext) throws -> [ScanTotals] {
@@ -160,7 +160,7 @@ extension FlowScan: WireCodable {
         writer.write(schedule, tag: .countingSchedule)
         writer.write(keptCell, tag: .keptCell)
         writer.write(flag: retainsLog, tag: .retainsLog)
-        writer.write(flag: usesCurrentIfIndexes, tag: .usesCurrentIfIndexes)
+        writer.write(flag: usesCurrentPorts, tag: .usesCurrentPorts)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -176,7 +176,7 @@ extension FlowScan: WireCodable {
         schedule = try reader.value(CountingSchedule.self, tag: .countingSchedule)
         keptCell = try reader.value(KeptCell.self, tag: .keptCell)
         retainsLog = try reader.flag(tag: .retainsLog)
-        usesCurrentIfIndexes = try reader.flag(tag: .usesCurrentIfIndexes)
+        usesCurrentPorts = try reader.flag(tag: .usesCurrentPorts)
     }
 }
 

@@ -2,6 +2,7 @@
 
 internal import Bytes
 internal import FlowLanguage
+internal import NetworkModel
 internal import Queries
 internal import ShardEngine
 
@@ -9,7 +10,7 @@ extension HistoryCoordinator {
     /// - Throws: `QueryError` for an invalid query, and ``HistoryError``.
     package func flows(_ query: HistoryFlowsQuery) async throws -> HistoryFlows {
         let run = try FlowQueryRun(query)
-        return try await admitted {
+        var result = try await admitted {
             var needs = query.summaryNeeds(run.compiled)
             needs?.hostCount = max(1, hosts().count)
             var result = try await flows(query, run, needs)
@@ -18,6 +19,8 @@ extension HistoryCoordinator {
             }
             return result
         }
+        try await allowForUnsampledSwitches(in: &result, query, run.compiled)
+        return result
     }
 
     private func flows(_ query: HistoryFlowsQuery, _ run: FlowQueryRun, _ needs: SummaryNeeds?, attempt: Int = 0)
@@ -28,13 +31,15 @@ extension HistoryCoordinator {
             summaries: needs, needsPayload: run.needsPayload)
         let plan = try await plan(survey, isExact: query.isExact, past: query.past)
         let sources = FlowSources(plan)
-        let adapted = sources.hasSummaries ? try FlowQueryRun(query.adapted(to: sources)) : run
+        var adapted = sources.hasSummaries ? try FlowQueryRun(query.adapted(to: sources)) : run
+        let coverage = try await plan.agentCoverage(adapted.steps)
+        adapted.allowForLoss(coverage)
         var result = try await adapted.result(plan)
         // The samples and each tier may turn out to be damaged.
         if var needs, attempt <= SummaryTier.allCases.count, needs.avoid(result.unreadable, of: plan) {
             return try await flows(query, run, needs, attempt: attempt + 1)
         }
-        result.apply(try await plan.agentCoverage(adapted.steps))
+        result.apply(coverage)
         return result
     }
 
@@ -97,9 +102,14 @@ private struct FlowQueryRun {
         if [.max, .min, .core, .agent].contains(mode) { scan.keptCell = mode == .min ? .smallest : .largest }
         // The points of `avg` have other cells than its totals.
         scan.retainsLog = steps.count > 1 && mode != .avg
-        scan.usesCurrentIfIndexes = query.usesCurrentIfIndexes
+        scan.usesCurrentPorts = query.usesCurrentPorts
         scan.roles = query.roles
         if mode == .dedup { scan.schedule = query.schedule }
+    }
+
+    mutating func allowForLoss(_ coverage: CoverageSummary) {
+        // Shared scans are defined before the coverage is known. Their callers use no ranges.
+        if query.ticket == nil { scan.schedule?.excessLoss = coverage.excessLoss }
     }
 
     func result(_ plan: ScanPlan) async throws -> HistoryFlows {

@@ -1,5 +1,6 @@
 // A query for the largest flows of a past interval, and its result.
 
+package import Bytes
 package import FlowLanguage
 package import NetworkModel
 package import Queries
@@ -27,11 +28,12 @@ package struct HistoryFlowsQuery: Sendable {
     /// For mode `dedup`. The roles are for workers of release 0.3.
     package var schedule = CountingSchedule()
     package var roles = PortRoles()
+    package var unsampled: UnsampledSwitches?
     /// Restricts the query to one data source of the selected agents.
     package var source: SourceName?
-    /// Whether keys, filters and places have the ifIndexes that the ports have now, as the network model does, instead
-    /// of those that the agent sent.
-    package var usesCurrentIfIndexes = false
+    /// Whether keys, filters and results have the agent addresses and ifIndexes that the ports have now, as the network
+    /// model does, instead of those that were sent.
+    package var usesCurrentPorts = false
     /// Number of flows.
     package var count = 10
     /// nil for totals without points. Unit: nanoseconds.
@@ -116,6 +118,8 @@ package struct HistoryFlows: Sendable {
     package var upperBound: Double?
     /// What the selected agents did not deliver while the history was recording.
     package var coverage = CoverageSummary()
+    /// The switches without packet samples for whose counters the ranges allow.
+    package var unsampledAgents: [IPAddress] = []
 
     /// The estimated share of the selected agents' traffic that the samples lack, from 0 to 1; nil if unknown.
     package var lostShare: Double? { coverage.isPartial && coverage.lostShare == 0 ? nil : coverage.lostShare }

@@ -76,10 +76,10 @@ private final class SampleEvaluators {
 
     init(_ flow: CountedFlow, _ selection: Selection, _ context: ScanContext) {
         let periods = flow.compiled.usesWorkloads ? selection.bounds.flatMap(context.workloads.periods) : nil
-        let renumbers = flow.scan.usesCurrentIfIndexes
-        datagrams = DatagramEvaluator(flow.compiled, context, consumer: flow.counter, usesCurrentIfIndexes: renumbers)
+        let renumbers = flow.scan.usesCurrentPorts
+        datagrams = DatagramEvaluator(flow.compiled, context, consumer: flow.counter, usesCurrentPorts: renumbers)
         frames = FrameEvaluator(flow.compiled, counter: flow.counter, periods: periods)
-        ofFrames = DatagramEvaluator(flow.compiled, context, consumer: frames, usesCurrentIfIndexes: renumbers)
+        ofFrames = DatagramEvaluator(flow.compiled, context, consumer: frames, usesCurrentPorts: renumbers)
         projected = ProjectedEvaluator(flow.compiled, context, counter: flow.counter)
     }
 }

@@ -113,7 +113,7 @@ extension HistoryCoordinator {
         let keys = ["mac\(side.rawValue)"] + optionalKeys.map { "null:[\($0)]:-" }
         let definition = FlowDefinition(keys: keys, value: "frames", filter: filter, dropped: false)
         var query = HistoryFlowsQuery(definition, agents: agents, interval: interval)
-        query.usesCurrentIfIndexes = true
+        query.usesCurrentPorts = true
         query.mode = .ports
         query.countMax = Self.observationsPerQuery
         query.count = Self.observationsPerQuery

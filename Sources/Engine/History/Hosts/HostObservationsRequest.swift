@@ -73,7 +73,7 @@ private struct ObservationCollector: DatagramVisitor {
     mutating func add(_ datagram: ScannedDatagram, _ payload: RawSpan) {
         let bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
         guard let header = try? DatagramHeader(bytes, udpSource: datagram.entry.agent) else { return }
-        agent = datagram.entry.agent
+        agent = datagram.agent.currentAddress
         renumbering = datagram.agent.renumbering
         arrival = datagram.entry.arrival
         weight = UInt64(UInt32(clamping: datagram.weight))

@@ -1,6 +1,7 @@
 // Bounds the memory of work on all ports, by taking the agents in ranges of their hash. Frames are sorted by that
 // hash, so a partition reads little of the others.
 
+internal import Bytes
 internal import Wire
 
 struct AgentPartition: Sendable {
@@ -10,6 +11,8 @@ struct AgentPartition: Sendable {
     private static let splitsMax = 12
 
     var canSplit: Bool { hashes.upperBound - hashes.lowerBound > UInt64.max >> AgentPartition.splitsMax }
+
+    func contains(_ agent: IPAddress) -> Bool { hashes.contains(agent.stableHash) }
 
     /// Requires `canSplit`.
     var halves: [AgentPartition] {

@@ -1,31 +1,40 @@
 // The hosts from which port counters are read. A host can compute the result of a port only if it has all of the
-// port's selected history. The history of a shard that has moved is spread over several hosts.
+// port's selected history. The history of a shard that has moved, or of a switch with a new address, is spread
+// over several hosts.
+
+internal import NetworkModel
 
 struct PortSources: Sendable {
     typealias Part = (host: any HistoryHost, selection: Selection)
 
     let parts: [Part]
-    /// By shard: the number of hosts from which it is read.
-    private let hostCounts: [Int]
+    /// Those of the switches' current addresses, in ascending order.
+    private let shards: [Int]
+    private let spreadShards: Set<Int>
 
     init(_ parts: [Part]) {
         self.parts = parts
-        let shards = 0..<(parts.first?.selection.times.count ?? 1)
-        hostCounts = shards.map { shard in parts.count { !$0.selection.times[shard].isEmpty } }
+        let moved = Set(parts.flatMap(\.selection.shardsOfMovedSwitches))
+        let all = parts.first.map { $0.selection.portShards ?? Array($0.selection.times.indices) } ?? []
+        func hostCount(_ shard: Int) -> Int {
+            moved.contains(shard) ? parts.count : parts.count { !$0.selection.times[shard].isEmpty }
+        }
+        shards = all.filter { hostCount($0) > 0 }
+        spreadShards = Set(all.filter { hostCount($0) > 1 })
     }
 
     /// The shards that are read from one host, and those that are read from several.
-    var exclusive: PortSources { limited { hostCounts[$0] == 1 } }
-    var spread: PortSources { limited { hostCounts[$0] > 1 } }
+    var exclusive: PortSources { limited(to: Set(shards).subtracting(spreadShards)) }
+    var spread: PortSources { limited(to: spreadShards) }
 
     /// Takes the shards in batches, which shrink until the coordinator has room for their ports.
     /// - Parameter attempt: returns false to get smaller batches, which requires `canSplit`.
     func forEachBatch(_ attempt: (PortSources, _ canSplit: Bool) async throws -> Bool) async throws {
-        var pending = hostCounts.indices.filter { hostCounts[$0] > 0 }[...]
+        var pending = self.shards[...]
         var size = pending.count
         while !pending.isEmpty {
             let shards = Set(pending.prefix(size))
-            if try await attempt(limited { shards.contains($0) }, shards.count > 1) {
+            if try await attempt(limited(to: shards), shards.count > 1) {
                 pending.removeFirst(shards.count)
             } else {
                 precondition(shards.count > 1, "BUG: a single shard was rejected")
@@ -44,10 +53,16 @@ struct PortSources: Sendable {
         }
     }
 
-    private func limited(to isIncluded: (_ shard: Int) -> Bool) -> PortSources {
+    private func limited(to included: Set<Int>) -> PortSources {
         var parts = parts
-        for shard in hostCounts.indices where !isIncluded(shard) {
-            for index in parts.indices { parts[index].selection.times[shard] = Intervals() }
+        for index in parts.indices {
+            let all = parts[index].selection
+            let uses = all.identities.uses.filter { included.contains(all.shard(of: $0.currentAddress)) }
+            let read = included.union(uses.map { all.shard(of: $0.address) })
+            for shard in all.times.indices where !read.contains(shard) {
+                parts[index].selection.times[shard] = Intervals()
+            }
+            parts[index].selection.portShards = shards.filter(included.contains)
         }
         return PortSources(parts.filter { $0.selection.bounds != nil })
     }

@@ -42,17 +42,18 @@ struct PortsRequest: HistoryRequest {
         var scan = PortScan(points: Array(repeating: Mean(), count: seriesCount * steps.count))
         var report = ScanReport()
         guard let bounds = selection.bounds else { return Scanned(report: report, result: scan) }
+        let identities = ScannedIdentities(context, selection)
         var series: [PortID: [(term: Int, series: Int)]] = [:]
         for (index, (term, port)) in (ports ?? []).enumerated().flatMap({ term, ports in ports.map { (term, $0) } })
             .enumerated()
         {
             series[port, default: []].append((term, index))
-            scan.names.append(context.name(of: port))
+            scan.names.append(identities.name(of: port))
         }
         let all = terms.indices.map { (term: $0, series: $0) }
         var totals = PortTotals(termCount: terms.count)
         let listed = ports == nil ? context.addresses(selection.agents) : Set(series.keys.map(\.agent))
-        let scope = PortScope(agents: filter.agents(among: listed), hashes: partition?.hashes, filter: filter)
+        let scope = PortScope(agents: filter.agents(among: listed), partition: partition ?? .all, filter: filter)
         let canSplit = partition?.canSplit == true
         report.unreadable = context.scanPorts(selection, in: bounds, scope, until: { canSplit && totals.isFull }) {
             port, point, tier in
@@ -82,20 +83,22 @@ struct PortsRequest: HistoryRequest {
 struct PortScope {
     /// nil for all.
     var agents: Set<IPAddress>?
-    var hashes: ClosedRange<UInt64>?
+    var partition = AgentPartition.all
     var filter = PortFilter.none
 }
 
 extension ScannedAgent {
-    /// The port that had an ifIndex at these times, under its current one; nil if it is not selected.
+    /// The port that had an ifIndex at these times, as it is now; nil if it is not selected.
     @inline(__always)
     func port(_ ifIndex: UInt32, from start: Int64, to end: Int64, _ filter: PortFilter, _ wanted: PortClass?)
         -> PortID?
     {
         let agent = at(end)
-        let port = PortID(agent: address, ifIndex: agent.currentIfIndex(ifIndex))
+        let port = PortID(agent: agent.currentAddress, ifIndex: agent.currentIfIndex(ifIndex))
         // A poll across a renumbering mixes two ports.
-        guard at(start).currentIfIndex(ifIndex) == port.ifIndex else { return nil }
+        let earlier = at(start)
+        let isOnePort = earlier.currentIfIndex(ifIndex) == port.ifIndex && earlier.currentAddress == port.agent
+        guard isOnePort, agent.isInScope else { return nil }
         guard agent.isSelected(ifIndex, by: filter.attributes), filter.lists(port) else { return nil }
         let source = DataSource(classNumber: 0, index: ifIndex)
         guard agent.admits(source), wanted == nil || agent.portClass(source) == wanted else { return nil }
@@ -104,14 +107,6 @@ extension ScannedAgent {
 }
 
 extension ScanContext {
-    func name(of port: PortID) -> String? {
-        guard let current = profiles[port.agent]?.interfaceNames else { return nil }
-        if let name = current[port.ifIndex] { return name }
-        let ifIndex = port.ifIndex & ~PortRenumbering.removedFlag
-        let former = (numberings[port.agent] ?? []).map(\.profile.interfaceNames)
-        return former.last { PortRenumbering(from: $0, to: current)?[ifIndex] == port.ifIndex }?[ifIndex]
-    }
-
     /// Calls `body` with each selected poll or rollup. The port has its current ifIndex, and the point has the one
     /// of its time.
     /// - Returns: the times that could not be read.
@@ -122,13 +117,11 @@ extension ScanContext {
         let snapshot = HistorySnapshot(store)
         let portClass = selection.agents.portClass
         let parts = snapshot.portParts(in: bounds, tier: min(selection.level, Layer.ports.count - 1))
-        var agents = ScannedAgents(self, selection)
+        var agents = ScannedAgents(self, selection, partition: scope.partition)
         let rollups = parts.filter { $0.level > 0 }.map {
             (end: $0.interval.upperBound, arrivals: snapshot.rolledUp(tier: $0.level))
         }
-        return snapshot.read(
-            parts, agents: scope.agents, hashRange: scope.hashes, isCancelled: { isCancelled() || isDone() }
-        ) { entry, payload, part in
+        func visit(_ entry: Entry, _ payload: RawSpan, _ part: HistorySnapshot.Part) {
             guard let agent = agents[entry.agent], part.level > 0 || agent.times.contains(entry.arrival) else { return }
             // A rollup may reach into times that are read from another tier or another worker.
             let ranges = part.level > 0 ? agent.times.clamped(to: part.interval).ranges : []
@@ -154,6 +147,14 @@ extension ScanContext {
                 }
             }
         }
+        var unreadable = Intervals()
+        for (listed, partition) in selection.identities.reads(of: scope.agents, in: scope.partition) {
+            let damaged = snapshot.read(
+                parts, agents: listed, hashRange: partition.hashes, isCancelled: { isCancelled() || isDone() }
+            ) { visit($0, $1, $2) }
+            unreadable.formUnion(damaged)
+        }
+        return unreadable
     }
 }
 

@@ -38,12 +38,7 @@ extension HistoryFlows {
     mutating func apply(_ summary: CoverageSummary) {
         coverage = summary
         coverage.removeGapsWithoutTraffic()
-        let missing = summary.missingPerCounted(samplesPerPacket: samplesPerPacket)
-        func widened(_ range: ClosedRange<Double>?, of total: Double) -> ClosedRange<Double>? {
-            range.map { $0.lowerBound...$0.upperBound + max(0, missing * total) }
-        }
-        range = widened(range, of: flows.reduce(other?.total ?? 0) { $0 + $1.total })
-        for flow in flows.indices { flows[flow].range = widened(flows[flow].range, of: flows[flow].total) }
+        allowForMissing(ratio: summary.missingPerCounted(samplesPerPacket: samplesPerPacket))
         guard let rest = other?.points else { return }
         for step in summary.unknownSteps where step < rest.count {
             guard rest[step] ?? 0 == 0, flows.allSatisfy({ $0.points[step] ?? 0 == 0 }) else { continue }
@@ -86,16 +81,17 @@ struct CoverageRequest: HistoryRequest {
         let (timeline, floor) = context.store.state.withLock { ($0.metadata.timeline, $0.floor) }
         // Earlier releases record datagrams without coverage.
         let coveredSince = min(floor, context.store.state.withLock { $0.coveredSince } ?? floor)
-        let windows: [[CoverageReader.Window]] = selection.times.map { times in
+        func windows(of times: Intervals) -> [CoverageReader.Window] {
             timeline.visible.flatMap { span in times.clamped(to: span.interval).ranges.map { ($0, span.offset) } }
         }
-        let listed = context.addresses(selection.agents)
+        let identities = ScannedIdentities(context, selection)
+        let listed = context.recordedAddresses(selection)
         let needsNode = [.topology, .edge, .core].contains(selection.agents)
         let now = context.store.seen?.upperBound ?? floor
         return context.store.withCoverage { log, listening in
             var reader = CoverageReader(interval: steps.interval, step: steps.length, now: now)
             for agent in listed.map(Array.init) ?? log.agents {
-                let own = windows[Selection.shard(of: agent, count: windows.count)]
+                let own = windows(of: identities.selected(selection.times[selection.shard(of: agent)], of: agent))
                 guard !own.isEmpty else { continue }
                 if needsNode, context.topology.node(of: agent, hostName: context.profiles[agent]?.hostName) == nil {
                     continue
@@ -103,7 +99,9 @@ struct CoverageRequest: HistoryRequest {
                 reader.add(agent, of: log, in: own, isListed: listed != nil) { listening[agent] }
             }
             var summary = reader.summary
-            summary.isPartial = windows.joined().contains { $0.interval.lowerBound + $0.offset < coveredSince }
+            summary.isPartial = selection.times.flatMap(windows).contains {
+                $0.interval.lowerBound + $0.offset < coveredSince
+            }
             return summary
         }
     }

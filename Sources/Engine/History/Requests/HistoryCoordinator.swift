@@ -2,6 +2,7 @@
 // cluster.
 
 package import Bytes
+package import NetworkModel
 internal import Queries
 internal import Synchronization
 
@@ -9,18 +10,24 @@ package final class HistoryCoordinator: Sendable {
     let hosts: @Sendable () -> [any HistoryHost]
     private let now: @Sendable () -> Int64
     private let running = Mutex(0)
-    private let outageSource = Mutex(OutageSource())
+    private let sources = Mutex(Sources())
 
     /// A bare closure in a generic container gets another thunk around it with every access.
-    private struct OutageSource {
-        var read: @Sendable () async -> [Range<Int64>] = { [] }
+    private struct Sources {
+        var outages: @Sendable () async -> [Range<Int64>] = { [] }
+        var identities: @Sendable () async -> IdentityHistory = { IdentityHistory() }
     }
 
     /// The intervals in which not all datagrams could be received, which results report as gaps. A current outage ends
     /// at `Int64.max`. Unit: nanoseconds since the Unix epoch.
     package var outages: @Sendable () async -> [Range<Int64>] {
-        get { outageSource.withLock { $0.read } }
-        set { outageSource.withLock { $0.read = newValue } }
+        get { sources.withLock { $0.outages } }
+        set { sources.withLock { $0.outages = newValue } }
+    }
+
+    package var identities: @Sendable () async -> IdentityHistory {
+        get { sources.withLock { $0.identities } }
+        set { sources.withLock { $0.identities = newValue } }
     }
 
     /// Number of concurrent queries.
@@ -96,7 +103,11 @@ package final class HistoryCoordinator: Sendable {
     {
         // Read the time first, so that all scans of the query see the same datagrams.
         let interval = request.interval.clamped(to: past ?? self.past)
+        // Usage is read in slots, which reach beyond the interval.
+        let read = interval.lowerBound - PortHour.slotLength..<interval.upperBound + PortHour.slotLength
+        let identities = await identities().filter { $0.affects(read) }
         var request = request
+        if request.agents != .all { request.moves = identities.filter(\.hasMoved) }
         var surveys = try await survey(request)
         // The choice of summaries must depend on who has recorded the interval, or scaling would change results.
         let holderCount = max(1, surveys.count { $0.survey.holdings.contains { $0.interval.overlaps(interval) } })
@@ -106,7 +117,7 @@ package final class HistoryCoordinator: Sendable {
         }
         return ScanPlan(
             surveys, agents: request.agents, interval: interval, outages: await outages(),
-            costMax: isExact ? nil : costMax)
+            identities: identities, costMax: isExact ? nil : costMax)
     }
 
     private func survey(_ request: SurveyRequest) async throws -> Surveys {

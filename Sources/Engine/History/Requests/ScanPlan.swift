@@ -2,6 +2,7 @@
 // is an outage of the collector.
 
 internal import Bytes
+internal import NetworkModel
 internal import Queries
 
 /// An interval for which datagrams of the selected agents are missing.
@@ -57,7 +58,7 @@ struct ScanPlan: Sendable {
     ///   - costMax: nil to read the finest level.
     init(
         _ surveys: [(host: any HistoryHost, survey: Survey)], agents: AgentSelector, interval: Range<Int64>,
-        outages: [Range<Int64>],
+        outages: [Range<Int64>], identities: IdentityHistory = IdentityHistory(),
         costMax: Int?
     ) {
         // Hosts differ if some have recorded this interval with another number of shards.
@@ -72,8 +73,13 @@ struct ScanPlan: Sendable {
         if case .listed = agents.base {
             let addresses = Set(surveys.flatMap(\.survey.agents))
             agents = AgentSelector.listed(addresses: addresses, names: []).restricted(to: agents.restriction)
-            if !addresses.isEmpty { needed = Set(addresses.map { Selection.shard(of: $0, count: shardCount) }) }
         }
+        let identities = identities.filter { $0.concerns(agents) }
+        func shard(of agent: IPAddress) -> Int { Selection.shard(of: agent, count: shardCount) }
+        if case .listed(let addresses, _) = agents.base, !addresses.isEmpty {
+            needed = Set(identities.recordedAddresses(of: addresses).map(shard))
+        }
+
         var times = Array(repeating: Array(repeating: Intervals(), count: shardCount), count: surveys.count)
         var left = Array(repeating: Intervals(interval), count: shardCount)
         // The time that each host is read for and that it holds: a replica's costs are not incurred.
@@ -97,10 +103,19 @@ struct ScanPlan: Sendable {
         let level = costMax.map { limit in levels.first { cost($0) <= Double(limit) } ?? levels.upperBound - 1 } ?? 0
         finerCosts = (0..<level).map(cost)
         for (index, one) in surveys.enumerated() where shares[index].read > 0 {
-            let summaries = one.survey.summaries
-            parts.append((one.host, Selection(agents: agents, times: times[index], level: level, summaries: summaries)))
+            var selection = Selection(
+                agents: agents, times: times[index], level: level, summaries: one.survey.summaries)
+            // The current host of an agent has seen its new ifIndexes itself.
+            let current = Set(holdings[index].filter(\.isOpen).map(\.shard))
+            selection.identities = identities.filter { use in
+                let shard = shard(of: use.address)
+                return !times[index][shard].isEmpty && !(use.isOnlyAddress && current.contains(shard))
+            }
+            parts.append((one.host, selection))
         }
-        let shared = (0..<shardCount).filter { shard in times.count { !$0[shard].isEmpty } > 1 }
+        let moved = parts.count > 1 ? Set(parts.flatMap(\.selection.shardsOfMovedSwitches)) : []
+        let shared = (0..<shardCount).filter { shard in moved.contains(shard) || times.count { !$0[shard].isEmpty } > 1
+        }
         for index in parts.indices { parts[index].selection.sharedShards = shared }
     }
 
@@ -248,5 +263,12 @@ struct ScanPlan: Sendable {
             answered: shardCount - (partial.map(\.shardCount).max() ?? 0), of: shardCount, warming: 0)
         return Coverage(gaps: gaps, seconds: 0, steps: (0..<steps.count).map { (0, all.overlaps(steps[$0])) }).limited(
             to: held, steps)
+    }
+}
+
+extension AddressUse {
+    /// An address that no other agent has taken also selects its own data.
+    fileprivate func concerns(_ agents: AgentSelector) -> Bool {
+        agents.mayInclude(currentAddress) || isReused && agents.mayInclude(address)
     }
 }

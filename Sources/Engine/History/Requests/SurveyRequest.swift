@@ -1,6 +1,7 @@
 // The first request of every query: what a host holds, and how much work reading it would be.
 
 internal import Bytes
+internal import NetworkModel
 internal import Queries
 internal import ShardEngine
 internal import Wire
@@ -14,6 +15,8 @@ struct SurveyRequest: HistoryRequest {
     var needsNames = false
     /// nil if the query reads no summaries.
     var summaries: SummaryNeeds?
+    /// The costs include the former addresses of listed agents.
+    var moves = IdentityHistory()
 
     /// Only for the coordinator, so it is not sent.
     var needsPayload = false
@@ -33,8 +36,9 @@ struct SurveyRequest: HistoryRequest {
         let seen = context.store.seen
         let snapshot = HistorySnapshot(context.store)
         let listed = context.addresses(agents)
+        let recorded = listed.map(moves.recordedAddresses)
         let offered =
-            summaries.map { SummaryChoice(snapshot, $0, in: interval, agents: listed).times } ?? SummaryTimes()
+            summaries.map { SummaryChoice(snapshot, $0, in: interval, agents: recorded).times } ?? SummaryTimes()
         let summarized = reading == .status ? snapshot.retainedSummaries.all : offered.all
         let (shardCount, holdings) = holdings(in: snapshot, since: seen?.lowerBound, summarized: summarized)
         var survey = Survey(shardCount: shardCount, agents: listed?.ordered() ?? [], holdings: holdings)
@@ -42,7 +46,7 @@ struct SurveyRequest: HistoryRequest {
         survey.archivedElsewhere = context.store.archives?.otherTimes.clamped(to: interval) ?? Intervals()
         let layers = reading == .ports || reading == .usage ? Layer.ports : DatagramForm.compact.layers
         survey.unwritten = snapshot.unwrittenTimes(of: layers).clamped(to: interval).subtracting(summarized)
-        var costs = ScanCosts(snapshot, agents: listed)
+        var costs = ScanCosts(snapshot, agents: recorded)
         switch reading {
         case .status: survey.status = HistoryStatus(snapshot, of: context.store)
         case .datagrams:
@@ -133,6 +137,7 @@ extension SurveyRequest {
         writer.write(interval: interval)
         writer.write(reading)
         writer.write(needsNames)
+        writer.write(moves.uses.isEmpty ? nil : moves, tag: .surveyedMoves)
         writer.write(summaries, tag: .summaryNeeds)
     }
 
@@ -140,6 +145,7 @@ extension SurveyRequest {
         self.init(
             agents: try reader.value(), interval: try reader.interval(), reading: try reader.value(),
             needsNames: try reader.value())
+        moves = try reader.value(IdentityHistory.self, tag: .surveyedMoves) ?? IdentityHistory()
         summaries = try reader.value(SummaryNeeds.self, tag: .summaryNeeds)
     }
 }

@@ -1,6 +1,7 @@
 // The scan that compares the samples of ports with their counters. It reads the history, so it costs ingest nothing.
 
 package import Bytes
+internal import NetworkModel
 internal import Queries
 internal import SFlow
 package import ShardEngine
@@ -39,8 +40,12 @@ struct SamplingRequest: HistoryRequest {
     func respond(_ context: ScanContext) -> Scanned<[SamplingVerdict]> {
         var collector = SampleCollector()
         guard let bounds = selection.bounds else { return Scanned(report: ScanReport(), result: []) }
+        // Samples and polls are compared as they were sent.
+        var selection = selection
+        selection.identities = IdentityHistory()
         var polls = selection
         polls.level = 0
+
         let unreadable = context.scanPorts(polls, in: bounds, PortScope(agents: context.addresses(selection.agents))) {
             port, point, tier in
             // The samples of a poll's whole interval must be here. They may be on another host, or may never have been

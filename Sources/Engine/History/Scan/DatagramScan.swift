@@ -27,7 +27,7 @@ final class DatagramScan {
         let bounds = selection.bounds ?? 0..<0
         self.context = context
         snapshot = HistorySnapshot(context.store)
-        listed = context.addresses(selection.agents)
+        listed = context.recordedAddresses(selection)
         // A few agents are a small part of each frame.
         let levels = snapshot.levels(in: bounds, for: use == .frames && listed != nil ? .datagrams : use)
         let pinned = snapshot.pinned(of: levels, level: selection.level)

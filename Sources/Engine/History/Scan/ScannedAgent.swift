@@ -10,7 +10,10 @@ internal import SFlow
 internal import ShardEngine
 
 final class ScannedAgent {
-    let address: IPAddress
+    /// The address in its entries, and the one that the switch has now.
+    let address: IPAddress, currentAddress: IPAddress
+    /// Whether the scan includes the counters of that switch.
+    fileprivate(set) var isInScope = true
     let times: Intervals, pins: Intervals
     private let pinLevels: PinLevels
     let profile: AgentProfile?
@@ -25,40 +28,51 @@ final class ScannedAgent {
     private let listedPorts: PortSet?, matchingPorts: Set<UInt32>?
     /// nil if its ifIndexes are the current ones.
     let renumbering: PortRenumbering?
-    /// The agent with its earlier ifIndexes, oldest first; nil where they equal the current ones.
-    private var former: [(until: Int64, agent: ScannedAgent?)] = []
+    /// The agent at earlier times, oldest first; nil where its entries need no translation.
+    fileprivate var former: [(until: Int64, agent: ScannedAgent?)] = []
+    /// When its names have changed, and when switches have taken the address.
+    fileprivate var renamings: [Int64] = [], arrivals: [Int64] = []
+
+    private static let always = [0..<Int64.max]
 
     fileprivate init(
         _ address: IPAddress, times: Intervals, pins: HistorySnapshot.AgentPins, _ context: ScanContext,
-        _ restriction: PortRestriction, as earlier: (profile: AgentProfile, renumbering: PortRenumbering)? = nil
+        _ restriction: PortRestriction, as earlier: RecordedSwitch?
     ) {
+        let currentAddress = earlier?.currentAddress ?? address
         self.address = address
+        self.currentAddress = currentAddress
         self.times = times
         (self.pins, pinLevels) = (pins.times, pins.levels)
         renumbering = earlier?.renumbering
         let current = context.profiles[address]
         let profile = earlier?.profile ?? current
-        let polled = earlier == nil ? context.deviceNames[address] : nil
+        let polled = earlier?.renumbering == nil ? context.deviceNames[currentAddress] : nil
         self.profile = profile
-        listedPorts = restriction.ports.map { $0[address] ?? PortSet() }
+        listedPorts = restriction.ports.map { $0[currentAddress] ?? PortSet() }
         let attributes = restriction.attributes
-        matchingPorts = attributes == .none ? nil : profile?.interfaces(matching: attributes, of: address) ?? []
-        naming = AgentNaming(address, hostName: current?.hostName, in: context.topology).matching(
-            (profile?.interfaceNames.entries ?? []).map {
-                NamedInterface($0.key, name: $0.value, polled: polled)
-            })
-        guard earlier == nil, let current else { return }
-        for numbering in context.numberings[address] ?? [] {
-            let agent = PortRenumbering(from: numbering.profile.interfaceNames, to: current.interfaceNames).map {
-                ScannedAgent(address, times: times, pins: pins, context, restriction, as: (numbering.profile, $0))
-            }
-            former.append((numbering.until, agent))
-        }
+        matchingPorts = attributes == .none ? nil : profile?.interfaces(matching: attributes, of: currentAddress) ?? []
+        naming = AgentNaming(currentAddress, hostName: earlier?.hostName ?? current?.hostName, in: context.topology)
+            .matching(
+                (profile?.interfaceNames.entries ?? []).map {
+                    NamedInterface($0.key, name: $0.value, polled: polled)
+                })
     }
 
     /// The agent with the names that its ifIndexes had at a time.
     @inline(__always)
     func at(_ time: Int64) -> ScannedAgent { former.isEmpty ? self : former.first { time < $0.until }?.agent ?? self }
+
+    /// The times between two changes of its address or its names that an hour of usage covers. A switch that has
+    /// returned to the address with the same names continues its hour.
+    /// - Parameter time: one that the hour certainly covers.
+    func periods(ofHourAt time: Int64) -> [Range<Int64>] {
+        guard !former.isEmpty else { return Self.always }
+        let renamed = renamings.first { $0 > time } ?? .max
+        return ([time] + arrivals.filter { time < $0 && $0 < renamed }).map { time in
+            (former.last { $0.until <= time }?.until ?? 0)..<(former.first { time < $0.until }?.until ?? .max)
+        }
+    }
 
     func currentIfIndex(_ ifIndex: UInt32) -> UInt32 { renumbering?[ifIndex] ?? ifIndex }
 
@@ -73,7 +87,7 @@ final class ScannedAgent {
     /// - Parameter filter: the same in all calls.
     func isSelected(_ ifIndex: UInt32, by filter: RowFilter) -> Bool {
         guard !filter.conditions.isEmpty else { return true }
-        if filteredPorts == nil { filteredPorts = profile?.interfaces(matching: filter, of: address) ?? [] }
+        if filteredPorts == nil { filteredPorts = profile?.interfaces(matching: filter, of: currentAddress) ?? [] }
         return filteredPorts?.contains(ifIndex) == true
     }
 
@@ -116,6 +130,8 @@ struct ScannedAgents {
     private let context: ScanContext
     private let selection: Selection
     private let pins: [IPAddress: HistorySnapshot.AgentPins]
+    private let identities: ScannedIdentities
+    private let partition: AgentPartition
     private var agents: [IPAddress: ScannedAgent?] = [:]
     /// Frames have the entries of an agent in a row.
     private var last: ScannedAgent?
@@ -123,7 +139,12 @@ struct ScannedAgents {
     /// Forged agent addresses must not fill the memory.
     private static let countMax = 32_768
 
-    init(_ context: ScanContext, _ selection: Selection, pins: [IPAddress: HistorySnapshot.AgentPins] = [:]) {
+    init(
+        _ context: ScanContext, _ selection: Selection, pins: [IPAddress: HistorySnapshot.AgentPins] = [:],
+        partition: AgentPartition = .all
+    ) {
+        identities = ScannedIdentities(context, selection)
+        self.partition = partition
         self.context = context
         self.selection = selection
         self.pins = pins
@@ -138,16 +159,38 @@ struct ScannedAgents {
                 return known
             }
             if agents.count >= ScannedAgents.countMax { agents.removeAll(keepingCapacity: true) }
-            let times = selection.times[Selection.shard(of: address, count: selection.times.count)]
+            let agent = makeAgent(address)
+            agents[address] = .some(agent)
+            return agent
+        }
+    }
+
+    private func makeAgent(_ address: IPAddress) -> ScannedAgent? {
+        let times = identities.selected(selection.times[selection.shard(of: address)], of: address)
+        guard !times.isEmpty else { return nil }
+        func make(as owner: RecordedSwitch?) -> ScannedAgent {
             let agent = ScannedAgent(
                 address, times: times, pins: pins[address] ?? HistorySnapshot.AgentPins(), context,
-                selection.agents.restriction)
-            let isSelected =
-                !times.isEmpty
-                && (agent.naming.node != nil || ![.topology, .edge, .core].contains(selection.agents.base))
-            agents[address] = .some(isSelected ? agent : nil)
-            return isSelected ? agent : nil
+                selection.agents.restriction, as: owner)
+            agent.isInScope = isInScope(agent.currentAddress)
+            return agent
         }
+        let agent = make(as: nil)
+        agent.former = identities.periods(of: address).map { until, owner in
+            let isUnchanged = owner.currentAddress == address && owner.renumbering == nil
+            return (until, isUnchanged ? nil : make(as: owner))
+        }
+        agent.renamings = context.numberings[address]?.map(\.until) ?? []
+        agent.arrivals = identities.arrivals(at: address)
+        let needsNode = [.topology, .edge, .core].contains(selection.agents.base)
+        let hasNode = agent.naming.node != nil || agent.former.contains { $0.agent?.naming.node != nil }
+        return hasNode || !needsNode ? agent : nil
+    }
+
+    private func isInScope(_ agent: IPAddress) -> Bool {
+        guard !selection.identities.uses.isEmpty else { return true }
+        let isInShards = selection.portShards?.contains(selection.shard(of: agent)) ?? true
+        return isInShards && partition.contains(agent) && selection.agents.mayInclude(agent)
     }
 }
 
@@ -156,18 +199,21 @@ final class ScannedNames: TopologyNames, HostDirectory, @unchecked Sendable {
     var current: ScannedAgent?
     private let topology: Topology
 
-    let usesCurrentIfIndexes: Bool
+    let usesCurrentPorts: Bool
 
-    init(_ topology: Topology, usesCurrentIfIndexes: Bool) {
+    init(_ topology: Topology, usesCurrentPorts: Bool) {
         self.topology = topology
-        self.usesCurrentIfIndexes = usesCurrentIfIndexes
+        self.usesCurrentPorts = usesCurrentPorts
     }
 
     private func recorded(_ ifIndex: UInt32) -> UInt32 {
-        usesCurrentIfIndexes ? current?.renumbering?.formerIfIndex(of: ifIndex) ?? ifIndex : ifIndex
+        usesCurrentPorts ? current?.renumbering?.formerIfIndex(of: ifIndex) ?? ifIndex : ifIndex
     }
 
-    private func agent(_ address: IPAddress) -> ScannedAgent? { current?.address == address ? current : nil }
+    /// As keys and filters see it.
+    func address(of agent: ScannedAgent) -> IPAddress { usesCurrentPorts ? agent.currentAddress : agent.address }
+
+    private func agent(_ address: IPAddress) -> ScannedAgent? { current.map(self.address) == address ? current : nil }
 
     func interfaceName(agent address: IPAddress, ifIndex: UInt32) -> String? {
         agent(address)?.interfaceName(recorded(ifIndex))
@@ -178,6 +224,8 @@ final class ScannedNames: TopologyNames, HostDirectory, @unchecked Sendable {
     func currentIfIndex(agent address: IPAddress, ifIndex: UInt32) -> UInt32 {
         agent(address)?.currentIfIndex(recorded(ifIndex)) ?? ifIndex
     }
+
+    func currentAddress(of address: IPAddress) -> IPAddress { agent(address)?.currentAddress ?? address }
 
     func nodeName(agent address: IPAddress) -> String? {
         agent(address)?.naming.node ?? topology.node(of: address, hostName: nil)?.name

@@ -1,6 +1,7 @@
 // The part of the history that one process has to read for a query.
 
 internal import Bytes
+internal import NetworkModel
 internal import Queries
 internal import Wire
 
@@ -12,8 +13,15 @@ struct Selection: Sendable {
     var level = 0
     /// The times at which summaries are read instead of samples.
     var summaries = SummaryTimes()
-    /// Those of which other hosts read other times.
+    /// Those with switches of which other hosts may read other times.
     var sharedShards: [Int] = []
+    var identities = IdentityHistory()
+    /// Limits port counters to the switches whose current address is in these shards; nil for all.
+    var portShards: [Int]?
+
+    var shardsOfMovedSwitches: [Int] {
+        identities.uses.filter(\.hasMoved).flatMap { [shard(of: $0.address), shard(of: $0.currentAddress)] }
+    }
 
     var bounds: Range<Int64>? {
         times.reduce(into: Intervals()) { all, one in one.bounds.map { all.insert($0) } }.bounds
@@ -25,6 +33,8 @@ struct Selection: Sendable {
         return clamped
     }
 
+    func shard(of agent: IPAddress) -> Int { Selection.shard(of: agent, count: times.count) }
+
     static func shard(of agent: IPAddress, count: Int) -> Int { Int(agent.stableHash % UInt64(count)) }
 }
 
@@ -34,6 +44,8 @@ extension Selection: WireCodable {
         writer.write(times)
         writer.write(level)
         writer.write(sharedShards.isEmpty ? nil : sharedShards, tag: .sharedShards)
+        writer.write(identities.uses.isEmpty ? nil : identities, tag: .identities)
+        writer.write(portShards, tag: .portShards)
         writer.write(summaries.all.isEmpty ? nil : summaries, tag: .selectedSummaries)
     }
 
@@ -42,6 +54,8 @@ extension Selection: WireCodable {
             agents: try reader.value(), times: try reader.value(),
             level: try reader.integer(in: 0...Layer.ranks.upperBound - 1))
         sharedShards = try reader.value([Int].self, tag: .sharedShards) ?? []
+        identities = try reader.value(IdentityHistory.self, tag: .identities) ?? IdentityHistory()
+        portShards = try reader.value([Int].self, tag: .portShards)
         summaries = try reader.value(SummaryTimes.self, tag: .selectedSummaries) ?? SummaryTimes()
         guard !times.isEmpty, bounds?.upperBound ?? 0 <= historyTimeMax else { throw reader.fault(.badValue) }
     }

@@ -94,7 +94,8 @@ extension HistoryFlows {
 
     private var isEmpty: Bool { flows.isEmpty && other?.samples ?? 0 == 0 && !matchesOnlyRepeats }
     private var lacksAgents: Bool {
-        seconds == 0 || !coverage.gaps.isEmpty || gaps.contains { $0.shardCount < $0.neededCount }
+        seconds == 0 || !unsampledAgents.isEmpty || !coverage.gaps.isEmpty
+            || gaps.contains { $0.shardCount < $0.neededCount }
     }
 
     /// - Parameter sampleSize: what a sample represents before downsampling; nil if that is unknown.

@@ -25,7 +25,7 @@ extension CountingEvidenceRequest {
         var report = SummaryReport()
         guard !selection.summaries.all.isEmpty else { return report }
         let snapshot = HistorySnapshot(context.store)
-        let listed = context.addresses(selection.agents)
+        let listed = context.recordedAddresses(selection)
         let sampleRate = Self.samplesMax * ownShare(of: listed) / (Double(slotLength) * Self.slotsMax)
         let stack = LayerStack()
         var agents = ScannedAgents(context, selection)

@@ -69,7 +69,7 @@ final class SummaryScan: HitConsumer {
         bytesFactor = FlowInputs(definition).bytesFactor
         readsOnlySource = bytesFactor != nil && SummaryInputs(definition)?.readsOnlySource == true
         usesWorkloads = definition.usesWorkloads
-        listed = context.addresses(selection.agents)
+        listed = context.recordedAddresses(selection)
         recorded = ListeningTimes(context.store)
         agents = ScannedAgents(context, selection)
     }
@@ -77,7 +77,7 @@ final class SummaryScan: HitConsumer {
     func run(schedule: CountingSchedule?) -> ScanReport {
         var report = ScanReport()
         var evaluator = DatagramEvaluator(
-            definition, context, consumer: self, usesCurrentIfIndexes: counter.usesCurrentIfIndexes)
+            definition, context, consumer: self, usesCurrentPorts: counter.usesCurrentPorts)
         let snapshot = HistorySnapshot(context.store)
         defer { counter.summary = nil }
         for tier in SummaryTier.allCases {

@@ -25,6 +25,7 @@ struct PortTallies: Sendable {
         _ scan: UsageScan, _ context: ScanContext, in partition: AgentPartition, bytesMax: Int
     ) -> Scanned<PortTallies> {
         let countMax = countMax(scan.steps, bytesMax: bytesMax)
+        let identities = ScannedIdentities(context, scan.selection)
         var all = PortTallies()
         var report = ScanReport()
         let unreadable = scan.run(context, in: partition, until: { partition.canSplit && report.isTruncated }) {
@@ -33,7 +34,7 @@ struct PortTallies: Sendable {
                 report.isTruncated = true
                 return
             }
-            all.ports[port, default: Port(name: context.name(of: port), scan.steps)].tallies[step]
+            all.ports[port, default: Port(name: identities.name(of: port), scan.steps)].tallies[step]
                 .add(hour, during: times, of: scan.steps[step])
         }
         report.unreadable = unreadable

@@ -2,6 +2,7 @@
 // current one, are computed from the port counters in the same way, so a result does not change when they are stored.
 
 internal import Bytes
+internal import NetworkModel
 internal import Wire
 
 struct UsageScan: Sendable {
@@ -17,13 +18,10 @@ struct UsageScan: Sendable {
         until isDone: () -> Bool = { false },
         _ body: (PortID, PortHour, _ times: Range<Int64>, _ step: Int) -> Void
     ) -> Intervals {
-        let snapshot = HistorySnapshot(context.store)
-        let wanted = selection.times.reduce(into: Intervals()) { $0.formUnion($1) }.clamped(to: steps.interval)
-        let stored = wanted.intersection(snapshot.usageTimes)
         var listed = filter.agents(among: context.addresses(selection.agents))
         if let subset { listed = listed?.intersection(subset) ?? subset }
         let portClass = selection.agents.portClass
-        var agents = ScannedAgents(context, selection)
+        var agents = ScannedAgents(context, selection, partition: partition)
         func isCancelled() -> Bool { context.isCancelled() || isDone() }
         func visit(_ address: IPAddress, during interval: Range<Int64>, count: Int, _ hours: (Int) -> PortHour) {
             guard let agent = agents[address] else { return }
@@ -31,14 +29,34 @@ struct UsageScan: Sendable {
                 for index in 0..<count {
                     let hour = hours(index)
                     let time = hour.coveredTime(inHourOf: range.lowerBound)
-                    guard let port = agent.port(hour.ifIndex, from: time, to: time, filter, portClass) else { continue }
-                    steps.forEach(overlapping: range) { step, _ in
-                        body(port, hour, range.clamped(to: steps[step]), step)
+                    for period in agent.periods(ofHourAt: time) {
+                        let start = period.lowerBound
+                        guard let port = agent.port(hour.ifIndex, from: start, to: start, filter, portClass) else {
+                            continue
+                        }
+                        let own = range.clamped(to: period)
+                        steps.forEach(overlapping: own) { step, _ in
+                            body(port, hour, own.clamped(to: steps[step]), step)
+                        }
                     }
                 }
             }
         }
 
+        var unreadable = Intervals()
+        for (recorded, part) in selection.identities.reads(of: listed, in: partition) {
+            unreadable.formUnion(read(recorded, in: part, context, isCancelled: isCancelled, visit))
+        }
+        return unreadable
+    }
+
+    private func read(
+        _ listed: Set<IPAddress>?, in partition: AgentPartition, _ context: ScanContext, isCancelled: () -> Bool,
+        _ visit: (IPAddress, Range<Int64>, _ count: Int, (Int) -> PortHour) -> Void
+    ) -> Intervals {
+        let snapshot = HistorySnapshot(context.store)
+        let wanted = selection.times.reduce(into: Intervals()) { $0.formUnion($1) }.clamped(to: steps.interval)
+        let stored = wanted.intersection(snapshot.usageTimes)
         // An entry has the time of the end of its hour.
         let parts = stored.ranges.map { HistorySnapshot.Part(layer: Layer.usage, interval: $0, reach: PortHour.length) }
         var rows = Buffer()
@@ -48,16 +66,18 @@ struct UsageScan: Sendable {
             rows.removeAll()
             rows.append(bytes: payload)
             let interval = PortHour.interval(at: entry.arrival).clamped(to: part.interval)
-            visit(entry.agent, during: interval, count: rows.count / PortHour.byteCount) { rows[row: $0] }
+            visit(entry.agent, interval, rows.count / PortHour.byteCount) { rows[row: $0] }
         }
         let builder = PortHourBuilder(snapshot: snapshot, numberings: context.numberings)
         for range in wanted.subtracting(stored).ranges {
             var hour = PortHour.interval(at: range.lowerBound)
             while hour.overlaps(range), !isCancelled() {
-                let slots = PortHour.slots(overlapping: hour.clamped(to: range)).interval
+                // A single slot would not show on which side of a change its port was.
+                let margins = range.lowerBound - PortHour.slotLength..<range.upperBound + PortHour.slotLength
+                let slots = PortHour.slots(overlapping: hour.clamped(to: margins)).interval
                 let damaged = builder.build(slots, agents: listed, in: partition, isCancelled: isCancelled) {
                     agent, hours in
-                    visit(agent, during: hour.clamped(to: range), count: hours.count) { hours[$0] }
+                    visit(agent, hour.clamped(to: range), hours.count) { hours[$0] }
                 }
                 unreadable.formUnion(damaged)
                 hour = hour.shifted(by: PortHour.length)

@@ -72,6 +72,8 @@ package struct CountingEvidence: Sendable {
 
     /// Whether a part is from summaries that left rows out. Set by the coordinator, and not sent.
     package var hasDrawnRows = false
+    /// Set for the slots in which a switch may have stopped or resumed sampling.
+    var isNearInterruption = false
 
     /// Just below a size at which the dictionary doubles. Release 0.3 recognizes only `releasedLimit`.
     package static let observationsMax = 390_000

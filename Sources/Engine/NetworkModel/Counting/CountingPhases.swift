@@ -46,7 +46,8 @@ package struct CountingPhases: Sendable {
         var rulesOfPhase: [Phase: CountingRules] = [:]
         for phase in Set(phases) {
             let numbers = zip(slots.numbers, phases).filter { $1 == phase }.map { UInt32($0.0 % TimeSlots.countMax) }
-            let part = evidence.restricted(toSlots: Set(numbers))
+            var part = evidence.restricted(toSlots: Set(numbers))
+            part.isNearInterruption = phase == .changing
             rulesOfPhase[phase] = part.count > 0 ? CountingRules(inferredFrom: part, known) : rules
         }
         periods = []

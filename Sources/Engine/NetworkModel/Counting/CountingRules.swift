@@ -177,3 +177,19 @@ extension CountingRules: WireCodable {
         guard byClass.count == TrafficClass.all.count else { throw reader.fault(.badValue) }
     }
 }
+
+extension CountingRules {
+    /// - Parameter moves: the new address for each old one.
+    func readdressed(_ moves: [IPAddress: IPAddress]) -> CountingRules {
+        var rules = self
+        for old in moves.keys {
+            rules.byAgent[old] = nil
+            rules.doubledHairpins[old] = nil
+        }
+        for (old, new) in moves {
+            rules.byAgent[new] = byAgent[old]
+            rules.doubledHairpins[new] = doubledHairpins[old]
+        }
+        return rules
+    }
+}

@@ -1,7 +1,7 @@
 // The counting rules over time. Which rules apply to a sample depends on its time and never on a query's interval, so
 // the total of an interval is the sum of its parts. All times are nanoseconds since the Unix epoch.
 
-internal import Bytes
+package import Bytes
 package import Wire
 
 package struct CountingPeriod: Equatable, Sendable {
@@ -91,6 +91,8 @@ package struct CountingSchedule: Sendable {
     package var periods: [CountingPeriod] = []
     /// For the other times.
     package var windows: [CountingPeriod] = []
+    /// See `CoverageSummary.excessLoss`.
+    package var excessLoss: [IPAddress: Double] = [:]
 
     package init() {}
 
@@ -133,10 +135,15 @@ extension CountingSchedule: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(periods)
         writer.write(windows)
+        writer.write(excessLoss)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         periods = try reader.value()
         windows = try reader.value()
+        excessLoss = try reader.value()
+        guard excessLoss.values.allSatisfy({ $0 >= 0 && $0 <= StreamCoverage.amountMax }) else {
+            throw reader.fault(.badValue)
+        }
     }
 }

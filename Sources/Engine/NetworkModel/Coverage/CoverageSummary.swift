@@ -6,11 +6,13 @@ package import Wire
 
 package struct CoverageSummary: Equatable, Sendable {
     /// Unit: packets.
-    fileprivate var sampled = 0.0, missing = 0.0
+    package fileprivate(set) var sampled = 0.0, missing = 0.0
     /// The lost share of the sub-agent that lacks most.
     package fileprivate(set) var worstShare = 0.0
     /// The same for each agent at which it is notable.
     package fileprivate(set) var notableShares: [IPAddress: Double] = [:]
+    /// The sampled and the missing packets of those agents, with all their sub-agents.
+    fileprivate var sampledByAgent: [IPAddress: Double] = [:], missingByAgent: [IPAddress: Double] = [:]
     /// Whether an earlier release has recorded some of the samples, so that their loss is unknown.
     package var isPartial = false
     /// Those that lack traffic first, and then the longest.
@@ -37,8 +39,18 @@ package struct CoverageSummary: Equatable, Sendable {
     /// The most packets that are missing for each one that was counted once: all loss may be at first hops, but none of
     /// those lacks more than the worst sub-agent.
     package func missingPerCounted(samplesPerPacket: Double) -> Double {
-        guard sampled > 0 else { return 0 }
+        guard sampled > 0 else { return missing > 0 ? .infinity : 0 }
         return min(samplesPerPacket * missing / sampled, worstShare / (1 - worstShare))
+    }
+
+    /// For the agents that lack notably more than all together: the further packets for each sampled one.
+    package var excessLoss: [IPAddress: Double] {
+        var ratios: [IPAddress: Double] = [:]
+        for (agent, ownSampled) in sampledByAgent {
+            let excess = missingByAgent[agent, default: 0] / ownSampled - missing / sampled
+            if (CoverageSummary.notableShare...StreamCoverage.amountMax).contains(excess) { ratios[agent] = excess }
+        }
+        return ratios
     }
 
     /// The steps in which gaps hide most of the traffic, so that a lack of samples is not a rate of zero.
@@ -60,6 +72,8 @@ package struct CoverageSummary: Equatable, Sendable {
         missing += other.missing
         worstShare = max(worstShare, other.worstShare)
         notableShares.merge(other.notableShares, uniquingKeysWith: max)
+        sampledByAgent.merge(other.sampledByAgent, uniquingKeysWith: +)
+        missingByAgent.merge(other.missingByAgent, uniquingKeysWith: +)
         isPartial = isPartial || other.isPartial
         gapChanges = sum(gapChanges, other.gapChanges)
         deficitChanges = sum(deficitChanges, other.deficitChanges)
@@ -123,10 +137,15 @@ package struct CoverageReader {
         _ agent: IPAddress, of log: CoverageLog, in windows: [Window], isListed: Bool, listening: () -> [Range<Int64>]
     ) {
         let streams = log.byAgent[agent] ?? []
+        let before = (sampled: result.sampled, missing: result.missing)
         for stream in streams {
             add(
                 stream.coverage, of: StreamID(agent: agent, subAgent: stream.subAgent), in: windows,
                 listening: listening)
+        }
+        if result.notableShares[agent] != nil {
+            result.sampledByAgent[agent] = result.sampled - before.sampled
+            result.missingByAgent[agent] = result.missing - before.missing
         }
         guard isListed, let start = log.start else { return }
         let unheard = start..<max(start, streams.map(\.coverage.firstArrival).min() ?? now)
@@ -194,6 +213,8 @@ extension CoverageSummary: WireCodable {
     package func encode(into writer: inout WireWriter) {
         for amount in [sampled, missing, worstShare] { writer.write(amount) }
         writer.write(notableShares)
+        writer.write(sampledByAgent)
+        writer.write(missingByAgent)
         writer.write(isPartial)
         writer.write(gaps)
         writer.write(gapChanges)
@@ -206,6 +227,8 @@ extension CoverageSummary: WireCodable {
         worstShare = min(1, try reader.coveredAmount())
         notableShares = try reader.value()
         guard notableShares.values.allSatisfy({ $0 >= 0 && $0 <= 1 }) else { throw reader.fault(.badValue) }
+        sampledByAgent = try reader.value()
+        missingByAgent = try reader.value()
         isPartial = try reader.value()
         gaps = try reader.value()
         gapChanges = try reader.value()

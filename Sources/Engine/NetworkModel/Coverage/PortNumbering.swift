@@ -4,7 +4,7 @@ package import SFlow
 package import ShardEngine
 package import Wire
 
-/// An agent's ports before some of its ifIndexes got other names.
+/// An agent's ports before it, or some of its ifIndexes, got other names.
 package struct FormerNumbering: Equatable, Sendable {
     /// Unit: nanoseconds since the Unix epoch.
     package let until: Int64
@@ -12,9 +12,9 @@ package struct FormerNumbering: Equatable, Sendable {
 
     /// nil if `later` has only added ports.
     package init?(_ profile: AgentProfile, replacedBy later: AgentProfile, at time: Int64) {
-        guard profile.interfaceNames.entries.contains(where: { later.interfaceNames[$0.key] != $0.value }) else {
-            return nil
-        }
+        let isRenamed = profile.hostName != nil && profile.hostName != later.hostName
+        let hasOtherPorts = profile.interfaceNames.entries.contains { later.interfaceNames[$0.key] != $0.value }
+        guard isRenamed || hasOtherPorts else { return nil }
         (until, self.profile) = (time, profile)
     }
 }
@@ -22,7 +22,7 @@ package struct FormerNumbering: Equatable, Sendable {
 /// Translates former ifIndexes to current ones. A port is the same if it has the same name, or if it has the same
 /// ifIndex and no name has moved: then it was renamed.
 package struct PortRenumbering: Sendable {
-    private var changes: [UInt32: UInt32] = [:]
+    private let changes: [UInt32: UInt32], inverse: [UInt32: UInt32]
 
     /// Marks a port that no longer exists, and whose ifIndex another one has. An ifIndex has 31 bits (RFC 2863).
     package static let removedFlag: UInt32 = 1 << 31
@@ -30,17 +30,38 @@ package struct PortRenumbering: Sendable {
     /// nil if all ports still have their ifIndexes.
     package init?(from former: InterfaceNames, to current: InterfaceNames) {
         let currentIndexes = current.ifIndexByName
+        var changes: [UInt32: UInt32] = [:]
         var removed: [UInt32] = []
         for (name, ifIndex) in former.ifIndexByName where current[ifIndex] != name {
             if let moved = currentIndexes[name] { changes[ifIndex] = moved } else { removed.append(ifIndex) }
         }
         guard !changes.isEmpty else { return nil }
         for ifIndex in removed { changes[ifIndex] = ifIndex | PortRenumbering.removedFlag }
+        self.init(changes: changes)
+    }
+
+    /// - Parameter moves: the new ifIndex for each old one.
+    init(moves: [UInt32: UInt32]) {
+        let displaced = moves.values.map { ($0, $0 | Self.removedFlag) }
+        self.init(changes: moves.merging(displaced) { moved, _ in moved })
+    }
+
+    /// One after the other; nil if there is none.
+    package init?(composing steps: [PortRenumbering?]) {
+        let steps = steps.compactMap(\.self)
+        guard !steps.isEmpty else { return nil }
+        let pairs = Set(steps.flatMap(\.changes.keys)).map { former in (former, steps.reduce(former) { $1[$0] }) }
+        self.init(changes: Dictionary(uniqueKeysWithValues: pairs))
+    }
+
+    private init(changes: [UInt32: UInt32]) {
+        self.changes = changes
+        inverse = Dictionary(changes.map { ($1, $0) }, uniquingKeysWith: min)
     }
 
     package subscript(former: UInt32) -> UInt32 { changes[former] ?? former }
 
-    package func formerIfIndex(of current: UInt32) -> UInt32 { changes.first { $0.value == current }?.key ?? current }
+    package func formerIfIndex(of current: UInt32) -> UInt32 { inverse[current] ?? current }
 
     package subscript(source: DataSource) -> DataSource {
         source.isInterface ? DataSource(classNumber: 0, index: self[source.index]) : source

@@ -63,7 +63,7 @@ struct StreamCoverage: Sendable {
     /// They must be due within this time, or the control frames of an idle port would add up to them.
     private static let absenceMax = 1_800 * Nanoseconds.second
     /// A sub-agent that is silent for longer has probably been removed, and is no longer assumed to carry traffic.
-    private static let estimatedSilenceMax = 3_600 * Nanoseconds.second
+    static let estimatedSilenceMax = 3_600 * Nanoseconds.second
     private static let pollingIntervalMax = 3_600 * Nanoseconds.second
 
     init(firstArrival: Int64) {
@@ -264,11 +264,12 @@ struct StreamCoverage: Sendable {
     }
 
     private mutating func noteSamples() {
+        let isFirst = usualRate == 0
         usualRate = recent.packetRate
         sampledSince = sampledSince ?? lastArrival
         retired = nil
         checkSinceSample = CounterCheck(start: lastArrival)
-        if unsampledSince.take() != nil { check = checkSinceSample }
+        if unsampledSince.take() != nil || isFirst { check = checkSinceSample }
         guard check.isComplete(at: lastArrival, pollingInterval: pollingInterval, samplingRate: samplingRate) else {
             return
         }

@@ -204,6 +204,7 @@ package struct GraphBuilder: Sendable {
                 devices[devices.count - 1].lastArrival = agent.lastArrival
             }
         }
+        stored.noteTakeovers(among: reading.devices, at: now)
         var renumbered = reshaped
         if reading.isConclusive {
             let before = stored.relinked

@@ -101,7 +101,7 @@ extension NetworkGraph {
             }
         }
         guard !ended.isEmpty else { return }
-        let addresses = stored.currentAddresses
+        let addresses = stored.currentAddresses.merging(stored.identities.currentAddresses(at: past)) { $1 }
         // The history presents samples under the current ifIndexes of their ports.
         func current(_ agent: IPAddress, _ ifIndex: UInt32, named name: String?) -> Endpoint? {
             let port = SwitchPort(addresses[agent] ?? agent, ifIndex)

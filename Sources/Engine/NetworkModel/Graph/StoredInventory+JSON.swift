@@ -14,7 +14,8 @@ extension StoredInventory.Switch {
             "returned": returned.map(JSONValue.time),
             "links": .array(links),
             "formerLinks": .array(formerLinks.map { $0.link.record(at: $0.ifIndex, until: $0.until) }),
-            "formerAddresses": .array(formerAddresses.map(\.json)),
+            "past": past.json, "unsampledSince": unsampled.map { .time($0.lowerBound) },
+            "unsampledUntil": unsampled.flatMap { $0.upperBound < .max ? .time($0.upperBound) : nil },
             "portNames": .byIfIndex(portNames.mapValues(JSONValue.string)),
             "renumbering": renumbering?.json, "fingerprint": fingerprint.json,
             "lagOfMember": .byIfIndex(lagOfMember.mapValues { .count(Int($0)) }),
@@ -45,7 +46,10 @@ extension StoredInventory.Switch {
             else { continue }
             formerLinks.append(StoredInventory.FormerLink(ifIndex: ifIndex, link: link, until: until))
         }
-        formerAddresses = (stored["formerAddresses"]?.elements ?? []).compactMap(FormerAddress.init)
+        past = SwitchPast(json: stored["past"])
+        unsampled = stored["unsampledSince"]?.nanoseconds.map {
+            $0..<max($0, stored["unsampledUntil"]?.nanoseconds ?? .max)
+        }
         portNames = stored["portNames"]?.membersByIfIndex.compactMapValues(\.text) ?? [:]
         renumbering = stored["renumbering"].flatMap(Renumbering.init)
         fingerprint = Fingerprint(stored: stored["fingerprint"]?.object ?? JSONObject())
@@ -116,7 +120,7 @@ extension StoredInventory {
                 "state": .string(record.isSilent ? "silent" : isReporting(agent) ? "up" : "unknown"),
                 "firstSeen": .time(record.firstSeen), "lastSeen": .time(record.lastSeen),
                 "pollingSeconds": .number((Double(record.pollingInterval) / 1e9).rounded()),
-                "formerAddresses": record.formerAddresses.isEmpty ? nil : .array(record.formerAddresses.map(\.json)),
+                "formerAddresses": record.past.addresses.isEmpty ? nil : .array(record.past.addresses.map(\.json)),
                 "renumbering": record.renumbering?.json,
             ])
         }

@@ -16,6 +16,19 @@ extension StoredInventory.Switch {
             if lag == nil || lagOfMember.count < StoredInventory.portsMax { lagOfMember[ifIndex] = lag }
         }
         if !device.isHost { noteUsedPorts(of: device) }
+        noteSampling(of: device)
+    }
+
+    /// Sampling that stops later is part of the coverage.
+    private mutating func noteSampling(of device: DeviceState) {
+        guard let hasSamples = device.facts?.hasPacketSamples else { return }
+        if let since = unsampled?.lowerBound {
+            if hasSamples, unsampled?.upperBound == .max { unsampled = since..<max(since, device.lastArrival) }
+        } else if hasSamples {
+            unsampled = 0..<0
+        } else if device.hasPolledAllPorts {
+            unsampled = device.firstArrival..<Int64.max
+        }
     }
 
     private mutating func noteUsedPorts(of device: DeviceState) {

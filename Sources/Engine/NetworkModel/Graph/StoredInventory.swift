@@ -28,8 +28,9 @@ package struct StoredInventory: Sendable {
         package var disabledPorts: [UInt32: Int64] = [:]
         /// The latest links that have ended, oldest first.
         var formerLinks: [FormerLink] = []
-        /// Oldest first.
-        package internal(set) var formerAddresses: [FormerAddress] = []
+        package internal(set) var past = SwitchPast()
+        /// The time before its first packet sample, which ends at `Int64.max` until then; nil if that is not known yet.
+        var unsampled: Range<Int64>?
         /// Of the ports that are or were in use.
         var portNames: [UInt32: String] = [:]
         var renumbering: Renumbering?
@@ -67,6 +68,7 @@ package struct StoredInventory: Sendable {
     var relinked: Set<IPAddress> = []
     private var recentLayouts: [(names: [UInt32: String], used: Set<UInt32>)] = []
     private var restored: Int64?
+    var takeovers: [IPAddress: AddressTakeover] = [:]
     var unsettled: [IPAddress: UnsettledPorts] = [:]
 
     private static let retention = 30 * 24 * Nanoseconds.hour
@@ -167,7 +169,7 @@ package struct StoredInventory: Sendable {
     mutating func insert(_ record: Switch, at agent: IPAddress) {
         switches[agent] = sharingPorts(record)
         retired[agent] = nil
-        if !record.formerAddresses.isEmpty { urgent.insert(agent) }
+        if !record.past.isEmpty { urgent.insert(agent) }
         relinked.insert(agent)
         changed.insert(agent)
     }
@@ -185,14 +187,17 @@ package struct StoredInventory: Sendable {
                     pollingInterval: device.pollingInterval, firstSeen: start, lastSeen: device.lastArrival)
                 PortNames(device, topology).record(in: &record)
                 record.describe(device, at: now)
+                record.fingerprint.update(from: device)
                 insert(record, at: device.agent)
             }
             guard unsettled[device.agent] == nil else { continue }
             guard !device.isSilent(at: now) || switches[device.agent]?.hostName == nil else { continue }
             let hasRetiredPorts = switches[device.agent]?.retiredPorts.isEmpty == false
             change(device.agent, isUrgent: hasRetiredPorts) { $0.describe(device, at: now) }
-            // It differs with every poll, so it is stored only along with other changes.
+            // It differs with every poll, so it is stored only when it first has cables, and along with other changes.
+            let hadCables = switches[device.agent]?.fingerprint.cables.isEmpty == false
             switches[device.agent]?.fingerprint.update(from: device)
+            if !hadCables, switches[device.agent]?.fingerprint.cables.isEmpty == false { changed.insert(device.agent) }
         }
         let retiredCount = retired.count
         defer { if retired.count > retiredCount { removeLinksToRetiredSwitches() } }
@@ -322,6 +327,7 @@ package struct StoredInventory: Sendable {
     package mutating func retire(_ agent: IPAddress, because reason: String, at now: Int64) {
         switches[agent] = nil
         unsettled[agent] = nil
+        takeovers[agent] = nil
         retired[agent] = (now, reason)
         urgent.insert(agent)
         relinked.insert(agent)

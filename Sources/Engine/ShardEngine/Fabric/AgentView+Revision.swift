@@ -7,6 +7,9 @@ internal import Bytes
 struct Digest {
     private(set) var value: UInt64 = 0xCBF2_9CE4_8422_2325
 
+    /// 32 bits.
+    var folded: UInt64 { (value ^ value >> 32) & 0xFFFF_FFFF }
+
     mutating func add(_ word: UInt64) { value = (value ^ value >> 32 ^ word) &* 0x100_0000_01B3 }
     mutating func add(time: Int64) { add(UInt64(bitPattern: time)) }
     mutating func add(flag: Bool) { add(flag ? 1 : 0) }
@@ -21,6 +24,7 @@ struct Digest {
 
 extension AgentView {
     /// Changes with the status of a port, a restart of its counters, and its neighbor, but not with steady traffic.
+    /// The lower half is that of the hosts at its ports.
     var revision: UInt64 {
         var digest = Digest()
         digest.add(time: agent.firstArrival)
@@ -31,10 +35,14 @@ extension AgentView {
             digest.add(time: agent.fabric.counters[source].last.statusSince)
             digest.add(time: agent.fabric.counters[source].series.start)
         }
-        for frames in agent.fabric.frames { digest.add(frames.revision) }
+        var hosts = Digest()
+        for (source, frames) in agent.fabric.frames.enumerated() where frames.samples > 0 {
+            let word = frames.revision &+ UInt64(source) << 32
+            if frames.comeFromOneHost { hosts.add(word) } else { digest.add(word) }
+        }
         for adapter in agent.fabric.adapters { digest.add(adapter.mac.bits) }
         digest.add(neighborsRevision)
-        return digest.value
+        return digest.folded << 32 | hosts.folded
     }
 
     /// A sum, because dictionaries have no order.
@@ -57,6 +65,11 @@ extension AgentView {
         }
         return sum
     }
+}
+
+extension DeviceState {
+    /// The revision without the hosts at its ports.
+    package var linkRevision: UInt64? { revision.map { $0 >> 32 } }
 }
 
 extension PortFrames {

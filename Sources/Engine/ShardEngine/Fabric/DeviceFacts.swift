@@ -1,6 +1,7 @@
 // What one agent shows about its own identity, and about the kinds of its ports.
 
 internal import Bytes
+internal import SFlow
 package import Wire
 
 package struct DeviceFacts: Sendable {
@@ -16,6 +17,9 @@ package struct DeviceFacts: Sendable {
     package var countsCapturedPackets = false
     /// The lowest OpenFlow datapath ID of its bridges; 0 if it reports none.
     package var datapathID: UInt64 = 0
+    /// See ``Agent/namesSince``.
+    package var namesSince: Int64 = 0
+    package var hasPacketSamples = false
 }
 
 extension DeviceFacts: WireCodable {
@@ -27,6 +31,8 @@ extension DeviceFacts: WireCodable {
         writer.write(portsWithoutPartner)
         writer.write(countsCapturedPackets)
         writer.write(datapathID)
+        writer.write(namesSince)
+        writer.write(hasPacketSamples)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -37,6 +43,8 @@ extension DeviceFacts: WireCodable {
         portsWithoutPartner = try reader.value()
         countsCapturedPackets = try reader.value()
         datapathID = try reader.value()
+        namesSince = try reader.time()
+        hasPacketSamples = try reader.value()
     }
 }
 
@@ -82,6 +90,8 @@ extension AgentView {
     /// - Parameter names: from `readInterfaceNames`.
     func facts(names: [String?]) -> DeviceFacts {
         var facts = DeviceFacts()
+        facts.namesSince = agent.namesSince
+        facts.hasPacketSamples = agent.hasSampledSinceRestart
         facts.countsCapturedPackets = agent.fabric.interfacesInSample > 1
         for port in agent.fabric.counters where port.series.start > 0 {
             facts.octets &+= port.totals.sentOctets &+ port.totals.receivedOctets
@@ -121,6 +131,18 @@ extension AgentView {
             if InterfaceMedium(type: type, name: names.isEmpty ? "" : names[source] ?? "") == .cable { cableCount += 1 }
         }
         return cableCount > AgentView.serverPortsMax
+    }
+}
+
+extension Agent {
+    fileprivate var hasSampledSinceRestart: Bool {
+        instanceTable.series.indices.contains { index in
+            let series = instanceTable.series[index]
+            guard series.key.kind == .flow else { return false }
+            return subAgents.indices.contains {
+                subAgents[$0].number == series.key.subAgent && subAgents[$0].run == series.run
+            }
+        }
     }
 }
 

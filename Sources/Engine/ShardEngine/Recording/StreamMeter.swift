@@ -128,7 +128,9 @@ extension Agent {
                 subAgents[sampler].meter.report.samplingRate = max(subAgents[sampler].meter.report.samplingRate, rate)
                 let isBusy = subAgents[sampler].meter.traffic(of: port).x >= Double(max(1, rate))
                 let samples = instanceTable.series[series].samples
-                if instanceTable.sampledPorts.notePoll(of: series, samples: samples, busy: isBusy ? port.interval : 0) {
+                let isExpected = instanceTable.sampledPorts.notePoll(
+                    of: series, samples: samples, busy: isBusy ? port.interval : 0)
+                if isExpected || facesHosts(source: instanceTable.source(of: series)) {
                     subAgents[sampler].meter.count(port, share: 1, at: arrival)
                 }
                 if sampler != stream, isReportDue(sampler, at: arrival) { report(sampler, at: arrival, to: recording) }
@@ -136,6 +138,12 @@ extension Agent {
                 subAgents[stream].meter.count(port, share: 1 / StreamMeter.countsPerPacketMax, at: arrival)
             }
         }
+    }
+
+    /// Totals lack the packets of such a port even if its sampling was disabled on purpose.
+    private func facesHosts(source: Int) -> Bool {
+        source < fabric.frames.count && fabric.frames[source].initialTTLScore > 0
+            && !fabric.frames[source].receivesRoutedPackets
     }
 
     /// For a port that is not a data source of samples.

@@ -7,7 +7,7 @@ internal import Labels
 internal import NetworkModel
 
 struct AccessPortSearch {
-    private(set) var ports = PersistentDictionary<IPAddress, LabelTable.AccessPort>()
+    private(set) var ports = AccessPorts()
     /// Those without a known port are last, and are searched first.
     private var pending: [IPAddress] = []
     private var nextPass = ContinuousClock.now
@@ -18,8 +18,8 @@ struct AccessPortSearch {
 
     mutating func advance(in directory: HostMonitor, _ survey: FabricSurvey) async {
         if pending.isEmpty, nextPass <= .now {
-            let addresses = await directory.read { $0.observations.addresses }
-            pending = ports.keys + addresses.filter { ports[$0] == nil }
+            pending = await directory.read { [ports] in $0.observations.addresses.filter { ports[$0] == nil } }
+            pending = ports.addresses + pending
             nextPass = .now + .seconds(pending.count / Self.addressesPerSecond)
         }
         let slice = Array(pending.suffix(Self.sliceLength))

@@ -123,6 +123,8 @@ package actor LabelMonitor: PersistentService {
 
     package nonisolated var job: Job {
         var job = Job("labels", every: Self.period, [.leaderOnly, .followsData]) { clock in
+            // The kinds of ports would change again with the next links.
+            if self.fabric.isCatchingUp, self.latest?.isCurrent == true { return }
             try await self.refresh()
             try await self.reportStoreFailure(on: clock)
         }
@@ -140,7 +142,7 @@ package actor LabelMonitor: PersistentService {
         let polled = await polledNames()
         let report = await fabric.report
         var search = accessPorts
-        await search.advance(in: hosts, report.survey)
+        if !fabric.isCatchingUp { await search.advance(in: hosts, report.survey) }
         guard persistence.term == term else { return }
         accessPorts = search
         tracker.table.hosts = search.ports
@@ -231,7 +233,7 @@ package actor LabelMonitor: PersistentService {
         guard hasRestored || tracker.hasAppliedImport else { return }
         let isUsed = imported != ImportedLabels() || queries.definitions().usesLabels()
         var table = isUsed ? tracker.table : LabelTable()
-        table.hosts = [:]
+        table.hosts = AccessPorts()
         var records = table.changedRecords(since: stored)
         let time: JSONValue? = appliedImportTime.map { JSONValue.string(String($0)) }
         records.append((id: Self.importTimeID, value: isUsed ? time : nil))

@@ -121,7 +121,7 @@ struct LabelTracker {
         pending = Array(agents)
         var successors: [IPAddress: IPAddress] = [:]
         for (agent, record) in switches {
-            for former in record.formerAddresses { successors[former.address] = agent }
+            for former in record.past.addresses { successors[former.address] = agent }
         }
         if successors != table.successors.dictionary { table.successors = PersistentDictionary(successors) }
     }

@@ -98,7 +98,7 @@ final class PublicServer: Sendable {
             builtIn += HostRoutes.routes(context, control.fabricMonitor, hosts).map(\.reportingCompleteness)
             builtIn += ViewRoutes.routes(views, indent: context.indent)
             let match = MatchTranslation(context, hosts)
-            builtIn = (builtIn + [match.route]).map(match.applied)
+            builtIn = (builtIn + [match.route]).map(match.applied).map(\.reportingCPUTime)
             return ApplicationRoutes.deferring(builtIn, to: Router(own, access: access, logger: logger), applications) + own
         }
         // Scripts have the REST API even where it is off for clients.

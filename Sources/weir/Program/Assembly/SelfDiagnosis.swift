@@ -13,6 +13,7 @@ internal import Queries
 internal import QueryDistribution
 internal import RestAPI
 internal import ShardEngine
+internal import Supervision
 internal import Transport
 
 actor SelfDiagnosis {
@@ -35,7 +36,7 @@ actor SelfDiagnosis {
     }
 
     func outcome() async -> Outcome {
-        let task = running ?? Task { await diagnose() }
+        let task = running ?? Task(executorPreference: CPUMeter.current) { await self.diagnose() }
         running = task
         return await task.value
     }

@@ -9,8 +9,11 @@ struct Conservation {
     private let isAtRouter: [Bool]
     /// By port: whether the packets of hosts count there.
     private let isEdge: [Bool]
+    /// Whether a switch has stopped or resumed sampling at about this time.
+    var isNearInterruption = false
 
-    private static let deviations = 3.0
+    /// Each network gets dozens of these tests, so an excess must be large unless it is expected.
+    private static let deviations = (usual: 4.0, nearInterruption: 1.0)
     private static let deliveryDeviations = 4.0
     private static let slotDeviations = 5.0
     /// The unsampled packets are spread over paths of different lengths, so the excess shows only a part of them.
@@ -140,7 +143,8 @@ struct Conservation {
         // The rules must also hold for a part of the time, in which a switch may have stopped sampling.
         let worstSlot = bySlot.values.map { $0.missingShare(deviations: Self.slotDeviations) }.max() ?? 0
         let missing = max(Self.safetyFactor * excess, bypassRatio * all.counted.packets)
-        let share = max(all.missingShare(deviations: Self.deviations), worstSlot, all.share(ofMissing: missing))
+        let deviations = isNearInterruption ? Self.deviations.nearInterruption : Self.deviations.usual
+        let share = max(all.missingShare(deviations: deviations), worstSlot, all.share(ofMissing: missing))
         for index in sightings where share > 0 && !verdicts[index].isCounted {
             let uncertainty = verdicts[index].uncertainty
             verdicts[index] = verdicts[index].uncertain(byAtLeast: uncertainty + (1 - uncertainty) * share)

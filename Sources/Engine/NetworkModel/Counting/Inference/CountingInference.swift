@@ -31,6 +31,9 @@ struct CountingInference {
     private static let representativeShare = 0.3
     /// Less may be the traffic of the switches themselves.
     private static let lateShareMin = 0.03
+    /// A detour through a firewall can take a packet over a link twice.
+    private static let passesMax = 2.0
+    private static let excessDeviations = 4.0
 
     init(_ evidence: CountingEvidence, _ known: KnownPorts) {
         traffic = SampledTraffic(evidence)
@@ -53,7 +56,7 @@ struct CountingInference {
         judgeFrequentSources()
         judgeRareSources()
         allowForUnsampledEntries()
-        checkConservation()
+        checkConservation(isNearInterruption: evidence.isNearInterruption)
         for (index, share) in translation.repeatedShares where verdicts[index].isCounted {
             verdicts[index] = verdicts[index].uncertain(byAtLeast: share)
         }
@@ -157,7 +160,24 @@ struct CountingInference {
             earlierFrames.formUnion(own)
         }
         var judge = PathJudge(traffic, traits, hasTranslation: translation.exits != nil)
-        return Dictionary(uniqueKeysWithValues: zip(path.map(\.key), judge.verdicts(for: path.map(\.value))))
+        let stopsInOrder = path.map(\.value)
+        let verdicts = countingLargest(of: stopsInOrder, judge.verdicts(for: stopsInOrder))
+        return Dictionary(uniqueKeysWithValues: zip(path.map(\.key), verdicts))
+    }
+
+    /// If the border does not sample, a small port may be taken for it. An inner one then has far more packets than
+    /// any detour explains.
+    private func countingLargest(of stops: [PathStop], _ verdicts: [CountingVerdict]) -> [CountingVerdict] {
+        let counted = zip(stops, verdicts).reduce(into: Volume()) { if $1.1.isCounted { $0 += $1.0.volume } }
+        guard let largest = stops.indices.max(by: { stops[$0].volume.packets < stops[$1].volume.packets }) else {
+            return verdicts
+        }
+        let excess = stops[largest].volume.deviations(
+            above: Self.passesMax * counted.packets, sampledAt: Self.passesMax * counted.scale)
+        guard excess > Self.excessDeviations else { return verdicts }
+        var revised = verdicts.map { $0.uncertain(byAtLeast: 1) }
+        revised[largest] = .probablyFirst
+        return revised
     }
 
     // MARK: Entries without sampling
@@ -210,8 +230,9 @@ struct CountingInference {
     }
 
     /// A larger group of sources shows a smaller excess, but does not locate it.
-    private mutating func checkConservation() {
-        let conservation = Conservation(traffic, traits, outbound, verdicts)
+    private mutating func checkConservation(isNearInterruption: Bool) {
+        var conservation = Conservation(traffic, traits, outbound, verdicts)
+        conservation.isNearInterruption = isNearInterruption
         var byEntryAgent: [Int: [Range<Int>]] = [:]
         var local: [Int] = []
         var remote: [Int] = []

@@ -164,6 +164,8 @@ struct PathJudge {
     private func verdict(besideEntry stop: PathStop, _ entry: PathStop) -> CountingVerdict {
         // The members of a LAG. With the same flows, it is a round-robin bond or a device with several bridges.
         if entryAgents.contains(agent(stop)), stop.position.depth == entry.position.depth {
+            // The peer link of an MLAG repeats the frames of its other switch.
+            if entryAgents.count > 1, stop.flows.isMatched, stop.sharesMACPair { return repeated(stop) }
             return stop.flows.isMatched ? .probablyFirst : .first
         }
         if isParallelRouter(stop, entry) {

@@ -11,17 +11,13 @@ package struct FormerAddress: Equatable, Sendable {
     /// From when another agent may have had the address.
     var reused: Int64?
 
-    /// Whether the address has data of this switch in an interval, and of no other device.
-    package func applies(to interval: Range<Int64>) -> Bool {
-        interval.lowerBound <= until && interval.upperBound > since && interval.upperBound <= reused ?? .max
-    }
 }
 
 extension StoredInventory {
     static let newAddressReason = "the switch reports under a new address"
-    private static let attributesMin = 2, formerAddressesMax = 8
+    private static let attributesMin = 2
     /// How long a new agent has to show its attributes.
-    private static let recognitionTime = Nanoseconds.hour
+    static let recognitionTime = Nanoseconds.hour
     /// Datagrams of the old agent may still be on their way.
     private static let overlapMax = 2 * Nanoseconds.second
     /// Bounds the comparisons for each new agent. More that share an attribute are ambiguous anyway.
@@ -31,15 +27,14 @@ extension StoredInventory {
         "", "localhost", "localhost.localdomain", "sonic", "cumulus", "switch", "router", "vyos", "openwrt",
     ]
 
-    package var formerAddresses: [IPAddress: [FormerAddress]] {
-        var found: [IPAddress: [FormerAddress]] = [:]
-        for (agent, record) in switches where !record.formerAddresses.isEmpty { found[agent] = record.formerAddresses }
-        return found
-    }
+    package var identities: IdentityHistory { IdentityHistory(pasts) }
+
+    private var pasts: [IPAddress: SwitchPast] { switches.compactMapValues { $0.past.isEmpty ? nil : $0.past } }
 
     /// The current address for each former one that no other agent has taken.
     package var currentAddresses: [IPAddress: IPAddress] {
-        let pairs = formerAddresses.flatMap { agent, all in all.filter { $0.reused == nil }.map { ($0.address, agent) }
+        let pairs = pasts.flatMap { agent, past in
+            past.addresses.filter { $0.reused == nil }.map { ($0.address, agent) }
         }
         return Dictionary(pairs, uniquingKeysWith: min)
     }
@@ -50,7 +45,7 @@ extension StoredInventory {
         var downtimes = retired.filter { hasLeft($0.key) }.mapValues { _ in Int64.max }
         guard !downtimes.isEmpty else { return [:] }
         for record in switches.values {
-            guard let former = record.formerAddresses.last, hasLeft(former.address) else { continue }
+            guard let former = record.past.addresses.last, hasLeft(former.address) else { continue }
             let downtime = max(former.until, record.returned ?? 0) - former.until
             downtimes[former.address] = former.reused == nil ? downtime : nil
         }
@@ -65,12 +60,20 @@ extension StoredInventory {
     package mutating func followAddresses(of devices: [DeviceState], at now: Int64) {
         let arrivals = Dictionary(devices.map { ($0.agent, $0.lastArrival) }, uniquingKeysWith: max)
         noteReusedAddresses(devices)
+        keepDisplacedSwitches(among: devices, at: now)
         var overdue: [IPAddress: Switch] = [:]
         for (agent, var record) in switches {
             record.lastSeen = arrivals[agent] ?? record.lastSeen
             if now - record.lastSeen > record.pollingInterval { overdue[agent] = record }
         }
-        guard let earliestEnd = overdue.values.map(\.lastSeen).min() else { return }
+        var missing = overdue
+        for (agent, takeover) in takeovers where overdue[agent] == nil {
+            guard var record = takeover.predecessor else { continue }
+            // When it has left the address is unknown.
+            record.lastSeen = record.addressSince
+            missing[agent] = record
+        }
+        guard let earliestEnd = missing.values.map(\.lastSeen).min() else { return }
         let newcomers = devices.filter { device in
             let start = start(of: device)
             let isNew =
@@ -78,20 +81,27 @@ extension StoredInventory {
             return isNew && overdue[device.agent] == nil && device.lastArrival > retired[device.agent]?.time ?? .min
         }
         guard !newcomers.isEmpty else { return }
-        let moves = matches(of: newcomers, among: overdue)
-        for (old, device) in moves {
-            guard let record = overdue.removeValue(forKey: old) else { continue }
-            move(record, from: old, to: device, at: now)
+        var moves: [IPAddress: IPAddress] = [:]
+        for (old, device) in matches(of: newcomers, among: missing) {
+            guard let record = missing[old] else { continue }
+            let isDisplaced = overdue.removeValue(forKey: old) == nil
+            if isDisplaced || takeovers[device.agent] != nil {
+                movePast(of: record, from: old, to: device, isDisplaced: isDisplaced, at: now)
+            } else {
+                move(record, from: old, to: device, at: now)
+                moves[old] = device.agent
+            }
         }
-        if !moves.isEmpty { moveLinks { SwitchPort(moves[$0.agent]?.agent ?? $0.agent, $0.ifIndex) } }
-        retireReplaced(overdue, by: newcomers, at: now)
+        if !moves.isEmpty { moveLinks { SwitchPort(moves[$0.agent] ?? $0.agent, $0.ifIndex) } }
+        retireReplaced(overdue, by: newcomers.filter { takeovers[$0.agent] == nil }, at: now)
     }
 
-    private func start(of device: DeviceState) -> Int64 {
-        switches[device.agent]?.addressSince ?? max(device.firstArrival, retired[device.agent]?.time ?? .min)
+    func start(of device: DeviceState) -> Int64 {
+        let known = takeovers[device.agent]?.time ?? switches[device.agent]?.addressSince
+        return known ?? max(device.firstArrival, retired[device.agent]?.time ?? .min)
     }
 
-    private static func distinctive(_ name: String?) -> String? {
+    static func distinctive(_ name: String?) -> String? {
         name.flatMap { defaultNames.contains($0.lowercased()) ? nil : $0 }
     }
 
@@ -116,7 +126,8 @@ extension StoredInventory {
             groups.append(device.hostName.flatMap { byName[$0] })
             groups.append(device.datapathID.flatMap { byDatapath[$0] })
             for agent in Set(groups.compactMap(\.self).filter { $0.count <= StoredInventory.candidatesMax }.joined()) {
-                guard let record = overdue[agent], isSame(record, device, shared: shared) else { continue }
+                guard agent != device.agent, let record = overdue[agent] else { continue }
+                guard isSame(record, device, shared: shared) else { continue }
                 successors.add(agent, index)
                 predecessors.add(index, agent)
             }
@@ -153,6 +164,8 @@ extension StoredInventory {
         let names = [record.hostName, device.hostName].compactMap(StoredInventory.distinctive)
         let hasName: Bool? = names.count == 2 ? names[0] == names[1] : nil
         if hasOwnAddresses == false, hasName != true || hasNeighbors == false { return false }
+        // Switches that have only swapped their names may have the same neighbors.
+        if takeovers[device.agent] != nil, hasOwnAddresses == false || hasName != true { return false }
         let hasDatapath = device.datapathID != nil && device.datapathID == record.fingerprint.datapathID
         // All switches of a model have the same ports, so those only confirm an identifier.
         let hasPorts = hasDatapath && record.hasPortNames(of: device)
@@ -163,8 +176,9 @@ extension StoredInventory {
 
     private mutating func move(_ old: Switch, from address: IPAddress, to device: DeviceState, at now: Int64) {
         var record = old
-        let former = FormerAddress(address: address, since: old.addressSince, until: old.lastSeen)
-        record.formerAddresses = Array((old.formerAddresses + [former]).suffix(StoredInventory.formerAddressesMax))
+        record.past.append(
+            FormerAddress(address: address, since: old.addressSince, until: old.lastSeen), arriving: start(of: device))
+        if device.facts?.hasPacketSamples == false, record.unsampled?.upperBound != .max { record.unsampled = nil }
         record.links.merge(switches[device.agent]?.links ?? [:]) { old, _ in old }
         if old.isSilent { record.returned = start(of: device) }
         record.isSilent = false
@@ -194,19 +208,19 @@ extension StoredInventory {
         for device in devices {
             guard let agent = current[device.agent] else { continue }
             change(agent) { record in
-                guard let index = record.formerAddresses.lastIndex(where: { $0.address == device.agent }) else {
+                guard let index = record.past.addresses.lastIndex(where: { $0.address == device.agent }) else {
                     return
                 }
-                let until = record.formerAddresses[index].until
+                let until = record.past.addresses[index].until
                 guard device.lastArrival > until + StoredInventory.overlapMax else { return }
-                record.formerAddresses[index].reused = max(until, device.firstArrival)
+                record.past.addresses[index].reused = max(until, device.firstArrival)
             }
         }
     }
 }
 
 extension StoredInventory.Switch {
-    fileprivate var addressSince: Int64 { formerAddresses.last?.until ?? firstSeen }
+    var addressSince: Int64 { past.arrived ?? firstSeen }
 
     fileprivate func hasPortNames(of device: DeviceState) -> Bool {
         let names = Set(device.ports.compactMap(\.name))

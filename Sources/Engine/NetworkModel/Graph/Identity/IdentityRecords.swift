@@ -3,6 +3,25 @@
 internal import Bytes
 package import JSON
 
+extension SwitchPast {
+    /// nil if it is empty.
+    package var json: JSONValue? {
+        guard !isEmpty else { return nil }
+        return .members([
+            "addresses": .array(addresses.map(\.json)), "renumberings": .array(renumberings.map(\.json)),
+            "arrived": arrived.map(JSONValue.time),
+        ])
+    }
+
+    package init(json: JSONValue?) {
+        func elements(_ name: String) -> [JSONValue] { (json?.object?[name]?.elements ?? []).suffix(Self.changesMax) }
+        self.init(
+            addresses: elements("addresses").compactMap(FormerAddress.init),
+            renumberings: elements("renumberings").compactMap(Renumbering.init),
+            arrived: json?.object?["arrived"]?.nanoseconds)
+    }
+}
+
 extension FormerAddress {
     package var json: JSONValue {
         .members([

@@ -6,7 +6,7 @@ internal import Bytes
 package import NetworkTopology
 package import ShardEngine
 
-/// The latest change of a switch's ifIndexes.
+/// A change of a switch's ifIndexes.
 struct Renumbering: Equatable, Sendable {
     /// From the first to the last poll that showed it. Unit: nanoseconds since the Unix epoch.
     let period: ClosedRange<Int64>
@@ -207,6 +207,7 @@ extension StoredInventory.Switch {
             return result
         }
         self.renumbering = renumbering
+        past.append(renumbering)
         usedPorts = Set(usedPorts.compactMap(moves.following))
         let disabled = disabledPorts.compactMap { ifIndex, time in moves.following(ifIndex).map { ($0, time) } }
         disabledPorts = Dictionary(disabled, uniquingKeysWith: max)

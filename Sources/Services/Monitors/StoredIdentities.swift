@@ -1,4 +1,4 @@
-// The former addresses of switches on a coordinator that does not lead, and so has no inventory.
+// The former addresses and ifIndexes of switches on a coordinator that does not lead, and so has no inventory.
 
 internal import Bytes
 internal import Clocks
@@ -8,10 +8,10 @@ internal import Logging
 internal import RecordStorage
 internal import Supervision
 
-actor StoredAddresses {
+actor StoredIdentities {
     private let backend: RecordBackend
     private let logger: Logger
-    private var addresses: [IPAddress: [FormerAddress]] = [:]
+    private var identities = IdentityHistory()
     private var lastRead: Duration?
     private var isReading = false
 
@@ -26,23 +26,23 @@ actor StoredAddresses {
     }
 
     /// The last known ones while the store is unavailable.
-    func current(on clock: JobClock) async -> [IPAddress: [FormerAddress]] {
-        let isRecent = lastRead.map { clock.elapsed() - $0 < StoredAddresses.lifetime } ?? false
-        guard !isRecent, !isReading else { return addresses }
+    func current(on clock: JobClock) async -> IdentityHistory {
+        let isRecent = lastRead.map { clock.elapsed() - $0 < StoredIdentities.lifetime } ?? false
+        guard !isRecent, !isReading else { return identities }
         lastRead = clock.elapsed()
         isReading = true
-        await clock.wait(for: Task { await read() }, atMost: StoredAddresses.patience)
-        return addresses
+        await clock.wait(for: Task { await read() }, atMost: StoredIdentities.patience)
+        return identities
     }
 
     private func read() async {
         defer { isReading = false }
-        let store = RecordStore(StoredAddresses.storeName, in: backend, logger: logger)
+        let store = RecordStore(StoredIdentities.storeName, in: backend, logger: logger)
         guard let records = try? await store.load() else { return }
-        addresses = [:]
+        var pasts: [IPAddress: SwitchPast] = [:]
         for (id, value) in records {
-            guard let agent = IPAddress(id), case .array(let elements) = value else { continue }
-            addresses[agent] = elements.compactMap(FormerAddress.init)
+            if let agent = IPAddress(id) { pasts[agent] = SwitchPast(json: value) }
         }
+        identities = IdentityHistory(pasts)
     }
 }

@@ -1,0 +1,173 @@
+// Switches that send counters but no packet samples. A packet that enters the network at one of them, and reaches no
+// sampling port, is in no total. Spines without sampling are common and hide nothing, but samples cannot show their
+// links. So a port also counts as a link if it has the rates of another switch's port, in the opposite directions.
+
+package import Bytes
+internal import ShardEngine
+
+package struct UnsampledSwitches: Sendable {
+    /// Those that hide traffic, the most first. Its share follows from the current rates.
+    private let switches: [(agent: IPAddress, interval: Range<Int64>, hidden: Double, received: Double)]
+
+    /// - Parameter intervals: see `StoredInventory.unsampledIntervals`.
+    package init(_ intervals: [IPAddress: Range<Int64>], in graph: NetworkGraph, isSelected: (IPAddress) -> Bool) {
+        let devices = graph.inventory.devices
+        let selected = devices.indices.filter { !devices[$0].isHost && isSelected(devices[$0].agent) }
+        let unsampled = selected.filter { intervals[devices[$0].agent] != nil }
+        var search = EntrySearch(graph, unsampled: Set(unsampled), among: Set(selected))
+        let balances = search.run().filter(\.mayHideTraffic).ordered { ($1.hidden, $0.device) < ($0.hidden, $1.device) }
+        switches = balances.map { balance in
+            let agent = devices[balance.device].agent
+            return (agent, intervals[agent] ?? 0..<0, balance.hidden, balance.received)
+        }
+    }
+
+    package var agents: [IPAddress] { switches.map(\.agent) }
+
+    /// From the first to the last time at which any of them was without samples.
+    package var interval: Range<Int64> {
+        (switches.map(\.interval.lowerBound).min() ?? 0)..<(switches.map(\.interval.upperBound).max() ?? 0)
+    }
+
+    /// The hidden traffic, as a share of what all their ports receive.
+    package func hiddenShare(during times: Range<Int64>) -> Double {
+        let received = switches.reduce(0) { $0 + $1.received * Double(times.count) }
+        let hidden = switches.reduce(0) { $0 + $1.hidden * Double($1.interval.clamped(to: times).count) }
+        return received > 0 ? hidden / received : 1
+    }
+}
+
+extension StoredInventory {
+    /// When switches have forwarded traffic without sampling it, for those that did at any of these times.
+    package func unsampledIntervals(overlapping times: Range<Int64>) -> [IPAddress: Range<Int64>] {
+        switches.compactMapValues { record in
+            let end = record.isSilent ? record.lastSeen + StreamCoverage.estimatedSilenceMax : .max
+            guard let interval = record.unsampled?.clamped(to: 0..<end) else { return nil }
+            return interval.overlaps(times) ? interval : nil
+        }
+    }
+}
+
+/// The traffic of an unsampled switch. Unit: bits per second.
+private struct Balance {
+    let device: Int
+    /// At all interfaces, so a LAG counts twice, as it does in a sum of counters.
+    var received = 0.0
+    /// The busy ports that are not known to be links.
+    var entries: [UInt32: Rates] = [:]
+    var sentToSwitches = 0.0, sentToSamplingPorts = 0.0
+
+    private var entering: Double { entries.values.reduce(0) { $0 + $1.input } }
+    private var leaving: Double { entries.values.reduce(0) { $0 + $1.output } }
+    /// What goes to sampling ports may all be transit traffic, while that of its own hosts stays on the switch.
+    var hidden: Double { max(entering - sentToSamplingPorts, entries.count > 1 ? min(entering, leaving) : 0) }
+    /// One that is idle now shows nothing about its past.
+    var mayHideTraffic: Bool { hidden > 0 || received == 0 }
+    /// Whether all that enters may go on to other switches, as from a core to the leaves of a spine.
+    var mayBeTransit: Bool { entering <= sentToSwitches * Rates.tolerance }
+
+    mutating func addLink(at ifIndex: UInt32, isPeerSampled: Bool) {
+        let sent = entries.removeValue(forKey: ifIndex)?.output ?? 0
+        sentToSwitches += sent
+        if isPeerSampled { sentToSamplingPorts += sent }
+    }
+}
+
+/// Of a port. Unit: whole bits per second, whose sums do not depend on their order.
+private struct Rates {
+    let input: Double, output: Double
+
+    /// The ends of a link are polled at different times.
+    static let tolerance = 1.25
+    /// A direction with less of the traffic counts as idle.
+    private static let idleShare = 0.01
+    /// The exponent and three bits of a number give eight classes for each doubling.
+    private static let ignoredBits = Double.significandBitCount - 3
+    private static let similarOffsets = [0, -1, 1].flatMap { x in [0, -1, 1].map { SIMD2<Int>(x, $0) } }
+
+    /// nil for an idle port.
+    init?(_ poll: PortPoll) {
+        input = Double(poll.inputRate).rounded()
+        output = Double(poll.outputRate).rounded()
+        guard (input + output).isFinite, input + output > 0 else { return nil }
+    }
+
+    var rateClass: SIMD2<Int> { SIMD2(level(of: input), level(of: output)) }
+
+    /// The most similar first.
+    var classesOfPeer: [SIMD2<Int>] { Self.similarOffsets.map { SIMD2(level(of: output), level(of: input)) &+ $0 } }
+
+    private func level(of rate: Double) -> Int {
+        Int(max(rate, Self.idleShare * (input + output)).bitPattern >> Self.ignoredBits)
+    }
+}
+
+/// Works outwards from the sampling switches, so that equally busy hosts of two unsampled ones are not paired.
+private struct EntrySearch {
+    private let graph: NetworkGraph
+    private let selected: Set<Int>
+    private var balances: [Int: Balance] = [:]
+    /// The ports that may lead to an unsampled switch, by the class of their rates.
+    private var openPorts: [SIMD2<Int>: [Endpoint]] = [:]
+
+    private static let tiersMax = 3
+
+    init(_ graph: NetworkGraph, unsampled: Set<Int>, among selected: Set<Int>) {
+        self.graph = graph
+        self.selected = selected
+        for device in unsampled { balances[device] = balance(of: device) }
+    }
+
+    mutating func run() -> [Balance] {
+        var pending = balances.keys.ordered()
+        var reached = selected.subtracting(pending).ordered()
+        for _ in 0..<Self.tiersMax where pending.contains(where: { balances[$0]?.hidden ?? 0 > 0 }) {
+            for device in reached { offerPorts(of: device) }
+            for device in pending { matchPorts(of: device) }
+            reached = pending.filter { balances[$0]?.mayBeTransit == true }
+            pending = pending.filter { balances[$0]?.mayBeTransit == false }
+        }
+        return Array(balances.values)
+    }
+
+    private func balance(of device: Int) -> Balance {
+        let state = graph.inventory.devices[device]
+        var balance = Balance(device: device)
+        for port in state.ports {
+            guard let rates = Rates(port.counters) else { continue }
+            let end = Endpoint(device: device, ifIndex: port.ifIndex)
+            let kind = graph.kind(of: end)
+            balance.received += rates.input
+            guard graph.inventory.lags[end] == nil, kind != .virtual else { continue }
+            balance.entries[port.ifIndex] = rates
+            let neighbor = graph.neighbor(of: state.agent, port.ifIndex).flatMap { graph.inventory.indexOfAgent[$0] }
+            guard kind == .fabric, neighbor.map(selected.contains) ?? (selected.count > 1) else { continue }
+            balance.addLink(at: port.ifIndex, isPeerSampled: graph.link(at: end)?.peer.map(isSampled) ?? false)
+        }
+        return balance
+    }
+
+    private func isSampled(_ end: Endpoint) -> Bool {
+        graph.inventory.physicalPorts(end).contains { graph.inventory[$0]?.frames.samples ?? 0 > 0 }
+    }
+
+    private mutating func offerPorts(of device: Int) {
+        let entries = balances[device]?.entries
+        for port in graph.inventory.devices[device].ports where !port.frames.comeFromOneHost {
+            let end = Endpoint(device: device, ifIndex: port.ifIndex)
+            guard entries?.keys.contains(port.ifIndex) != false, let rates = Rates(port.counters) else { continue }
+            if graph.kind(of: end) == .unknown { openPorts[rates.rateClass, default: []].append(end) }
+        }
+    }
+
+    private mutating func matchPorts(of device: Int) {
+        for (ifIndex, rates) in (balances[device]?.entries ?? [:]).ordered(by: { $0.key < $1.key }) {
+            guard graph.kind(of: Endpoint(device: device, ifIndex: ifIndex)) == .unknown else { continue }
+            let similar = rates.classesOfPeer.first { openPorts[$0]?.isEmpty == false }
+            guard let similar, let peer = openPorts[similar]?.popLast() else { continue }
+            let isPeerSampled = isSampled(peer)
+            balances[device]?.addLink(at: ifIndex, isPeerSampled: isPeerSampled)
+            balances[peer.device]?.addLink(at: peer.ifIndex, isPeerSampled: false)
+        }
+    }
+}

@@ -1,0 +1,108 @@
+// A switch may take the address of another before that one is missed, as when DHCP leases are swapped. The first sign
+// is a new host name. That alone is a rename or a replacement, and the past stays with the address.
+
+internal import Bytes
+internal import ShardEngine
+
+struct AddressTakeover: Sendable {
+    /// Unit: nanoseconds since the Unix epoch.
+    let time: Int64
+    let hostName: String?
+    /// The record before it, until that switch is found at another address.
+    var predecessor: StoredInventory.Switch?
+    /// Whether the present switch has got its own past.
+    var isIdentified = false
+
+    /// The switches of a swap are recognized within this time.
+    fileprivate static let searchTime = 300 * Nanoseconds.second
+
+    fileprivate func past(of predecessor: StoredInventory.Switch, at address: IPAddress, arriving: Int64) -> SwitchPast
+    {
+        let since = predecessor.addressSince
+        let until = max(since, time - IdentityHistory.timeResolution)
+        var past = predecessor.past
+        past.append(FormerAddress(address: address, since: since, until: until, reused: time), arriving: arriving)
+        return past
+    }
+}
+
+extension StoredInventory {
+    mutating func noteTakeovers(among devices: [DeviceState], at now: Int64) {
+        takeovers = takeovers.filter { abs(now - $0.value.time) < Self.recognitionTime }
+        for device in devices where !device.isSilent(at: now) {
+            guard let record = switches[device.agent], record.hostName != device.hostName else { continue }
+            let hasNames = Self.distinctive(record.hostName) != nil && Self.distinctive(device.hostName) != nil
+            guard hasNames, let namesSince = device.facts?.namesSince else { continue }
+            guard device.hostName != takeovers[device.agent]?.hostName else { continue }
+            // A shard takes changes in quick succession for one.
+            let time = namesSince > start(of: device) ? namesSince : device.lastArrival
+            takeovers[device.agent] = AddressTakeover(time: time, hostName: device.hostName, predecessor: record)
+        }
+    }
+
+    /// A switch whose address another known one has taken, and which reports nowhere else, is silent. Records need an
+    /// address, so it gets one that no device can have.
+    mutating func keepDisplacedSwitches(among devices: [DeviceState], at now: Int64) {
+        for (address, takeover) in takeovers where takeover.isIdentified {
+            guard var record = takeover.predecessor else { continue }
+            guard record.isSilent || now - takeover.time > AddressTakeover.searchTime else { continue }
+            // It has certainly left, so its name at another address that was taken over suffices.
+            let heir = devices.first { $0.hostName == record.hostName && takeovers[$0.agent]?.isIdentified == false }
+            if let heir {
+                movePast(of: record, from: address, to: heir, isDisplaced: true, at: now)
+                continue
+            }
+            record.past = takeover.past(of: record, at: address, arriving: takeover.time)
+            record.lastSeen = min(record.lastSeen, takeover.time)
+            record.isSilent = true
+            record.links = [:]
+            takeovers[address]?.predecessor = nil
+            insert(record, at: placeholder(for: address))
+        }
+    }
+
+    private func placeholder(for address: IPAddress) -> IPAddress {
+        // 100::/64 (RFC 6666).
+        let discardPrefix: UInt64 = 0x0100 << 48
+        var low = address.low
+        while switches[IPAddress(v6High: discardPrefix, low: low)] != nil { low &+= 1 << 32 }
+        return IPAddress(v6High: discardPrefix, low: low)
+    }
+
+    /// Moves only the past. The records at both addresses have followed the ports and links of their agents meanwhile.
+    mutating func movePast(
+        of old: Switch, from address: IPAddress, to device: DeviceState, isDisplaced: Bool, at now: Int64
+    ) {
+        guard let current = switches[device.agent] else { return }
+        let start = start(of: device)
+        var past = old.past
+        if isDisplaced, let takeover = takeovers[address] {
+            past = takeover.past(of: old, at: address, arriving: start)
+            takeovers[address]?.predecessor = nil
+            if !takeover.isIdentified { replacePast(at: address, with: SwitchPast(), firstSeen: takeover.time) }
+        } else {
+            past.append(FormerAddress(address: address, since: old.addressSince, until: old.lastSeen), arriving: start)
+            retire(address, because: Self.newAddressReason, at: now)
+            removeLinksToRetiredSwitches()
+        }
+        let moves = old.portMoves(to: current)
+        if !moves.isEmpty { past.append(Renumbering(period: start...max(start, now), moves: moves)) }
+        replacePast(at: device.agent, with: past, firstSeen: old.firstSeen)
+        change(device.agent) { $0.unsampled = old.unsampled }
+        takeovers[device.agent]?.isIdentified = true
+    }
+
+    private mutating func replacePast(at agent: IPAddress, with past: SwitchPast, firstSeen: Int64) {
+        change(agent) { record in
+            record.past = past
+            record.firstSeen = firstSeen
+        }
+    }
+}
+
+extension StoredInventory.Switch {
+    fileprivate func portMoves(to later: Self) -> [UInt32: UInt32] {
+        let ifIndexes = Dictionary(later.portNames.map { ($1, $0) }, uniquingKeysWith: min)
+        return portNames.compactMapValues { ifIndexes[$0] }.filter { $0.key != $0.value }
+    }
+}
