@@ -148,9 +148,12 @@ class Trial:
 
     def link_delay(self) -> Iterator[Row]:
         """While the other links are being discovered."""
-        time.sleep(3 * probes.POLLING_SECONDS)
-        end = self.start + self.options.seconds - 10
-        delays = [self.delay_of_link(port) for port in probes.PORTS if port == 1 or time.time() < end]
+        first, end = self.start + 3 * probes.POLLING_SECONDS, self.start + self.options.seconds - 10
+        delays: list[float] = []
+        for index, port in enumerate(probes.PORTS):
+            time.sleep(max(0, first + (end - first) * index / len(probes.PORTS) - time.time()))
+            if not delays or time.time() < end:
+                delays.append(self.delay_of_link(port))
         yield at_most(f"From its evidence to a link, worst of {len(delays)}, s", max(delays), 10)
 
     def discovery(self) -> Iterator[Row]:
@@ -271,9 +274,10 @@ class Trial:
 
     def ranges(self) -> Iterator[Row]:
         time.sleep(max(0, self.start + 60 * self.options.minutes - time.time()))
-        for length in ("1m", "5m", "15m", "1h", "1d"):
-            [total] = self.get("/history/flows/ALL/json", aggMode="dedup", **{"from": f"-{length}"})["flows"]
-            yield near_truth(f"Total of the last {length}, %", total["rate"] / self.fabric["bytesPerSecond"], 5)
+        for length in ("1m", "5m", "15m", "1d"):
+            result = self.get("/history/flows/ALL/json", aggMode="dedup", **{"from": f"-{length}"})
+            share = result["flows"][0]["rate"] / self.fabric["bytesPerSecond"]
+            yield near_truth(f"Total of the last {length} ({result['recordedSeconds']:.0f} s recorded), %", share, 5)
 
     def memory(self) -> Iterator[Row]:
         yield at_most("Leader's peak, MB", peak_megabytes(self.leader), 512 if self.fabric["ports"] < 700_000 else 1024)

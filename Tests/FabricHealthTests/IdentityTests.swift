@@ -66,7 +66,7 @@ import Testing
         var network = handover([.addresses, .neighbors])
         network.describe(200, "old", name: "other")
         let stored = network.report().liveness.inventory
-        let former = try #require(stored.identities.uses.first)
+        let former = try #require(stored.identities.uses.first { $0.address == network.agents["old"] })
         #expect(stored.currentAddresses.isEmpty)
         #expect(former.interval.contains(epoch + 50 * second))
         #expect(!former.interval.contains(epoch + 200 * second))

@@ -91,9 +91,11 @@ package actor HostMonitor {
         if state.isLarge, let lastRequested, lastRequested.duration(to: .now) < Self.period { return }
         lastRequested = .now
         // Detached, so that its gaps are not reported as those of the request. The job reports errors.
-        let task = Task.detached {
-            _ = await self.fabric.current()
-            try? await self.refresh()
+        let task = Task.detached { [meter = CPUMeter.current] in
+            await CPUMeter.$current.withValue(meter) {
+                _ = await self.fabric.current()
+                try? await self.refresh()
+            }
         }
         await JobClock.machine.wait(for: task, atMost: Self.period)
     }

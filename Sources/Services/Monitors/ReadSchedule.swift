@@ -24,6 +24,8 @@ struct ReadSchedule {
 
     /// While much changes, as after a start, each agent is read with every fourth poll.
     private static let pollsPerRoundOfChanges = 4
+    /// New hosts give way to new links for this long after an agent was read.
+    private static let hostPollsMax = 30
     private static let creditMax = 60.0
     private static let changedAgentsMin = 500
     /// A new leader knows nothing of silent loss.
@@ -37,8 +39,11 @@ struct ReadSchedule {
         let budget = max(Self.changedAgentsMin, all.count / Self.pollsPerRoundOfChanges + 1)
         let flapped = Set(all.filter { $0.ports.contains(where: \.counters.hasChanged) }.map(\.agent))
         let relinked = Set(all.filter { $0.linkRevision != turns[$0.agent]?.linkRevision }.map(\.agent))
-        let waiting = changed.map { (agent: $0, rank: relinked.contains($0) ? 0 : 1, read: turns[$0]?.read ?? 0) }
-            .ordered { ($0.rank, $0.read) < ($1.rank, $1.read) }
+        let ranked = changed.map { agent in
+            let read = turns[agent]?.read ?? 0
+            return (agent: agent, rank: relinked.contains(agent) || poll - read > Self.hostPollsMax ? 0 : 1, read: read)
+        }
+        let waiting = ranked.ordered { ($0.rank, $0.read) < ($1.rank, $1.read) }
         let count = budget + waiting.count { $0.read == 0 }
         let urgent = waiting.dropFirst(count).filter { flapped.contains($0.agent) }
         isCatchingUp = credit >= 1 && waiting.dropFirst(count).first?.rank == 0

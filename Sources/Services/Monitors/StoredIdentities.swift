@@ -13,7 +13,7 @@ actor StoredIdentities {
     private let logger: Logger
     private var identities = IdentityHistory()
     private var lastRead: Duration?
-    private var isReading = false
+    private var reading: Task<Void, Never>?
 
     static let storeName = "addresses"
     private static let lifetime = Duration.seconds(10)
@@ -28,15 +28,17 @@ actor StoredIdentities {
     /// The last known ones while the store is unavailable.
     func current(on clock: JobClock) async -> IdentityHistory {
         let isRecent = lastRead.map { clock.elapsed() - $0 < StoredIdentities.lifetime } ?? false
-        guard !isRecent, !isReading else { return identities }
-        lastRead = clock.elapsed()
-        isReading = true
-        await clock.wait(for: Task { await read() }, atMost: StoredIdentities.patience)
+        if !isRecent, reading == nil {
+            lastRead = clock.elapsed()
+            reading = Task { await read() }
+        }
+        let remaining = (lastRead ?? .zero) + StoredIdentities.patience - clock.elapsed()
+        if remaining > .zero { await clock.wait(for: reading, atMost: remaining) }
         return identities
     }
 
     private func read() async {
-        defer { isReading = false }
+        defer { reading = nil }
         let store = RecordStore(StoredIdentities.storeName, in: backend, logger: logger)
         guard let records = try? await store.load() else { return }
         var pasts: [IPAddress: SwitchPast] = [:]

@@ -71,7 +71,7 @@ extension TopologyQuestions {
         let instant = context.queries.now
         let vendors = await definitions.vendorNames
         let all = try await context.queries.gather(query, at: instant)
-        if all.count == HostQuery.hostsMaxMax {
+        if all.count == query.hostsMax, all.count == HostQuery.hostsMaxMax || request.text("maxHosts") == nil {
             request.warnings.add("only the first \(all.count) hosts are listed; continue with minMac")
         }
         let found = all.latestPerPort.dropFirst(offset)

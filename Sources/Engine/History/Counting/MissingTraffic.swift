@@ -61,7 +61,9 @@ extension HistoryCoordinator {
         let sums = try await metrics(
             HistoryMetricsQuery(terms, agents: agents, interval: polled, step: Int64(polled.count)))
         let seconds = min(result.seconds, Double(interval.count) / 1e9)
-        let hidden = sums.series.map { ($0.mean ?? .infinity) * seconds * unsampled.hiddenShare(during: interval) }
+        // A filter may select none of their ports.
+        let absent = query.agents.restriction.isOfAgentsOnly ? Double.infinity : 0
+        let hidden = sums.series.map { ($0.mean ?? absent) * seconds * unsampled.hiddenShare(during: interval) }
         result.allowForUnsampled(packets: hidden[0], octets: hidden[1], query, compiled)
     }
 }

@@ -69,9 +69,10 @@ final class ScannedAgent {
     func periods(ofHourAt time: Int64) -> [Range<Int64>] {
         guard !former.isEmpty else { return Self.always }
         let renamed = renamings.first { $0 > time } ?? .max
-        return ([time] + arrivals.filter { time < $0 && $0 < renamed }).map { time in
+        let periods = ([time] + arrivals.filter { time < $0 && $0 < renamed }).map { time in
             (former.last { $0.until <= time }?.until ?? 0)..<(former.first { time < $0.until }?.until ?? .max)
         }
+        return Array(Set(periods))
     }
 
     func currentIfIndex(_ ifIndex: UInt32) -> UInt32 { renumbering?[ifIndex] ?? ifIndex }

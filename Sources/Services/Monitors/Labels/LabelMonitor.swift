@@ -34,6 +34,7 @@ package actor LabelMonitor: PersistentService {
     private let refreshes = SharedComputation<Bool>()
     private var tracker = LabelTracker()
     private var cachedOutcomes: [String: RuleOutcome]?
+    private var lastUpdate = Duration.zero
     private var accessPorts = AccessPortSearch()
     /// nil while an import is expected.
     private var imported: ImportedLabels?
@@ -59,6 +60,7 @@ package actor LabelMonitor: PersistentService {
     private static let slice = Duration.milliseconds(500)
     /// The longest that a request waits for new rules to be applied.
     private static let applicationTimeMax = Duration.seconds(10)
+    private static let delayMax = Duration.seconds(20)
     private static let writePeriod = Duration.seconds(60)
     private static let keepalivePeriod = Duration.seconds(10)
 
@@ -123,8 +125,7 @@ package actor LabelMonitor: PersistentService {
 
     package nonisolated var job: Job {
         var job = Job("labels", every: Self.period, [.leaderOnly, .followsData]) { clock in
-            // The kinds of ports would change again with the next links.
-            if self.fabric.isCatchingUp, self.latest?.isCurrent == true { return }
+            if await self.yieldsToDiscovery { return }
             try await self.refresh()
             try await self.reportStoreFailure(on: clock)
         }
@@ -133,11 +134,17 @@ package actor LabelMonitor: PersistentService {
         return job
     }
 
+    /// The kinds of ports would change again with the next links.
+    private var yieldsToDiscovery: Bool {
+        fabric.isCatchingUp && tracker.isCurrent && clock.elapsed() - lastUpdate < Self.delayMax
+    }
+
     private func refresh() async throws { try await refreshes.run(true) { try await self.update() } }
 
     private func update() async throws {
         guard !isStopped else { throw JobError("this process is stopping") }
         try await waitForLoad(on: clock)
+        lastUpdate = clock.elapsed()
         let term = persistence.term
         let polled = await polledNames()
         let report = await fabric.report

@@ -189,7 +189,9 @@ async function aggregated(query, mode, signal, fallback) {
   };
   const other = isRate(query) && response.other ? scaled(response.other.points) : null;
   const meanRange = rangeIfTooHigh(response)?.map((bound) => scale * bound / response.recordedSeconds);
-  const isUncounted = fallback ? fallback !== 'keys' : response.unknownShare >= unknownShareMin;
+  const isUncounted = response.range?.[1] === null || fallback
+    ? fallback !== 'keys'
+    : response.unknownShare >= unknownShareMin;
   const isLowerBound = isRate(query) && !meanRange && (isUncounted || response.lostShare >= unknownShareMin);
   const flows = response.flows.map(converted);
   const hasSilentAgent = response.agentGaps?.some((/** @type {{to: number}} */ gap) =>
@@ -221,7 +223,7 @@ export const totalPoints = ({ flows, other }) =>
 
 /** @param {any} response @returns {number[] | undefined} */
 function rangeIfTooHigh({ range, flows, other }) {
-  if (!range) return undefined;
+  if (!range || range[1] === null) return undefined;
   const total = [...flows, other].reduce((sum, flow) => sum + flow.total, 0);
   return range[0] < (1 - unknownShareMin) * total ? range : undefined;
 }

@@ -62,11 +62,9 @@ extension StoredInventory {
     }
 
     private func placeholder(for address: IPAddress) -> IPAddress {
-        // 100::/64 (RFC 6666).
-        let discardPrefix: UInt64 = 0x0100 << 48
-        var low = address.low
-        while switches[IPAddress(v6High: discardPrefix, low: low)] != nil { low &+= 1 << 32 }
-        return IPAddress(v6High: discardPrefix, low: low)
+        var number: UInt64 = 0
+        while switches[address.placeholder(number: number)] != nil { number += 1 }
+        return address.placeholder(number: number)
     }
 
     /// Moves only the past. The records at both addresses have followed the ports and links of their agents meanwhile.

@@ -61,6 +61,7 @@ package struct IdentityHistory: Equatable, Sendable {
     package static let timeResolution: Int64 = 1_000_000
 
     package init(_ pasts: [IPAddress: SwitchPast] = [:]) {
+        let vacated = Set(pasts.values.flatMap(\.addresses).map(\.address))
         for (agent, past) in pasts {
             func add(_ address: IPAddress, from start: Int64, to end: Int64, left: Int64) {
                 uses.append(
@@ -73,6 +74,13 @@ package struct IdentityHistory: Equatable, Sendable {
                 add(former.address, from: former.since, to: end, left: former.until)
             }
             add(agent, from: past.arrived ?? 0, to: .max, left: .max)
+            // While the switch was elsewhere, a device that is no longer known may have had its address.
+            guard !vacated.contains(agent), let departure = past.addresses.last?.until else { continue }
+            let end = max(0, min(departure, past.arrived ?? 0))
+            uses.append(
+                AddressUse(
+                    address: agent, currentAddress: agent.placeholder(), interval: 0..<end,
+                    left: end - Self.timeResolution, renumberings: []))
         }
         uses = uses.ordered { ($0.left, $0.address, $0.currentAddress) < ($1.left, $1.address, $1.currentAddress) }
         var previous: [IPAddress: Int] = [:]
@@ -99,14 +107,21 @@ package struct IdentityHistory: Equatable, Sendable {
 
     /// The current address for those that switches had at a time.
     func currentAddresses(at time: Int64) -> [IPAddress: IPAddress] {
-        let moved = uses.filter { $0.hasMoved && $0.interval.lowerBound <= time && time <= $0.left }
-        return Dictionary(moved.map { ($0.address, $0.currentAddress) }) { first, _ in first }
+        let begun = uses.filter { $0.interval.lowerBound <= time }
+        let latest = Dictionary(begun.map { ($0.currentAddress, $0) }) { _, later in later }
+        let moved = latest.values.filter { $0.hasMoved && $0.interval.contains(time) }
+        return Dictionary(moved.map { ($0.address, $0.currentAddress) }, uniquingKeysWith: min)
     }
 
     /// The switches that have had other ifIndexes since a time.
     package func renumbered(since time: Int64) -> Set<IPAddress> {
         Set(uses.filter { $0.renumbering(after: time) != nil && time <= $0.left }.map(\.currentAddress))
     }
+}
+
+extension IPAddress {
+    /// For a device that has lost this address, and has no other. No agent is in 100::/64 (RFC 6666).
+    func placeholder(number: UInt64 = 0) -> IPAddress { IPAddress(v6High: 0x0100 << 48, low: low &+ number << 32) }
 }
 
 /// Rules are inferred and applied with the current addresses, but stored with those at the end of their period, which
