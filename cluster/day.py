@@ -27,8 +27,9 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from weirtest import TIMEOUT_STATUS, Late, Server, Unmet, record, serving, wait_until
-from weirtest.clusters import Cluster, Coordinator, Etcd, Node, free_port
+from weirtest.clusters import Cluster, Coordinator, Etcd, Node
 from weirtest.links import Link
+from weirtest.ports import free_port
 from weirtest.traffic import THRESHOLD, Client, Traffic
 from weirtest.wrong_clock import WrongClock
 

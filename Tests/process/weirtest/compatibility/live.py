@@ -9,7 +9,8 @@ from unittest import mock
 
 from weirtest import Rest, weir
 from weirtest.captures import Fabric
-from weirtest.clusters import Node, free_port
+from weirtest.clusters import Node
+from weirtest.ports import free_port
 from weirtest.release_catalog import Release
 
 from .comparison import Response, parsed, response_differences
