@@ -29,6 +29,7 @@ actor StoreMaintenance {
     private static let passesPerFullPass = 30
     /// Upper bound of the space that a write takes beside its value, for partly filled pages.
     private static let overheadBytes = 16 << 10
+    private static let writeAmplification = 3
     /// etcd's usage includes a write only after its next commit; this is the default of `--backend-batch-interval`.
     private static let commitInterval = Duration.milliseconds(100)
     /// Rejected writes are retried several times per second, which must not cause as many compactions.
@@ -97,7 +98,16 @@ actor StoreMaintenance {
     /// A burst of writes cannot wait for the periodic pass, or until space is short. etcd's file never shrinks, and a
     /// large value needs contiguous free pages, so the file grows a little each time it is nearly full, and finally
     /// reaches the quota.
-    private var isPassDue: Bool { status.usage.map { writtenBytes > $0.compactionThresholdBytes / 2 } ?? false }
+    private var isPassDue: Bool {
+        mayHaveFilledFile || status.usage.map { writtenBytes > $0.compactionThresholdBytes / 2 } ?? false
+    }
+
+    /// A commit also copies neighboring values, so the file can have grown by a multiple of what was written.
+    private var mayHaveFilledFile: Bool {
+        guard let usage = status.usage, writtenBytes > 0 else { return false }
+        let growth = StoreMaintenance.writeAmplification * writtenBytes
+        return usage.capacityBytes - usage.allocatedBytes - growth < store.valueBytesMax && usage.allocatedBytes > 0
+    }
 
     /// Whether another pass could find more space than the last one.
     private var mayHaveChanged: Bool {
@@ -169,7 +179,8 @@ actor StoreMaintenance {
     private func measure() async throws(StoreFault) {
         let before = writtenBytes
         // The estimate is dropped below, so near the reserve the measurement has to include these writes.
-        if let usage = status.usage, before > 0, usage.freeBytes - before < 2 * usage.reservedBytes {
+        if let usage = status.usage, before > 0, mayHaveFilledFile || usage.freeBytes - before < 2 * usage.reservedBytes
+        {
             try? await Task.sleep(for: StoreMaintenance.commitInterval)
         }
         status.usage = try await store.usage()
