@@ -10,7 +10,7 @@ struct ForwardedRequest: WireCodable {
 
     /// Header fields that influence the response; the others only concern the connection between the client and this
     /// coordinator.
-    private static let passedFields = ["accept", "content-type", "if-none-match", "weir-require", "weir-timing"]
+    private static let passedFields = ["accept", "content-type", "if-none-match", "weir-require"]
 
     init(_ request: HTTPRequest) { self.request = request }
 

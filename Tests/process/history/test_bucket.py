@@ -116,7 +116,8 @@ def test_another_server_reads_the_archive(bucket, directory):
         f"/history/{route}&from={START}&to={START + 3_500_000 * hours}"
         for route in [
             f"flows/{agent}/json?keys=ipsource",
-            "flows/ALL/json?keys=ipsource&step=1h&aggMode=dedup",
+            # The range of ALL allows for the switch without samples, which needs the inventory.
+            f"flows/{agent};10.0.0.3/json?keys=ipsource&step=1h&aggMode=dedup",
             "flows/ALL/json?keys=ipsource&step=1h&basedOn=summaries",
             "metric/ALL/ifinoctets/json?step=1h",
             "metric/ALL/sum:ifinoctets/json?step=5m",
