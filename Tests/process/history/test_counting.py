@@ -79,7 +79,9 @@ def test_rules_follow_the_network(directory):
 HARD_SEEDS = {
     "an MLAG with one unsampled switch, hairpins, or hypervisors with agents": [20053, 20128, 20133, 20446, 20596],
     "an unsampled switch or border router that only conversations show": [30309, 30326, 30357, 30445],
-    "the two ports of an MLAG resemble a link": [30402, 30835, 30894],
+    "the two ports of an MLAG resemble a link": [30402, 30835, 30894, 70399, 80749],
+    "a link with few samples in one direction": [50510, 90101],
+    "short flows that match by chance at the two ports of an MLAG": [90072],
     "two hosts that talk only to each other": [30432],
     "a server that receives from one source": [30511],
     "guests that enter with several TTLs": [20028, 30618],

@@ -185,7 +185,8 @@ struct PathJudge {
         // Egress samples lack what a port receives for outputs without sampling, so its sender may go unrecognized.
         let mayBePartial = [stop, entry].contains { traffic.sampling(at: $0.port) == .forwarded }
         let parallel: CountingVerdict = mayBePartial && !isFar(entry) ? .probablyFirst : .first
-        if mayBeMLAG, areUnrelated, traits[stop.port].hasOneHost { return parallel }
+        // A bridge between them would preserve the frames, so matching flows are chance.
+        if mayBeMLAG || !stop.sharesMACPair, areUnrelated, traits[stop.port].hasOneHost { return parallel }
         // A host may spray a flow over several NICs. With one MAC address, only `Conservation` shows that.
         if stop.flows.isMatched {
             return (mayBeMLAG || stop.position.isInitial) && !stop.sharesSourceMAC ? .probablyRepeated : repeated(stop)

@@ -2,6 +2,8 @@
 // output of another agent sends. This orders ports that have a packet with the same TTL and MAC addresses, such as
 // those of a hypervisor and its switch.
 
+internal import Bytes
+
 struct SampledLinks {
     private struct Candidate: Hashable {
         let output: SampledTraffic.Output
@@ -44,6 +46,17 @@ struct SampledLinks {
 
         func resembles(_ other: Conversations) -> Bool { !exceeds(other) && !other.exceeds(self) }
 
+        /// Chi-squared minus its degrees of freedom: about 0 for samples of the same packets.
+        func distance(to other: Conversations) -> Double {
+            guard total.samples > 0, other.total.samples > 0 else { return 0 }
+            return Set(volumes.keys).union(other.volumes.keys).ordered().reduce(0) { sum, key in
+                let own = volumes[key]?.packets ?? 0
+                let theirs = other.volumes[key]?.packets ?? 0
+                let variance = own * other.total.scale + theirs * total.scale
+                return sum + (own - theirs) * (own - theirs) / variance - 1
+            }
+        }
+
         func exceeds(_ other: Conversations) -> Bool {
             if total.exceeds(other.total, deviations: SampledLinks.deviations) { return true }
             let scales = total.scale + other.total.scale
@@ -61,6 +74,10 @@ struct SampledLinks {
     private(set) var unfed: Set<Int> = []
 
     private static let deviations = 3.5
+    /// If only one of two ports seems to feed the other, their volumes have less to prove.
+    private static let oneWayDeviations = 2.0
+    /// An output has one link. The ports of an MLAG resemble it too, but by this much less.
+    private static let distanceMargin = 10.0
     /// This keeps the number of comparisons linear.
     private static let outputsMax = 32
 
@@ -100,11 +117,24 @@ struct SampledLinks {
             return !sent[back.output, default: Conversations()].exceeds(received[back.port, default: Conversations()])
         }
         var senders: [Int: Set<Int>] = [:]
-        for one in candidates {
+        let plausible = candidates.filter { one in
             let isFromPeer = traits.twins[one.port].contains { traffic.ports[$0].agent == one.output.agent }
-            let isLink = !isFromPeer && isBalanced(one) && isBalancedInReverse(one) && hasFittingHeaders(one)
-            senders[one.port, default: []].formUnion(isLink ? [one.output.agent] : [])
-            if isLink, sent[one.output]?.total.samples ?? 0 >= SampledTraffic.conclusiveSamples {
+            return !isFromPeer && isBalanced(one) && isBalancedInReverse(one) && hasFittingHeaders(one)
+        }
+        func directions(_ one: Candidate) -> [Candidate] { [one, one.reversed(in: traffic)].compactMap(\.self) }
+        func distance(_ one: Candidate) -> Double {
+            directions(one).reduce(0) { sum, one in
+                sum + (sent[one.output]?.distance(to: received[interfaces[one.port], default: Conversations()]) ?? 0)
+            }
+        }
+        for one in candidates { senders[one.port] = [] }
+        for rivals in Dictionary(grouping: plausible, by: \.output).values {
+            let distances = rivals.count > 1 ? rivals.map(distance) : [0]
+            let limit = (distances.min() ?? 0) + Self.distanceMargin
+            for (one, distance) in zip(rivals, distances) where distance <= limit {
+                senders[one.port]?.insert(one.output.agent)
+                let samples = directions(one).reduce(0) { $0 + (sent[$1.output]?.total.samples ?? 0) }
+                guard samples >= SampledTraffic.conclusiveSamples else { continue }
                 neighbors[one.port] = min(one.output.agent, neighbors[one.port] ?? .max)
             }
         }
@@ -126,7 +156,9 @@ struct SampledLinks {
             guard other.position == own.position else { return other.position > own.position }
             if traits[other.port].sourceCount < traits[own.port].sourceCount { return true }
             guard traits[other.port].isSmall, feeds(other, own) || neighbors[other.port] == nil else { return false }
-            if other.volume.exceeds(own.volume, deviations: Self.deviations) { return true }
+            let isOneWay = feeds(other, own) && !feeds(own, other)
+            let deviations = isOneWay ? Self.oneWayDeviations : Self.deviations
+            if other.volume.exceeds(own.volume, deviations: deviations) { return true }
             guard traits[other.port].sourceCount == traits[own.port].sourceCount else { return false }
             // Two ports that seem to feed each other have the same packets, so either can count them.
             return !feeds(own, other) || other.port < own.port
