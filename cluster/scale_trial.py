@@ -28,8 +28,9 @@ PAGE_HAS_LOADED = "document.querySelector('.health') && !document.querySelector(
 # The API responses of a page, uncompressed.
 API_BYTES = """performance.getEntriesByType('resource').filter(one => one.initiatorType === 'fetch')
     .reduce((sum, one) => sum + one.decodedBodySize, 0)"""
+# -1 without any timing. A cheap page takes 0 ms.
 API_MILLISECONDS = """performance.getEntriesByType('resource').flatMap(one => one.serverTiming)
-    .reduce((sum, one) => sum + one.duration, 0)"""
+    .reduce((sum, one) => Math.max(0, sum) + one.duration, -1)"""
 PAGES = ROOT / "Sources/API/WebUI/Pages"
 TIMEOUT_SECONDS = 120
 IDLE_SECONDS = 30
@@ -136,9 +137,10 @@ class Trial:
         return list(result["series"][0]["points"])
 
     def probe_links(self) -> int:
-        # Each request searches all switches, and would otherwise slow the leader down.
+        # More requests would slow the leader down.
         time.sleep(0.25)
-        return len(self.get("/inventory/json", search="probe")["links"])
+        agent = self.probe.network.agents[probes.SWITCHES[0]]
+        return int(self.get("/fabric/ports/json", agent=agent, kind="fabric")["count"])
 
     def delay_of_link(self, port: int) -> float:
         start = time.monotonic()
@@ -267,9 +269,9 @@ class Trial:
                 start = time.monotonic()
                 page.go(f"http://127.0.0.1:{self.leader.http}/html/{url}")
                 page.wait(f"{url} has loaded", PAGE_HAS_LOADED, TIMEOUT_SECONDS)
-                elapsed, used = time.monotonic() - start, page.value(API_MILLISECONDS) / 1e3
+                elapsed, used = time.monotonic() - start, page.value(API_MILLISECONDS)
                 yield at_most(f"Download for {name}.html, MB", page.value(API_BYTES) / 1e6, 1)
-                yield at_most(f"Leader's CPU for it, in {elapsed:.1f} s, s", used or None, 0.5)
+                yield at_most(f"Leader's CPU for it, in {elapsed:.1f} s, s", None if used < 0 else used / 1e3, 0.5)
                 page.close()
 
     def ranges(self) -> Iterator[Row]:

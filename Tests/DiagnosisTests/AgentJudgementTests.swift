@@ -20,6 +20,18 @@ import Testing
         #expect(AgentJudgement(before: look, now: look).findings(of: "10.0.0.1") == [])
     }
 
+    @Test func unlistedAgentsCount() throws {
+        let before = try serverLook(agents: [agent("10.0.0.1", "\"sFlowDatagramsLost\": 60, \"sFlowDatagramsReceived\": 400")])
+        var now = before
+        (now.unlisted.withLoss, now.unlisted.lost, now.unlisted.received) = (20, 40, 500)
+        #expect(
+            AgentJudgement(before: before, now: now).findings().map(\.what) == [
+                "100 datagrams from 10.0.0.1 and 20 more never arrived, 10.0 % of those sent; the loss is ongoing."
+            ])
+        let listed = try serverLook(agents: [1, 2].map { agent("10.0.0.\($0)", "\"sFlowDatagramsLost\": 50") })
+        #expect(AgentJudgement(before: now, now: listed).findings()[0].what.hasSuffix("none in the last few seconds."))
+    }
+
     @Test func whenAllAreSilentTheyAreNamedTogether() throws {
         let look = try serverLook(agents: (1...8).map { agent("10.0.0.\($0)", "\"lastSeen\": \($0 * 100_000)") })
         let findings = AgentJudgement(before: look, now: look).findings()

@@ -41,11 +41,14 @@ import Testing
         network.readsOnlyChanges = true
         network.cable(("a", 3), ("c", 3), macs: (1, 2), times: [101, 102, 103, 104])
         var read: [IPAddress?] = []
+        var portCount = 0
         network.observe = { monitor, now in
             if now > epoch + 70 * second { read += monitor.changed }
+            if now > epoch + 70 * second { portCount += monitor.readPortCount }
         }
         #expect(network.discovered["a:swp3-c:swp3"] == ["mac"])
         #expect(read == [network.agents["a"], network.agents["c"]])
+        #expect(portCount == 2)
 
         network.readsOnlyChanges = false
         var examined = 0
@@ -53,11 +56,11 @@ import Testing
             if now > epoch + 70 * second { examined += monitor.tracker.builder.examinedPorts }
         }
         #expect(network.discovered.count == 20)
-        #expect(examined == 2 * 6)
+        #expect(examined == 2)
     }
 
     /// Cables, shared addresses and LLDP neighbors appear at random, and contradict each other.
-    @Test(arguments: 0..<8 as Range<UInt64>) func incrementalDiscoveryEqualsACompleteOne(seed: UInt64) {
+    @Test(arguments: 0..<24 as Range<UInt64>) func incrementalDiscoveryEqualsACompleteOne(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         var network = chain(until: 300)
         let names = Self.names.map(String.init)
@@ -69,7 +72,10 @@ import Testing
                 network.receive(near.0, near.1, lldpFrame(far.0, "swp\(far.1)"), times: [time])
             } else if near.1 > 2, let index = free.lastIndex(where: { $0.1 > 2 }) {
                 let macs = (Int.random(in: 95...103, using: &random), Int.random(in: 195...203, using: &random))
-                network.cable(near, free.remove(at: index), macs: macs, times: [time, time + 1, time + 2, time + 3])
+                // The evidence grows over several evaluations.
+                let spacing = Double(Int.random(in: 1...9, using: &random))
+                let times = (0..<4).map { time + spacing * Double($0) }
+                network.cable(near, free.remove(at: index), macs: macs, times: times)
             }
             used.append(near)
         }

@@ -55,6 +55,23 @@ import Testing
         #expect(report.liveness.inventory.currentAddresses.isEmpty)
     }
 
+    /// Their names have changed by 110 s, but their MAC addresses are sampled only later.
+    @Test(arguments: [nil, 110, 130] as [Int64?]) func aSwapIsRecognizedAcrossARestart(restart: Int64?) throws {
+        var network = Network()
+        for time in stride(from: 5.0, through: 305, by: 20) {
+            for (number, agent) in ["x", "y"].enumerated() {
+                let device = time < 100 ? number : 1 - number
+                network.describe(time, agent, name: "leaf\(device)")
+                for port: UInt32 in 1...2 { network.poll(time, agent, port) }
+                guard time < 100 || time > 140 else { continue }
+                network.receive(agent, 1, routedFrame(10 + device, 20 + device, ttl: 64), times: [time + 1])
+            }
+        }
+        let switches = network.report(restartingAt: restart).liveness.inventory.switches
+        let former = try ["x", "y"].map { switches[try #require(network.agents[$0])]?.past.addresses.map(\.address) }
+        #expect(former == ["y", "x"].map { network.agents[$0].map { [$0] } })
+    }
+
     @Test func aSuccessorIsUniqueAndBeginsAfterwards() {
         let shared: Set<Attribute> = [.addresses, .neighbors, .counters]
         for network in [handover(shared, to: ["x", "y"]), handover(shared, at: 50)] {

@@ -166,6 +166,7 @@ final class Monitor {
     var tracker = FabricTracker()
     /// The agents whose ports the last evaluation has read because they had changed.
     private(set) var changed: [IPAddress] = []
+    private(set) var readPortCount = 0
     private let topology: Topology
     private var lastSurvey: Int64 = 0
     private var turn = 0
@@ -177,8 +178,9 @@ final class Monitor {
 
     func restarted(at now: Int64) -> Monitor {
         let next = Monitor(topology)
-        let stored = tracker.report.liveness.inventory.switches.compactMapValues {
-            StoredInventory.Switch(record: $0.record)
+        let inventory = tracker.report.liveness.inventory
+        let stored = inventory.switches.keys.reduce(into: [IPAddress: StoredInventory.Switch]()) { stored, agent in
+            stored[agent] = inventory.recordToStore(of: agent).flatMap { StoredInventory.Switch(record: $0.record) }
         }
         next.tracker.restore(stored, collector: tracker.collectorRecord, at: now)
         return next
@@ -208,9 +210,14 @@ final class Monitor {
             tracker.survey(devices, isComplete: true, topology: topology, at: now)
         } else {
             changed = tracker.changedAgents(among: devices)
-            let query = DeviceQuery(agents: changed.reduce(into: [:]) { $0[$1] = [] }, includesSeries: false)
+            let digests = tracker.portDigests(of: devices.filter { changed.contains($0.agent) })
+            let partial = PortChangesQuery(since: digests).answer(of: [shard], at: Instant(nanoseconds: now))
+            let reshaped = changed.filter { digests[$0] == nil }
+            let query = DeviceQuery(agents: reshaped.reduce(into: [:]) { $0[$1] = [] }, includesSeries: false)
             var reading = FabricReading(agents: devices)
-            reading.devices = query.answer(of: [shard], at: Instant(nanoseconds: now)).devices
+            reading.portChanges = partial.changes
+            reading.devices = partial.devices + query.answer(of: [shard], at: Instant(nanoseconds: now)).devices
+            readPortCount = partial.changes.reduce(0) { $0 + $1.count } + reading.devices.flatMap(\.ports).count
             if takesTurns, !devices.isEmpty { addNextTurn(to: &reading, at: Instant(nanoseconds: now)) }
             tracker.apply(reading, topology: topology, at: now)
         }

@@ -43,6 +43,8 @@ private struct DeviceChecks: Sendable {
     var shares: UnlinkedShares = (0, 0, 0)
     var groups: [LoadSharingGroup.Rank] = []
     var imbalances: [FabricProblem] = []
+    /// Whether its links or tiers have changed since those two were found.
+    var hasOutdatedGroups = false
     var windows = LinkWindows()
     /// By the ifIndex of the link's first end.
     var losses: [(ifIndex: UInt32, problem: FabricProblem)] = []
@@ -70,9 +72,15 @@ package struct FabricSurvey: Sendable {
     /// By the receiving port.
     private var losses: [FabricProblem.Location: LossHistory] = [:]
     private var readSinceRailCheck = 0
+    /// When the tiers were inferred, and whether anything that they depend on has changed since.
+    private var tierUpdate = (time: Int64(0), isDue: false)
 
     /// The check of rails reads all ports, so it is repeated once one in this many devices has been read again.
     private static let railCheckShare = 8
+    /// While links are being discovered, nearly all devices get one with each update. Further ones wait for the next.
+    private static let regroupedDevicesMax = 200
+    /// Tiers depend on all links, so with more of them they are inferred only once in this time.
+    private static let tierThrottle = (links: 20_000, period: 20 * second)
 
     package var inventory: Inventory { graph.inventory }
     package var topology: Topology { graph.topology }
@@ -123,8 +131,9 @@ package struct FabricSurvey: Sendable {
         isComplete = reading.isComplete
         let devices = inventory.devices
         if changes.hasShifted { followDevices() }
-        for index in changes.read {
-            checks[index].read = (graph.time, devices[index].lastArrival)
+        let updated = changes.read.union(changes.sampled)
+        for index in changes.read { checks[index].read = (graph.time, devices[index].lastArrival) }
+        for index in updated {
             checks[index].hasRDMA = devices[index].ports.contains { $0.frames.traits.contains(.rdma) }
         }
         time =
@@ -132,13 +141,13 @@ package struct FabricSurvey: Sendable {
             ?? graph.time
         let touched = changes.reviewed.union(changes.relinked.map(\.device))
         for index in touched { checks[index].portsDown = portsDown(of: index) }
-        for index in touched.union(changes.read) { checks[index].revision += 1 }
+        for index in touched.union(updated) { checks[index].revision += 1 }
         findDifferences(at: changes.decided)
         findLoss(changes)
-        findImbalances(at: touched, hasNewLinks: changes.hasShifted || !changes.relinked.isEmpty)
+        findImbalances(changes)
         portCount = devices.reduce(0) { $0 + $1.ports.count }
         hasRDMA = checks.contains { $0.hasRDMA }
-        readSinceRailCheck += changes.read.count
+        readSinceRailCheck += updated.count
         if changes.hasShifted || Self.railCheckShare * readSinceRailCheck >= reading.agents.count {
             rails = hasRDMA ? RailCabling(self) : RailCabling()
             readSinceRailCheck = 0
@@ -197,28 +206,44 @@ package struct FabricSurvey: Sendable {
         }
     }
 
-    private mutating func findImbalances(at devices: Set<Int>, hasNewLinks: Bool) {
-        var devices = devices
-        var mayHaveOtherTiers = hasNewLinks
+    private mutating func findImbalances(_ changes: GraphChanges) {
+        for port in changes.relinked { checks[port.device].hasOutdatedGroups = true }
+        let waiting = checks.indices.filter { checks[$0].hasOutdatedGroups }
+        var devices = changes.reviewed.union(waiting.prefix(Self.regroupedDevicesMax))
+        if !changes.relinked.isEmpty { tierUpdate.isDue = true }
         for device in devices {
             let shares = inventory.unlinkedShares(of: device, links)
-            if Inventory.leafSigns(shares) != Inventory.leafSigns(checks[device].shares) { mayHaveOtherTiers = true }
+            if Inventory.leafSigns(shares) != Inventory.leafSigns(checks[device].shares) { tierUpdate.isDue = true }
             checks[device].shares = shares
         }
-        if mayHaveOtherTiers {
-            tierRevision += 1
-            let former = tiers
-            let neighbors = inventory.switchNeighbors(links)
-            tiers = inventory.tiers(neighbors, shares: checks.map(\.shares))
-            for device in tiers.indices where tiers[device] != former[device] {
-                devices.formUnion([device] + neighbors[device])
-            }
+        let isThrottled =
+            links.count > Self.tierThrottle.links && abs(graph.time - tierUpdate.time) < Self.tierThrottle.period
+        if changes.hasShifted || tierUpdate.isDue && !isThrottled {
+            devices.formUnion(updateTiers().prefix(Self.regroupedDevicesMax))
         }
         for device in devices {
             let groups = groups(of: device)
             checks[device].groups = groups.map(\.rank)
             checks[device].imbalances = groups.compactMap(\.problem)
+            checks[device].hasOutdatedGroups = false
         }
+    }
+
+    /// - Returns: the devices whose groups depend on a tier that has changed.
+    private mutating func updateTiers() -> [Int] {
+        tierRevision += 1
+        tierUpdate = (graph.time, false)
+        let former = tiers
+        let neighbors = inventory.switchNeighbors(links)
+        tiers = inventory.tiers(neighbors, shares: checks.map(\.shares))
+        var affected: [Int] = []
+        for changed in tiers.indices where tiers[changed] != former[changed] {
+            for device in [changed] + neighbors[changed] where !checks[device].hasOutdatedGroups {
+                checks[device].hasOutdatedGroups = true
+                affected.append(device)
+            }
+        }
+        return affected
     }
 
     /// Whether a link is known to have been there since its ports came up. Otherwise its cable may have been moved.

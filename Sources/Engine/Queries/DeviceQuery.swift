@@ -22,10 +22,10 @@ package struct DeviceQuery: GatheredQuery {
 
     package func answer(of shards: [Shard], at instant: Instant) -> Answer {
         var answer = Answer(shardCount: shards.count)
-        shards.forEachView(of: .listed(addresses: Set(agents.keys), names: []), at: instant) { view in
+        shards.forEachView(of: agents, at: instant) { view, omittedPorts in
             var device = view.deviceState(allPorts: true)
             if !includesSeries { device.series = [] }
-            let omitted = Set(agents[device.agent] ?? [])
+            let omitted = Set(omittedPorts)
             for index in device.series.indices where omitted.contains(device.ports[index].ifIndex) {
                 device.series[index] = .empty
             }
@@ -38,11 +38,32 @@ package struct DeviceQuery: GatheredQuery {
     package func sorted(_ answer: Answer) -> Answer { FabricQuery(allPorts: true).sorted(answer) }
 
     package func encode(into writer: inout WireWriter) {
-        writer.write(agents)
+        writer.write(byAgent: agents)
         writer.write(includesSeries)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(agents: try reader.value(), includesSeries: try reader.value())
+    }
+}
+
+extension [Shard] {
+    /// For hundreds of agents, testing each one is faster than looking up each address in each shard.
+    func forEachView<Value>(of agents: [IPAddress: Value], at instant: Instant, _ body: (AgentView, Value) -> Void) {
+        forEachView(of: .all, at: instant) { view in
+            if let value = agents[view.agent.address] { body(view, value) }
+        }
+    }
+}
+
+extension WireWriter {
+    /// As any dictionary, without the unspecialized sort, which is ten times slower.
+    mutating func write<Value: WireCodable>(byAgent values: [IPAddress: Value]) {
+        write(unsigned: UInt64(values.count))
+        let entries = Array(values)
+        for index in entries.indices.ordered(by: { entries[$0].key < entries[$1].key }) {
+            entries[index].key.encode(into: &self)
+            entries[index].value.encode(into: &self)
+        }
     }
 }

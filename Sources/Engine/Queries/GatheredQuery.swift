@@ -16,6 +16,9 @@ package protocol GatheredQuery: WireCodable, Hashable, Sendable {
     /// The first version of the protocol between nodes that supports the query.
     static var protocolVersion: Int { get }
 
+    /// Whether a worker with an earlier version fails it with ``UnsupportedQuery``, instead of contributing nothing.
+    static var needsAllWorkers: Bool { get }
+
     /// The answer of one thread's shards.
     func answer(of shards: [Shard], at instant: Instant) -> Answer
 
@@ -26,8 +29,13 @@ package protocol GatheredQuery: WireCodable, Hashable, Sendable {
     func sorted(_ answer: Answer) -> Answer
 }
 
+package struct UnsupportedQuery: Error {
+    package init() {}
+}
+
 extension GatheredQuery {
     package static var protocolVersion: Int { 2 }
+    package static var needsAllWorkers: Bool { false }
 
     package func sorted(_ answer: Answer) -> Answer { answer }
 }

@@ -17,8 +17,6 @@ package struct HostQuery: Hashable, Sendable {
 
     /// Largest number of hosts in an answer.
     package static let hostsMaxMax = 100_000
-    /// The first version of the node protocol with `lowestMAC`.
-    package static let lowestMACVersion = 6
 
     package init(agents: AgentSelector, address: HostAddress? = nil, ifIndex: UInt32? = nil, hostsMax: Int) {
         self.agents = agents
@@ -67,13 +65,16 @@ extension HostQuery: GatheredQuery {
     package static let number: UInt8 = 10
 
     package func answer(of shards: [Shard], at instant: Instant) -> [HostLocation] {
-        let found = shards.views(of: agents, at: instant).flatMap { view in
+        merge([locations(in: shards, at: instant)])
+    }
+
+    func locations(in shards: [Shard], at instant: Instant) -> [HostLocation] {
+        shards.views(of: agents, at: instant).flatMap { view in
             view.hosts(with: address).filter { ifIndex == nil || ifIndex == $0.ifIndex }.filter {
                 $0.mac >= lowestMAC ?? $0.mac
             }
             .filter { agents.restriction.selects(view, source: $0.source) }.map { view.location(of: $0) }
         }
-        return merge([found])
     }
 
     /// The first `hostsMax` of all locations, in the order of answers.

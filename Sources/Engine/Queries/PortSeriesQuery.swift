@@ -17,9 +17,9 @@ package struct PortSeriesQuery: GatheredQuery {
 
     package func answer(of shards: [Shard], at instant: Instant) -> Answer {
         var answer = Answer(shardCount: shards.count)
-        shards.forEachView(of: .listed(addresses: Set(ports.keys), names: []), at: instant) { view in
+        shards.forEachView(of: ports, at: instant) { view, ifIndexes in
             var device = view.deviceState(allPorts: true)
-            let wanted = Set(ports[device.agent] ?? [])
+            let wanted = Set(ifIndexes)
             let indices = device.ports.indices.filter { wanted.contains(device.ports[$0].ifIndex) }
             device.series = indices.map { device.series[$0] }
             device.ports = indices.map { device.ports[$0] }
@@ -32,6 +32,6 @@ package struct PortSeriesQuery: GatheredQuery {
     package func merge(_ answers: [Answer]) -> Answer { FabricQuery(allPorts: true).merge(answers) }
     package func sorted(_ answer: Answer) -> Answer { answer }
 
-    package func encode(into writer: inout WireWriter) { writer.write(ports) }
+    package func encode(into writer: inout WireWriter) { writer.write(byAgent: ports) }
     package init(from reader: inout WireReader) throws(WireError) { self.init(ports: try reader.value()) }
 }

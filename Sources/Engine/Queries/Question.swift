@@ -18,7 +18,9 @@ package enum Question: Sendable {
         PortQuery.self, HostQuery.self, AgentSharingQuery.self, DropQuery.self, TriggeredQuery.self, PollingQuery.self,
         FloodSampleQuery.self,
         TenantPortQuery.self, NamingQuery.self, InterfaceQuery.self, AdapterQuery.self,
-        FabricQuery.self, DeviceQuery.self, PortSeriesQuery.self,
+        FabricQuery.self, DeviceQuery.self, PortSeriesQuery.self, PortChangesQuery.self,
+        MatchCountQuery<DataSourceQuery>.self, MatchCountQuery<PortQuery>.self, HostSearchQuery.self,
+        AgentCensusQuery.self,
     ]
 }
 

@@ -51,7 +51,10 @@ struct RemoteShardHost: ShardHost {
         try await inTime {
             let stream = try await openStream()
             // Workers of earlier versions do not know this question: treat them as having no data.
-            guard stream.protocolVersion >= Query.protocolVersion else { return query.merge([]) }
+            guard stream.protocolVersion >= Query.protocolVersion else {
+                if Query.needsAllWorkers { throw UnsupportedQuery() }
+                return query.merge([])
+            }
             try await stream.send(Ask(epoch: epoch, shards: shards, instant: instant, question: .gathered(query)))
             guard let answer: Query.Answer = try await receive(from: stream) else {
                 throw unavailable("closed the stream before the response was complete")

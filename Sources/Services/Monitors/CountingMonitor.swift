@@ -49,6 +49,8 @@ package actor CountingMonitor: PersistentService {
         let roles: RoleSurvey?
         let needsRoles: Bool
         let bgpAgents: Set<IPAddress>
+        /// Only for the present.
+        let uplinks: UplinkEvidence
         let expiry: ContinuousClock.Instant
         /// After its expiry, it serves queries until this time while the next one is made.
         let usableUntil: ContinuousClock.Instant
@@ -56,8 +58,8 @@ package actor CountingMonitor: PersistentService {
 
     private struct UnsampledSearch {
         let agents: AgentSelector
-        let intervals: [IPAddress: Range<Int64>]
-        let result: UnsampledSwitches
+        let absence: SamplingAbsence
+        let result: UnsampledTraffic
         let expiry = ContinuousClock.now + CountingMonitor.presentReuse.limit
     }
 
@@ -132,30 +134,37 @@ package actor CountingMonitor: PersistentService {
         return (schedule, roles)
     }
 
-    /// nil if all selected switches have sampled.
-    package func unsampledSwitches(among agents: AgentSelector, in interval: Range<Int64>) async -> UnsampledSwitches? {
+    /// nil if all ports of the selected switches have sampled.
+    /// - Throws: `HistoryError`.
+    package func unsampledTraffic(among agents: AgentSelector, in interval: Range<Int64>) async throws
+        -> UnsampledTraffic?
+    {
         let report = await fabric.report
         let stored = report.liveness.inventory
         let needsNode = [.topology, .edge, .core].contains(agents.base)
         func isSelected(_ agent: IPAddress) -> Bool {
             agents.mayInclude(agent) && (!needsNode || stored.switches[agent]?.node != nil)
         }
-        let intervals = stored.unsampledIntervals(overlapping: interval).filter { isSelected($0.key) }
-        guard !intervals.isEmpty else { return nil }
+        let absence = stored.samplingAbsence(overlapping: interval, isSelected: isSelected)
+        guard !absence.isEmpty else { return nil }
         searches.removeAll { $0.expiry < .now }
-        if let known = searches.first(where: { $0.agents == agents && $0.intervals == intervals }) {
-            return known.result
-        }
-        let result = UnsampledSwitches(intervals, in: report.survey.graph, isSelected: isSelected)
+        if let known = searches.first(where: { $0.agents == agents && $0.absence == absence }) { return known.result }
+        // What a port leads to rarely changes, so the last minutes also serve for the past.
+        let uplinks =
+            absence.hasPorts
+            ? try await inference(CountingScope(agents: agents), presentWindow).uplinks : UplinkEvidence()
+        let result = UnsampledTraffic(absence, in: report.survey.graph, uplinks: uplinks, isSelected: isSelected)
         if report.survey.portCount > DeviceReader.pageSize, searches.count < Self.inferencesMax {
-            searches.append(UnsampledSearch(agents: agents, intervals: intervals, result: result))
+            searches.append(UnsampledSearch(agents: agents, absence: absence, result: result))
         }
         return result
     }
 
+    private var presentWindow: Range<Int64> { CountingTimeline.windows(at: now)[0] }
+
     /// Of the last five to ten minutes.
     package func roles(in scope: CountingScope = .network) async throws -> RoleSurvey {
-        guard let roles = try await inference(scope, CountingTimeline.windows(at: now)[0]).roles else {
+        guard let roles = try await inference(scope, presentWindow).roles else {
             throw HistoryError.invalidResponse
         }
         return roles
@@ -197,6 +206,7 @@ package actor CountingMonitor: PersistentService {
         let (collected, phases) = try await phases(request.scope, request.window)
         let needsRoles = collected.evidence.hasReleasedWorkers
         let roles = needsRoles || request.includesPresent ? RoleSurvey(collected, phases) : nil
+        let uplinks = request.includesPresent ? await uplinks(in: collected) : UplinkEvidence()
         let duration = ContinuousClock.now - begin
         let reuse = request.includesPresent || isReplay() ? Self.presentReuse : Self.pastReuse
         // Rules that lack a shard would count its packets twice when it returns.
@@ -205,8 +215,15 @@ package actor CountingMonitor: PersistentService {
         await retain(
             Inference(
                 request: request, periods: phases.periods, roles: roles, needsRoles: needsRoles,
-                bgpAgents: collected.evidence.bgpAgents,
+                bgpAgents: collected.evidence.bgpAgents, uplinks: uplinks,
                 expiry: .now + lifetime, usableUntil: .now + lifetime * 2))
+    }
+
+    private nonisolated func uplinks(in collected: CollectedEvidence) async -> UplinkEvidence {
+        let ports = await fabric.report.liveness.inventory.unsampledIfIndexes
+        // The evidence has the ifIndexes that were sent.
+        let renumbered = await queries.history.identities().renumbered(since: collected.slots.interval.lowerBound)
+        return UplinkEvidence(collected.evidence, collected.slots, ports: ports.filter { !renumbered.contains($0.key) })
     }
 
     private func retain(_ new: Inference) {

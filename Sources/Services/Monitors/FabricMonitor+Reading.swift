@@ -24,7 +24,7 @@ extension FabricMonitor {
         }
         // A page that fails is read by the next poll, and does not make this one's faults partial.
         reading.hasAllChanges = read != nil && completeness.share?.isComplete != false
-        if takesTurns { schedule.note(read: reading.devices) }
+        if takesTurns { schedule.note(reading) }
         return (reading, faults.shardCount)
     }
 
@@ -43,7 +43,7 @@ extension FabricMonitor {
         let query = FabricQuery(allPorts: true)
         var reading = FabricReading(agents: withPausesCorrected(query.sorted(query.merge(pages)).devices))
         reading.devices = reading.agents
-        if takesTurns { schedule.note(read: reading.devices) }
+        if takesTurns { schedule.note(reading) }
         return (reading, pages.map(\.shardCount).reduce(reader.summary.shardCount, min))
     }
 
@@ -57,9 +57,14 @@ extension FabricMonitor {
             compared = schedule.nextCompared(among: agents, problems: report.problems, roundSeconds: surveySeconds)
         }
         let changed = Set(tracker.changedAgents(among: reading.agents)).subtracting(compared).ordered()
-        for page in reader.pages(of: schedule.select(changed: changed, among: reading.agents)) {
-            reading.devices += withPausesCorrected(try await reader.read(page, uncompared: nil).devices)
+        let selected = schedule.select(changed: changed, among: reading.agents)
+        let digests = takesTurns ? portDigests(of: Set(selected), among: reading.agents) : [:]
+        for response in try await reader.readChanges(since: digests) {
+            reading.portChanges += response.changes
+            reading.devices += withPausesCorrected(response.devices)
         }
+        let reshaped = selected.filter { digests[$0] == nil }
+        reading.devices += withPausesCorrected(try await reader.read(reshaped, uncompared: nil))
         guard !compared.isEmpty else { return }
         let farPorts = tracker.builder.farPorts(of: compared, in: report.survey.graph)
         let farEnds = try await queries.gather(PortSeriesQuery(ports: farPorts), at: reader.instant)
@@ -67,9 +72,11 @@ extension FabricMonitor {
         guard farEnds.shardCount >= reader.summary.shardCount else { return }
         reading.farEnds = farEnds.devices
         let uncompared = report.survey.uncomparedPorts(of: compared)
-        for page in reader.pages(of: compared) {
-            reading.devices += withPausesCorrected(try await reader.read(page, uncompared: uncompared).devices)
-        }
+        reading.devices += withPausesCorrected(try await reader.read(compared, uncompared: uncompared))
+    }
+
+    private func portDigests(of agents: Set<IPAddress>, among all: [DeviceState]) -> [IPAddress: PortDigests] {
+        tracker.portDigests(of: all.filter { agents.contains($0.agent) })
     }
 
     /// Has the counters of agents that somebody looks at compared more often.

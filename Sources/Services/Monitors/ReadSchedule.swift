@@ -12,7 +12,7 @@ struct ReadSchedule {
         /// Until when it is compared more often.
         var watched = 0
         /// As it was read.
-        var linkRevision: UInt64?
+        var revision: DeviceRevision?
     }
 
     private var turns: [IPAddress: Turns] = [:]
@@ -38,7 +38,8 @@ struct ReadSchedule {
     mutating func select(changed: [IPAddress], among all: [DeviceState]) -> [IPAddress] {
         let budget = max(Self.changedAgentsMin, all.count / Self.pollsPerRoundOfChanges + 1)
         let flapped = Set(all.filter { $0.ports.contains(where: \.counters.hasChanged) }.map(\.agent))
-        let relinked = Set(all.filter { $0.linkRevision != turns[$0.agent]?.linkRevision }.map(\.agent))
+        let relinked = Set(
+            all.filter { $0.revision?.differsOnlyInHosts(from: turns[$0.agent]?.revision) == false }.map(\.agent))
         let ranked = changed.map { agent in
             let read = turns[agent]?.read ?? 0
             return (agent: agent, rank: relinked.contains(agent) || poll - read > Self.hostPollsMax ? 0 : 1, read: read)
@@ -51,12 +52,17 @@ struct ReadSchedule {
         return (urgent.prefix(budget) + waiting.prefix(count)).map(\.agent)
     }
 
-    mutating func note(read devices: [DeviceState]) {
-        for device in devices {
-            turns[device.agent, default: Turns()].read = poll
-            turns[device.agent]?.linkRevision = device.linkRevision
+    mutating func note(_ reading: FabricReading) {
+        for changes in reading.portChanges { note(read: changes.agent, at: changes.revision) }
+        for device in reading.devices {
+            note(read: device.agent, at: device.revision)
             if device.series.count == device.ports.count { turns[device.agent]?.compared = poll }
         }
+    }
+
+    private mutating func note(read agent: IPAddress, at revision: DeviceRevision?) {
+        turns[agent, default: Turns()].read = poll
+        turns[agent]?.revision = revision
     }
 
     /// Those whose turn it is, and up to as many that have or had a problem. Call it once per periodic poll.

@@ -87,6 +87,17 @@ package struct QueryCoordinator: Sendable {
         query.sorted(query.merge(try await askAll { host in try await host.answer(query, at: instant) }))
     }
 
+    /// nil if a query that needs all workers is unknown to one.
+    package func gatherIfSupported<Query: GatheredQuery>(_ query: Query, at instant: Instant) async throws -> Query.Answer? {
+        do { return try await gather(query, at: instant) } catch is UnsupportedQuery { return nil }
+    }
+
+    /// Workers of release 0.3 send all their agents.
+    package func census(_ query: AgentCensusQuery, at instant: Instant) async throws -> AgentCensus {
+        if let census = try await gatherIfSupported(query, at: instant) { return census }
+        return query.census(of: try await gather(AgentQuery(agents: .all), at: instant))
+    }
+
     /// For background jobs, which have no response header for completeness. nil if the query fails.
     package func gatherReportingCompleteness<Query: GatheredQuery>(_ query: Query) async -> (answer: Query.Answer, isComplete: Bool)? {
         let completeness = Completeness()

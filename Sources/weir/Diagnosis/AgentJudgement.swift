@@ -2,16 +2,20 @@
 
 package struct AgentJudgement: Sendable {
     private let before: [String: ServerLook.Agent]
+    private let unlistedBefore: ServerLook.UnlistedAgents
     private let now: ServerLook
 
     /// Time without datagrams after which an agent counts as silent: it reports counters every 20 to 30 seconds, so it has
     /// missed two reports. Unit: seconds.
     package static let silenceMax = 60.0
+    /// Fewer restarts are maintenance.
+    package static let restartsMin = 3.0
     /// Share of lost datagrams below which losses are ignored unless they are still increasing.
     private static let lossShareMax = 0.001
 
     package init(before: ServerLook, now: ServerLook) {
         self.before = Dictionary(before.agents.map { ($0.address, $0) }, uniquingKeysWith: { first, _ in first })
+        unlistedBefore = before.unlisted
         self.now = now
     }
 
@@ -98,7 +102,7 @@ package struct AgentJudgement: Sendable {
     private func silent(_ agents: [ServerLook.Agent]) -> Finding? {
         let silent = agents.filter { $0.silence > AgentJudgement.silenceMax }.sorted { $0.silence > $1.silence }
         guard let first = silent.first else { return nil }
-        let others = now.agents.count - silent.count
+        let others = now.agents.count + now.unlisted.count - silent.count
         let advice =
             others == 0
             ? "No agent is reporting: check what they share, such as this host's firewall, address and network, or the pods "
@@ -113,9 +117,13 @@ package struct AgentJudgement: Sendable {
     private func losing(_ agents: [ServerLook.Agent]) -> Finding? {
         let losing = agents.filter { $0.lost > 0 }.sorted { $0.lost > $1.lost }
         guard !losing.isEmpty else { return nil }
-        let lost = losing.reduce(0) { $0 + $1.lost }
-        let sent = losing.reduce(lost) { $0 + $1.received }
-        let growth = losing.reduce(0) { $0 + $1.lost - min($1.lost, before[$1.address]?.lost ?? 0) }
+        let lost = losing.reduce(now.unlisted.lost) { $0 + $1.lost }
+        let sent = losing.reduce(lost + now.unlisted.received) { $0 + $1.received }
+        // An agent may be listed at only one of the two moments.
+        let growth =
+            now.unlisted.withLoss + unlistedBefore.withLoss > 0
+            ? lost - before.values.reduce(unlistedBefore.lost) { $0 + $1.lost }
+            : losing.reduce(0) { $0 + $1.lost - min($1.lost, before[$1.address]?.lost ?? 0) }
         let inKernel = now.figure("sFlowDatagramsDiscarded")
         let cause =
             inKernel > 0
@@ -123,8 +131,9 @@ package struct AgentJudgement: Sendable {
             : "The server has dropped none, so they are lost in transit. Check for drops on the switches along the path, "
                 + "control-plane policers and the agent's export rate limit. Sampling less often (a larger sampling rate) helps "
                 + "with all of these."
+        let who = listed(losing.map(\.name), unnamed: now.unlisted.withLoss)
         let what =
-            "\(counted(lost, "datagram")) from \(listed(losing.map(\.name))) never arrived, \(percent(lost / sent)) of those sent"
+            "\(counted(lost, "datagram")) from \(who) never arrived, \(percent(lost / sent)) of those sent"
             + (growth > 0 ? "; the loss is ongoing." : "; none in the last few seconds.")
         return growth > 0 || lost / sent > AgentJudgement.lossShareMax ? .fault(what, advice: cause) : .hint(what, advice: cause)
     }
@@ -143,7 +152,7 @@ package struct AgentJudgement: Sendable {
     }
 
     private func restarting(_ agents: [ServerLook.Agent]) -> Finding? {
-        let restarting = agents.filter { $0.restarts >= 3 && $0.sharedBy.isEmpty }
+        let restarting = agents.filter { $0.restarts >= AgentJudgement.restartsMin && $0.sharedBy.isEmpty }
         guard !restarting.isEmpty else { return nil }
         let shared = restarting.filter { $0.sources.count > 1 }
         return .fault(

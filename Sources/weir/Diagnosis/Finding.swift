@@ -35,9 +35,10 @@ package func spoken(seconds: Double) -> String {
 }
 
 /// The first names, and how many others there are.
-func listed(_ names: [String], most: Int = 5) -> String {
+func listed(_ names: [String], most: Int = 5, unnamed: Int = 0) -> String {
     let first = names.prefix(most).joined(separator: ", ")
-    return names.count > most ? "\(first) and \(names.count - most) more" : first
+    let more = max(0, names.count - most) + unnamed
+    return more > 0 ? "\(first) and \(more) more" : first
 }
 
 /// Text from agents and other hosts, without control characters and shortened, for the terminal.

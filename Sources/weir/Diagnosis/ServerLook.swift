@@ -42,7 +42,15 @@ package struct ServerLook: Sendable {
         var description: String { agent.isEmpty || agent == source ? source : "agent \(agent) from \(source)" }
     }
 
+    /// The agents that are not listed, because they have no problem or only less loss than the listed ones.
+    package struct UnlistedAgents: Sendable {
+        package var count = 0
+        /// The number of those with loss, and their datagrams.
+        package var withLoss = 0, lost = 0.0, received = 0.0
+    }
+
     package var agents: [Agent]
+    package var unlisted = UnlistedAgents()
     var rejected: [Rejected] = []
     var warnings: [String] = []
     var jobs: JSONValue?

@@ -6,8 +6,13 @@ import subprocess
 import urllib.parse
 
 import pytest
-from weirtest import ROOT, check, equal, skip, weir
+from weirtest import ROOT, check, equal, skip, wait_equal, weir
+from weirtest import capture as write_capture
 from weirtest.browser import CHROMIUM, MISSING, browsing
+from weirtest.captures import replay
+from weirtest.clusters import Node, clustered
+from weirtest.leaves import Leaves
+from weirtest.releases import each_of, releases_since
 from weirtest.switches import replayed
 
 DOWNLOADED = """[...new Map(performance.getEntriesByType('resource').map(r => [r.name, r.decodedBodySize])).values()]
@@ -49,6 +54,33 @@ def test_lists(fabric):
         equal(query, listed(fabric, f"/fabric/links/json?{query}")[0], [problem["link"]])
     link = fabric.json(f"/fabric/link/json?agent={end['agent']}&ifindex={end['ifindex']}")
     equal("the link's page", [end["status"] for end in link["ends"]], ["down", "down"])
+
+
+@pytest.mark.parametrize("path", ["/datasources/ALL", "/topology/ports/ALL", "/topology/ports/EDGE"])
+def test_lists_that_workers_page(fabric, path):
+    fabric.ask("/topology/discovered/json", "POST")
+    rows, count = listed(fabric, f"{path}/json")
+    check("the count", count == len(rows) > 1000, (count, len(rows)))
+    for offset, limit in [(0, 1), (7, 150), (count - 2, 10), (count, 10)]:
+        page = listed(fabric, f"{path}/json?offset={offset}&limit={limit}")
+        equal(f"{limit} from {offset}", page, (rows[offset : offset + limit], count))
+    matching = [row for row in rows if "swp17" in row["ifname"] + row.get("link", "")]
+    equal("a search", listed(fabric, f"{path}/json?search=SWP17&offset=3&limit=5"), (matching[3:8], len(matching)))
+
+
+@each_of(releases_since((0, 3))[:1])
+def test_lists_beside_a_released_worker(directory, release):
+    path = write_capture(directory / "leaves.pcap", Leaves().datagrams(5))
+    with clustered(coordinators=2, workers=1) as cluster:
+        old = Node("worker", *cluster.addresses, "--name", "old", executable=release.unpack(directory))
+        cluster.workers.append(old)
+        cluster.wait_map(2)
+        cluster.add_ingest("ingest-1", *replay(path)).wait_line("replayed ", 100)
+        for node in cluster.coordinators:
+            wait_equal("agents", lambda node=node: node.json("/agents/totals/json")["agents"], 3)
+            rows, count = listed(node, "/datasources/ALL/json?offset=1&limit=2")
+            equal("data sources", (len(rows), count), (2, 8))
+            equal("a search for hosts", node.ask("/topology/hosts/ALL/json?search=a").status, 503)
 
 
 def test_silent_loss_between_switches_with_different_turns(fabric):

@@ -102,6 +102,16 @@ def test_stored_counting_rules_and_labels_follow_a_swap(directory):
         equal("what enters at the site", [(one["key"], round(one["rate"])) for one in flows], [("a", 3000)])
 
 
+def test_a_swap_while_weir_is_down(directory):
+    network = Leaves(address=lambda switch, second: 3 - switch if switch != SPINE and second >= 300 else switch)
+    datagrams = network.datagrams()
+    options = ["--data-dir", directory / "data", "--history-dir", directory / "history"]
+    with replayed(capture(directory / "before.pcap", [one for one in datagrams if one[0] < 295]), *options) as server:
+        server.terminate()
+    with replayed(capture(directory / "after.pcap", [one for one in datagrams if one[0] >= 305]), *options) as server:
+        equal("the past of switch1", counters(server, "switch1", BEFORE), [("10.0.0.2", "2", "swp2", 2000)])
+
+
 def test_a_return_to_the_first_address(directory):
     network = Leaves(address=lambda switch, second: 11 if switch == 1 and 300 <= second < 600 else switch)
     with replayed(capture(directory / "back.pcap", network.datagrams(1000))) as server:

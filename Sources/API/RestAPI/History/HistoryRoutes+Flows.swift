@@ -96,7 +96,9 @@ extension HistoryRoutes {
             query.isStepFixed = true
         }
         if query.mode == .dedup, query.source == nil, !query.definition.dropped {
-            query.unsampled = await context.counting?.unsampledSwitches(among: query.agents, in: query.interval)
+            query.unsampled = try await readingHistory { [query] in
+                try await context.counting?.unsampledTraffic(among: query.agents, in: query.interval)
+            }
         }
         var result = try await run(query, request, context)
         statistic?.apply(to: &result, request)
@@ -113,6 +115,11 @@ extension HistoryRoutes {
             let others = result.unsampledAgents.count > 1 ? " and others" : ""
             request.warnings.add(
                 "values may be too low: \(agent)\(others) forwarded traffic but sent no packet samples")
+        }
+        if let port = result.unsampledPort {
+            request.warnings.add(
+                "values may be too low: ports without sampling, such as \(port), forwarded traffic; "
+                    + "enable sampling there, or add their links to the topology")
         }
         for warning in result.sourceWarnings(for: query) { request.warnings.add(warning) }
         if result.matchesOnlyRepeats {

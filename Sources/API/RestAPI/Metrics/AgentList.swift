@@ -84,13 +84,12 @@ enum AgentList {
             details: "Weir extension. The numbers of `agents` and `dataSources`, and of received and lost datagrams.",
             answer: FabricRoutes.object
         ) { _ in
-            let agents = try await context.queries.gather(AgentQuery(agents: .all), at: context.queries.now)
-            func sum(_ value: (AgentSummary) -> Double) -> JSONValue { .number(agents.reduce(0) { $0 + value($1) }) }
+            let totals = try await context.queries.census(AgentCensusQuery(listing: nil), at: context.queries.now)
+                .totals
             let body = JSONValue.members([
-                "agents": .count(agents.count),
-                "dataSources": sum { Double(max($0.flow.dataSources, $0.counter.dataSources)) },
-                "sFlowDatagramsReceived": sum { Double($0.statistics.datagrams) },
-                "sFlowDatagramsLost": sum { Double($0.statistics.lost) },
+                "agents": .number(Double(totals.agents)), "dataSources": .number(Double(totals.dataSources)),
+                "sFlowDatagramsReceived": .number(Double(totals.received)),
+                "sFlowDatagramsLost": .number(Double(totals.lost)),
             ])
             return .json(indent: context.indent) { $0.value(body) }
         }

@@ -4,7 +4,7 @@ internal import Bytes
 internal import HTTPRouter
 internal import JSON
 internal import NetworkModel
-package import Queries
+internal import Queries
 internal import QueryDistribution
 internal import SFlow
 internal import ShardEngine
@@ -106,14 +106,12 @@ enum AgentRoutes {
             problems: [400: "invalid agents"]
         ) { request in
             let selector = try await context.agents(of: request)
-            let page = try request.page()
-            let sources = try await context.queries.gather(DataSourceQuery(agents: selector), at: context.queries.now)
-                .filter { page.matches([$0.agent.description, $0.interfaceName]) }
+            let (sources, count) = try await context.items(of: DataSourceQuery.self, at: selector, request.page())
             return .json(indent: context.indent) { json in
                 json.array { json in
-                    for source in page.part(of: sources) { json.element { $0.object { write(source, &$0) } } }
+                    for source in sources { json.element { $0.object { write(source, &$0) } } }
                 }
-            }.counting(sources.count)
+            }.counting(count)
         }
     }
 
@@ -165,17 +163,5 @@ enum AgentRoutes {
                 }
             }
         }
-    }
-}
-
-extension AgentSummary {
-    /// The decoding errors and exceeded limits, by their names in the API.
-    package var faultCounts: [(String, UInt64)] {
-        statistics.faults.map { ($0.key.rawValue, $0.value) }
-            + [
-                ("too_many_sources", statistics.sourcesRefused), ("too_many_structures", statistics.tablesRefused),
-                ("too_many_custom_metrics", statistics.customRefused), ("too_many_hosts", statistics.hostsRefused),
-                ("too_many_adapters", statistics.adaptersRefused),
-            ].filter { $0.1 > 0 }
     }
 }

@@ -26,14 +26,25 @@ package enum SNMPRoute {
                 neighbors. `lastPoll` \
                 and `nextPoll` are milliseconds from now.
                 """,
-            pathParameters: [RestAPI.agents], queryParameters: Route.Parameter.paging(searching: "the address"),
+            pathParameters: [RestAPI.agents],
+            queryParameters: Route.Parameter.paging(searching: "the address") + [
+                Route.Parameter(
+                    "problems", "`true` for only the agents with unnamed interfaces, or whose polling fails.",
+                    example: "true")
+            ],
             answer: .json(schema: #"{"type":"object","additionalProperties":{"type":"object"}}"#),
             problems: [400: "invalid agents"]
         ) { request in
             let all = try await context.queries.gather(
                 NamingQuery(agents: context.agents(of: request)), at: context.queries.now)
             let page = try request.page()
-            let matching = all.filter { page.matches(["\($0.agent)"]) }
+            var matching = all.filter { page.matches(["\($0.agent)"]) }
+            if try request.isSet("problems") {
+                let states = await poller.statuses(of: matching.map(\.agent)).map(\.state)
+                matching = zip(matching, states).filter { agent, state in
+                    agent.unnamedCount > 0 || [.failed, .partial, .unavailable].contains(state)
+                }.map(\.0)
+            }
             let agents = page.part(of: matching)
             let statuses = await poller.statuses(of: agents.map(\.agent))
             return .json(indent: context.indent) { json in

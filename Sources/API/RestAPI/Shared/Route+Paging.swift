@@ -2,6 +2,7 @@
 
 internal import HTTPRouter
 internal import NetworkModel
+internal import ShardEngine
 internal import Transport
 
 extension Route.Parameter {
@@ -15,12 +16,12 @@ extension Route.Parameter {
 }
 
 extension RouteRequest {
-    private static let itemsMax = 100_000_000, searchBytesMax = 255
+    private static let itemsMax = 100_000_000
 
     func page(size: Int? = nil) throws -> ListPage {
         let search = text("search") ?? ""
-        guard search.utf8.count <= Self.searchBytesMax else {
-            throw HTTPProblem.badRequest("search: at most \(Self.searchBytesMax) bytes are allowed")
+        guard search.utf8.count <= SearchWords.bytesMax else {
+            throw HTTPProblem.badRequest("search: at most \(SearchWords.bytesMax) bytes are allowed")
         }
         let offset = try count("offset", default: 0, max: Self.itemsMax)
         let size = try size ?? count("limit", default: Self.itemsMax, max: Self.itemsMax)

@@ -24,6 +24,7 @@ struct NodeInterfaces: Sendable {
     init() {}
 
     init(_ topology: Topology, _ queries: QueryCoordinator) async throws {
+        guard !topology.nodes.isEmpty else { return }
         let instant = queries.now
         let found = NodeAgents(try await queries.gather(AgentQuery(agents: .all), at: instant), topology)
         let addresses = Set(topology.nodes.compactMap { found.agent($0.name)?.address })

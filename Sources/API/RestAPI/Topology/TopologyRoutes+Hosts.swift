@@ -4,6 +4,7 @@ internal import ActiveDefinitions
 internal import Bytes
 internal import HTTPRouter
 internal import JSON
+internal import NetworkModel
 internal import Queries
 internal import QueryDistribution
 internal import ShardEngine
@@ -37,6 +38,7 @@ extension TopologyQuestions {
                 Route.Parameter("maxHosts", "Maximum number of hosts (default 1000).", example: "100"),
                 Route.Parameter("offset", "Number of hosts to skip.", example: "0"),
                 Route.Parameter("minMac", "Start at this MAC address.", example: "000000000000"),
+                Route.Parameter("search", "Words that must all occur in a host's addresses, node, port or agent.", example: "leaf"),
             ],
             answer: .json(schema: #"{"type":"array","items":\#(APISchemas.hostLocation)}"#),
             problems: [400: "invalid parameter"]
@@ -48,17 +50,14 @@ extension TopologyQuestions {
             let offset = try request.count("offset", default: 0, max: HostQuery.hostsMaxMax)
             let count = min(Int(try request.number("maxHosts") ?? 1000), HostQuery.hostsMaxMax)
             var query = HostQuery(agents: try await context.agents(of: request), ifIndex: ifIndex, hostsMax: offset + count)
-            query.lowestMAC = try await lowestMAC(of: request)
-            return try await hosts(query, from: offset, for: request)
+            query.lowestMAC = try lowestMAC(of: request)
+            return try await hosts(query, from: offset, matching: request.page(size: 0).words, for: request)
         }
     }
 
-    private func lowestMAC(of request: RouteRequest) async throws -> MACAddress? {
+    private func lowestMAC(of request: RouteRequest) throws -> MACAddress? {
         guard let text = request.text("minMac") else { return nil }
         guard case .mac(let mac)? = try? HostAddress(text) else { throw HTTPProblem.badRequest("minMac=\(text): expected a MAC address") }
-        guard await context.allNodesSupport(HostQuery.lowestMACVersion) else {
-            throw HTTPProblem(503, "a node runs an earlier release, which does not support minMac; upgrade it")
-        }
         return mac
     }
 
@@ -67,18 +66,32 @@ extension TopologyQuestions {
             + "packet. `ipaddress` and `ip6address` are the most recently seen; for a router they belong to hosts behind it."
     }
 
-    private func hosts(_ query: HostQuery, from offset: Int = 0, for request: RouteRequest) async throws -> HTTPResponse {
+    private func hosts(_ query: HostQuery, from offset: Int = 0, matching words: SearchWords = SearchWords(""), for request: RouteRequest)
+        async throws -> HTTPResponse
+    {
         let instant = context.queries.now
         let vendors = await definitions.vendorNames
-        let all = try await context.queries.gather(query, at: instant)
+        let (all, count) = try await locations(query, matching: words, at: instant)
         if all.count == query.hostsMax, all.count == HostQuery.hostsMaxMax || request.text("maxHosts") == nil {
             request.warnings.add("only the first \(all.count) hosts are listed; continue with minMac")
         }
         let found = all.latestPerPort.dropFirst(offset)
-        return .json(indent: context.indent) { json in
+        let response = HTTPResponse.json(indent: context.indent) { json in
             json.array { json in
                 for location in found { json.element { write(location, vendors, instant, &$0) } }
             }
         }
+        return count.map(response.counting) ?? response
+    }
+
+    /// - Returns: also the number of all that match; nil while a worker runs an earlier release.
+    private func locations(_ query: HostQuery, matching words: SearchWords, at instant: Instant) async throws -> ([HostLocation], Int?) {
+        if let found = try await context.queries.gatherIfSupported(HostSearchQuery(query, matching: words), at: instant) {
+            return (found.first, found.count)
+        }
+        guard words.isEmpty, query.lowestMAC == nil else {
+            throw HTTPProblem(503, "a node runs an earlier release, which does not support minMac and search; upgrade it")
+        }
+        return (try await context.queries.gather(query, at: instant), nil)
     }
 }

@@ -90,12 +90,10 @@ struct TopologyQuestions: Sendable {
             let page = try request.page()
             let selector = try await context.agents(of: request)
             let topology = await definitions.current.topology
-            var ports = try await context.queries.gather(PortQuery(agents: selector), at: context.queries.now)
-            ports.removeAll { !page.matches([$0.node, $0.agent.description, $0.port, $0.link]) }
-            let listed = page.part(of: ports)
+            let (listed, count) = try await context.items(of: PortQuery.self, at: selector, page)
             return .json(indent: context.indent) { json in
                 json.array { json in for port in listed { json.element { write(port, topology, &$0) } } }
-            }.counting(ports.count)
+            }.counting(count)
         }
     }
 

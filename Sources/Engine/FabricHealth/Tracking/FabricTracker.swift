@@ -112,6 +112,11 @@ package struct FabricTracker: Sendable {
         builder.changedAgents(among: devices, stored: report.liveness.inventory)
     }
 
+    /// For those of them of which only the changed ports have to be read.
+    package func portDigests(of devices: [DeviceState]) -> [IPAddress: PortDigests] {
+        builder.portDigests(of: devices, in: report.survey.graph, stored: report.liveness.inventory)
+    }
+
     /// - Parameter devices: with at least their faulty ports, ordered by agent.
     package mutating func update(_ devices: [DeviceState], _ status: CollectorStatus = CollectorStatus(), at now: Int64)
     {

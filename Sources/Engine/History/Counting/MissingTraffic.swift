@@ -29,41 +29,74 @@ extension HistoryFlows {
 
     /// Counters have no keys, so a flow or a filter is assumed to have its usual share.
     fileprivate mutating func allowForUnsampled(
-        packets: Double, octets: Double, _ query: HistoryFlowsQuery, _ compiled: CompiledFlow
+        atSwitches: CountedTraffic, atPorts: CountedTraffic, _ query: HistoryFlowsQuery, _ compiled: CompiledFlow
     ) {
-        guard packets + octets > 0 else { return }
-        var ratio = packets > 0 ? packets * samplesPerPacket / coverage.sampled : 0
-        if let factor = FlowInputs(compiled).bytesFactor, query.definition.filter == nil, query.definition.keys.isEmpty
-        {
-            ratio = octets * factor / total
+        let isTotal = query.definition.filter == nil && query.definition.keys.isEmpty
+        func ratio(of traffic: CountedTraffic) -> Double {
+            guard traffic.sum() > 0 else { return 0 }
+            if isTotal, let factor = FlowInputs(compiled).bytesFactor { return traffic.y * factor / total }
+            return traffic.x > 0 ? traffic.x * samplesPerPacket / coverage.sampled : 0
         }
-        guard ratio >= CoverageSummary.notableShare else { return }
-        allowForMissing(ratio: ratio)
-        unsampledAgents = query.unsampled?.agents ?? []
-        if total > 0, ratio.isFinite, let range { uncertainty = CountingUncertainty(of: total, within: range) }
+        let ratios = (switches: ratio(of: atSwitches), ports: ratio(of: atPorts))
+        let sum = ratios.switches + ratios.ports
+        guard sum >= CoverageSummary.notableShare else { return }
+        allowForMissing(ratio: sum)
+        if 2 * ratios.switches >= CoverageSummary.notableShare {
+            unsampledAgents = query.unsampled?.switches.agents ?? []
+        }
+        if 2 * ratios.ports >= CoverageSummary.notableShare { unsampledPort = query.unsampled?.example }
+        if total > 0, sum.isFinite, let range { uncertainty = CountingUncertainty(of: total, within: range) }
     }
 }
 
+/// Packets, and octets.
+private typealias CountedTraffic = SIMD2<Double>
+
 extension HistoryCoordinator {
-    /// Adds what the counters of switches without packet samples show.
-    func allowForUnsampledSwitches(in result: inout HistoryFlows, _ query: HistoryFlowsQuery, _ compiled: CompiledFlow)
+    /// Adds what the counters of switches and ports without packet samples show.
+    func allowForUnsampledTraffic(in result: inout HistoryFlows, _ query: HistoryFlowsQuery, _ compiled: CompiledFlow)
         async throws
     {
         guard let unsampled = query.unsampled, result.range != nil else { return }
-        let interval = unsampled.interval.clamped(to: query.interval).clamped(to: past)
-        guard interval.count >= second else { return }
-        let ports = Dictionary(uniqueKeysWithValues: unsampled.agents.map { ($0, PortSet.all) })
-        let agents = AgentSelector.all.restricted(to: PortRestriction(ports: ports)).restricted(
-            to: query.agents.restriction)
-        let terms = try ["sum:ifinpkts", "sum:ifinoctets"].map { try HistoryMetricsQuery.Term($0) }
-        // A shorter interval may have no poll.
-        let polled = max(0, min(interval.lowerBound, interval.upperBound - 60 * second))..<interval.upperBound
-        let sums = try await metrics(
-            HistoryMetricsQuery(terms, agents: agents, interval: polled, step: Int64(polled.count)))
-        let seconds = min(result.seconds, Double(interval.count) / 1e9)
+        let recordedSeconds = result.seconds
+        /// - Parameter absent: the rate if they have no counters.
+        func traffic(at ports: [IPAddress: PortSet], isInput: Bool, during times: Range<Int64>, absent: Double)
+            async throws -> CountedTraffic
+        {
+            let interval = times.clamped(to: query.interval).clamped(to: past)
+            let agents = AgentSelector.all.restricted(to: PortRestriction(ports: ports))
+                .restricted(to: query.agents.restriction)
+            guard interval.count >= second else { return .zero }
+            let rates = try await rates(of: agents, isInput: isInput, in: interval).map { $0 ?? absent }
+            return CountedTraffic(rates[0], rates[1]) * min(recordedSeconds, Double(interval.count) / 1e9)
+        }
+        let switches = unsampled.switches
+        let allPorts = Dictionary(uniqueKeysWithValues: switches.agents.map { ($0, PortSet.all) })
         // A filter may select none of their ports.
         let absent = query.agents.restriction.isOfAgentsOnly ? Double.infinity : 0
-        let hidden = sums.series.map { ($0.mean ?? absent) * seconds * unsampled.hiddenShare(during: interval) }
-        result.allowForUnsampled(packets: hidden[0], octets: hidden[1], query, compiled)
+        let received = try await traffic(at: allPorts, isInput: true, during: switches.interval, absent: absent)
+        let share = switches.hiddenShare(during: switches.interval.clamped(to: query.interval).clamped(to: past))
+        var atPorts = CountedTraffic.zero
+        for group in unsampled.portGroups(during: query.interval.clamped(to: past)) {
+            let ports = group.ifIndexes.mapValues { PortSet($0) }
+            do {
+                // The coverage has the times at which their switch was silent.
+                atPorts += try await traffic(at: ports, isInput: group.isInput, during: group.interval, absent: 0)
+            } catch HistoryError.unsupported {
+                // Workers of release 0.3 cannot select ports.
+                atPorts = CountedTraffic(repeating: .infinity)
+            }
+        }
+        result.allowForUnsampled(atSwitches: received * share, atPorts: atPorts, query, compiled)
+    }
+
+    /// Of packets and of octets.
+    private func rates(of agents: AgentSelector, isInput: Bool, in interval: Range<Int64>) async throws -> [Double?] {
+        let metrics = isInput ? ["sum:ifinpkts", "sum:ifinoctets"] : ["sum:ifoutpkts", "sum:ifoutoctets"]
+        let terms = try metrics.map { try HistoryMetricsQuery.Term($0) }
+        // A shorter interval may have no poll.
+        let polled = max(0, min(interval.lowerBound, interval.upperBound - 60 * second))..<interval.upperBound
+        let query = HistoryMetricsQuery(terms, agents: agents, interval: polled, step: Int64(polled.count))
+        return try await self.metrics(query).series.map(\.mean)
     }
 }

@@ -19,7 +19,7 @@ extension HistoryCoordinator {
             }
             return result
         }
-        try await allowForUnsampledSwitches(in: &result, query, run.compiled)
+        try await allowForUnsampledTraffic(in: &result, query, run.compiled)
         return result
     }
 

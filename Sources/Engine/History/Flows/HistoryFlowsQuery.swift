@@ -28,7 +28,7 @@ package struct HistoryFlowsQuery: Sendable {
     /// For mode `dedup`. The roles are for workers of release 0.3.
     package var schedule = CountingSchedule()
     package var roles = PortRoles()
-    package var unsampled: UnsampledSwitches?
+    package var unsampled: UnsampledTraffic?
     /// Restricts the query to one data source of the selected agents.
     package var source: SourceName?
     /// Whether keys, filters and results have the agent addresses and ifIndexes that the ports have now, as the network
@@ -120,6 +120,8 @@ package struct HistoryFlows: Sendable {
     package var coverage = CoverageSummary()
     /// The switches without packet samples for whose counters the ranges allow.
     package var unsampledAgents: [IPAddress] = []
+    /// The busiest port without sampling, if such ports have raised the upper bounds.
+    package var unsampledPort: NetworkLocation?
 
     /// The estimated share of the selected agents' traffic that the samples lack, from 0 to 1; nil if unknown.
     package var lostShare: Double? { coverage.isPartial && coverage.lostShare == 0 ? nil : coverage.lostShare }

@@ -139,6 +139,8 @@ package struct CountingEvidence: Sendable {
         guard !isOverLimit else { return }
         hasReleasedWorkers = hasReleasedWorkers || other.hasReleasedWorkers
         bgpAgents.formUnion(other.bgpAgents)
+        indexOfPoint.reserveCapacity(points.count + other.points.count)
+        observations.reserveCapacity(min(count + other.count, Self.observationsMax + 1))
         let indices = other.points.map { index(of: $0.id, scale: $0.scale, $0) }
         // A shard's former owner may no longer know the agent's host name.
         for (point, index) in zip(other.points, indices) where points[Int(index)].node == nil {
@@ -158,12 +160,15 @@ extension CountingEvidence: WireCodable {
         let networks: UInt64
         let destinationMAC: UInt32
         let output: UInt32
+        /// The bits in which it differs from the source, which are usually none.
+        let sender: UInt32
         let packets: UInt64
 
         init(_ observation: FlowObservation, _ amount: Amount) {
             networks = UInt64(observation.packet.sourceNetwork) << 32 | UInt64(observation.packet.destinationNetwork)
             destinationMAC = observation.packet.destinationMAC
             output = observation.output
+            sender = observation.packet.sender ^ observation.packet.source
             packets = amount.packets
         }
 
@@ -171,6 +176,7 @@ extension CountingEvidence: WireCodable {
             writer.write(word: networks)
             writer.write(destinationMAC)
             writer.write(output)
+            writer.write(sender)
             writer.write(packets)
         }
 
@@ -178,6 +184,7 @@ extension CountingEvidence: WireCodable {
             networks = try reader.word()
             destinationMAC = try reader.word32()
             output = try reader.word32()
+            sender = try reader.word32()
             packets = try reader.unsigned()
         }
     }
@@ -205,7 +212,9 @@ extension CountingEvidence: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        for number in 0..<(try reader.count(minimumBytes: 6)) {
+        let pointCount = try reader.count(minimumBytes: 6)
+        indexOfPoint.reserveCapacity(min(pointCount, Self.observationsMax))
+        for number in 0..<pointCount {
             var point = Point(
                 ObservationPoint(agent: try reader.value(), source: try reader.value(), isIngress: try reader.value()))
             point.node = try reader.value()
@@ -217,6 +226,7 @@ extension CountingEvidence: WireCodable {
         bgpAgents = Set(try reader.value([IPAddress].self, tag: .evidenceBGPAgents) ?? [])
         hasReleasedWorkers = details == nil && count > 0
         guard details?.count ?? count == count else { throw reader.fault(.badValue) }
+        observations.reserveCapacity(min(count, Self.observationsMax))
         for number in 0..<count { try readObservation(from: &reader, details?[number]) }
     }
 
@@ -236,6 +246,7 @@ extension CountingEvidence: WireCodable {
         (one.packet.sourceNetwork, one.packet.destinationNetwork) = halves(details?.networks ?? 0)
         one.packet.destinationMAC = details?.destinationMAC ?? 0
         one.output = details?.output ?? 0
+        one.packet.sender = one.packet.source ^ (details?.sender ?? 0)
         add(one, samples: samples, packets: details?.packets ?? UInt64(samples) &* UInt64(points[Int(one.point)].scale))
     }
 }

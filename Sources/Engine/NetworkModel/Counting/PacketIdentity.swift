@@ -43,6 +43,8 @@ extension PathPosition {
 package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
     var source: UInt32 = 0
     var destination: UInt32 = 0
+    /// The source without its initial TTL, as it would be as a destination.
+    var sender: UInt32 = 0
     /// Of the /16 or /48 prefix.
     var sourceNetwork: UInt32 = 0
     var destinationNetwork: UInt32 = 0
@@ -99,6 +101,7 @@ package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
         } else {
             guard isEthernet else { return }
             source = sourceMAC
+            sender = sourceMAC
             destination = destinationMAC
         }
         position = PathPosition(ttl: ttl, tunnelTTL: tunnelTTL)
@@ -111,6 +114,7 @@ package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
         let to = try layer.kind == .ipv4 ? header.ipv4(at: offset + 16) : header.ipv6(at: offset + 24)
         // A host may use several initial TTLs, such as 64 for TCP and 255 for ICMP. Each counts as a source of its own.
         source = digest(from.stableHash &+ UInt64((max(ttl, 1) - 1) / 64))
+        sender = ttl <= 64 ? source : digest(from.stableHash)
         destination = digest(to.stableHash)
         sourceNetwork = network(of: from)
         destinationNetwork = network(of: to)

@@ -9,8 +9,8 @@ package struct UnsampledSwitches: Sendable {
     /// Those that hide traffic, the most first. Its share follows from the current rates.
     private let switches: [(agent: IPAddress, interval: Range<Int64>, hidden: Double, received: Double)]
 
-    /// - Parameter intervals: see `StoredInventory.unsampledIntervals`.
-    package init(_ intervals: [IPAddress: Range<Int64>], in graph: NetworkGraph, isSelected: (IPAddress) -> Bool) {
+    /// - Parameter intervals: when each has forwarded traffic without sampling it.
+    init(_ intervals: [IPAddress: Range<Int64>], in graph: NetworkGraph, isSelected: (IPAddress) -> Bool) {
         let devices = graph.inventory.devices
         let selected = devices.indices.filter { !devices[$0].isHost && isSelected(devices[$0].agent) }
         let unsampled = selected.filter { intervals[devices[$0].agent] != nil }
@@ -34,17 +34,6 @@ package struct UnsampledSwitches: Sendable {
         let received = switches.reduce(0) { $0 + $1.received * Double(times.count) }
         let hidden = switches.reduce(0) { $0 + $1.hidden * Double($1.interval.clamped(to: times).count) }
         return received > 0 ? hidden / received : 1
-    }
-}
-
-extension StoredInventory {
-    /// When switches have forwarded traffic without sampling it, for those that did at any of these times.
-    package func unsampledIntervals(overlapping times: Range<Int64>) -> [IPAddress: Range<Int64>] {
-        switches.compactMapValues { record in
-            let end = record.isSilent ? record.lastSeen + StreamCoverage.estimatedSilenceMax : .max
-            guard let interval = record.unsampled?.clamped(to: 0..<end) else { return nil }
-            return interval.overlaps(times) ? interval : nil
-        }
     }
 }
 

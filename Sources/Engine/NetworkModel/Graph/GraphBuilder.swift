@@ -10,7 +10,9 @@ package struct FabricReading: Sendable {
     package let agents: [DeviceState]
     /// Some of them with all their ports. The counters of those with packet counts are compared.
     package var devices: [DeviceState] = []
-    /// The packet counts of the `farPorts` of those.
+    /// Others of which only some ports have other frames.
+    package var portChanges: [PortChanges] = []
+    /// The packet counts of the `farPorts` of the compared ones.
     package var farEnds: [DeviceState] = []
     package var reported: [PolledDevice] = []
     /// Whether all shards responded. A missing one may hide what makes a link or an identity ambiguous.
@@ -27,6 +29,8 @@ package struct FabricReading: Sendable {
 package struct GraphChanges {
     /// The devices whose ports were read, and those of them with packet counts.
     package var read: Set<Int> = [], compared: Set<Int> = []
+    /// The devices of which only the ports with other frames were read.
+    package var sampled: Set<Int> = []
     /// The devices all of whose links were decided again.
     package var reviewed: Set<Int> = []
     /// The ports whose known link was decided again.
@@ -40,7 +44,7 @@ package struct GraphChanges {
 package struct GraphBuilder: Sendable {
     /// The state in which the graph has a device.
     private struct Version {
-        var revision: UInt64?
+        var revision: DeviceRevision?
         var outline = 0
         var adapters: [NetworkAdapter] = []
         var isSilent = false
@@ -73,6 +77,20 @@ package struct GraphBuilder: Sendable {
         return changed.map(\.agent)
     }
 
+    /// For those of some changed agents of which only the changed ports have to be read.
+    /// - Parameter devices: with their revisions.
+    package func portDigests(of devices: [DeviceState], in graph: NetworkGraph, stored: StoredInventory)
+        -> [IPAddress: PortDigests]
+    {
+        var digests: [IPAddress: PortDigests] = [:]
+        for device in devices where stored.unsettled[device.agent] == nil {
+            guard let known = versions[device.agent]?.revision, known.ports == device.revision?.ports else { continue }
+            guard let index = graph.inventory.indexOfAgent[device.agent] else { continue }
+            digests[device.agent] = PortDigests(of: graph.inventory.devices[index], revision: known)
+        }
+        return digests
+    }
+
     /// Those with a link that waits for packet counts.
     package func agentsInDoubt(in graph: NetworkGraph) -> [IPAddress] {
         discovered.devicesInDoubt.map { graph.inventory.devices[$0].agent }
@@ -97,6 +115,7 @@ package struct GraphBuilder: Sendable {
         graph.time = now
         var changes = GraphChanges()
         let reshaped = noteVersions(of: reading.devices, stored: stored)
+        applyPortChanges(reading.portChanges, to: &graph, stored: &stored)
         let devices = identify(reading, reshaped: reshaped.devices, graph, stored: &stored, topology: topology)
         replaceDevices(of: &graph, with: devices, &changes)
         if topology.version != topologyVersion || topology.links.count != graph.topology.links.count {
@@ -115,6 +134,7 @@ package struct GraphBuilder: Sendable {
         stored.relinked = []
         changes.reviewed.formUnion(due.compactMap { graph.inventory.indexOfAgent[$0] })
         changes.read = Set(reading.devices.compactMap { graph.inventory.indexOfAgent[$0.agent] })
+        changes.sampled = Set(reading.portChanges.compactMap { graph.inventory.indexOfAgent[$0.agent] })
         changes.compared = changes.read.filter { !devices[$0].series.isEmpty }
         if reshaped.hasOtherServers || changes.hasShifted {
             graph.serverAddresses = Set(devices.filter(\.isHost).flatMap(\.adapters).map(\.mac))
@@ -153,6 +173,21 @@ package struct GraphBuilder: Sendable {
             return new.outline != old.outline || !device.series.isEmpty || stored.unsettled[device.agent] != nil
         }
         return (reshaped, hasOtherServers)
+    }
+
+    private mutating func applyPortChanges(
+        _ all: [PortChanges], to graph: inout NetworkGraph, stored: inout StoredInventory
+    ) {
+        for changes in all {
+            guard let index = graph.inventory.indexOfAgent[changes.agent] else { continue }
+            changes.apply(to: &graph.inventory.devices[index])
+            graph.inventory.devices[index] = stored.withCurrentPorts(graph.inventory.devices[index])
+            versions[changes.agent]?.revision = changes.revision
+            let device = graph.inventory.devices[index]
+            guard stored.switches[device.agent]?.unsampledPorts.isEmpty == false else { continue }
+            guard device.ports.contains(where: { $0.frames.samples > 0 }) else { continue }
+            stored.change(device.agent, isUrgent: false) { $0.endUnsampledTimes(of: device) }
+        }
     }
 
     /// Those whose links are not stored yet. Absent switches are never read, but their evidence and links expire too.
@@ -251,7 +286,8 @@ package struct GraphBuilder: Sendable {
     ) {
         let before = graph.links
         let discovery = LinkDiscovery(inventory: graph.inventory, stored: stored, now: graph.time, polled: polled)
-        var ports = discovered.update(discovery, candidates: changes.read.union(changes.reviewed), links: graph.known)
+        let candidates = changes.read.union(changes.reviewed)
+        var ports = discovered.update(discovery, candidates: candidates, sampled: changes.sampled, links: graph.known)
         for device in changes.reviewed.ordered() {
             let storedLinks = stored.switches[graph.inventory.devices[device].agent]?.links ?? [:]
             ports += storedLinks.keys.map { Endpoint(device: device, ifIndex: $0) }

@@ -9,7 +9,7 @@ extension NetworkGraph {
     package func neighbor(of agent: IPAddress, _ ifIndex: UInt32) -> IPAddress? {
         guard let port = inventory.endpoint(agent, ifIndex) else { return nil }
         // The links of a LAG may be known for its members only.
-        let peer = ([port] + (inventory.lags[port] ?? [])).lazy.compactMap(peerDevice).first
+        let peer = peerDevice(port) ?? inventory.lags[port]?.lazy.compactMap(peerDevice).first
         return peer.flatMap { inventory.devices[$0].isHost ? nil : inventory.devices[$0].agent }
     }
 
@@ -29,14 +29,14 @@ extension NetworkGraph {
 
     /// Evidence takes precedence over the configuration, which may be miscabled.
     private func peerDevice(_ port: Endpoint) -> Int? {
-        let candidates = [
-            confirmedLink(at: port), links[at: port], known[at: port],
-        ]
-        for case let link? in candidates {
-            if link.ends.count == 2 { return link.ends[link.ends[0].device == port.device ? 1 : 0].device }
-            if let far = agents(of: link).dropFirst().first.flatMap({ inventory.indexOfAgent[$0] }) { return far }
+        func peer(_ link: FabricLink?) -> Int? {
+            guard let link else { return nil }
+            if let second = link.second { return link.first.device == port.device ? second.device : link.first.device }
+            return agents(of: link).dropFirst().first.flatMap { inventory.indexOfAgent[$0] }
         }
-        return nil
+        let discovered = known[at: port]
+        if let discovered, !discovered.isRemembered { return peer(discovered) }
+        return (topology.links.isEmpty ? nil : peer(configured[at: port])) ?? peer(discovered)
     }
 }
 

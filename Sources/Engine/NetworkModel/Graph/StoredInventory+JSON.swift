@@ -16,6 +16,8 @@ extension StoredInventory.Switch {
             "formerLinks": .array(formerLinks.map { $0.link.record(at: $0.ifIndex, until: $0.until) }),
             "past": past.json, "unsampledSince": unsampled.map { .time($0.lowerBound) },
             "unsampledUntil": unsampled.flatMap { $0.upperBound < .max ? .time($0.upperBound) : nil },
+            "unsampledPorts": unsampledPorts.isEmpty ? nil : .byIfIndex(unsampledPorts.mapValues(Self.record(of:))),
+            "takeover": storedTakeover.first?.json,
             "portNames": .byIfIndex(portNames.mapValues(JSONValue.string)),
             "renumbering": renumbering?.json, "fingerprint": fingerprint.json,
             "lagOfMember": .byIfIndex(lagOfMember.mapValues { .count(Int($0)) }),
@@ -23,6 +25,15 @@ extension StoredInventory.Switch {
             "disabledPorts": disabledPorts.isEmpty ? nil : .byIfIndex(disabledPorts.mapValues(JSONValue.time)),
             "usedPorts": .array(usedPorts.ordered().map { .count(Int($0)) }),
         ])
+    }
+
+    private static func record(of interval: Range<Int64>) -> JSONValue {
+        let until = interval.upperBound < .max ? JSONValue.time(interval.upperBound) : nil
+        return .members(["since": .time(interval.lowerBound), "until": until])
+    }
+
+    private static func interval(of record: JSONValue) -> Range<Int64>? {
+        record.object?["since"]?.nanoseconds.map { $0..<max($0, record.object?["until"]?.nanoseconds ?? .max) }
     }
 
     /// nil if the record is damaged.
@@ -50,6 +61,8 @@ extension StoredInventory.Switch {
         unsampled = stored["unsampledSince"]?.nanoseconds.map {
             $0..<max($0, stored["unsampledUntil"]?.nanoseconds ?? .max)
         }
+        unsampledPorts = stored["unsampledPorts"]?.membersByIfIndex.compactMapValues(Self.interval) ?? [:]
+        storedTakeover = [stored["takeover"].flatMap(AddressTakeover.init(json:))].compactMap(\.self)
         portNames = stored["portNames"]?.membersByIfIndex.compactMapValues(\.text) ?? [:]
         renumbering = stored["renumbering"].flatMap(Renumbering.init)
         fingerprint = Fingerprint(stored: stored["fingerprint"]?.object ?? JSONObject())
@@ -105,14 +118,17 @@ extension StoredInventory {
 
     /// A page has some switches, and the links of which they are the first end. Exact matches come first.
     package func json(_ page: ListPage, naming inventory: Inventory, isReporting: (IPAddress) -> Bool) -> JSONValue {
-        typealias Entry = (key: IPAddress, value: Switch)
-        func texts(_ entry: Entry) -> [String?] { ["\(entry.key)", entry.value.hostName, entry.value.node] }
-        func isExact(_ entry: Entry) -> Bool { page.hasSearch && texts(entry).contains(page.search) }
-        let matching = self.switches.filter { page.scope.contains($0.key) && page.matches(texts($0)) }.ordered {
-            $0.key < $1.key
+        // Records are expensive to copy.
+        typealias Entry = [IPAddress: Switch].Index
+        let records = self.switches
+        func texts(_ entry: Entry) -> [String?] {
+            [records.keys[entry].description, records.values[entry].hostName, records.values[entry].node]
         }
+        func isExact(_ entry: Entry) -> Bool { page.hasSearch && texts(entry).contains(page.search) }
+        let matching = records.indices.filter { page.scope.contains(records.keys[$0]) && page.matches(texts($0)) }
+            .ordered { records.keys[$0] < records.keys[$1] }
         let exact = matching.filter(isExact)
-        let all = page.part(of: exact + matching.filter { !isExact($0) })
+        let all = page.part(of: exact + matching.filter { !isExact($0) }).map { records[$0] }
         let limits = reachedLimits
         let switches = all.map { agent, record in
             JSONValue.members([

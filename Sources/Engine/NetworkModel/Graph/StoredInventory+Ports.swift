@@ -17,6 +17,28 @@ extension StoredInventory.Switch {
         }
         if !device.isHost { noteUsedPorts(of: device) }
         noteSampling(of: device)
+        if !device.isHost { noteUnsampledPorts(of: device) }
+    }
+
+    private mutating func noteUnsampledPorts(of device: DeviceState) {
+        guard let facts = device.facts, facts.hasPacketSamples else { return }
+        endUnsampledTimes(of: device, except: Set(facts.unsampledPorts))
+        for ifIndex in facts.unsampledPorts where unsampledPorts[ifIndex]?.upperBound != .max {
+            guard unsampledPorts[ifIndex] != nil || unsampledPorts.count < StoredInventory.portsMax else { continue }
+            // Stored times are rounded down, and the last sample must stay before it.
+            let afterSample = device.lastSample(at: ifIndex) + IdentityHistory.timeResolution
+            unsampledPorts[ifIndex] = max(device.firstArrival, afterSample, unsampled?.upperBound ?? 0)..<Int64.max
+        }
+    }
+
+    /// A shard that has started afresh needs time to find such ports, so only a sample ends their time.
+    mutating func endUnsampledTimes(of device: DeviceState, except listed: Set<UInt32> = []) {
+        guard !unsampledPorts.isEmpty else { return }
+        let samplesFrames = device.ports.contains { $0.frames.samples > 0 }
+        for (ifIndex, interval) in unsampledPorts where interval.upperBound == .max && !listed.contains(ifIndex) {
+            let end = samplesFrames ? device.lastSample(at: ifIndex) : device.lastArrival
+            if end > interval.lowerBound { unsampledPorts[ifIndex] = interval.lowerBound..<end }
+        }
     }
 
     /// Sampling that stops later is part of the coverage.
@@ -52,5 +74,12 @@ extension StoredInventory.Switch {
                 usedPorts.remove(ifIndex)
             }
         }
+    }
+}
+
+extension DeviceState {
+    /// 0 for none.
+    fileprivate func lastSample(at ifIndex: UInt32) -> Int64 {
+        index(ofPort: ifIndex).map { ports[$0].frames.seen } ?? 0
     }
 }

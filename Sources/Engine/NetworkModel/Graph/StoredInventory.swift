@@ -31,6 +31,10 @@ package struct StoredInventory: Sendable {
         package internal(set) var past = SwitchPast()
         /// The time before its first packet sample, which ends at `Int64.max` until then; nil if that is not known yet.
         var unsampled: Range<Int64>?
+        /// The latest time in which each port had no sampling while others had. It ends at `Int64.max` while it lasts.
+        var unsampledPorts: [UInt32: Range<Int64>] = [:]
+        /// At most one, and only while the record is on its way to or from storage; see `takeovers`.
+        var storedTakeover: [AddressTakeover] = []
         /// Of the ports that are or were in use.
         var portNames: [UInt32: String] = [:]
         var renumbering: Renumbering?
@@ -68,7 +72,7 @@ package struct StoredInventory: Sendable {
     var relinked: Set<IPAddress> = []
     private var recentLayouts: [(names: [UInt32: String], used: Set<UInt32>)] = []
     private var restored: Int64?
-    var takeovers: [IPAddress: AddressTakeover] = [:]
+    private(set) var takeovers: [IPAddress: AddressTakeover] = [:]
     var unsettled: [IPAddress: UnsettledPorts] = [:]
 
     private static let retention = 30 * 24 * Nanoseconds.hour
@@ -90,6 +94,7 @@ package struct StoredInventory: Sendable {
         relinked.formUnion(stored.keys)
         for (agent, var record) in stored {
             written[agent] = record.lastSeen
+            if let takeover = record.storedTakeover.popLast(), takeovers[agent] == nil { takeovers[agent] = takeover }
             if !record.isSilent { record.lastSeen = max(record.lastSeen, lastListening ?? 0) }
             if let current = switches[agent] {
                 record.lastSeen = current.lastSeen
@@ -119,7 +124,21 @@ package struct StoredInventory: Sendable {
         changed.subtract(taken)
         urgent = []
         for agent in taken { written[agent] = switches[agent]?.lastSeen }
-        return taken.map { ($0, switches[$0]) }
+        return taken.map { ($0, recordToStore(of: $0)) }
+    }
+
+    package func recordToStore(of agent: IPAddress) -> Switch? {
+        var record = switches[agent]
+        if let takeover = takeovers[agent] { record?.storedTakeover = [takeover] }
+        return record
+    }
+
+    /// It is stored with the new name, without which a successor would find it again.
+    mutating func changeTakeover(of address: IPAddress, _ body: (inout AddressTakeover?) -> Void) {
+        body(&takeovers[address])
+        changed.insert(address)
+        let isSwap = takeovers[address].map { $0.isIdentified || $0.predecessor == nil } ?? false
+        if isSwap { urgent.insert(address) }
     }
 
     /// The limits that keep further switches or links from being stored.
@@ -194,6 +213,9 @@ package struct StoredInventory: Sendable {
             guard !device.isSilent(at: now) || switches[device.agent]?.hostName == nil else { continue }
             let hasRetiredPorts = switches[device.agent]?.retiredPorts.isEmpty == false
             change(device.agent, isUrgent: hasRetiredPorts) { $0.describe(device, at: now) }
+            // After a restart of Weir, only its name shows whether the same switch still has the address.
+            let awaitsName = device.hostName == nil && switches[device.agent]?.hostName != nil
+            guard !awaitsName || device.hasPolledAllPorts else { continue }
             // It differs with every poll, so it is stored only when it first has cables, and along with other changes.
             let hadCables = switches[device.agent]?.fingerprint.cables.isEmpty == false
             switches[device.agent]?.fingerprint.update(from: device)

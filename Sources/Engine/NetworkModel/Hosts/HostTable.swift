@@ -188,8 +188,16 @@ package struct HostTable: Sendable {
     }
 
     private mutating func regroup(after changed: [HostObservation]) {
-        let keys = changed.map(\.key).filter { $0.evidence == .initialTTL }
+        let keys = changed.map(\.key).filter { $0.evidence == .initialTTL && mayBeGrouped($0.mac, $0.address) }
         regroup(Set(keys.map(\.mac)), Set(keys.compactMap(\.address)))
+    }
+
+    /// Most hosts have one NIC with one address, and no agent.
+    private func mayBeGrouped(_ mac: MACAddress, _ address: IPAddress?) -> Bool {
+        guard let address, primaryAddresses[address] == nil else { return true }
+        guard agents.owners[mac] == nil, agents.byAddress[address] == nil else { return true }
+        return observations.macs(of: address).contains { $0 != mac }
+            || observations[mac].contains { $0.key.address != address }
     }
 
     /// Updates the primary addresses of the hosts that have, or had, these NICs and addresses.

@@ -20,7 +20,7 @@ package struct DeviceState: Sendable {
     /// Indexed like `ports`, or empty.
     package var series: [PacketSeries] = []
     /// Differs once its ports or their neighbors have changed; nil from workers of release 0.3 and earlier.
-    package var revision: UInt64?
+    package var revision: DeviceRevision?
     /// Only with all ports, and not from those workers.
     package var facts: DeviceFacts?
 

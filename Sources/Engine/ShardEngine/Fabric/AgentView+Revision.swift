@@ -2,13 +2,13 @@
 // costs ingest nothing and is the same after the shard has moved.
 
 internal import Bytes
+package import Wire
 
 /// FNV-1a over words. Unlike `Hasher`, it is the same in every process.
 struct Digest {
     private(set) var value: UInt64 = 0xCBF2_9CE4_8422_2325
 
-    /// 32 bits.
-    var folded: UInt64 { (value ^ value >> 32) & 0xFFFF_FFFF }
+    var folded: UInt32 { UInt32(truncatingIfNeeded: value ^ value >> 32) }
 
     mutating func add(_ word: UInt64) { value = (value ^ value >> 32 ^ word) &* 0x100_0000_01B3 }
     mutating func add(time: Int64) { add(UInt64(bitPattern: time)) }
@@ -22,10 +22,32 @@ struct Digest {
     }
 }
 
+/// Steady traffic changes no part of it.
+package struct DeviceRevision: Equatable, Sendable {
+    /// Of its name, the status of its ports, restarts of their counters, and what LLDP and LACP show.
+    package let ports: UInt32
+    /// Of the sampled frames at ports that face a host, and at the others.
+    fileprivate let hosts: UInt32, links: UInt32
+
+    package func differsOnlyInHosts(from other: DeviceRevision?) -> Bool {
+        ports == other?.ports && links == other?.links
+    }
+}
+
+extension DeviceRevision: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        for part in [ports, hosts, links] { part.encode(into: &writer) }
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        ports = try UInt32(from: &reader)
+        hosts = try UInt32(from: &reader)
+        links = try UInt32(from: &reader)
+    }
+}
+
 extension AgentView {
-    /// Changes with the status of a port, a restart of its counters, and its neighbor, but not with steady traffic.
-    /// The lower half is that of the hosts at its ports.
-    var revision: UInt64 {
+    var revision: DeviceRevision {
         var digest = Digest()
         digest.add(time: agent.firstArrival)
         digest.add(UInt64(agent.fabric.forwarding.rawValue))
@@ -36,13 +58,14 @@ extension AgentView {
             digest.add(time: agent.fabric.counters[source].series.start)
         }
         var hosts = Digest()
+        var links = Digest()
         for (source, frames) in agent.fabric.frames.enumerated() where frames.samples > 0 {
             let word = frames.revision &+ UInt64(source) << 32
-            if frames.comeFromOneHost { hosts.add(word) } else { digest.add(word) }
+            if frames.comeFromOneHost { hosts.add(word) } else { links.add(word) }
         }
         for adapter in agent.fabric.adapters { digest.add(adapter.mac.bits) }
         digest.add(neighborsRevision)
-        return digest.folded << 32 | hosts.folded
+        return DeviceRevision(ports: digest.folded, hosts: hosts.folded, links: links.folded)
     }
 
     /// A sum, because dictionaries have no order.
@@ -65,11 +88,6 @@ extension AgentView {
         }
         return sum
     }
-}
-
-extension DeviceState {
-    /// The revision without the hosts at its ports.
-    package var linkRevision: UInt64? { revision.map { $0 >> 32 } }
 }
 
 extension PortFrames {

@@ -20,6 +20,9 @@ package struct DeviceFacts: Sendable {
     /// See ``Agent/namesSince``.
     package var namesSince: Int64 = 0
     package var hasPacketSamples = false
+    /// The ifIndexes of the busy ports without sampling, if others have it.
+    package var unsampledPorts: [UInt32] = []
+    package var samplesOnlyEgress = false
 }
 
 extension DeviceFacts: WireCodable {
@@ -33,6 +36,8 @@ extension DeviceFacts: WireCodable {
         writer.write(datapathID)
         writer.write(namesSince)
         writer.write(hasPacketSamples)
+        writer.write(unsampledPorts)
+        writer.write(samplesOnlyEgress)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -45,6 +50,8 @@ extension DeviceFacts: WireCodable {
         datapathID = try reader.value()
         namesSince = try reader.time()
         hasPacketSamples = try reader.value()
+        unsampledPorts = try reader.value()
+        samplesOnlyEgress = try reader.value()
     }
 }
 
@@ -81,7 +88,7 @@ extension AgentView {
     /// A GPU server has up to 16 ports for its GPUs and a few others. Switches have 24 or more.
     private static let serverPortsMax = 20
     /// The front panel ports of Cumulus Linux, DENT and SONiC.
-    private static let switchPortPrefixes = ["swp", "Ethernet"]
+    static let switchPortPrefixes = ["swp", "Ethernet"]
     /// Windows also calls its first few NICs `Ethernet`.
     private static let switchPortsMin = 5
     /// IEEE 802.1AX, Actor_State.
@@ -91,7 +98,10 @@ extension AgentView {
     func facts(names: [String?]) -> DeviceFacts {
         var facts = DeviceFacts()
         facts.namesSince = agent.namesSince
-        facts.hasPacketSamples = agent.hasSampledSinceRestart
+        let series = agent.flowSeriesSinceRestart
+        facts.hasPacketSamples = !series.isEmpty
+        facts.unsampledPorts = unsampledPorts(besides: series, names: names)
+        facts.samplesOnlyEgress = agent.sampledDirections == (false, true)
         facts.countsCapturedPackets = agent.fabric.interfacesInSample > 1
         for port in agent.fabric.counters where port.series.start > 0 {
             facts.octets &+= port.totals.sentOctets &+ port.totals.receivedOctets
@@ -135,8 +145,8 @@ extension AgentView {
 }
 
 extension Agent {
-    fileprivate var hasSampledSinceRestart: Bool {
-        instanceTable.series.indices.contains { index in
+    fileprivate var flowSeriesSinceRestart: [Int] {
+        instanceTable.series.indices.filter { index in
             let series = instanceTable.series[index]
             guard series.key.kind == .flow else { return false }
             return subAgents.indices.contains {

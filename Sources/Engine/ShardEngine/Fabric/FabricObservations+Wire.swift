@@ -94,7 +94,8 @@ extension PortPoll: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        status = try reader.value()
+        guard let decoded = Status(rawValue: try reader.byte()) else { throw reader.fault(.badValue) }
+        status = decoded
         guard status != .unknown else { return }
         hasChanged = try reader.value()
         polled = try reader.time()
@@ -307,7 +308,7 @@ extension DeviceState: WireCodable {
         adapters = try reader.value()
         ports = try reader.value()
         series = try reader.value()
-        revision = try reader.value(UInt64.self, tag: .deviceRevision)
+        revision = try reader.value(DeviceRevision.self, tag: .deviceRevision)
         facts = try reader.value(DeviceFacts.self, tag: .deviceFacts)
         guard pollingInterval <= Expiry.slowRhythms.upperBound, series.isEmpty || series.count == ports.count else {
             throw reader.fault(.badValue)

@@ -140,6 +140,16 @@ extension Agent {
         }
     }
 
+    /// Whether any sub-agent has sampled in each direction since its start.
+    var sampledDirections: (ingress: Bool, egress: Bool) {
+        (subAgents.contains { $0.meter.samplesIngress }, subAgents.contains { $0.meter.samplesEgress })
+    }
+
+    /// Whether a lack of samples of a series would count as loss.
+    func expectsSamples(ofSeries series: Int) -> Bool {
+        instanceTable.sampledPorts.isExpected(series) || facesHosts(source: instanceTable.source(of: series))
+    }
+
     /// Totals lack the packets of such a port even if its sampling was disabled on purpose.
     private func facesHosts(source: Int) -> Bool {
         source < fabric.frames.count && fabric.frames[source].initialTTLScore > 0
@@ -238,8 +248,12 @@ struct SampledPorts {
         wasSampled[source] = true
     }
 
-    fileprivate func mayInclude(source: Int) -> Bool {
-        wasSampled.isEmpty || source < wasSampled.count && wasSampled[source]
+    func includes(source: Int) -> Bool { source < wasSampled.count && wasSampled[source] }
+
+    fileprivate func mayInclude(source: Int) -> Bool { wasSampled.isEmpty || includes(source: source) }
+
+    fileprivate func isExpected(_ series: Int) -> Bool {
+        series >= progress.count || progress[series].overdueSeconds < SampledPorts.overdueSecondsMax
     }
 
     /// - Parameter busy: the time since the last poll if a sample was due in it, or 0. Unit: nanoseconds.
@@ -250,6 +264,6 @@ struct SampledPorts {
         let last = progress[series]
         let overdue = samples == last.samples ? Int64(last.overdueSeconds) + (busy + 500_000_000) / 1_000_000_000 : 0
         progress[series] = Progress(samples: samples, overdueSeconds: UInt16(clamping: overdue))
-        return overdue < SampledPorts.overdueSecondsMax
+        return isExpected(series)
     }
 }

@@ -44,10 +44,10 @@ actor SelfDiagnosis {
     private func diagnose() async -> Outcome {
         defer { running = nil }
         if previous.map({ $0.time.duration(to: .now) > .seconds(30) }) ?? true {
-            previous = await look().map { ($0, .now) }
+            previous = await look().map { ($0.look, .now) }
         }
         if let previous { try? await Task.sleep(until: previous.time + .seconds(1)) }
-        guard let before = previous?.look, var now = await look() else {
+        guard let before = previous?.look, case (var now, let totals)? = await look() else {
             return (json([.notReady("The cluster", "/agents/json")]), nil)
         }
         previous = (now, .now)
@@ -60,15 +60,15 @@ actor SelfDiagnosis {
         findings +=
             ServerJudgement.forwardingFindings(before: before, now: now)
             + AgentJudgement(before: before, now: now).findings()
-        findings += NameDiagnosis(snmp: await get("/snmp/ALL/json"), agents: nil).findings()
+        findings += NameDiagnosis(snmp: await get("/snmp/ALL/json", query: "problems=true"), agents: nil).findings()
         findings += NameDiagnosis.findings(unmatched: await get("/topology/unmatched/json"), agents: nil)
         if let own {
             let machine = await onFileThread { () throws(Never) in MachineLook(socketsAt: [own.port]) }
             findings += MachineJudgement(machine, sflowPort: own.port, nodePort: 0, receiving: .seen).findings()
         }
         let agents = JSONValue.members([
-            "count": .count(now.agents.count), "withFlowSamples": .count(now.agents.count { $0.flowSamples > 0 }),
-            "withCounters": .count(now.agents.count { $0.counterSamples > 0 }),
+            "count": .number(Double(totals.agents)), "withFlowSamples": .number(Double(totals.withFlowSamples)),
+            "withCounters": .number(Double(totals.withCounters)),
         ])
         return (json(findings), agents)
     }
@@ -83,33 +83,48 @@ actor SelfDiagnosis {
             })
     }
 
-    private func look() async -> ServerLook? {
+    private func look() async -> (look: ServerLook, totals: AgentCensus.Totals)? {
         let completeness = Completeness()
-        let agents = try? await Completeness.$current.withValue(completeness) { try await self.agents() }
+        let instant = queries.now
+        let found = try? await Completeness.$current.withValue(completeness) { try await self.agents(at: instant) }
         let hasWorkers = completeness.share?.all != 0
-        guard let agents, hasWorkers, let analyzer = await get("/analyzer/json") else { return nil }
+        guard let found, hasWorkers, let analyzer = await get("/analyzer/json") else { return nil }
         var look = ServerLook(
             agents: .null, analyzer: analyzer, cluster: await get("/cluster/json"),
             warnings: await get("/warnings/json"))
-        look.agents = agents
-        return look
+        look.agents = found.notable.map { ServerLook.Agent($0, sharedBy: found.devices[$0.address] ?? [], at: instant) }
+        let listed = AgentCensus.Totals(of: found.notable)
+        func unlisted(_ total: (AgentCensus.Totals) -> UInt64) -> UInt64 {
+            total(found.totals) - min(total(found.totals), total(listed))
+        }
+        look.unlisted.count = Int(UInt32(clamping: unlisted(\.agents)))
+        look.unlisted.withLoss = Int(UInt32(clamping: unlisted(\.withLoss)))
+        look.unlisted.lost = Double(unlisted(\.lost))
+        look.unlisted.received = Double(unlisted(\.receivedWithLoss))
+        return (look, found.totals)
     }
 
-    /// Writing and parsing `/agents/json` would take half a second for 10,000 agents.
-    private func agents() async throws -> [ServerLook.Agent] {
-        let instant = queries.now
+    /// - Returns: also the devices that share each agent address.
+    private func agents(at instant: Instant) async throws
+        -> (totals: AgentCensus.Totals, notable: [AgentSummary], devices: [IPAddress: [IPAddress]])
+    {
+        let criteria = AgentCensusQuery.Criteria(
+            silentSince: instant.nanoseconds - Int64(AgentJudgement.silenceMax * 1e9),
+            restartsMin: UInt64(AgentJudgement.restartsMin))
+        let census = try await queries.census(AgentCensusQuery(listing: criteria), at: instant)
         let shared = try await queries.gather(AgentSharingQuery(agents: .all), at: instant)
         let devices = Dictionary(shared.map { ($0.agent, $0.devices) }) { first, _ in first }
-        return try await queries.gather(AgentQuery(agents: .all), at: instant).map {
-            ServerLook.Agent($0, sharedBy: devices[$0.address] ?? [], at: instant)
-        }
+        let missing = Set(devices.keys).subtracting(census.notable.map(\.address))
+        guard !missing.isEmpty else { return (census.totals, census.notable, devices) }
+        let query = AgentQuery(agents: .listed(addresses: Set(missing.prefix(QueryLimits.agentsMax)), names: []))
+        return (census.totals, query.sorted(census.notable + (try await queries.gather(query, at: instant))), devices)
     }
 
     /// With the role `read`, so that the findings reveal nothing that a reader could not request.
-    private func get(_ path: String) async -> JSONValue? {
-        let response = await router.dispatch(
-            HTTPRequest(method: "GET", path: path), as: .anonymous(role: .read, address: nil)
-        ).response
+    private func get(_ path: String, query: String? = nil) async -> JSONValue? {
+        var request = HTTPRequest(method: "GET", path: path)
+        request.query = query
+        let response = await router.dispatch(request, as: .anonymous(role: .read, address: nil)).response
         guard response.status == 200 else { return nil }
         var bytes: [UInt8] = []
         switch response.body {

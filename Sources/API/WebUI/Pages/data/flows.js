@@ -204,14 +204,17 @@ async function aggregated(query, mode, signal, fallback) {
     fallback,
     isLowerBound,
     meanRange,
-    flows: hasSilentAgent ? flows.map(withUnknownSilence) : flows,
+    flows: hasSilentAgent || response.oneIn > 1 ? flows.map(withUnknownSilence) : flows,
     other,
     otherMean: scale * (response.other?.rate ?? 0),
     isRecorded: Boolean(recorded),
   };
 }
 
-/** Without its switch, a flow that has no recent samples may or may not have ended. @param {Flow} flow */
+/**
+ * Without its switch, or in downsampled data, a flow that has no recent samples may or may not have ended.
+ * @param {Flow} flow
+ */
 export const withUnknownSilence = (flow) => ({ ...flow, latest: flow.latest || null });
 
 /** The sum of all flows in each step. @param {FlowResult} result @returns {Points} */

@@ -5,6 +5,15 @@ internal import NetworkTopology
 internal import ShardEngine
 
 struct DeviceEvidence: Sendable {
+    struct Change {
+        /// The ifIndexes with other receptions; nil if more has changed.
+        let ports: [UInt32]?
+        /// Under these, other devices may now find something else.
+        let keys: [EvidenceKey]
+        /// The keys that it may have gained, and lost.
+        let added: [EvidenceKey], vacated: [EvidenceKey]
+    }
+
     /// Of everything but `receptions`.
     private var digest = 0
     /// Its names, adapters and LACP identities.
@@ -34,20 +43,42 @@ struct DeviceEvidence: Sendable {
         listsPortAddresses = device.listsPortAddresses
     }
 
+    /// For a device at which nothing but frames can have changed; nil if their times matter too.
+    func withCurrentFrames(of index: Int, in discovery: LinkDiscovery) -> DeviceEvidence? {
+        let device = discovery.inventory.devices[index]
+        let mayBeRecabled = device.ports.indices.contains { Self.isRecent(device.ports[$0].counters, discovery) }
+        guard !mayBeRecabled, !device.isHost, !identities.isEmpty else { return nil }
+        var current = self
+        current.receptions = discovery.receptions(of: index)
+        current.listsPortAddresses = device.listsPortAddresses
+        return current
+    }
+
+    private static func isRecent(_ poll: PortPoll, _ discovery: LinkDiscovery) -> Bool {
+        poll.hasChanged && discovery.now - poll.statusSince < recablingTime
+    }
+
     /// By which other devices find it.
-    var keys: [EvidenceKey] { identities + receptions.map { EvidenceKey($0.pair.local) } }
+    var keys: [EvidenceKey] { identities + receptions.map(\.key) }
 
     func receptions(for local: MACAddress) -> ArraySlice<Reception> {
         receptions[receptions.range(of: local.bits) { $0.pair.local.bits }]
     }
 
-    /// The keys under which other devices may now find something else; empty if nothing has changed.
-    func changedKeys(since old: DeviceEvidence) -> [EvidenceKey] {
-        guard digest == old.digest, listsPortAddresses == old.listsPortAddresses else { return old.keys + keys }
-        guard receptions != old.receptions else { return [] }
+    /// nil if nothing has changed.
+    func change(since old: DeviceEvidence) -> Change? {
+        guard digest == old.digest, listsPortAddresses == old.listsPortAddresses else {
+            return Change(ports: nil, keys: old.keys + keys, added: keys, vacated: old.keys)
+        }
+        guard receptions != old.receptions else { return nil }
         let added = receptions.filter { !old.receptions(for: $0.pair.local).contains($0) }
         let removed = old.receptions.filter { !receptions(for: $0.pair.local).contains($0) }
-        return (added + removed).map { EvidenceKey($0.pair.local) } + (listsPortAddresses ? identities : [])
+        guard !added.isEmpty || !removed.isEmpty else { return nil }
+        return Change(
+            ports: (added + removed).map(\.ifIndex),
+            keys: (added + removed).map(\.key) + (listsPortAddresses ? identities : []),
+            added: added.filter { old.receptions(for: $0.pair.local).isEmpty }.map(\.key),
+            vacated: removed.filter { receptions(for: $0.pair.local).isEmpty }.map(\.key))
     }
 
     /// It includes the conditions that depend on the time, so evidence that expires is a change too.
@@ -61,7 +92,7 @@ struct DeviceEvidence: Sendable {
         hasher.combine(discovery.stored.switches[device.agent]?.lagOfMember)
         var mayBeRecabled = false
         for port in device.ports {
-            let isRecent = port.counters.hasChanged && discovery.now - port.counters.statusSince < recablingTime
+            let isRecent = Self.isRecent(port.counters, discovery)
             func combine(seen: Int64) {
                 hasher.combine(discovery.isCurrent(seen, at: port))
                 if isRecent { hasher.combine(seen) }

@@ -1,9 +1,20 @@
-// Maintains the proposed links. A device is searched again only if its evidence, or what it has looked up, has changed.
+// Maintains the proposed links. A port is searched again only if its evidence, or what it has looked up, has changed.
 
 internal import Bytes
 internal import ShardEngine
 
 struct DiscoveredLinks: Sendable {
+    private enum Outdated {
+        case device
+        /// The frames at these ports and LAGs, in ascending order.
+        case frames([UInt32])
+
+        func includes(_ proposal: LinkProposal) -> Bool {
+            guard case .frames(let ends) = self else { return true }
+            return ends.includes(proposal.origin.ifIndex)
+        }
+    }
+
     /// Number of ports that the last update has examined.
     private(set) var examinedPorts = 0
     /// These are indexed like the inventory's `devices`. Proposals are ordered by their origin.
@@ -11,7 +22,7 @@ struct DiscoveredLinks: Sendable {
     private var index = EvidenceIndex()
     /// The origins of the proposals that point to each port.
     private var origins = PortReferences()
-    private var changedKeys = EvidenceKeySet()
+    private var changedKeys: [EvidenceKey] = []
 
     func proposals(from port: Endpoint) -> ArraySlice<LinkProposal> { findings[port.device].proposals.from(port) }
 
@@ -36,31 +47,31 @@ struct DiscoveredLinks: Sendable {
         devices.isEmpty ? [] : findings.flatMap { $0.unresolved.filter { devices.contains($0.neighbor) } }
     }
 
-    /// - Parameter candidates: the devices that may have changed.
+    /// - Parameters:
+    ///   - candidates: the devices that may have changed in any way.
+    ///   - sampled: those at which frames have changed.
     /// - Returns: the ports whose links may differ from `links` now.
-    mutating func update(_ discovery: LinkDiscovery, candidates: Set<Int>, links: LinkTable) -> [Endpoint] {
+    mutating func update(_ discovery: LinkDiscovery, candidates: Set<Int>, sampled: Set<Int>, links: LinkTable)
+        -> [Endpoint]
+    {
         let devices = discovery.inventory.devices
-        let changed = candidates.filter { updateEvidence(of: $0, discovery) }
+        var changes: [Int: DeviceEvidence.Change] = [:]
+        for device in candidates.union(sampled) {
+            let updated =
+                candidates.contains(device) ? nil : evidence[device].withCurrentFrames(of: device, in: discovery)
+            changes[device] = replaceEvidence(of: device, with: updated ?? DeviceEvidence(of: device, in: discovery))
+        }
+        let keys = EvidenceKeySet(exchange(&changedKeys, with: []))
         var search = LinkSearch(discovery, evidence: evidence, index: index)
         var ports: [Endpoint] = []
         examinedPorts = 0
         for device in devices.indices {
-            var proposals = findings[device].proposals
-            if changed.contains(device) || changedKeys.containsAny(of: findings[device].lookups) {
-                examinedPorts += devices[device].ports.count
-                let found = search.search(device)
-                findings[device].lookups = found.lookups
-                findings[device].unresolved = found.unresolved
-                // What packet counts have decided remains while there are no new ones.
-                let matched = proposals.filter { old in
-                    guard old.evidence.kind == .counters else { return false }
-                    return found.unresolved.contains { $0.end == old.origin && $0.neighbor == old.target.device }
-                }
-                proposals = found.proposals + matched
-            } else if devices[device].series.isEmpty {
-                continue
-            }
+            let outdated = outdatedFindings(of: device, after: changes[device], keys, discovery.inventory)
+            let hasSeries = !devices[device].series.isEmpty
+            guard outdated != nil || hasSeries else { continue }
+            var proposals = outdated.map { renew($0, of: device, &search) } ?? findings[device].proposals
             for (index, new) in proposals.enumerated() {
+                guard hasSeries || new.isDoubtful || outdated?.includes(new) == true else { continue }
                 let wasAccepted = self.proposals(from: new.origin).contains { $0.isSame(as: new) && !$0.isDoubtful }
                 proposals[index].isDoubtful = discovery.isSharedSegment(new, wasAccepted: wasAccepted)
                 // A proposal that has lost against another may win with its newer time.
@@ -69,8 +80,44 @@ struct DiscoveredLinks: Sendable {
             }
             ports += replaceProposals(of: device, with: proposals)
         }
-        changedKeys = EvidenceKeySet()
         return ports
+    }
+
+    /// - Parameter keys: those under which anything has changed.
+    private func outdatedFindings(
+        of device: Int, after change: DeviceEvidence.Change?, _ keys: EvidenceKeySet, _ inventory: Inventory
+    ) -> Outdated? {
+        guard change != nil || !keys.isEmpty else { return nil }
+        if let change, change.ports == nil { return .device }
+        if findings[device].lookups.contains(where: keys.contains) { return .device }
+        var ends = (change?.ports ?? []).map { inventory.logicalIfIndex($0, of: device) }
+        for lookup in findings[device].frameLookups where keys.contains(lookup.key) { ends.append(lookup.ifIndex) }
+        guard !ends.isEmpty else { return nil }
+        ends.sort()
+        return .frames(ends.indices.filter { $0 == 0 || ends[$0] != ends[$0 - 1] }.map { ends[$0] })
+    }
+
+    /// - Returns: the proposals that are to replace those of the device.
+    private mutating func renew(_ outdated: Outdated, of device: Int, _ search: inout LinkSearch) -> [LinkProposal] {
+        let earlier = findings[device]
+        var found: LinkSearch.Findings
+        switch outdated {
+        case .device:
+            examinedPorts += search.inventory.devices[device].ports.count
+            found = search.search(device)
+        case .frames(let ends):
+            examinedPorts += ends.count
+            found = search.search(device, at: ends, updating: earlier)
+            found.proposals.removeAll { $0.evidence.kind == .counters }
+        }
+        // What packet counts have decided remains while there are no new ones.
+        let matched = earlier.proposals.filter { old in
+            guard old.evidence.kind == .counters else { return false }
+            return found.unresolved.contains { $0.end == old.origin && $0.neighbor == old.target.device }
+        }
+        findings[device] = found
+        findings[device].proposals = earlier.proposals
+        return found.proposals + matched
     }
 
     /// - Parameter devices: those with new packet counts.
@@ -93,16 +140,15 @@ struct DiscoveredLinks: Sendable {
         return changed
     }
 
-    /// - Returns: whether it has changed.
-    private mutating func updateEvidence(of device: Int, _ discovery: LinkDiscovery) -> Bool {
-        let current = DeviceEvidence(of: device, in: discovery)
-        let keys = current.changedKeys(since: evidence[device])
-        guard !keys.isEmpty else { return false }
-        let present = Set(current.keys)
-        for key in keys { index.set(key, of: device, isPresent: present.contains(key)) }
-        changedKeys.insert(keys)
+    private mutating func replaceEvidence(of device: Int, with current: DeviceEvidence) -> DeviceEvidence.Change? {
+        guard let change = current.change(since: evidence[device]) else { return nil }
+        // Another of its addresses or names may have the same key.
+        let present = change.vacated.isEmpty ? [] : current.keys.map(\.bits).sorted()
+        for key in change.vacated where !present.includes(key.bits) { index.set(key, of: device, isPresent: false) }
+        for key in change.added { index.set(key, of: device, isPresent: true) }
+        changedKeys += change.keys
         evidence[device] = current
-        return true
+        return change
     }
 
     /// - Returns: the ends of those that differ.
@@ -124,7 +170,7 @@ struct DiscoveredLinks: Sendable {
     mutating func apply(_ shift: DeviceShift) -> [Endpoint] {
         let removed = shift.indices.indices.filter { shift.indices[$0] == nil }
         let orphans = removed.flatMap(proposedPorts).flatMap(candidates).compactMap { shift($0) }
-        for device in removed { changedKeys.insert(evidence[device].keys) }
+        for device in removed { changedKeys += evidence[device].keys }
         index.apply(shift)
         origins.apply(shift)
         shift.move(&evidence, filling: DeviceEvidence())

@@ -22,22 +22,23 @@ struct EvidenceKey: Hashable, Sendable {
 
 /// A set that is tested much more often than it has members.
 struct EvidenceKeySet {
-    private var keys: Set<EvidenceKey> = []
-    /// Rules out most other keys without hashing.
-    private var filter: [Bool] = []
+    /// In ascending order.
+    private let keys: [UInt32]
+    /// One bit for each key modulo its size, which rules out most other keys.
+    private var filter: [UInt64]
 
-    private static let filterSize: UInt32 = 1 << 16
+    init(_ members: [EvidenceKey]) {
+        keys = members.map(\.bits).sorted()
+        let wordCount = 1 << (Int.bitWidth - (members.count / 4).leadingZeroBitCount)
+        filter = Array(repeating: 0, count: wordCount)
+        for key in members { filter[Int(key.bits >> 6) & (wordCount - 1)] |= 1 &<< UInt64(key.bits) }
+    }
 
     var isEmpty: Bool { keys.isEmpty }
 
-    mutating func insert(_ new: [EvidenceKey]) {
-        if filter.isEmpty { filter = Array(repeating: false, count: Int(Self.filterSize)) }
-        for key in new { filter[Int(key.bits % Self.filterSize)] = true }
-        keys.formUnion(new)
-    }
-
-    func containsAny(of others: [EvidenceKey]) -> Bool {
-        !isEmpty && others.contains { filter[Int($0.bits % Self.filterSize)] && keys.contains($0) }
+    @inline(__always) func contains(_ key: EvidenceKey) -> Bool {
+        let word = filter[Int(key.bits >> 6) & (filter.count - 1)]
+        return word &>> UInt64(key.bits) & 1 == 1 && keys.includes(key.bits)
     }
 }
 

@@ -27,6 +27,8 @@ struct Reception: Equatable, Sendable {
 
     /// With fewer, a second neighbor or a parallel link has probably not been sampled yet.
     static let samplesMin: UInt8 = 4
+
+    var key: EvidenceKey { EvidenceKey(pair.local) }
 }
 
 extension LinkDiscovery {
@@ -86,10 +88,13 @@ private struct PairLocation {
 }
 
 extension LinkSearch {
-    mutating func searchFrames(of device: Int) {
+    /// - Parameter ends: the ifIndexes of ports and LAGs; nil for all.
+    mutating func searchFrames(of device: Int, at ends: [UInt32]?) {
         for reception in evidence[device].receptions where reception.role == .only || reception.role == .routed {
             guard reception.role == .routed || reception.hasPassedRouter else { continue }
-            let owners = devices(with: EvidenceKey(reception.pair.remote))
+            let end = inventory.logicalIfIndex(reception.ifIndex, of: device)
+            guard ends?.includes(end) ?? true else { continue }
+            let owners = devices(with: reception.pair.remote, for: end)
             if !owners.isEmpty { search(reception, of: device, among: owners) }
         }
     }
@@ -102,7 +107,7 @@ extension LinkSearch {
         guard far.receiver.value != nil || adapter != nil else { return }
         guard let port = inventory[Endpoint(device: device, ifIndex: reception.ifIndex)] else { return }
         let end = inventory.logicalPort(port, of: device)
-        let sharers = devices(with: EvidenceKey(pair.local))
+        let sharers = devices(with: pair.local, for: end.ifIndex)
         let near = locate(pair, among: sharers.isEmpty ? [device] : sharers)
         guard near.port.value == end else { return }
         if reception.role == .routed, near.routerPort == end, !sharers.isEmpty {
@@ -161,6 +166,16 @@ extension LinkSearch {
         guard port.frames.samples == 0 || isMirror else { return }
         let addresses = (frames.pair.local, frames.pair.remote)
         propose(end, adapter, LinkEvidence(kind: .adapter, seen: frames.seen, addresses: addresses))
+    }
+}
+
+extension Inventory {
+    /// That of the port's LAG if that has several members.
+    func logicalIfIndex(_ ifIndex: UInt32, of device: Int) -> UInt32 {
+        guard !lagsOfDevice[device].isEmpty, let port = self[Endpoint(device: device, ifIndex: ifIndex)] else {
+            return ifIndex
+        }
+        return logicalPort(port, of: device).ifIndex
     }
 }
 

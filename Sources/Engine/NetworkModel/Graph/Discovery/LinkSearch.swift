@@ -29,7 +29,10 @@ struct LinkSearch {
     struct Findings: Sendable {
         var proposals: [LinkProposal] = []
         var unresolved: [UnresolvedPort] = []
+        /// For LLDP, LACP and LAG records.
         var lookups: [EvidenceKey] = []
+        /// For the frames at each port or LAG.
+        var frameLookups: [(key: EvidenceKey, ifIndex: UInt32)] = []
     }
 
     let discovery: LinkDiscovery
@@ -58,11 +61,27 @@ struct LinkSearch {
             if let lacp = port.lacp, discovery.isCurrent(lacp.seen, at: port) { search(lacp, at: end) }
             if let systems = port.lagSystems { searchLAG(systems, of: port, at: device) }
         }
-        searchFrames(of: device)
+        searchFrames(of: device, at: nil)
         return findings
     }
 
-    mutating func devices(with key: EvidenceKey) -> [Int] {
+    /// Renews only what the frames at some ports and LAGs have shown.
+    /// - Parameter ends: their ifIndexes in ascending order.
+    mutating func search(_ device: Int, at ends: [UInt32], updating earlier: Findings) -> Findings {
+        findings = earlier
+        findings.proposals.removeAll { $0.restsOnAddresses && ends.includes($0.origin.ifIndex) }
+        findings.unresolved.removeAll { ends.includes($0.end.ifIndex) }
+        findings.frameLookups.removeAll { ends.includes($0.ifIndex) }
+        searchFrames(of: device, at: ends)
+        return findings
+    }
+
+    mutating func devices(with address: MACAddress, for ifIndex: UInt32) -> [Int] {
+        findings.frameLookups.append((EvidenceKey(address), ifIndex))
+        return index[EvidenceKey(address)]
+    }
+
+    private mutating func devices(with key: EvidenceKey) -> [Int] {
         findings.lookups.append(key)
         return index[key]
     }
@@ -120,6 +139,14 @@ struct LinkSearch {
             }
         }
         return found.value
+    }
+}
+
+extension [UInt32] {
+    /// For an array in ascending order.
+    func includes(_ value: UInt32) -> Bool {
+        let index = lowerBound(of: UInt64(value)) { UInt64($0) }
+        return index < count && self[index] == value
     }
 }
 

@@ -4,7 +4,7 @@
 internal import Bytes
 internal import ShardEngine
 
-struct AddressTakeover: Sendable {
+struct AddressTakeover: Equatable, Sendable {
     /// Unit: nanoseconds since the Unix epoch.
     let time: Int64
     let hostName: String?
@@ -28,15 +28,21 @@ struct AddressTakeover: Sendable {
 
 extension StoredInventory {
     mutating func noteTakeovers(among devices: [DeviceState], at now: Int64) {
-        takeovers = takeovers.filter { abs(now - $0.value.time) < Self.recognitionTime }
+        for (address, takeover) in takeovers where abs(now - takeover.time) >= Self.recognitionTime {
+            changeTakeover(of: address) { $0 = nil }
+        }
         for device in devices where !device.isSilent(at: now) {
-            guard let record = switches[device.agent], record.hostName != device.hostName else { continue }
+            guard var record = switches[device.agent], record.hostName != device.hostName else { continue }
             let hasNames = Self.distinctive(record.hostName) != nil && Self.distinctive(device.hostName) != nil
             guard hasNames, let namesSince = device.facts?.namesSince else { continue }
             guard device.hostName != takeovers[device.agent]?.hostName else { continue }
             // A shard takes changes in quick succession for one.
             let time = namesSince > start(of: device) ? namesSince : device.lastArrival
-            takeovers[device.agent] = AddressTakeover(time: time, hostName: device.hostName, predecessor: record)
+            // They stay with the address until they are discovered again.
+            record.links = [:]
+            changeTakeover(of: device.agent) {
+                $0 = AddressTakeover(time: time, hostName: device.hostName, predecessor: record)
+            }
         }
     }
 
@@ -55,8 +61,7 @@ extension StoredInventory {
             record.past = takeover.past(of: record, at: address, arriving: takeover.time)
             record.lastSeen = min(record.lastSeen, takeover.time)
             record.isSilent = true
-            record.links = [:]
-            takeovers[address]?.predecessor = nil
+            changeTakeover(of: address) { $0?.predecessor = nil }
             insert(record, at: placeholder(for: address))
         }
     }
@@ -76,7 +81,7 @@ extension StoredInventory {
         var past = old.past
         if isDisplaced, let takeover = takeovers[address] {
             past = takeover.past(of: old, at: address, arriving: start)
-            takeovers[address]?.predecessor = nil
+            changeTakeover(of: address) { $0?.predecessor = nil }
             if !takeover.isIdentified { replacePast(at: address, with: SwitchPast(), firstSeen: takeover.time) }
         } else {
             past.append(FormerAddress(address: address, since: old.addressSince, until: old.lastSeen), arriving: start)
@@ -86,8 +91,11 @@ extension StoredInventory {
         let moves = old.portMoves(to: current)
         if !moves.isEmpty { past.append(Renumbering(period: start...max(start, now), moves: moves)) }
         replacePast(at: device.agent, with: past, firstSeen: old.firstSeen)
-        change(device.agent) { $0.unsampled = old.unsampled }
-        takeovers[device.agent]?.isIdentified = true
+        change(device.agent) { record in
+            record.unsampled = old.unsampled
+            record.unsampledPorts = PortMoves(moves).applied(to: old.unsampledPorts)
+        }
+        changeTakeover(of: device.agent) { $0?.isIdentified = true }
     }
 
     private mutating func replacePast(at agent: IPAddress, with past: SwitchPast, firstSeen: Int64) {

@@ -28,10 +28,14 @@ struct Fingerprint: Equatable, Sendable {
         counters = Counters(device) ?? counters
         datapathID = device.datapathID ?? datapathID
         let ports = device.ports
-        let sampled = ports.indices.filter { ports[$0].frames.isPointToPoint }
-        let busiest = sampled.ordered { (ports[$1].frames.samples, $0) < (ports[$0].frames.samples, $1) }
+        var busiest: [(samples: UInt32, index: Int)] = []
+        for index in ports.indices where ports[index].frames.isPointToPoint {
+            let samples = ports[index].frames.samples
+            busiest.insert((samples, index), at: busiest.firstIndex { $0.samples < samples } ?? busiest.count)
+            if busiest.count > Fingerprint.cablesMax { busiest.removeLast() }
+        }
         guard !busiest.isEmpty else { return }
-        cables = busiest.prefix(Fingerprint.cablesMax).map { ports[$0] }.map {
+        cables = busiest.map { ports[$0.index] }.map {
             Cable(ifIndex: $0.ifIndex, name: $0.name, local: $0.frames.pair.local, remote: $0.frames.pair.remote)
         }
     }

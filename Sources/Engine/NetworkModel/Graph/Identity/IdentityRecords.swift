@@ -91,3 +91,20 @@ extension Fingerprint {
         counters = Counters(octets: octets, octetsPerSecond: rate, polled: polled)
     }
 }
+
+extension AddressTakeover {
+    var json: JSONValue {
+        .members([
+            "time": .time(time), "hostName": hostName.map(JSONValue.string), "predecessor": predecessor?.record,
+            "identified": .bool(isIdentified),
+        ])
+    }
+
+    init?(json: JSONValue) {
+        guard let stored = json.object, let time = stored["time"]?.nanoseconds else { return nil }
+        self.init(
+            time: time, hostName: stored["hostName"]?.text,
+            predecessor: stored["predecessor"].flatMap(StoredInventory.Switch.init(record:)),
+            isIdentified: stored["identified"] == .bool(true))
+    }
+}

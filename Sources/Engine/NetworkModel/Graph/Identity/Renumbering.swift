@@ -183,7 +183,7 @@ struct PortNames {
     }
 }
 
-private struct PortMoves {
+struct PortMoves {
     private let moves: [UInt32: UInt32]
     private let taken: Set<UInt32>
 
@@ -196,24 +196,26 @@ private struct PortMoves {
     func following(_ ifIndex: UInt32) -> UInt32? {
         moves[ifIndex] ?? (taken.contains(ifIndex) ? nil : ifIndex)
     }
+
+    func applied<Value>(to values: [UInt32: Value]) -> [UInt32: Value] {
+        var result: [UInt32: Value] = [:]
+        for (ifIndex, value) in values { if let new = following(ifIndex) { result[new] = value } }
+        return result
+    }
 }
 
 extension StoredInventory.Switch {
     fileprivate mutating func apply(_ renumbering: Renumbering) {
         let moves = PortMoves(renumbering.moves)
-        func moved<Value>(_ values: [UInt32: Value]) -> [UInt32: Value] {
-            var result: [UInt32: Value] = [:]
-            for (ifIndex, value) in values { if let new = moves.following(ifIndex) { result[new] = value } }
-            return result
-        }
         self.renumbering = renumbering
         past.append(renumbering)
         usedPorts = Set(usedPorts.compactMap(moves.following))
         let disabled = disabledPorts.compactMap { ifIndex, time in moves.following(ifIndex).map { ($0, time) } }
         disabledPorts = Dictionary(disabled, uniquingKeysWith: max)
         retiredPorts = Set(retiredPorts.compactMap(moves.following))
-        portNames = moved(portNames)
-        lagOfMember = moved(lagOfMember).compactMapValues(moves.following)
+        portNames = moves.applied(to: portNames)
+        unsampledPorts = moves.applied(to: unsampledPorts)
+        lagOfMember = moves.applied(to: lagOfMember).compactMapValues(moves.following)
     }
 }
 
