@@ -102,7 +102,8 @@ def test_random_networks(first, count):
 
 def test_lost_datagrams():
     with replayed(input_file("sites/lost-datagrams.pcap")) as server:
-        response = server.json(f"{TOTAL}&keys=ipsource&from=-299s")
+        # The counters of the other switches also show traffic at ports without sampling.
+        response = server.json(f"{TOTAL.replace('ALL', '10.9.0.1')}&keys=ipsource&from=-299s")
         near(
             "the upper bound of a source", response["flows"][0]["range"][1] / response["recordedSeconds"], 100_000, 0.1
         )

@@ -186,7 +186,8 @@ struct PathJudge {
         let mayBePartial = [stop, entry].contains { traffic.sampling(at: $0.port) == .forwarded }
         let parallel: CountingVerdict = mayBePartial && !isFar(entry) ? .probablyFirst : .first
         // A bridge between them would preserve the frames, so matching flows are chance.
-        if mayBeMLAG || !stop.sharesMACPair, areUnrelated, traits[stop.port].hasOneHost { return parallel }
+        let hasOtherGateway = stop.sharesSourceMAC && !stop.sharesMACPair
+        if mayBeMLAG || hasOtherGateway, areUnrelated, traits[stop.port].hasOneHost { return parallel }
         // A host may spray a flow over several NICs. With one MAC address, only `Conservation` shows that.
         if stop.flows.isMatched {
             return (mayBeMLAG || stop.position.isInitial) && !stop.sharesSourceMAC ? .probablyRepeated : repeated(stop)
