@@ -15,6 +15,7 @@ private final class Store: Sendable {
         var operations: [String] = []
         var isDown = false
         var hangs = false
+        var progress = 0
     }
 
     private let state = Mutex(State())
@@ -67,6 +68,7 @@ private actor Service: PersistentService {
         store.change { $0.values = written }
     }
 
+    func loadProgress() async -> Int { store.now.progress }
     func unloadStorage() {}
 }
 
@@ -147,6 +149,20 @@ private actor Service: PersistentService {
         store.change { $0.isDown = false }
         try await service.flush()
         #expect(store.now.values == [0, 1])
+    }
+
+    /// - Parameter pages: how many the load reads in each ten seconds.
+    @Test(arguments: [[0], [1, 0], [1, 1, 1]]) func aJobWaitsLongerForALoadThatProgresses(pages: [Int]) async throws {
+        store.change { $0.hangs = true }
+        defer { store.change { $0.hangs = false } }
+        let waiting = Task { try await service.waitForLoad(on: time.clock) }
+        for count in pages {
+            try #require(try await comesTrue { time.sleepers == [.seconds(10)] })
+            store.change { $0.progress += count }
+            time.advance(seconds: 10)
+        }
+        await #expect(throws: JobError.self) { try await waiting.value }
+        #expect(await !service.persistence.isAwaitingLoad(on: time.clock))
     }
 
     @Test func aLoadThatOutlastsItsTermIsDiscarded() async throws {

@@ -80,6 +80,24 @@ private final class Memory: Sendable {
         #expect(try await load(self.store()).count == 20)
     }
 
+    @Test(arguments: [
+        #"{"version":1,"records":{"a":[1,{"c":2}],"b":"ä"}}"#,
+        "\u{FEFF}{version: 1, records: {\n  a: [1, /* edited */ {c: 2},],\n  'b': 'ä' // last\n}}",
+        #"{"version":1,"records":{"a":0,"b":"ä","a":[1,{"c":2}]}}"#,
+        #"{"later":{"b":0,"a":0},"version":1,"records":{"a":[1,{"c":2}],"b":"ä"}}"#,
+    ])
+    func rewritingAPagePreservesItsOtherRecords(page: String) async throws {
+        memory.state.withLock { $0.values["r-0"] = Array(page.utf8) }
+        let store = store()
+        let expected = ["a": #"[1,{"c":2}]"#, "b": #""ä""#]
+        #expect(try await load(store).mapValues { $0.text(indent: 0) } == expected)
+        await store.apply([("new", .null)])
+        try await store.flush()
+        #expect(memory.takeWritten() == ["r-0"])
+        let reloaded = try await load(self.store()).mapValues { $0.text(indent: 0) }
+        #expect(reloaded == expected.merging(["new": "null"]) { $1 })
+    }
+
     @Test func earlyChangesWin() async throws {
         _ = try await filled(3)
         let store = store()

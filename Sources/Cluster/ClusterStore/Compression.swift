@@ -8,11 +8,10 @@ package enum Compression {
     private static let windowBits: Int32 = 15 + 16
 
     /// - Parameter name: of the value, for errors.
-    package static func compress(_ bytes: [UInt8], name: String) throws(StoreFault) -> [UInt8] {
-        let output = convert(bytes, bytesMax: .max, begin: { weir_deflate_init($0, 6, windowBits, 8) }, end: deflateEnd)
-        {
-            deflate($0, Z_FINISH)
-        }
+    /// - Parameter level: of zlib, from 1 for the fastest to 9.
+    package static func compress(_ bytes: [UInt8], name: String, level: Int32 = 6) throws(StoreFault) -> [UInt8] {
+        func begin(_ stream: z_streamp?) -> Int32 { weir_deflate_init(stream, level, windowBits, 8) }
+        let output = convert(bytes, bytesMax: .max, begin: begin, end: deflateEnd) { deflate($0, Z_FINISH) }
         guard let output else { throw StoreFault(.rejected, "\(name) cannot be compressed: out of memory") }
         return output
     }

@@ -3,6 +3,12 @@
 internal import ClusterStore
 package import JSON
 
+struct StoredPage {
+    let records: JSONObject
+    /// The text of each record, with its ID; nil if the page repeats an ID or has other objects too.
+    let members: [[UInt8]]?
+}
+
 enum PageFormat {
     private static let version = JSONValue.number(1)
     private static let bytesMax = 4 << 20
@@ -26,14 +32,15 @@ enum PageFormat {
         return compressed ? try Compression.compress(bytes, name: key) : bytes
     }
 
-    static func decode(_ stored: [UInt8], key: String) throws -> JSONObject {
+    static func decode(_ stored: [UInt8], key: String) throws -> StoredPage {
         let isCompressed = stored.starts(with: Compression.signature)
         let bytes = isCompressed ? try Compression.decompress(stored, name: key, bytesMax: bytesMax) : stored
-        let page = try RelaxedJSON.parse(bytes, sizeMax: bytesMax).object
+        let (value, members) = try RelaxedJSON.parse(bytes, sizeMax: bytesMax, quotingMembersAtDepth: 2)
+        let page = value.object
         guard page?["version"] == version, let records = page?["records"]?.object else {
             throw RecordStoreError(description: "expected a page of version 1; a newer release may have written it")
         }
-        return records
+        return StoredPage(records: records, members: members.count == records.count ? members : nil)
     }
 }
 
@@ -44,6 +51,6 @@ extension RecordBackend {
     }
 
     package func decodePage(_ bytes: [UInt8], key: String) throws -> JSONObject {
-        try PageFormat.decode(bytes, key: key)
+        try PageFormat.decode(bytes, key: key).records
     }
 }

@@ -16,8 +16,12 @@ struct PageTable {
         private static let compressedBytesMin = 2_048
 
         init(_ id: String, _ value: JSONValue) {
-            bytes = JSONValue.string(id).bytes(indent: 0) + [UInt8(ascii: ":")] + value.bytes(indent: 0)
-            byteCount = bytes.count
+            self.init(member: JSONValue.string(id).bytes(indent: 0) + [UInt8(ascii: ":")] + value.bytes(indent: 0))
+        }
+
+        init(member: [UInt8]) {
+            bytes = member
+            byteCount = member.count
         }
 
         /// `"ID":VALUE`. A tree of values would take eight times the memory.
@@ -31,7 +35,7 @@ struct PageTable {
 
         mutating func compress() {
             guard byteCount >= Self.compressedBytesMin else { return }
-            bytes = (try? Compression.compress(bytes, name: "a record")) ?? bytes
+            bytes = (try? Compression.compress(bytes, name: "a record", level: 1)) ?? bytes
         }
     }
 
@@ -72,11 +76,13 @@ struct PageTable {
 
     /// Adds a stored page, in ascending order.
     /// - Parameter stored: nil for an unusable page, whose number is then never used.
-    mutating func restore(page number: Int, _ stored: JSONObject?) {
+    mutating func restore(page number: Int, _ stored: StoredPage?) {
         newest = stored == nil ? number + 1 : number
-        for member in stored?.members ?? [] {
+        guard let stored else { return }
+        for (index, member) in stored.records.members.enumerated() {
             remove(member.name)
-            insert(Record(member.name, member.value), id: member.name, into: number)
+            let record = stored.members.map { Record(member: $0[index]) } ?? Record(member.name, member.value)
+            insert(record, id: member.name, into: number)
         }
     }
 

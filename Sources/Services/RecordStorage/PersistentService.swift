@@ -9,13 +9,16 @@
 package import Clocks
 package import Supervision
 
-/// Only the extension below calls the three functions.
+/// Only the extension below calls these functions.
 package protocol PersistentService: Actor {
     var persistence: Persistence { get set }
 
     /// Reads the store without changing the state in memory.
     /// - Returns: the step that adopts what was read. It is skipped if the term has ended meanwhile.
     func readStored() async throws -> () -> Void
+
+    /// A number that grows while a long `readStored` makes progress.
+    func loadProgress() async -> Int
 
     /// Stores what has changed, including what an earlier call failed to store. Cancelled when the term ends.
     func writeChanges() async throws
@@ -36,13 +39,15 @@ package struct Persistence: Sendable {
         var isLoaded = false
         var error: (any Error)?
         var loadDeadline: Duration?
+        var loadExtensions = 0
         var loading: Task<Void, any Error>?
         var runningWrite: Task<Void, any Error>?
         var nextWrite: Task<Void, any Error>?
     }
 
-    /// The longest time for which a load can hold up a job.
+    /// The longest time for which a load can hold up a job, and how often that is repeated if it has made progress.
     fileprivate static let loadPatience = Duration.seconds(10)
+    fileprivate static let loadExtensionsMax = 2
     fileprivate static let notLeading = JobError("this coordinator is not the leader; try again")
     fileprivate static let interrupted = JobError("the leader has changed, or an earlier write has failed; try again")
 
@@ -71,6 +76,15 @@ package struct Persistence: Sendable {
         return clock.elapsed() < deadline
     }
 
+    /// - Returns: false if no load is running, or it has had its time.
+    fileprivate mutating func extendLoadDeadline(on clock: JobClock) -> Bool {
+        guard let state = current, state.loading != nil, !Task.isCancelled else { return false }
+        guard state.loadExtensions < Self.loadExtensionsMax else { return false }
+        current?.loadExtensions += 1
+        current?.loadDeadline = clock.elapsed() + Self.loadPatience
+        return true
+    }
+
     fileprivate var failure: JobError {
         let cause = current?.error ?? JobError("the store does not respond")
         return JobError("failed to \(isLoaded ? "store" : "load") \(subject): \(cause)")
@@ -79,6 +93,8 @@ package struct Persistence: Sendable {
 
 extension PersistentService {
     // MARK: Loading
+
+    package func loadProgress() async -> Int { 0 }
 
     /// Returns when the state is loaded for the current leader term.
     @discardableResult package func load() async throws -> Persistence.Term {
@@ -91,13 +107,17 @@ extension PersistentService {
     /// Begins a run of a job that matters more than its stored state. It throws while the state is not loaded, but only
     /// at first. Then the job runs without it, and each write tries the load again.
     package func waitForLoad(on clock: JobClock) async throws {
+        let progress = persistence.isLoaded ? 0 : await loadProgress()
         let term = try await beginTerm()
         guard persistence.isAwaitingLoad(on: clock) else { return }
         let deadline = persistence.current?.loadDeadline ?? clock.elapsed() + Persistence.loadPatience
         persistence.current?.loadDeadline = deadline
         _ = queueLoad(in: term)
         await clock.wait(for: persistence.queue, atMost: deadline - clock.elapsed())
-        guard persistence.isLoaded else { throw persistence.failure }
+        let hasProgressed = await loadProgress() > progress
+        guard !persistence.isLoaded else { return }
+        guard hasProgressed, persistence.extendLoadDeadline(on: clock) else { throw persistence.failure }
+        try await waitForLoad(on: clock)
     }
 
     // MARK: Writing

@@ -5,6 +5,7 @@
 internal import Bytes
 package import JSON
 package import Logging
+internal import Synchronization
 
 package struct RecordStoreError: Error, CustomStringConvertible {
     package let description: String
@@ -18,6 +19,8 @@ package actor RecordStore {
     package private(set) var isLoaded = false
     /// Whether the last load has skipped unreadable pages.
     package private(set) var isDamaged = false
+    /// By all loads so far.
+    package private(set) var pagesRead = 0
     /// Before a load, it has the records that were retained in case the backend loses its data.
     private var table = PageTable()
     /// Changes that were applied before the load.
@@ -39,13 +42,19 @@ package actor RecordStore {
     /// returns all records.
     package func load() async throws -> [(id: String, value: JSONValue)] { try await load { $0 } }
 
-    /// The same for many records, each of which is converted before the next is parsed.
+    /// The same for many records, which are converted page by page.
     package func load<Value: Sendable>(
-        as convert: @Sendable (JSONValue) -> Value
+        as convert: @escaping @Sendable (JSONValue) -> Value
     ) async throws -> [(id: String, value: Value)] {
-        try await serialized { store, generation in try await store.readPages(generation) }
+        let converted = Mutex<[String: Value]>([:])
+        try await serialized { store, generation in
+            let values = try await store.readPages(generation, convert)
+            converted.withLock { $0 = values }
+        }
+        // A concurrent load may have ended first, and changes may have followed it.
+        let read = isLoaded ? [:] : converted.withLock { $0 }
         let records = table.ids.filter { pending[$0] == nil }.compactMap { id in
-            table.value(of: id).map { (id: id, value: convert($0)) }
+            (read[id] ?? table.value(of: id).map(convert)).map { (id: id, value: $0) }
         }
         isLoaded = true
         applyPending()
@@ -117,8 +126,11 @@ package actor RecordStore {
         }
     }
 
-    private func readPages(_ generation: Int) async throws {
-        guard !isLoaded else { return }
+    /// - Returns: the records that were read, so that they need not be parsed again.
+    private func readPages<Value: Sendable>(
+        _ generation: Int, _ convert: @Sendable (JSONValue) -> Value
+    ) async throws -> [String: Value] {
+        guard !isLoaded else { return [:] }
         let listed = try await backend.keys(prefix).compactMap { key in
             UInt64(key.dropFirst(prefix.count)).flatMap { $0 < 1 << 53 && key == "\(prefix)\($0)" ? Int($0) : nil }
         }
@@ -127,13 +139,17 @@ package actor RecordStore {
             throw RecordStoreError(description: "cannot list \(prefix)*")
         }
         var stored = PageTable()
+        var values: [String: Value] = [:]
         isDamaged = false
         for number in listed.ordered() {
             try check(generation)
             let key = "\(prefix)\(number)"
             guard let bytes = try await backend.read(key) else { continue }
+            pagesRead += 1
             do {
-                stored.restore(page: number, try PageFormat.decode(bytes, key: key))
+                let page = try PageFormat.decode(bytes, key: key)
+                stored.restore(page: number, page)
+                for member in page.records.members { values.updateValue(convert(member.value), forKey: member.name) }
             } catch {
                 logger.error(
                     "Skipped unreadable records; they remain in the store",
@@ -143,7 +159,7 @@ package actor RecordStore {
             }
         }
         try check(generation)
-        guard !isLoaded else { return }
+        guard !isLoaded else { return [:] }
         // Page 0 is written last and never deleted. Without it the backend has lost its data, or has never had all of
         // it.
         if !listed.contains(0) {
@@ -151,6 +167,7 @@ package actor RecordStore {
             if !listed.isEmpty { stored.changed.insert(0) }
         }
         table = stored
+        return values
     }
 
     private func writePages(_ generation: Int) async throws {

@@ -58,16 +58,23 @@ extension IPAddress: CustomStringConvertible, LosslessStringConvertible {
     }
 
     private static func parseDotted(_ text: Substring) -> UInt32? {
-        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
-        guard parts.count == 4 else { return nil }
         var value: UInt32 = 0
-        for part in parts {
-            guard (1...3).contains(part.utf8.count), part.utf8.allSatisfy({ (0x30...0x39).contains($0) }),
-                part.utf8.count == 1 || part.first != "0", let byte = UInt8(part)
-            else { return nil }
-            value = value << 8 | UInt32(byte)
+        var octet: UInt32?
+        var dotCount = 0
+        for byte in text.utf8 {
+            if byte == UInt8(ascii: "."), let complete = octet.take() {
+                value = value << 8 | complete
+                dotCount += 1
+                continue
+            }
+            let hasLeadingZero = octet == 0
+            guard (0x30...0x39).contains(byte), !hasLeadingZero else { return nil }
+            let extended = 10 * (octet ?? 0) + UInt32(byte - 0x30)
+            guard extended <= 255 else { return nil }
+            octet = extended
         }
-        return value
+        guard dotCount == 3, let octet else { return nil }
+        return value << 8 | octet
     }
 
     private static func parseGroups(_ text: String) -> [UInt16]? {

@@ -1,5 +1,7 @@
 // Parses texts, numbers and keywords.
 
+internal import Bytes
+
 extension JSONParser {
     // MARK: Texts
 
@@ -30,7 +32,7 @@ extension JSONParser {
     }
 
     func text(_ utf8: ArraySlice<UInt8>, at start: Int) throws(Failure) -> String {
-        guard let text = String(validating: utf8, as: UTF8.self) else { throw failure("valid UTF-8", at: start) }
+        guard let text = String(validatingUTF8Bytes: utf8) else { throw failure("valid UTF-8", at: start) }
         return text
     }
 
@@ -88,6 +90,9 @@ extension JSONParser {
 
     // MARK: Numbers
 
+    /// Integers of this length are exact in a double, and need no general conversion.
+    private static let exactDigitsMax = 15
+
     /// Parses a number as in RFC 8259, section 6.
     mutating func number() throws(Failure) -> Double {
         let start = offset
@@ -104,6 +109,9 @@ extension JSONParser {
             offset += 1
             if current == UInt8(ascii: "+") || current == UInt8(ascii: "-") { offset += 1 }
             guard skipDigits() > 0 else { throw failure("a digit in the exponent") }
+        }
+        if offset - start == wholeDigits, wholeDigits <= JSONParser.exactDigitsMax {
+            return Double((start..<offset).reduce(0) { 10 * $0 + Int(bytes[$1] - UInt8(ascii: "0")) })
         }
         guard offset - start <= RelaxedJSON.numberBytesMax else {
             throw failure("a number of at most \(RelaxedJSON.numberBytesMax) characters", at: start)

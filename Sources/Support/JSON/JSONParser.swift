@@ -15,6 +15,10 @@ struct JSONParser {
     private(set) var duplicates: [(offset: Int, name: String)] = []
     private static let duplicatesMax = 5
 
+    /// The members of the objects at this depth are located in `memberRanges`, from their name to the end of their value.
+    var locatedDepth = 0
+    private(set) var memberRanges: [Range<Int>] = []
+
     init(_ bytes: [UInt8], valuesMax: Int) {
         self.bytes = bytes
         self.valuesMax = valuesMax
@@ -71,6 +75,7 @@ struct JSONParser {
             guard take(":") else { throw failure("':' after the name \(JSONValue.excerpt(of: name))") }
             try skipBlanks()
             let value = try value()
+            if depth == locatedDepth { memberRanges.append(start..<offset) }
             if let replaced = object.update(name, value), duplicates.count < JSONParser.duplicatesMax, replaced != value {
                 duplicates.append((start, name))
             }

@@ -24,6 +24,14 @@ package enum RelaxedJSON {
     package static func parse(
         _ bytes: [UInt8], sizeMax: Int, valuesMax: Int = RelaxedJSON.valuesMax, warn: ((String) -> Void)? = nil
     ) throws(JSONSyntaxError) -> JSONValue {
+        try parse(bytes, sizeMax: sizeMax, valuesMax: valuesMax, quotingMembersAtDepth: 0, warn: warn).value
+    }
+
+    /// Also returns the text of each member at a depth, with its name. Those of the outermost object have depth 1.
+    package static func parse(
+        _ bytes: [UInt8], sizeMax: Int, valuesMax: Int = RelaxedJSON.valuesMax, quotingMembersAtDepth depth: Int,
+        warn: ((String) -> Void)? = nil
+    ) throws(JSONSyntaxError) -> (value: JSONValue, members: [[UInt8]]) {
         guard bytes.count <= sizeMax else {
             throw JSONSyntaxError(line: 1, column: 1, expected: "at most \(sizeMax) bytes, found \(bytes.count)")
         }
@@ -33,6 +41,7 @@ package enum RelaxedJSON {
                 expected: "valid UTF-8 or UTF-16; the document starts as UTF-16 but is not valid UTF-16")
         }
         var parser = JSONParser(bytes, valuesMax: valuesMax)
+        parser.locatedDepth = depth
         do {
             let value = try parser.document()
             for (offset, name) in parser.duplicates {
@@ -44,7 +53,7 @@ package enum RelaxedJSON {
                     """
                 )
             }
-            return value
+            return (value, parser.memberRanges.map { Array(bytes[$0]) })
         } catch {
             throw JSONSyntaxError(at: error.offset, in: bytes, expected: error.expected)
         }

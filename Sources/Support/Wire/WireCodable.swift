@@ -121,9 +121,11 @@ extension Array: WireCodable where Element: WireCodable {
 extension Dictionary: WireCodable where Key: WireCodable & Comparable, Value: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(unsigned: UInt64(count))
-        for (key, value) in sorted(by: { $0.key < $1.key }) {
-            writer.write(key)
-            writer.write(value)
+        let keys = Array(self.keys)
+        let values = Array(self.values)
+        for index in keys.ascendingIndices {
+            writer.write(keys[index])
+            writer.write(values[index])
         }
     }
 
@@ -137,6 +139,16 @@ extension Dictionary: WireCodable where Key: WireCodable & Comparable, Value: Wi
             self[key] = try reader.value(Value.self)
             last = key
         }
+    }
+}
+
+extension Array where Element: Comparable {
+    /// The large dictionaries are keyed by address, and an unspecialized sort takes ten times as long.
+    fileprivate var ascendingIndices: [Int] {
+        guard Element.self == IPAddress.self, let addresses = self as? [IPAddress] else {
+            return indices.ordered { self[$0] < self[$1] }
+        }
+        return indices.sorted { addresses[$0] < addresses[$1] }
     }
 }
 

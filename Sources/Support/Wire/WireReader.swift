@@ -1,6 +1,8 @@
 // Reads what another node wrote. Its bytes are not trusted: every length and count is checked against the bytes that are there,
 // and invalid input is reported as an error.
 
+internal import Bytes
+
 package struct WireError: Error, Hashable, Sendable, CustomStringConvertible {
     package enum Reason: String, CaseIterable, Sendable {
         /// The message ends within a value.
@@ -60,15 +62,15 @@ package struct WireReader: Sendable {
 
     package mutating func unsigned() throws(WireError) -> UInt64 {
         var value: UInt64 = 0
-        for shift in stride(from: UInt64(0), to: 70, by: 7) {
+        var shift: UInt64 = 0
+        while true {
             let next = try byte()
-            let part = UInt64(next & 0x7f)
             // The tenth byte has room for one bit only.
-            guard shift < 63 || part <= 1 else { throw fault(.badValue) }
-            value |= part << shift
+            guard shift < 63 || next <= 1 else { throw fault(.badValue) }
+            value |= UInt64(next & 0x7f) &<< shift
             if next < 0x80 { return value }
+            shift &+= 7
         }
-        throw fault(.badValue)
     }
 
     package mutating func signed() throws(WireError) -> Int64 {
@@ -131,7 +133,7 @@ package struct WireReader: Sendable {
 
     package mutating func text() throws(WireError) -> String {
         let count = try count()
-        guard let text = String(validating: bytes[offset..<(offset + count)], as: UTF8.self) else { throw fault(.badValue) }
+        guard let text = String(validatingUTF8Bytes: bytes[offset..<(offset + count)]) else { throw fault(.badValue) }
         offset += count
         return text
     }
