@@ -10,9 +10,12 @@ package struct JobEnvironment: Sendable {
     let report: FabricReport
     let hosts: GPUHosts
     let workloads: WorkloadTable
+    /// More pairs of a connection and a hop are downsampled.
+    let flowsMax: Int
 
-    package init(report: FabricReport, hosts: GPUHosts, workloads: WorkloadTable) {
+    package init(report: FabricReport, hosts: GPUHosts, workloads: WorkloadTable, flowsMax: Int) {
         (self.report, self.hosts, self.workloads) = (report, hosts, workloads)
+        self.flowsMax = flowsMax
     }
 
     var hasWorkloads: Bool { workloads.count > 0 }
@@ -68,6 +71,8 @@ package struct GPUJob: Sendable {
     var slowedSince: Int64?
     /// Why its current silence was found to be a stall. This outlasts a gap in the evidence.
     var stallReason: String?
+    /// Whether downsampling has left its NICs too few samples to show a hash collision.
+    var mayHideCollisions = false
     var suspectMemory = SuspectMemory()
 
     package var stepSeconds: Double? { steps.seconds }

@@ -33,7 +33,8 @@ struct JobAnalysis {
         let numbers = counts.indices.filter { counts[$0] >= JobAnalysis.samplesMin }.ordered { counts[$0] > counts[$1] }
         isTruncated = numbers.count > JobAnalysis.jobsMax
         for number in numbers.prefix(JobAnalysis.jobsMax) {
-            let job = measure(number, flows[number].map { set.flows[$0] }, samples: samples[number], interval: interval)
+            var job = measure(number, flows[number].map { set.flows[$0] }, samples: samples[number], interval: interval)
+            job.mayHideCollisions = HashCollisions.mayBeHidden(of: job, samples: samples[number], in: self)
             if job.stepSeconds != nil { periodic.insert(number) }
             jobs.append(job)
         }

@@ -17,4 +17,12 @@ package struct JobReport: Sendable {
     /// The work of the analysis, as a number of samples.
     package let cost: Int
     let environment: JobEnvironment
+
+    /// What downsampling may have hidden.
+    package var warning: String? {
+        guard oneIn > 1 else { return nil }
+        let count = jobs.count(where: \.mayHideCollisions)
+        let collisions = count > 0 && isCurrent ? ", as may hash collisions of \(count) of \(jobs.count) jobs" : ""
+        return "1 in \(oneIn) RDMA samples was analyzed, so small jobs and their steps may be missing\(collisions)"
+    }
 }

@@ -161,7 +161,9 @@ package struct JobTracker: Sendable {
         let earlier = findings.ends.filter { abs(end - $0.value) < 60 * second }.merging(renamed.map { ($0, end) }) {
             $1
         }
+        let undersampled = findings.undersampled.filter { abs(end - $0.value) < JobTracker.reportLength }
         findings = JobFindings()
+        findings.undersampled = undersampled
         findings.ends = earlier.merging(ends, uniquingKeysWith: max)
         findings.observed = min(since, end)...end
         findings.problems = HashCollisions(analysis, environment.report).problems(starts: starts)
@@ -169,6 +171,9 @@ package struct JobTracker: Sendable {
         for index in jobs.indices { suspects.remember(in: &jobs[index]) }
         for job in jobs {
             findings.known.insert(job.id)
+            if job.mayHideCollisions, job.status != .ended {
+                for port in job.ports { findings.undersampled[port.agent] = end }
+            }
             if [.running, .slowed].contains(job.status), job.reason == nil {
                 // One short step must not resolve the incident of a job that still counts as slowed.
                 findings.running[job.id] = .some(job.status == .slowed ? nil : job.stepSeconds)

@@ -37,6 +37,8 @@ package actor GPUJobMonitor {
     private static let requestsMax = 4
     /// The budget of one read, and that of the window, in seconds at `sampleRateMax`.
     private static let readSeconds = (min: 10, max: 48), windowSeconds = 400
+    /// The budget for flows grows with the window, or it would defeat a higher `sampleRateMax`.
+    private static let flowsMin = 400_000, samplesPerFlow = 10
     /// The analysis is repeated at most at this rate, which bounds its share of the CPU.
     private static let samplesPerSecond = 200_000
 
@@ -139,7 +141,8 @@ package actor GPUJobMonitor {
     }
 
     private func environment(_ report: FabricReport) -> JobEnvironment {
-        JobEnvironment(report: report, hosts: hosts, workloads: workloads.table)
+        let flowsMax = max(Self.flowsMin, Self.windowSeconds * sampleRateMax / Self.samplesPerFlow)
+        return JobEnvironment(report: report, hosts: hosts, workloads: workloads.table, flowsMax: flowsMax)
     }
 
     private func refresh(at time: Int64?) async throws {

@@ -85,6 +85,8 @@ package enum JobRoutes {
         let start = max(wanted.lowerBound, end - GPUJobMonitor.lengthMax)
         guard start <= now.nanoseconds else { throw HTTPProblem.badRequest("the interval is in the future") }
         if start > wanted.lowerBound { request.warnings.add("only the last hour of the interval was analyzed") }
-        return try await readingHistory { try await monitor.report(for: start..<end) }
+        let report = try await readingHistory { try await monitor.report(for: start..<end) }
+        if let warning = report.warning { request.warnings.add(warning) }
+        return report
     }
 }

@@ -1,6 +1,6 @@
 // The problems that the module `GPUJobs` has found, and its evidence that earlier ones are over.
 
-internal import Bytes
+package import Bytes
 
 package struct JobFindings: Sendable {
     package var problems: [FabricProblem] = []
@@ -10,6 +10,8 @@ package struct JobFindings: Sendable {
     package var ends: [String: Int64] = [:]
     /// The jobs in any state.
     package var known: Set<String> = []
+    /// Until when downsampling may have hidden a hash collision at each switch.
+    package var undersampled: [IPAddress: Int64] = [:]
     /// The latest period whose samples were all analyzed. Unit: nanoseconds since the Unix epoch.
     package var observed: ClosedRange<Int64>?
 
@@ -43,7 +45,7 @@ extension FabricReport {
     /// A checkpoint interrupts a collision, but does not end it.
     func stateOfCollision(at agent: IPAddress, lastFailing: Int64) -> CheckState {
         guard let observed = jobs.observed, let heard = liveness.heard(agent) else { return .unknown }
-        let since = max(observed.lowerBound, heard.lowerBound, lastFailing)
+        let since = max(observed.lowerBound, heard.lowerBound, lastFailing, jobs.undersampled[agent] ?? .min)
         return min(observed.upperBound, heard.upperBound) - since > 120 * second ? .ok(since: since) : .unknown
     }
 }

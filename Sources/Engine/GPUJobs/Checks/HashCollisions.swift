@@ -3,6 +3,7 @@
 
 internal import Bytes
 internal import FabricHealth
+internal import Packets
 
 struct HashCollisions {
     /// What one port has sent lately.
@@ -21,7 +22,25 @@ struct HashCollisions {
     private var uplinks: [IPAddress: Set<SwitchPort>] = [:]
     private let leaves: Set<IPAddress>
 
-    private static let bins = 60 * binsPerSecond, samplesMin = 10
+    private static let period = 60 * second
+    private static let bins = Int(period / binLength), samplesMin = 10
+    /// The number of samples is random, and a colliding flow may have only a part of those of its NIC.
+    private static let reliableSamples = 3 * samplesMin
+
+    /// Whether the average NIC of a job has enough samples for this check only without downsampling.
+    /// - Parameter indices: of the job's samples.
+    static func mayBeHidden(of job: GPUJob, samples indices: [Int], in analysis: JobAnalysis) -> Bool {
+        let set = analysis.set
+        let oneIn = set.oneIn * set.window.oneIn(since: set.end - period)
+        guard oneIn > 1 else { return false }
+        let first = set.binCount - bins
+        let count = indices.count { index in
+            let sample = set.window.samples[index]
+            let isRecentData = sample.kind == .data && sample.bin(after: set.origin) >= first
+            return isRecentData && analysis.roles.isFirst[Int(set.flowOfSample[index])]
+        }
+        return count < reliableSamples * job.nicCount && count >= samplesMin * job.nicCount / oneIn
+    }
 
     init(_ analysis: JobAnalysis, _ report: FabricReport) {
         (self.analysis, self.report) = (analysis, report)

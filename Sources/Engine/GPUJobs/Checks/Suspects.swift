@@ -89,11 +89,13 @@ struct Suspects {
         let wasIdle =
             job.status == .slowed
             && checked.contains { job.recentPause > 2 * report.liveness.pollingInterval($0.agent) }
+        let hasAllPorts = checked.count == ports.count && !ports.isEmpty
+        // A collision slows a job down, but does not stall it.
+        let lacksSamples = wasIdle || isEarly || !isStalled && job.mayHideCollisions
         let details = FabricProblem.JobDetails(
             suspects: suspects.map(\.id), switches: Set(checked.map(\.agent)).count, ports: checked.count,
             uncheckedPorts: ports.count - checked.count,
-            isComplete: report.isComplete && hasAllRails && !wasIdle && !isEarly && checked.count == ports.count
-                && !ports.isEmpty)
+            isComplete: report.isComplete && hasAllRails && hasAllPorts && !lacksSamples)
         var cause =
             """
             No network problem was found at \(checked.count) ports on its \
@@ -101,7 +103,9 @@ struct Suspects {
             """
         if let first = suspects.first {
             let title = suspects.count > 1 ? "First of \(suspects.count) suspects" : "Suspect"
-            cause = "\(title)\(first.id == ended.first?.id ? ", no longer observed" : ""): \(first.summary)"
+            let mayBeHidden = first.kind == .hashCollision && job.mayHideCollisions
+            let absence = mayBeHidden ? ", which downsampling may now hide" : ", no longer observed"
+            cause = "\(title)\(first.id == ended.first?.id ? absence : ""): \(first.summary)"
         }
         // Until a recovery is confirmed, the problem describes the slow step.
         let baseline = job.baselineSeconds ?? .nan

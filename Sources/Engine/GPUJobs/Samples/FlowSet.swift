@@ -55,7 +55,7 @@ struct FlowSet {
 
     /// - Parameter isForRequest: whether a client waits, which lowers the limits.
     init(_ window: SampleWindow, interval: Range<Int64>, _ environment: JobEnvironment, isForRequest: Bool) {
-        flowsMax = isForRequest ? 150_000 : 400_000
+        flowsMax = isForRequest ? 150_000 : environment.flowsMax
         while isForRequest, window.count / oneIn > 500_000 { oneIn *= 2 }
         self.window = window
         end = interval.upperBound
