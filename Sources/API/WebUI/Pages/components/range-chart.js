@@ -100,6 +100,8 @@ export function caveats(timeline) {
     `Rates are lower bounds: the samples lack about ${Math.round(100 * lostShare)} % of the traffic.`,
     stopped.length > 0 && `The data of ${stopped[0]}${stopped.length > 1 ? ' and other agents' : ''} has gaps.`,
     oneIn > 1 && `Estimated from 1 in ${count(oneIn)} datagrams.`,
+    timeline.pointError &&
+    `Single points vary by about ${Math.round(100 * timeline.pointError)} % by chance, older ones often by more.`,
     basedOn?.includes('summaries') && `Based on summaries, which are means of up to ${duration(resolution)}.`,
     timeline.upperBound && 'Nothing was found, but small flows may be missing from this data.',
     truncated && 'There were too many flows or ports to rank them all. Their sum may be too low.',

@@ -53,6 +53,8 @@ import { range as timeRange } from './time-range.js';
 const separator = '\t';
 /** `latest` is the mean of the steps in this many milliseconds. */
 const latestLength = 30_000;
+/** Smaller sampling errors do not look like spikes. */
+const pointErrorMin = 0.1;
 /** A smaller share of traffic at ports of unknown role is less than the usual sampling error. */
 export const unknownShareMin = 0.05;
 /**
@@ -206,9 +208,22 @@ async function aggregated(query, mode, signal, fallback) {
     meanRange,
     flows: hasSilentAgent || response.oneIn > 1 ? flows.map(withUnknownSilence) : flows,
     other,
+    pointError: other && response.oneIn > 1 ? typicalPointError([...response.flows, response.other], other) : undefined,
     otherMean: scale * (response.other?.rate ?? 0),
     isRecorded: Boolean(recorded),
   };
+}
+
+/**
+ * The variances of flows add up, and each point has its share of the samples.
+ * @param {{total: number, error?: number | null}[]} flows @param {Points} points
+ */
+function typicalPointError(flows, points) {
+  const total = flows.reduce((sum, flow) => sum + flow.total, 0);
+  const margin = Math.hypot(...flows.map((flow) => flow.total * (flow.error ?? 0)));
+  const count = points.filter((point) => point !== null).length;
+  const error = margin / total * Math.sqrt(count);
+  return count > 1 && error >= pointErrorMin ? error : undefined;
 }
 
 /**

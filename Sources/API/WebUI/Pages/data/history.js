@@ -17,6 +17,7 @@ import { range, setServerTime } from './time-range.js';
  * @property {number} [lostShare] the estimated share of the traffic that the samples lack
  * @property {{agent: string, from: number, to: number}[]} [agentGaps]
  * @property {number} [oneIn]
+ * @property {number} [pointError] of a typical downsampled point, if it is large: relative, with 95 % confidence
  * @property {string[]} [basedOn]
  * @property {number} [resolution]
  * @property {number | null} [upperBound] present if nothing was found in incomplete data

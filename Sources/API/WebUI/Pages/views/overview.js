@@ -41,6 +41,8 @@ refresh(byId('traffic'), async (signal) => {
     byId('traffic-note'),
     result.mode === 'dedup' ? 'by source, each packet counted once' : 'by source',
     peak > 0 && `; peak ${result.isLowerBound ? 'at least ' : ''}${scaled(peak, 'bit/s')}`,
+    result.pointError !== undefined &&
+      `; downsampled, so points vary by about ${Math.round(100 * result.pointError)} %`,
   );
   render(byId('explore'), element('a', { href: pageURL('flows') }, 'conversations'));
   await talkers.show(result);
