@@ -255,3 +255,14 @@ def test_beside_a_worker_without_labels(directory, release):
         threshold = {"metric": "ifinoctets", "value": 1, "filter": {"label.site": "ams"}}
         for path, body in [("/flow/f/json", FLOWS["sites"]), ("/threshold/t/json", threshold)]:
             equal(path, server.ask(path, "PUT", body=json.dumps(body)).status, 409)
+
+
+def test_ports_of_unknown_kind(directory):
+    net = Network()
+    for seconds in range(0, 61, 20):
+        net.poll(seconds, "leaf", 1, received=1000 * seconds, sent=1000 * seconds)
+    with replayed(net.write(directory / "unsampled.pcap")) as server:
+        wait_equal("its kind is unknown", lambda: live_ports(server, "label.kind=unknown"), ["1/1"])
+        for kinds, expected in [("host", True), ("*", False), ("lag", False), ("host&label.site=ams", False)]:
+            warnings = server.get(f"/metric/ALL/sum:ifspeed/json?label.kind={kinds}").headers.get_all("warning")
+            equal(f"a warning for {kinds}", "unknown kind" in " ".join(warnings or []), expected)

@@ -35,7 +35,19 @@ extension APIContext {
         if scope.ports?.isEmpty == true {
             request.warnings.add("the label selector matches no switch or port; see /labels/json")
         }
+        try warnAboutUnknownKinds(outside: scope, in: request)
         return scope
+    }
+
+    /// Host and fabric ports are recognized by their samples, which takes many minutes at a low sampling rate.
+    private func warnAboutUnknownKinds(outside scope: LabelScope, in request: RouteRequest) throws {
+        guard let kinds = scope.selector.conditions.first(where: { $0.name == "kind" })?.values else { return }
+        let needsSamples = kinds.matches(PortKind.host.rawValue) || kinds.matches(PortKind.fabric.rawValue)
+        guard needsSamples, !kinds.matches(PortKind.unknown.rawValue) else { return }
+        let unknown = (name: LabelSelector.prefix + "kind", value: PortKind.unknown.rawValue)
+        let selector = try LabelSelector(request.labelParameters.filter { $0.name != unknown.name } + [unknown])
+        guard LabelScope(selector, in: scope.table).ports?.isEmpty == false else { return }
+        request.warnings.add("ports of unknown kind are left out; label.kind=unknown selects them")
     }
 
     package func restrict(_ agents: AgentSelector, toLabelsOf request: RouteRequest) async throws -> AgentSelector {
