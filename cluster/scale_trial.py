@@ -14,13 +14,14 @@ import os
 import pathlib
 import re
 import shutil
+import statistics
 import subprocess
 import time
 import urllib.parse
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from weirtest import ROOT, Late, Program, probes, temporary_directory, wait_until
+from weirtest import ROOT, Answer, Late, Program, Rest, probes, temporary_directory, wait_until
 from weirtest.browser import CHROMIUM, browsing
 from weirtest.clusters import Cluster, Etcd, Node
 
@@ -33,7 +34,10 @@ API_MILLISECONDS = """performance.getEntriesByType('resource').flatMap(one => on
     .reduce((sum, one) => Math.max(0, sum) + one.duration, -1)"""
 PAGES = ROOT / "Sources/API/WebUI/Pages"
 TIMEOUT_SECONDS = 120
+# Scans have a low priority, and all nodes share the machine.
+SCAN_TIMEOUT_SECONDS = 600
 IDLE_SECONDS = 30
+FIRST_PROBE_SECONDS = 15
 EXACT_QUERIES = {
     "sum of counters": "metric/ALL/sum:ifinoctets/json?step=10s",
     "top sources by `sum`": "flows/ALL/json?keys=ipsource&aggMode=sum",
@@ -136,33 +140,42 @@ class Trial:
         )
         return list(result["series"][0]["points"])
 
-    def probe_links(self) -> int:
+    def probe_links(self) -> set[int]:
         # More requests would slow the leader down.
         time.sleep(0.25)
         agent = self.probe.network.agents[probes.SWITCHES[0]]
-        return int(self.get("/fabric/ports/json", agent=agent, kind="fabric")["count"])
+        return {int(port["ifindex"]) for port in self.get("/fabric/ports/json", agent=agent, kind="fabric")["ports"]}
 
-    def delay_of_link(self, port: int) -> float:
-        start = time.monotonic()
-        self.probe.show_link(port)
-        wait_until("the link is known", lambda: self.probe_links() == port, TIMEOUT_SECONDS)
-        return time.monotonic() - start
+    def link_delays(self, schedule: dict[int, float]) -> list[float]:
+        """Sends the evidence for the link at each port at its time, and waits until all of them are known."""
+        sent: dict[int, float] = {}
+        delays: dict[int, float] = {}
+
+        def are_known() -> bool:
+            for port, due in schedule.items():
+                if port not in sent and due <= time.time():
+                    sent[port] = time.monotonic()
+                    self.probe.show_link(port)
+            for port in self.probe_links() - delays.keys():
+                delays[port] = time.monotonic() - sent[port]
+            return len(delays) == len(schedule)
+
+        wait_until("the links are known", are_known, self.options.seconds + TIMEOUT_SECONDS)
+        return [delays[port] for port in schedule]
 
     def link_delay(self) -> Iterator[Row]:
-        """While the other links are being discovered."""
-        first, end = self.start + 3 * probes.POLLING_SECONDS, self.start + self.options.seconds - 10
-        delays: list[float] = []
-        for index, port in enumerate(probes.PORTS):
-            time.sleep(max(0, first + (end - first) * index / len(probes.PORTS) - time.time()))
-            if not delays or time.time() < end:
-                delays.append(self.delay_of_link(port))
+        """While the other links are being discovered. Like the other switches, the probes change all the time."""
+        first, end = self.start + FIRST_PROBE_SECONDS, self.start + self.options.seconds - 10
+        spacing = (end - first) / len(probes.PORTS)
+        delays = self.link_delays({port: first + index * spacing for index, port in enumerate(probes.PORTS)})
         yield at_most(f"From its evidence to a link, worst of {len(delays)}, s", max(delays), 10)
+        yield Row("The same, median", statistics.median(delays))
 
     def discovery(self) -> Iterator[Row]:
         time.sleep(max(0, self.start + self.options.seconds - time.time()))
         known = self.get("/fabric/problems/json")["coverage"]
         yield all_of("Switches known", known["agents"] - len(probes.SWITCHES), self.fabric["switches"])
-        links = known["links"] - self.probe_links()
+        links = known["links"] - len(self.probe_links())
         yield Row(f"Links known after {self.options.seconds} s, %", 100 * links / self.fabric["links"])
 
     def link_failure(self) -> Iterator[Row]:
@@ -236,12 +249,17 @@ class Trial:
             kilobytes = sum(after[peer] - before[peer] for peer in peers) / 1e3
         yield at_most("Sent to the coordinator for one sum, kB", kilobytes or None, 1000)
 
+    def run_slow(self, node: Rest, path: str) -> Answer:
+        response = node.ask(path, headers={"Weir-Timing": "cpu"}, timeout=SCAN_TIMEOUT_SECONDS)
+        assert response.status == 200, response.text
+        return response
+
     def query_costs(self) -> Iterator[Row]:
         nodes = [self.follower, *self.cluster.workers]
         idle = idle_cores(nodes)
         for name, query in EXACT_QUERIES.items():
             path = f"/history/{query}&exact=true&{urllib.parse.urlencode(self.interval())}"
-            coordinator, *workers = added_seconds(nodes, idle, functools.partial(self.follower.json, path))
+            coordinator, *workers = added_seconds(nodes, idle, functools.partial(self.run_slow, self.follower, path))
             share = 100 * coordinator / (coordinator + sum(workers)) if min(workers) > 0 else None
             yield Row(f"Exact {name}: CPU of the busiest worker, s", max(workers))
             yield at_most(f"Exact {name}: the coordinator's share, %", share, 20)
@@ -273,6 +291,14 @@ class Trial:
                 yield at_most(f"Download for {name}.html, MB", page.value(API_BYTES) / 1e6, 1)
                 yield at_most(f"Leader's CPU for it, in {elapsed:.1f} s, s", None if used < 0 else used / 1e3, 0.5)
                 page.close()
+
+    def new_scope(self) -> Iterator[Row]:
+        """The counting rules of a part of the fabric are inferred when it is first selected."""
+        for tier in ("leaf", "*"):
+            query = urllib.parse.urlencode({"aggMode": "dedup", "from": "-1m", "label.tier": tier})
+            response = self.run_slow(self.leader, f"/history/flows/ALL/json?{query}")
+            seconds = int(response.headers["Server-Timing"].removeprefix("cpu;dur=")) / 1e3
+            yield at_most(f"Leader's CPU for the first total of `label.tier={tier}`, s", seconds, 0.5)
 
     def ranges(self) -> Iterator[Row]:
         time.sleep(max(0, self.start + 60 * self.options.minutes - time.time()))
@@ -327,7 +353,7 @@ def trial(options: Options) -> Iterator[Trial]:
             f"--target=127.0.0.1:{ingest.ready['sflow']}",
         )
         stack.callback(simulator.kill)
-        probe = stack.enter_context(contextlib.closing(probes.Probes(int(ingest.ready["sflow"]))))
+        probe = stack.enter_context(contextlib.closing(probes.Probes(int(ingest.ready["sflow"]), options.polling)))
         yield Trial(cluster, simulator, probe, options)
 
 
@@ -342,7 +368,8 @@ def main() -> int:
     with trial(options) as run:
         print(f"| Switches | {run.fabric['switches']:,} | Target | |\n| --- | --- | --- | --- |", flush=True)
         results = [run.link_delay, run.discovery, run.link_failure, run.accuracy]
-        for measure in [*results, run.transfer, run.query_costs, run.pages, run.ranges, run.memory, run.failover]:
+        costs = [run.transfer, run.query_costs, run.pages, run.new_scope]
+        for measure in [*results, *costs, run.ranges, run.memory, run.failover]:
             try:
                 for row in measure():
                     print(row, flush=True)

@@ -170,7 +170,7 @@ extension HistoryFlow {
         history.dropSamples()
         let window = days(0, count: 2)
         let collected = try await history.coordinator.countingEvidence(of: .all, source: nil, in: window)
-        let samplesMax = collected.evidence.observations.values.map(\.samples).max() ?? 0
+        let samplesMax = collected.evidence.observations.map(\.amount.samples).max() ?? 0
         #expect(samplesMax > 5, "a large row is many samples, or the hosts of an MLAG would count half")
         var query = HistoryFlowsQuery([], in: days(1))
         query.mode = .dedup

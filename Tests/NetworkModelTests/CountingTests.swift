@@ -128,10 +128,13 @@ private func bounds(_ samples: [Sample]) -> ClosedRange<Double> {
             return sample
         }
         var merged = CountingEvidence()
-        for part in Dictionary(grouping: samples.reversed(), by: \.agent).values {
+        // The samples of one agent are on several workers, as after its shard has moved.
+        for part in Dictionary(grouping: samples.reversed(), by: { $0.agent == 1 ? small() : $0.agent }).values {
             merged.merge(try CountingEvidence(wireBytes: evidence(part).encoded(.tagged), .tagged))
         }
         let rules = CountingRules(inferredFrom: evidence(samples), KnownPorts())
+        #expect(merged.count == evidence(samples).count)
+        #expect(merged.points.count == evidence(samples).points.count)
         #expect(CountingRules(inferredFrom: merged, KnownPorts()) == rules)
         #expect(try CountingRules(wireBytes: rules.wireBytes) == rules)
         #expect(rules.verdicts(at: merged).allSatisfy { $0.low <= $0.high && $0.high <= $0.packets })

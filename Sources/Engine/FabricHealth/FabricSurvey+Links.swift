@@ -39,33 +39,40 @@ package struct LinkSelection: Sendable {
 }
 
 extension FabricSurvey {
+    private typealias RankedLink = (group: Int, index: Int, rank: (urgency: Int, utilization: Float))
+
     /// A page of the links in use by name, and the number on all pages.
     /// - Parameter includesLoss: whether each end has the loss towards it, and the smallest loss that could be shown.
     package func linksJSON(_ selection: LinkSelection, includesLoss: Bool) -> (links: JSONValue, count: Int) {
-        var found = links(at: selection)
-        if selection.page.hasSearch { found = found.filter(matcher(for: selection.page)) }
-        if !selection.page.scope.isEverything { found.removeAll { !hasEnd($0, in: selection.page.scope) } }
+        let groups = links(at: selection)
+        let matches = matcher(for: selection.page)
+        let scope = selection.page.scope
+        let scopedPorts = scope.ports.map { ports in inventory.devices.map { ports[$0.agent] } }
         let isSilent = inventory.devices.map { $0.isSilent(at: graph.time) }
-        if let status = selection.status { found = found.filter { state(of: $0, isSilent).status == status } }
-        var order = Array(found.indices)
-        if let problems = selection.rankingProblems {
-            let faulty = Set(problems.filter { $0.severity > .info }.compactMap(\.link))
-            let ranks = found.map { link -> (Int, Float) in
-                let state = state(of: link, isSilent)
-                if state.status == .down { return (2, 0) }
-                return (faulty.contains(link.name) ? 1 : 0, state.utilization)
+        let faulty = selection.rankingProblems.map { Set($0.filter { $0.severity > .info }.compactMap(\.link)) }
+        let needsState = faulty != nil || selection.status != nil
+        var found: [RankedLink] = []
+        for (group, links) in groups.enumerated() {
+            for index in links.indices where !selection.page.hasSearch || matches(links[index]) {
+                let (first, second) = (links[index].first, links[index].second)
+                if let scopedPorts, !isEnd(first, in: scopedPorts), !isEnd(second, in: scopedPorts) { continue }
+                let state = needsState ? state(between: first, second, isSilent) : (status: .unknown, utilization: 0)
+                if let wanted = selection.status, wanted != state.status { continue }
+                let urgency = faulty?.contains(links[index].name) == true ? 1 : 0
+                found.append((group, index, state.status == .down ? (2, 0) : (urgency, state.utilization)))
             }
-            order.sort { ranks[$0] > ranks[$1] }
         }
+        if faulty != nil { found.sort { $0.rank > $1.rank } }
         var object = JSONObject()
-        for link in selection.page.part(of: order).map({ found[$0] }) {
+        for link in selection.page.part(of: found).map({ groups[$0.group][$0.index] }) {
             object.set(
                 link.name, .members(["ends": .array(link.ends.map { json(of: $0, includesLoss: includesLoss) })]))
         }
         return (.object(object), found.count)
     }
 
-    private func links(at selection: LinkSelection) -> [FabricLink] {
+    /// In groups, as the table has them: copying all links would take longer than ranking them.
+    private func links(at selection: LinkSelection) -> [[FabricLink]] {
         var selection = selection
         // The links of a site are found faster from its switches than among all links.
         if let scoped = selection.page.scope.ports?.keys, selection.agents.isEmpty, selection.ports.isEmpty {
@@ -75,25 +82,21 @@ extension FabricSurvey {
         let agents = selection.agents.union(selection.ports.map(\.agent))
         guard !agents.isEmpty else {
             let servers = selection.includesServers ? serverLinks(at: nil) : []
-            var all: [FabricLink] = []
-            all.reserveCapacity(links.count + servers.count)
-            all += links
-            all += servers
-            return all
+            return inventory.devices.indices.map(links.starting) + [servers]
         }
         let devices = Set(agents.compactMap { inventory.indexOfAgent[$0] })
         let between = Set(devices.flatMap(links.all).map(\.first)).ordered().map { links[$0] }
-        return (between + (selection.includesServers ? serverLinks(at: devices) : [])).filter { link in
+        let selected = (between + (selection.includesServers ? serverLinks(at: devices) : [])).filter { link in
             let ports = (link.ends + link.ends.flatMap(inventory.physicalPorts)).map(inventory.switchPort)
             return ports.contains { selection.agents.contains($0.agent) || selection.ports.contains($0) }
         }
+        return [selected]
     }
 
-    private func hasEnd(_ link: FabricLink, in scope: LabelScope) -> Bool {
-        link.ends.contains { end in
-            guard let ports = scope.ports?[inventory.devices[end.device].agent] else { return false }
-            return ports.contains(end.ifIndex) || inventory.physicalPorts(end).contains { ports.contains($0.ifIndex) }
-        }
+    /// - Parameter selected: by device.
+    private func isEnd(_ end: Endpoint?, in selected: [PortSet?]) -> Bool {
+        guard let end, let ports = selected[end.device] else { return false }
+        return ports.contains(end.ifIndex) || graph.inventory.lags[end]?.contains { ports.contains($0.ifIndex) } == true
     }
 
     /// Searches the name of a link, and the names and addresses of its devices.
@@ -105,9 +108,11 @@ extension FabricSurvey {
 
     /// The utilization is that of the busiest direction.
     /// - Parameter isSilent: by device.
-    private func state(of link: FabricLink, _ isSilent: [Bool]) -> (status: LinkSelection.Status, utilization: Float) {
-        let near = state(of: link.first, isSilent: isSilent[link.first.device])
-        let far = link.second.map { state(of: $0, isSilent: isSilent[$0.device]) } ?? near
+    private func state(between first: Endpoint, _ second: Endpoint?, _ isSilent: [Bool]) -> (
+        status: LinkSelection.Status, utilization: Float
+    ) {
+        let near = state(of: first, isSilent: isSilent[first.device])
+        let far = second.map { state(of: $0, isSilent: isSilent[$0.device]) } ?? near
         let worse =
             near.status == far.status
             ? nil : LinkSelection.Status.allCases.first { $0 == near.status || $0 == far.status }

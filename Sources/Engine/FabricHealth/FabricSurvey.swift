@@ -134,7 +134,8 @@ package struct FabricSurvey: Sendable {
         let updated = changes.read.union(changes.sampled)
         for index in changes.read { checks[index].read = (graph.time, devices[index].lastArrival) }
         for index in updated {
-            checks[index].hasRDMA = devices[index].ports.contains { $0.frames.traits.contains(.rdma) }
+            let ports = devices[index].ports
+            checks[index].hasRDMA = ports.indices.contains { ports[$0].frames.traits.contains(.rdma) }
         }
         time =
             reading.agents.compactMap { inventory.indexOfAgent[$0.agent].flatMap { checks[$0].read?.time } }.min()
@@ -178,8 +179,10 @@ package struct FabricSurvey: Sendable {
 
     private func portsDown(of device: Int) -> [UInt32] {
         let used = graph.usedPorts[agents[device]] ?? []
-        let down = inventory.devices[device].ports.filter { port in
-            guard port.counters.status == .down || port.counters.status == .disabled else { return false }
+        let ports = inventory.devices[device].ports
+        let notUp = ports.indices.filter { ports[$0].counters.status != .up }.map { ports[$0] }
+        let down = notUp.filter { port in
+            guard port.counters.status != .unknown else { return false }
             let end = Endpoint(device: device, ifIndex: port.ifIndex)
             if links[at: end] != nil { return inventory.lags[end] == nil }
             // A shard that has seen the port going down reports that itself.

@@ -13,7 +13,7 @@ extension AgentSelector: WireCodable {
         case .all: writer.write(Kind.all)
         case .listed(let addresses, let names):
             writer.write(Kind.listed)
-            writer.write(addresses.ordered())
+            writer.write(addresses.sorted())
             writer.write(names.ordered())
         case .topology: writer.write(Kind.topology)
         case .edge: writer.write(Kind.edge)

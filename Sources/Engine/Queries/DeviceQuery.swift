@@ -20,6 +20,10 @@ package struct DeviceQuery: GatheredQuery {
     package static let number: UInt8 = 70
     package static let protocolVersion = 6
 
+    package func part(forAgents isIncluded: (IPAddress) -> Bool) -> DeviceQuery {
+        DeviceQuery(agents: agents.filter { isIncluded($0.key) }, includesSeries: includesSeries)
+    }
+
     package func answer(of shards: [Shard], at instant: Instant) -> Answer {
         var answer = Answer(shardCount: shards.count)
         shards.forEachView(of: agents, at: instant) { view, omittedPorts in
@@ -38,7 +42,7 @@ package struct DeviceQuery: GatheredQuery {
     package func sorted(_ answer: Answer) -> Answer { FabricQuery(allPorts: true).sorted(answer) }
 
     package func encode(into writer: inout WireWriter) {
-        writer.write(byAgent: agents)
+        writer.write(agents)
         writer.write(includesSeries)
     }
 
@@ -52,18 +56,6 @@ extension [Shard] {
     func forEachView<Value>(of agents: [IPAddress: Value], at instant: Instant, _ body: (AgentView, Value) -> Void) {
         forEachView(of: .all, at: instant) { view in
             if let value = agents[view.agent.address] { body(view, value) }
-        }
-    }
-}
-
-extension WireWriter {
-    /// As any dictionary, without the unspecialized sort, which is ten times slower.
-    mutating func write<Value: WireCodable>(byAgent values: [IPAddress: Value]) {
-        write(unsigned: UInt64(values.count))
-        let entries = Array(values)
-        for index in entries.indices.ordered(by: { entries[$0].key < entries[$1].key }) {
-            entries[index].key.encode(into: &self)
-            entries[index].value.encode(into: &self)
         }
     }
 }

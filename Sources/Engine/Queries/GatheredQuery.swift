@@ -3,6 +3,7 @@
 //
 // To add a query, define a type that conforms to this protocol, add it to `Question.gathered`, and write its route.
 
+package import Bytes
 package import ShardEngine
 package import Wire
 
@@ -18,6 +19,9 @@ package protocol GatheredQuery: WireCodable, Hashable, Sendable {
 
     /// Whether a worker with an earlier version fails it with ``UnsupportedQuery``, instead of contributing nothing.
     static var needsAllWorkers: Bool { get }
+
+    /// What a worker with only these agents needs of the query, so that requests do not grow with the cluster.
+    func part(forAgents isIncluded: (IPAddress) -> Bool) -> Self
 
     /// The answer of one thread's shards.
     func answer(of shards: [Shard], at instant: Instant) -> Answer
@@ -37,6 +41,7 @@ extension GatheredQuery {
     package static var protocolVersion: Int { 2 }
     package static var needsAllWorkers: Bool { false }
 
+    package func part(forAgents isIncluded: (IPAddress) -> Bool) -> Self { self }
     package func sorted(_ answer: Answer) -> Answer { answer }
 }
 

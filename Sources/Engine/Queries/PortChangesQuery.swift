@@ -18,6 +18,10 @@ package struct PortChangesQuery: GatheredQuery {
     package static let number: UInt8 = 71
     package static let protocolVersion = 6
 
+    package func part(forAgents isIncluded: (IPAddress) -> Bool) -> PortChangesQuery {
+        PortChangesQuery(since: known.filter { isIncluded($0.key) })
+    }
+
     package func answer(of shards: [Shard], at instant: Instant) -> Answer {
         var answer = Answer()
         shards.forEachView(of: known, at: instant) { view, digests in
@@ -33,7 +37,7 @@ package struct PortChangesQuery: GatheredQuery {
         Answer(changes: answers.flatMap(\.changes), devices: answers.flatMap(\.devices))
     }
 
-    package func encode(into writer: inout WireWriter) { writer.write(byAgent: known) }
+    package func encode(into writer: inout WireWriter) { writer.write(known) }
     package init(from reader: inout WireReader) throws(WireError) { self.init(since: try reader.value()) }
 }
 

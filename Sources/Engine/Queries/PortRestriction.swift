@@ -4,17 +4,19 @@
 package import Bytes
 package import Labels
 package import ShardEngine
+internal import Synchronization
 package import Wire
 
 package struct PortRestriction: Hashable, Sendable {
     /// By their current ifIndexes; nil for all ports of all agents.
-    package var ports: [IPAddress: PortSet]?
-    package var attributes: RowFilter
+    package var ports: [IPAddress: PortSet]? { list?.ports }
+    package let attributes: RowFilter
+    private let list: PortList?
 
     package static let none = PortRestriction()
 
     package init(ports: [IPAddress: PortSet]? = nil, attributes: RowFilter = .none) {
-        self.ports = ports
+        list = ports.map { PortList($0) }
         self.attributes = attributes
     }
 
@@ -30,6 +32,7 @@ package struct PortRestriction: Hashable, Sendable {
     }
 
     fileprivate func intersection(_ other: PortRestriction) -> PortRestriction {
+        guard other != .none || ports?.values.contains(where: \.isEmpty) == true else { return self }
         let common = ports?.reduce(into: [IPAddress: PortSet]()) { common, agent in
             let shared = other.ports(of: agent.key)?.intersection(agent.value)
             if shared?.isEmpty == false { common[agent.key] = shared }
@@ -61,7 +64,8 @@ extension AgentSelector {
         switch base {
         case .all: break
         case .listed(let addresses, let names) where names.isEmpty:
-            combined.ports = combined.ports?.filter { addresses.contains($0.key) }
+            let ports = combined.ports?.filter { addresses.contains($0.key) }
+            combined = PortRestriction(ports: ports, attributes: combined.attributes)
         default: return .restricted(base, combined)
         }
         guard let agents = combined.ports?.keys, agents.count <= QueryLimits.agentsMax else {
@@ -74,11 +78,31 @@ extension AgentSelector {
 
 extension PortRestriction: WireCodable {
     package func encode(into writer: inout WireWriter) {
-        writer.write(ports)
+        writer.write(list?.encoded)
         writer.write(attributes)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        self.init(ports: try reader.value([IPAddress: PortSet]?.self), attributes: try reader.value())
+        let ports = try reader.value(EncodedMessage?.self)?.decode([IPAddress: PortSet].self)
+        self.init(ports: ports, attributes: try reader.value())
     }
+}
+
+/// Each round of a query sends it to each worker, so it is encoded only once.
+private final class PortList: Hashable, Sendable {
+    let ports: [IPAddress: PortSet]
+    private let message = Mutex<EncodedMessage?>(nil)
+
+    init(_ ports: [IPAddress: PortSet]) { self.ports = ports }
+
+    var encoded: EncodedMessage {
+        message.withLock { cached in
+            let encoded = cached ?? EncodedMessage(ports, .tagged)
+            cached = encoded
+            return encoded
+        }
+    }
+
+    static func == (a: PortList, b: PortList) -> Bool { a.ports == b.ports }
+    func hash(into hasher: inout Hasher) { hasher.combine(ports.count) }
 }

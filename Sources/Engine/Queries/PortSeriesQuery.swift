@@ -15,6 +15,10 @@ package struct PortSeriesQuery: GatheredQuery {
     package static let number: UInt8 = 80
     package static let protocolVersion = 6
 
+    package func part(forAgents isIncluded: (IPAddress) -> Bool) -> PortSeriesQuery {
+        PortSeriesQuery(ports: ports.filter { isIncluded($0.key) })
+    }
+
     package func answer(of shards: [Shard], at instant: Instant) -> Answer {
         var answer = Answer(shardCount: shards.count)
         shards.forEachView(of: ports, at: instant) { view, ifIndexes in
@@ -32,6 +36,6 @@ package struct PortSeriesQuery: GatheredQuery {
     package func merge(_ answers: [Answer]) -> Answer { FabricQuery(allPorts: true).merge(answers) }
     package func sorted(_ answer: Answer) -> Answer { answer }
 
-    package func encode(into writer: inout WireWriter) { writer.write(byAgent: ports) }
+    package func encode(into writer: inout WireWriter) { writer.write(ports) }
     package init(from reader: inout WireReader) throws(WireError) { self.init(ports: try reader.value()) }
 }

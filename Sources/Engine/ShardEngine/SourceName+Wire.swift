@@ -10,7 +10,7 @@ extension DataSource: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        self.init(classNumber: try reader.integer(), index: try reader.integer())
+        self.init(classNumber: try UInt32(from: &reader), index: try UInt32(from: &reader))
     }
 }
 

@@ -195,10 +195,12 @@ package final class ClusterView: Sendable {
         _ worker: ShardMap.Worker, _ shards: ShardSet, _ client: PeerClient, in map: ShardMap, _ clients: [String: PeerClient]
     ) -> RemoteShardHost {
         RemoteShardHost(
-            client: client, name: worker.name, shards: shards, epoch: map.epoch,
+            client: client, name: worker.name, shards: shards, clusterShardCount: map.shardCount, epoch: map.epoch,
             replicas: map.replicas(of: shards).compactMap { replica, shards in
                 clients[replica.address].map {
-                    RemoteShardHost(client: $0, name: replica.name, shards: shards, epoch: map.epoch, replicas: [])
+                    RemoteShardHost(
+                        client: $0, name: replica.name, shards: shards, clusterShardCount: map.shardCount,
+                        epoch: map.epoch, replicas: [])
                 }
             })
     }

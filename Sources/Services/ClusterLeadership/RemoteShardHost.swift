@@ -1,5 +1,6 @@
 // A worker's shards as a host for queries. Each question is a stream to the worker, open for as long as it has further rounds.
 
+internal import Bytes
 internal import ClusterRPC
 internal import ExactStatistics
 internal import Membership
@@ -15,6 +16,7 @@ struct RemoteShardHost: ShardHost {
     /// Name of the worker for messages.
     let name: String
     let shards: ShardSet
+    let clusterShardCount: Int
     let epoch: UInt64
     /// Workers with copies of some of the shards, which can answer instead.
     let replicas: [RemoteShardHost]
@@ -55,7 +57,8 @@ struct RemoteShardHost: ShardHost {
                 if Query.needsAllWorkers { throw UnsupportedQuery() }
                 return query.merge([])
             }
-            try await stream.send(Ask(epoch: epoch, shards: shards, instant: instant, question: .gathered(query)))
+            let part = query.part { shards.contains(Int($0.stableHash % UInt64(clusterShardCount))) }
+            try await stream.send(Ask(epoch: epoch, shards: shards, instant: instant, question: .gathered(part)))
             guard let answer: Query.Answer = try await receive(from: stream) else {
                 throw unavailable("closed the stream before the response was complete")
             }

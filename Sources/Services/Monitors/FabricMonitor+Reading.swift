@@ -56,7 +56,7 @@ extension FabricMonitor {
             let agents = reading.agents.map(\.agent)
             compared = schedule.nextCompared(among: agents, problems: report.problems, roundSeconds: surveySeconds)
         }
-        let changed = Set(tracker.changedAgents(among: reading.agents)).subtracting(compared).ordered()
+        let changed = Set(tracker.changedAgents(among: reading.agents)).subtracting(compared)
         let selected = schedule.select(changed: changed, among: reading.agents)
         let digests = takesTurns ? portDigests(of: Set(selected), among: reading.agents) : [:]
         for response in try await reader.readChanges(since: digests) {

@@ -65,7 +65,7 @@ package actor FabricMonitor: PersistentService {
     /// Beyond this number of ports, their packet counts are never read together, and requests use the last poll.
     static let hugeFabric = 100_000
     /// While links are being discovered, most records would otherwise be rewritten after each poll.
-    private static let recordsPerWrite = 300
+    private static let recordsPerWrite = (usual: 300, catchingUp: 30)
     /// Unit: nanoseconds.
     private static let second: Int64 = 1_000_000_000
     /// A longer delay is a pause of the process, and a larger difference between the clocks is a step.
@@ -378,9 +378,12 @@ package actor FabricMonitor: PersistentService {
         }
     }
 
+    package func loadProgress() async -> Int { await storage.pagesRead }
+
     package func writeChanges() async throws {
         let elapsed = isCollectorRecordDue ? nil : clock?.elapsed()
-        let changes = tracker.takeInventoryChanges(limit: isCollectorRecordDue ? .max : FabricMonitor.recordsPerWrite)
+        let limit = isCatchingUp ? Self.recordsPerWrite.catchingUp : Self.recordsPerWrite.usual
+        let changes = tracker.takeInventoryChanges(limit: isCollectorRecordDue ? .max : limit)
         isCollectorRecordDue = false
         try await storage.write(changes, collector: tracker.collectorRecord, at: elapsed)
     }

@@ -25,6 +25,8 @@ actor InventoryStorage {
         self.logger = logger
     }
 
+    var pagesRead: Int { get async { await switches.pagesRead } }
+
     func load() async throws -> (switches: [IPAddress: StoredInventory.Switch], collector: JSONValue?) {
         var found: [IPAddress: StoredInventory.Switch] = [:]
         for (id, record) in try await switches.load(as: { StoredInventory.Switch(record: $0) }) {

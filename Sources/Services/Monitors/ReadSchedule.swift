@@ -15,14 +15,20 @@ struct ReadSchedule {
         var revision: DeviceRevision?
     }
 
+    private struct WaitingAgent {
+        let agent: IPAddress
+        let read: Int
+        let canWait: Bool, hasFlapped: Bool
+    }
+
     private var turns: [IPAddress: Turns] = [:]
     private var poll = 1, comparingPolls = 1
-    /// Whether the next poll should follow at once, because agents that may have new links are still waiting.
+    /// Whether the next poll should follow at once, because many agents may have new links.
     private(set) var isCatchingUp = false
     /// Each such poll takes one, and each other one returns half, so endless changes cannot occupy the leader.
     private var credit = ReadSchedule.creditMax
 
-    /// While much changes, as after a start, each agent is read with every fourth poll.
+    /// While the ports of many agents change, as after a start, each is read with every fourth poll.
     private static let pollsPerRoundOfChanges = 4
     /// New hosts give way to new links for this long after an agent was read.
     private static let hostPollsMax = 30
@@ -33,23 +39,33 @@ struct ReadSchedule {
     /// The usual polling interval, and a time in which most problems show their recovery.
     private static let watch = (period: 20 / FabricMonitor.intervalSeconds, length: 600 / FabricMonitor.intervalSeconds)
 
-    /// New agents, and as many others as the budget allows. Those with a port that has gone down or up come first, and
-    /// those with only new hosts last.
-    mutating func select(changed: [IPAddress], among all: [DeviceState]) -> [IPAddress] {
+    /// New agents, all whose frames may show new links, and as many others as the budget allows. Among those, the ones
+    /// with a port that has gone down or up come first, and the ones with only new hosts last.
+    mutating func select(changed: Set<IPAddress>, among all: [DeviceState]) -> [IPAddress] {
         let budget = max(Self.changedAgentsMin, all.count / Self.pollsPerRoundOfChanges + 1)
-        let flapped = Set(all.filter { $0.ports.contains(where: \.counters.hasChanged) }.map(\.agent))
-        let relinked = Set(
-            all.filter { $0.revision?.differsOnlyInHosts(from: turns[$0.agent]?.revision) == false }.map(\.agent))
-        let ranked = changed.map { agent in
-            let read = turns[agent]?.read ?? 0
-            return (agent: agent, rank: relinked.contains(agent) || poll - read > Self.hostPollsMax ? 0 : 1, read: read)
+        var unseen = changed
+        var immediate: [IPAddress] = []
+        var waiting: [WaitingAgent] = []
+        for device in all where unseen.remove(device.agent) != nil {
+            let known = turns[device.agent] ?? Turns()
+            let hasOnlyNewHosts = device.revision?.differsOnlyInHosts(from: known.revision) != false
+            // Only its changed ports are read, so waiting would save next to nothing.
+            let hasOnlyNewFrames = device.revision?.ports == known.revision?.ports
+            if known.read == 0 || hasOnlyNewFrames && !hasOnlyNewHosts {
+                immediate.append(device.agent)
+                continue
+            }
+            let canWait = hasOnlyNewHosts && poll - known.read <= Self.hostPollsMax
+            let hasFlapped = device.ports.contains(where: \.counters.hasChanged)
+            waiting.append(
+                WaitingAgent(agent: device.agent, read: known.read, canWait: canWait, hasFlapped: hasFlapped))
         }
-        let waiting = ranked.ordered { ($0.rank, $0.read) < ($1.rank, $1.read) }
-        let count = budget + waiting.count { $0.read == 0 }
-        let urgent = waiting.dropFirst(count).filter { flapped.contains($0.agent) }
-        isCatchingUp = credit >= 1 && waiting.dropFirst(count).first?.rank == 0
+        waiting = waiting.ordered { $0.canWait == $1.canWait ? $0.read < $1.read : $1.canWait }
+        let postponed = waiting.dropFirst(budget)
+        let isBusy = immediate.count > budget || postponed.first?.canWait == false
+        isCatchingUp = credit >= 1 && isBusy
         credit = isCatchingUp ? credit - 1 : min(credit + 0.5, Self.creditMax)
-        return (urgent.prefix(budget) + waiting.prefix(count)).map(\.agent)
+        return immediate + (postponed.filter(\.hasFlapped).prefix(budget) + waiting.prefix(budget)).map(\.agent)
     }
 
     mutating func note(_ reading: FabricReading) {

@@ -18,7 +18,7 @@ def test_results_are_correct():
         wait_equal("rows that miss their target", missed, [], 120)
         [delay] = trial.link_failure()
         check("the failed link is reported and shown", delay.value is not None)
-        trial.delay_of_link(1)
+        trial.link_delays({1: 0, 2: 0})
         timing = trial.leader.ask("/fabric/links/json", headers={"Weir-Timing": "cpu"}).headers["Server-Timing"]
         check("a request reports its CPU time", int(timing.removeprefix("cpu;dur=")) > 0, timing)
 

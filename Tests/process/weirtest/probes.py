@@ -1,5 +1,6 @@
 """Two live switches whose links appear on demand, which shows how long their discovery takes."""
 
+import itertools
 import threading
 import time
 
@@ -7,28 +8,32 @@ from weirtest import send_udp
 from weirtest.switches import Network
 
 SWITCHES = ("probe1", "probe2")
-PORTS = range(1, 13)
-POLLING_SECONDS = 5
+PORTS = range(1, 65)
+PORTS_PER_POLL = 8
 SAMPLES_PER_LINK = 4
 
 
 class Probes:
-    def __init__(self, sflow_port: int) -> None:
+    def __init__(self, sflow_port: int, polling_seconds: int) -> None:
         self.sflow_port = sflow_port
         self.network = Network()
         self.network.agents = {name: f"192.0.2.{number}" for number, name in enumerate(SWITCHES, 1)}
         self.start = time.monotonic()
         self.lock = threading.Lock()
         self.closed = threading.Event()
-        threading.Thread(target=self.poll, daemon=True).start()
+        threading.Thread(target=self.poll, args=[polling_seconds], daemon=True).start()
 
-    def poll(self) -> None:
-        while not self.closed.wait(POLLING_SECONDS):
+    def poll(self, interval: int) -> None:
+        """Spreads the ports over the interval, as the simulated switches do."""
+        groups = [PORTS[first : first + PORTS_PER_POLL] for first in range(0, len(PORTS), PORTS_PER_POLL)]
+        for ports in itertools.cycle(groups):
+            if self.closed.wait(interval / len(groups)):
+                return
             with self.lock:
                 seconds = time.monotonic() - self.start
                 for name in SWITCHES:
                     self.network.describe(seconds, name)
-                    for port in PORTS:
+                    for port in ports:
                         self.network.poll(seconds, name, port)
                 self.flush()
 

@@ -39,7 +39,8 @@ struct FabricMap {
                 rank: (indices.first ?? .max, isHealthy ? 1 : 0, -(state.utilization ?? 0)))
         }
         self.incidents = ranked
-        self.switches = switches.ordered { $0.rank < $1.rank }
+        let ranks = switches.map(\.rank)
+        self.switches = ranks.indices.ordered { ranks[$0] < ranks[$1] }.map { switches[$0] }
         table = scope.table
     }
 

@@ -78,7 +78,7 @@ extension FabricRoutes {
                     "\(point.id.agent)", survey.inventory.location(agent: point.id.agent, ifIndex: nil).node,
                 ])
             }
-            let ports = page.part(of: matching).map { point -> JSONValue in
+            let ports = page.part(of: matching.ordered { $0.id < $1.id }).map { point -> JSONValue in
                 let source = point.id.source
                 let location = survey.inventory.location(
                     agent: point.id.agent, ifIndex: source.isInterface ? source.index : nil)

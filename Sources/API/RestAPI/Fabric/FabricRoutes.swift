@@ -44,6 +44,7 @@ package struct FabricRoutes: Sendable {
             answer: FabricRoutes.object, problems: [400: "invalid parameter"]
         ) { request in
             let survey = await monitor.current().survey
+            if !survey.isComplete { request.warnings.add("not all shards have been read, so links may be missing") }
             var (document, count) = survey.discoveredTopology(try request.page())
             document.set("coverage", await currentRoles.map { TopologyCoverage(discovered: $0, survey).json } ?? .null)
             return response(.object(document)).counting(count)

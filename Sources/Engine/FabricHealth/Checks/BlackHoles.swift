@@ -152,8 +152,8 @@ extension FabricSurvey {
     func currentRates(of end: Endpoint) -> (received: Double, sent: Double)? {
         let oldest = time - silenceLimit(graph.inventory.devices[end.device].pollingInterval)
         var rates: (received: Double, sent: Double)?
-        for port in graph.inventory.physicalPorts(end) {
-            guard let poll = graph.inventory.counters(port), poll.polled >= oldest else { continue }
+        graph.inventory.forEachPort(of: end) { poll, _ in
+            guard poll.polled >= oldest else { return }
             rates = ((rates?.received ?? 0) + Double(poll.inputRate), (rates?.sent ?? 0) + Double(poll.outputRate))
         }
         return rates

@@ -123,10 +123,9 @@ extension FabricSurvey {
     /// for ports that are frozen or no longer reported.
     fileprivate func mainLink(of device: Int) -> (ifIndex: UInt32, sent: Double)? {
         var main: (ifIndex: UInt32, sent: Double)?
-        for link in links.all(at: device) {
-            guard let end = link.first.device == device ? link.first : link.second else { continue }
+        for (end, peer) in links.ends(of: device) {
             let near = currentRates(of: end)
-            let far = links.peer(of: end).flatMap(currentRates)
+            let far = peer.flatMap(currentRates)
             let sent = Double.maximum(near?.sent ?? 0, far?.received ?? 0)
             let received = Double.maximum(near?.received ?? 0, far?.sent ?? 0)
             guard min(sent, received) >= Double(Inventory.controlRate), sent > main?.sent ?? 0 else { continue }

@@ -144,11 +144,7 @@ extension Inventory {
                 !member.isStandby(beside: busiest)
                     || (isLAG ? hasLACP : routes(over: end, to: links.peer(of: end), at: now))
             }.map(\.member)
-            let down = ends.filter {
-                physicalPorts($0).allSatisfy {
-                    [.down, .disabled].contains(counters($0)?.status) || isBlockedByLACP($0)
-                }
-            }
+            let down = up.count == ends.count ? [] : ends.filter { physicalPorts($0).allSatisfy(isDown) }
             guard members.count + down.count > 1 else { return }
             let upCount = up.count - (measured.count - members.count)
             groups.append(
@@ -176,10 +172,9 @@ extension Inventory {
 
     /// The links of a device that lead to switches.
     private func switchLinks(of device: Int, _ links: LinkTable) -> [(end: Endpoint, peer: Endpoint)] {
-        links.all(at: device).compactMap { link in
-            guard let second = link.second else { return nil }
-            let (end, peer) = link.first.device == device ? (link.first, second) : (second, link.first)
-            return devices[peer.device].isHost ? nil : (end, peer)
+        links.ends(of: device).compactMap { end, peer in
+            guard let peer, !devices[peer.device].isHost else { return nil }
+            return (end, peer)
         }
     }
 
@@ -198,11 +193,19 @@ extension Inventory {
         (shares.fromHosts > 0.1, shares.fromHosts + shares.unsampled > 0.1, shares.all > 0.1)
     }
 
+    private func isDown(_ port: Endpoint) -> Bool {
+        [.down, .disabled].contains(counters(port)?.status) || isBlockedByLACP(port)
+    }
+
     private func isDistributing(_ port: Endpoint) -> Bool { self[port]?.aggregation?.isDistributing == true }
 
     /// The port, or the members of a LAG, that are up and not on LACP standby.
     private func upPorts(_ end: Endpoint) -> [PortPoll] {
-        let ports = physicalPorts(end).filter { !isBlockedByLACP($0) }
+        guard let members = lags[end] else {
+            guard let poll = counters(end), poll.status == .up, !isBlockedByLACP(end) else { return [] }
+            return [poll]
+        }
+        let ports = members.filter { !isBlockedByLACP($0) }
         let distributing = ports.filter(isDistributing)
         return (distributing.isEmpty ? ports : distributing).compactMap(counters).filter { $0.status == .up }
     }
@@ -224,7 +227,6 @@ extension Inventory {
 
     /// nil unless it is up, with a known rate and speed.
     private func member(_ end: Endpoint, peer: Endpoint?, lastArrival: Int64) -> LoadSharingGroup.Member? {
-        let ports = physicalPorts(end)
         let up = upPorts(end)
         func sum(_ value: (PortPoll) -> Float) -> Double { up.reduce(0) { $0 + Double(value($1)) } }
         let rate = sum(\.outputRate)
@@ -232,9 +234,9 @@ extension Inventory {
         guard speed > 0, rate.isFinite else { return nil }
         return LoadSharingGroup.Member(
             location: location(end), peer: peer.map(location),
-            ifIndexes: (ports == [end] ? ports : [end] + ports).map(\.ifIndex),
+            ifIndexes: [end.ifIndex] + (lags[end] ?? []).map(\.ifIndex),
             rate: rate, previousRate: sum(\.previousOutputRate), inputRate: sum(\.inputRate), speed: speed,
-            polled: up.map(\.polled).max() ?? 0,
+            polled: up.lazy.map(\.polled).max() ?? 0,
             isSettled: up.allSatisfy { poll in
                 let interval = devices[end.device].pollingInterval
                 let isRecent = lastArrival - poll.polled < interval / 2 * 3
@@ -291,18 +293,21 @@ extension Inventory {
     }
 
     func unlinkedShares(of device: Int, _ links: LinkTable) -> UnlinkedShares {
-        let core = Set(switchLinks(of: device, links).flatMap { physicalPorts($0.end) })
-        guard !core.isEmpty else { return (0, 0, 0) }
+        let linked = switchLinks(of: device, links).map(\.end)
+        guard !linked.isEmpty else { return (0, 0, 0) }
+        let ports = devices[device].ports
+        var isLinked = Array(repeating: false, count: ports.count)
+        for index in (linked + linked.flatMap { lags[$0] ?? [] }).compactMap(index(of:)) { isLinked[index] = true }
         var fromHosts = 0.0
         var unsampled = 0.0
         var unlinked = 0.0
         var total = 0.0
-        for port in devices[device].ports {
+        for (port, isLinked) in zip(ports, isLinked) {
             let rate = Double(port.counters.inputRate + port.counters.outputRate)
             let end = Endpoint(device: device, ifIndex: port.ifIndex)
             guard rate > 0, lags[end] == nil else { continue }
             total += rate
-            guard !core.contains(end) else { continue }
+            guard !isLinked else { continue }
             unlinked += rate
             if port.frames.samples == 0 {
                 unsampled += rate

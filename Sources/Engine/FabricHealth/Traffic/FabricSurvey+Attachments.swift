@@ -20,7 +20,7 @@ extension FabricSurvey {
     package var lldpNames: [MACAddress: String] {
         var names: [MACAddress: String] = [:]
         for device in inventory.devices {
-            for neighbor in device.ports.lazy.compactMap(\.lldp) {
+            for neighbor in device.ports.indices.compactMap({ device.ports[$0].lldp }) {
                 for case let mac? in [neighbor.portMAC, neighbor.chassisMAC] { names[mac] = neighbor.systemName }
             }
         }

@@ -29,6 +29,7 @@ struct CountingEvidenceRequest: HistoryRequest {
             let scan = DatagramScan(part, context, for: .datagrams)
             report.merge(scan.run { collector.add($0.entry, $1, of: $0.agent, weight: $0.weight) })
         }
+        collector.evidence.seal()
         return Scanned(report: report, result: collector.evidence)
     }
 }
@@ -58,7 +59,7 @@ extension LayerStack {
 }
 
 private struct EvidenceCollector: DatagramVisitor {
-    private(set) var evidence = CountingEvidence()
+    var evidence = CountingEvidence()
     private let request: CountingEvidenceRequest
     private let topology: Topology
     private let stack = LayerStack()

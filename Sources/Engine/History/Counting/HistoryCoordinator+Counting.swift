@@ -57,7 +57,6 @@ extension ScanPlan {
         } merge: {
             collected.evidence.merge($0)
         }
-        collected.evidence.seal()
         collected.evidence.hasDrawnRows = report.summaries.threshold > 0
         if let bounds = held.bounds {
             collected.lostShare = try await agentCoverage(Steps(bounds, step: nil)).lostShare

@@ -28,7 +28,7 @@ struct InferenceRequest: HistoryRequest {
     private let window: Range<Int64>
     private var evidence: CountingEvidence
     private let slots: TimeSlots
-    private let neighbors: [IPAddress: [UInt32: IPAddress]]
+    private var neighbors: [(port: SwitchPort, neighbor: IPAddress)] = []
     private let statedKinds: [IPAddress: [UInt32: PortKind]]
 
     static let number: UInt8 = 111
@@ -46,7 +46,8 @@ struct InferenceRequest: HistoryRequest {
 
     var phases: CountingPhases {
         var known = KnownPorts()
-        known.neighbor = { [neighbors] in neighbors[$0]?[$1] }
+        let byPort = Dictionary(neighbors.map { ($0.port, $0.neighbor) }) { first, _ in first }
+        known.neighbor = { byPort[SwitchPort($0, $1)] }
         known.statedKinds = statedKinds
         return CountingPhases(of: window, evidence, slots, known)
     }
@@ -55,7 +56,12 @@ struct InferenceRequest: HistoryRequest {
         writer.write(window.lowerBound)
         writer.write(window.upperBound)
         writer.write(interval: slots.interval)
-        writer.write(neighbors)
+        writer.write(unsigned: UInt64(neighbors.count))
+        for (port, neighbor) in neighbors {
+            writer.write(port.agent)
+            writer.write(port.ifIndex)
+            writer.write(neighbor)
+        }
         writer.write(statedKinds.mapValues { $0.mapValues(\.rawValue) })
         writer.write(evidence)
         writer.write(evidence.hasDrawnRows)
@@ -67,12 +73,13 @@ struct InferenceRequest: HistoryRequest {
         guard start >= 0, start < end else { throw reader.fault(.badValue) }
         window = start..<end
         slots = TimeSlots(covering: try reader.interval().clamped(to: 0..<historyTimeMax))
-        neighbors = try reader.value()
+        for _ in 0..<(try reader.count(minimumBytes: 5)) {
+            neighbors.append((SwitchPort(try reader.value(), try reader.value()), try reader.value()))
+        }
         let kinds: [IPAddress: [UInt32: String]] = try reader.value()
         statedKinds = kinds.mapValues { $0.compactMapValues(PortKind.init(rawValue:)) }
         evidence = try reader.value()
         guard !evidence.isOverLimit else { throw reader.fault(.badValue) }
         evidence.hasDrawnRows = try reader.value()
-        evidence.seal()
     }
 }

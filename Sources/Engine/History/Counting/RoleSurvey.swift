@@ -18,7 +18,7 @@ package struct RoleSurvey: Sendable {
         package let hasTransit: Bool
     }
 
-    /// Those with samples, in order.
+    /// Those with samples, in no particular order.
     package let points: [Point]
     /// Whether the roles count nearly all packets as the rules do, and the samples lack nearly none.
     package let isSufficient: Bool
@@ -38,7 +38,7 @@ package struct RoleSurvey: Sendable {
             return Point(
                 id: point.id, role: role, packets: verdicts.packets, hasLink: point.peer != nil,
                 hasTransit: role == .transit || 2 * transit > verdicts.packets)
-        }.ordered { $0.id < $1.id }
+        }
         gap = collected.gap
         var edge = 0.0
         var unknown = 0.0

@@ -63,8 +63,11 @@ package struct CountingEvidence: Sendable {
     }
 
     package private(set) var points: [Point] = []
+    /// In no particular order.
+    private(set) var observations: [(observation: FlowObservation, amount: Amount)] = []
+    /// Only while samples are added. A coordinator that hashed all evidence again would take longer than the scan.
     private var indexOfPoint: [ObservationPoint: Int] = [:]
-    private(set) var observations: [FlowObservation: Amount] = [:]
+    private var indexOfObservation: [FlowObservation: Int] = [:]
     /// The agents whose samples have AS numbers.
     package var bgpAgents: Set<IPAddress> = []
     /// Whether a part is from release 0.3, and so lacks networks and output ports.
@@ -98,27 +101,35 @@ package struct CountingEvidence: Sendable {
 
     /// - Parameter samples: the number of those that were selected independently of earlier ones.
     package mutating func add(_ observation: FlowObservation, samples: UInt32, packets: UInt64) {
-        func increase(_ amount: inout Amount) {
-            amount.samples &+= samples
-            amount.packets &+= packets
+        let index = indexOfObservation[observation] ?? count
+        if index == count {
+            indexOfObservation[observation] = index
+            observations.append((observation, Amount()))
         }
-        increase(&observations[observation, default: Amount()])
+        observations[index].amount.samples &+= samples
+        observations[index].amount.packets &+= packets
     }
 
-    /// The part of `known.neighbor` that an inference reads, by agent and ifIndex.
-    package func neighbors(in known: KnownPorts) -> [IPAddress: [UInt32: IPAddress]] {
-        var found: [IPAddress: [UInt32: IPAddress]] = [:]
-        for observation in observations.keys {
+    /// The part of `known.neighbor` that an inference reads. A port may be listed more than once.
+    package func neighbors(in known: KnownPorts) -> [(port: SwitchPort, neighbor: IPAddress)] {
+        var found: [(port: SwitchPort, neighbor: IPAddress)] = []
+        var lastInlets = [UInt32?](repeating: nil, count: points.count)
+        for (observation, _) in observations {
             let point = points[Int(observation.point)].id
             let inlet = Inlet(source: point.source, isIngress: point.isIngress, input: observation.input)
-            guard let ifIndex = inlet.ifIndex, let neighbor = known.neighbor(point.agent, ifIndex) else { continue }
-            found[point.agent, default: [:]][ifIndex] = neighbor
+            guard let ifIndex = inlet.ifIndex, ifIndex != lastInlets[Int(observation.point)] else { continue }
+            lastInlets[Int(observation.point)] = ifIndex
+            guard let neighbor = known.neighbor(point.agent, ifIndex) else { continue }
+            found.append((SwitchPort(point.agent, ifIndex), neighbor))
         }
         return found
     }
 
-    /// Frees the memory that only adding and merging need. Neither may follow.
-    package mutating func seal() { indexOfPoint = [:] }
+    /// Frees the memory that only adding samples needs. None may be added afterwards, or after merging or decoding.
+    package mutating func seal() {
+        indexOfPoint = [:]
+        indexOfObservation = [:]
+    }
 
     func restricted(toSlots slots: Set<UInt32>) -> CountingEvidence {
         var part = CountingEvidence()
@@ -126,12 +137,13 @@ package struct CountingEvidence: Sendable {
         for (var observation, amount) in observations where slots.contains(observation.slot) {
             let point = points[Int(observation.point)]
             observation.point = part.index(of: point.id, scale: point.scale, point)
-            part.observations[observation] = amount
+            part.observations.append((observation, amount))
         }
         return part
     }
 
     package mutating func merge(_ other: CountingEvidence) {
+        defer { seal() }
         guard !points.isEmpty else {
             self = other
             return
@@ -139,17 +151,48 @@ package struct CountingEvidence: Sendable {
         guard !isOverLimit else { return }
         hasReleasedWorkers = hasReleasedWorkers || other.hasReleasedWorkers
         bgpAgents.formUnion(other.bgpAgents)
-        indexOfPoint.reserveCapacity(points.count + other.points.count)
+        // Only the agents of shards that have moved can be in both.
+        let shared = agents.intersection(other.agents)
+        restoreIndexes(of: shared)
+        let ownPointCount = points.count
+        points.reserveCapacity(points.count + other.points.count)
         observations.reserveCapacity(min(count + other.count, Self.observationsMax + 1))
-        let indices = other.points.map { index(of: $0.id, scale: $0.scale, $0) }
-        // A shard's former owner may no longer know the agent's host name.
-        for (point, index) in zip(other.points, indices) where points[Int(index)].node == nil {
-            points[Int(index)].node = point.node
-            points[Int(index)].peer = point.peer
-        }
+        let indices = other.points.map { merge($0) }
         for (var observation, amount) in other.observations where !isOverLimit {
             observation.point = indices[Int(observation.point)]
-            add(observation, samples: amount.samples, packets: amount.packets)
+            if observation.point < ownPointCount {
+                add(observation, samples: amount.samples, packets: amount.packets)
+            } else {
+                observations.append((observation, amount))
+            }
+        }
+    }
+
+    private mutating func merge(_ point: Point) -> UInt32 {
+        guard let index = indexOfPoint[point.id] else {
+            points.append(point)
+            return UInt32(points.count - 1)
+        }
+        points[index].scale = max(points[index].scale, point.scale)
+        // A shard's former owner may no longer know the agent's host name.
+        if points[index].node == nil {
+            points[index].node = point.node
+            points[index].peer = point.peer
+        }
+        return UInt32(index)
+    }
+
+    /// The points of an agent mostly follow each other.
+    private var agents: Set<IPAddress> {
+        let starts = points.indices.filter { $0 == 0 || points[$0].id.agent != points[$0 - 1].id.agent }
+        return Set(starts.map { points[$0].id.agent })
+    }
+
+    private mutating func restoreIndexes(of agents: Set<IPAddress>) {
+        let isIndexed = points.map { agents.contains($0.id.agent) }
+        for index in points.indices where isIndexed[index] { indexOfPoint[points[index].id] = index }
+        for index in observations.indices where isIndexed[Int(observations[index].observation.point)] {
+            indexOfObservation[observations[index].observation] = index
         }
     }
 }
@@ -195,8 +238,8 @@ extension CountingEvidence: WireCodable {
             writer.write(point.id.agent)
             writer.write(point.id.source)
             writer.write(point.id.isIngress)
-            writer.write(point.node)
-            writer.write(point.peer)
+            writer.write(name: point.node)
+            writer.write(name: point.peer)
             writer.write(point.scale)
         }
         writer.write(unsigned: UInt64(observations.count))
@@ -213,13 +256,14 @@ extension CountingEvidence: WireCodable {
 
     package init(from reader: inout WireReader) throws(WireError) {
         let pointCount = try reader.count(minimumBytes: 6)
-        indexOfPoint.reserveCapacity(min(pointCount, Self.observationsMax))
-        for number in 0..<pointCount {
+        points.reserveCapacity(min(pointCount, Self.observationsMax))
+        for _ in 0..<pointCount {
             var point = Point(
                 ObservationPoint(agent: try reader.value(), source: try reader.value(), isIngress: try reader.value()))
-            point.node = try reader.value()
-            point.peer = try reader.value()
-            guard index(of: point.id, scale: try reader.value(), point) == number else { throw reader.fault(.badValue) }
+            point.node = try reader.name()
+            point.peer = try reader.name()
+            point.scale = max(1, try reader.value())
+            points.append(point)
         }
         let count = try reader.count(minimumBytes: 20)
         let details = try reader.value([Details].self, tag: .evidenceDetails)
@@ -247,11 +291,22 @@ extension CountingEvidence: WireCodable {
         one.packet.destinationMAC = details?.destinationMAC ?? 0
         one.output = details?.output ?? 0
         one.packet.sender = one.packet.source ^ (details?.sender ?? 0)
-        add(one, samples: samples, packets: details?.packets ?? UInt64(samples) &* UInt64(points[Int(one.point)].scale))
+        let packets = details?.packets ?? UInt64(samples) &* UInt64(points[Int(one.point)].scale)
+        observations.append((one, Amount(samples: samples, packets: packets)))
+    }
+}
+
+extension WireWriter {
+    /// As any optional, without looking up the metadata of a generic type for each.
+    fileprivate mutating func write(name: String?) {
+        write(name != nil)
+        if let name { write(text: name) }
     }
 }
 
 extension WireReader {
+    fileprivate mutating func name() throws(WireError) -> String? { try Bool(from: &self) ? try text() : nil }
+
     /// The generic `integer` is several times slower from another module.
     fileprivate mutating func word32() throws(WireError) -> UInt32 {
         guard let value = UInt32(exactly: try unsigned()) else { throw fault(.badValue) }

@@ -18,6 +18,13 @@ package struct FabricLink: Sendable {
         self.evidence = evidence
     }
 
+    init(between one: Endpoint, and other: Endpoint, evidence: LinkEvidence) {
+        name = ""
+        first = min(one, other)
+        second = max(one, other)
+        self.evidence = [evidence]
+    }
+
     package var ends: [Endpoint] { second.map { [first, $0] } ?? [first] }
     /// Whether only the stored inventory has it.
     var isRemembered: Bool { evidence.first?.kind == .inventory }
@@ -32,7 +39,15 @@ package struct FabricLink: Sendable {
 
     /// Of a link that is not configured.
     package static func name(_ ends: [NetworkLocation]) -> String {
-        ends.map { "\($0.node):\($0.port ?? "")" }.joined(separator: "-")
+        var name: [UInt8] = []
+        name.reserveCapacity(64)
+        for end in ends {
+            if !name.isEmpty { name.append(UInt8(ascii: "-")) }
+            name += end.node.utf8
+            name.append(UInt8(ascii: ":"))
+            name += (end.port ?? "").utf8
+        }
+        return String(decoding: name, as: UTF8.self)
     }
 }
 

@@ -70,11 +70,11 @@ package struct GraphBuilder: Sendable {
     /// The agents whose ports must be read again.
     /// - Parameter devices: with their revisions.
     package func changedAgents(among devices: [DeviceState], stored: StoredInventory) -> [IPAddress] {
-        let changed = devices.filter { device in
-            guard let revision = device.revision else { return false }
-            return revision != versions[device.agent]?.revision || stored.unsettled[device.agent] != nil
+        devices.indices.compactMap { index in
+            let agent = devices[index].agent
+            guard let revision = devices[index].revision else { return nil }
+            return revision != versions[agent]?.revision || stored.unsettled[agent] != nil ? agent : nil
         }
-        return changed.map(\.agent)
     }
 
     /// For those of some changed agents of which only the changed ports have to be read.
@@ -183,8 +183,8 @@ package struct GraphBuilder: Sendable {
             changes.apply(to: &graph.inventory.devices[index])
             graph.inventory.devices[index] = stored.withCurrentPorts(graph.inventory.devices[index])
             versions[changes.agent]?.revision = changes.revision
+            guard stored.switches[changes.agent]?.unsampledPorts.isEmpty == false else { continue }
             let device = graph.inventory.devices[index]
-            guard stored.switches[device.agent]?.unsampledPorts.isEmpty == false else { continue }
             guard device.ports.contains(where: { $0.frames.samples > 0 }) else { continue }
             stored.change(device.agent, isUrgent: false) { $0.endUnsampledTimes(of: device) }
         }
@@ -230,13 +230,16 @@ package struct GraphBuilder: Sendable {
         let now = graph.time
         let read = Dictionary(reading.devices.enumerated().map { ($1.agent, $0) }) { $1 }
         var devices: [DeviceState] = []
-        // Two workers may have an agent while its shard moves.
-        for agent in reading.agents where agent.agent != devices.last?.agent {
-            if let index = read[agent.agent] {
+        devices.reserveCapacity(reading.agents.count)
+        for position in reading.agents.indices {
+            let agent = reading.agents[position].agent
+            // Two workers may have an agent while its shard moves.
+            guard position == 0 || agent != reading.agents[position - 1].agent else { continue }
+            if let index = read[agent] {
                 devices.append(reading.devices[index])
-            } else if let index = graph.inventory.indexOfAgent[agent.agent] {
+            } else if let index = graph.inventory.indexOfAgent[agent] {
                 devices.append(graph.inventory.devices[index])
-                devices[devices.count - 1].lastArrival = agent.lastArrival
+                devices[devices.count - 1].lastArrival = reading.agents[position].lastArrival
             }
         }
         stored.noteTakeovers(among: reading.devices, at: now)
@@ -255,7 +258,8 @@ package struct GraphBuilder: Sendable {
             devices[index].isHost = false
         }
         stored.admit(fresh.map { devices[$0] }, topology: topology, at: now)
-        return withAbsentSwitches(devices, previous: graph.inventory, stored: stored, at: now)
+        restoreAbsentSwitches(in: &devices, previous: graph.inventory, stored: stored, at: now)
+        return devices
     }
 
     private mutating func replaceDevices(
@@ -299,31 +303,30 @@ package struct GraphBuilder: Sendable {
         changes.decided += graph.decideLinks(at: matched, discovered, stored: stored, polled: polled)
         let configuredEnds = configured.update(changes.reviewed, in: &graph)
         let after = graph.links
-        for port in changes.decided + configuredEnds where before[at: port]?.ends != after[at: port]?.ends {
+        for port in changes.decided + configuredEnds where before.ends(at: port) != after.ends(at: port) {
             changes.relinked.insert(port)
         }
     }
 
     /// The names and ports of a switch expire before the switch does, so one that is not heard retains its last known
     /// state.
-    private func withAbsentSwitches(
-        _ devices: [DeviceState], previous: Inventory, stored: StoredInventory, at now: Int64
-    ) -> [DeviceState] {
+    private func restoreAbsentSwitches(
+        in devices: inout [DeviceState], previous: Inventory, stored: StoredInventory, at now: Int64
+    ) {
         func lastKnown(_ agent: IPAddress) -> DeviceState? { previous.indexOfAgent[agent].map { previous.devices[$0] } }
-        let present = devices.compactMap { device -> DeviceState? in
-            let hasLeft =
-                stored.hasLeft(device.agent) && device.lastArrival <= stored.retired[device.agent]?.time ?? .min
-            guard !hasLeft else { return nil }
-            var current = device
-            if device.isSilent(at: now) {
-                guard stored.retired[device.agent] == nil else { return nil }
-                current = lastKnown(device.agent).flatMap { $0.ports.isEmpty ? nil : $0 } ?? device
-                current.lastArrival = device.lastArrival
-            }
-            current.hostName = current.hostName ?? stored.switches[device.agent]?.hostName
-            return current
+        let agents = Set(devices.indices.map { devices[$0].agent })
+        devices.removeAll { device in
+            guard let retirement = stored.retired[device.agent] else { return false }
+            return device.isSilent(at: now) || stored.hasLeft(device.agent) && device.lastArrival <= retirement.time
         }
-        let agents = Set(devices.map(\.agent))
+        for index in devices.indices {
+            let agent = devices[index].agent
+            if devices[index].isSilent(at: now), var known = lastKnown(agent), !known.ports.isEmpty {
+                known.lastArrival = devices[index].lastArrival
+                devices[index] = known
+            }
+            if devices[index].hostName == nil { devices[index].hostName = stored.switches[agent]?.hostName }
+        }
         let absent = stored.switches.filter { !agents.contains($0.key) }.map { agent, record in
             lastKnown(agent)
                 ?? DeviceState(
@@ -331,7 +334,7 @@ package struct GraphBuilder: Sendable {
                     pollingInterval: record.pollingInterval,
                     hostName: record.hostName, node: record.node)
         }
-        return absent.isEmpty ? present : (present + absent).ordered { $0.agent < $1.agent }
+        if !absent.isEmpty { devices = (devices + absent).ordered { $0.agent < $1.agent } }
     }
 }
 

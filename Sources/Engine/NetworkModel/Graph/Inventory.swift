@@ -24,6 +24,8 @@ package struct Endpoint: Hashable, Comparable, Sendable {
     }
 
     package static func < (a: Endpoint, b: Endpoint) -> Bool { (a.device, a.ifIndex) < (b.device, b.ifIndex) }
+
+    package func hash(into hasher: inout Hasher) { hasher.combine(UInt64(deviceIndex) << 32 | UInt64(ifIndex)) }
 }
 
 package struct Inventory: Sendable {
@@ -119,6 +121,16 @@ package struct Inventory: Sendable {
     /// The members of a LAG, or else the port itself.
     package func physicalPorts(_ endpoint: Endpoint) -> [Endpoint] { lags[endpoint] ?? [endpoint] }
 
+    /// Visits the reported ones among the `physicalPorts`. It allocates nothing, for checks of all links.
+    package func forEachPort(of endpoint: Endpoint, _ body: (PortPoll, PortFrames) -> Void) {
+        func visit(_ port: Endpoint) {
+            guard let index = index(of: port) else { return }
+            body(devices[port.device].ports[index].counters, devices[port.device].ports[index].frames)
+        }
+        guard let members = lags[endpoint] else { return visit(endpoint) }
+        for member in members { visit(member) }
+    }
+
     /// The port's LAG if that has several members, or else the port itself.
     package func logicalPort(_ port: PortState, of device: Int) -> Endpoint {
         let lag = port.aggregation.map { Endpoint(device: device, ifIndex: $0.ifIndex) }
@@ -126,13 +138,16 @@ package struct Inventory: Sendable {
             ?? Endpoint(device: device, ifIndex: port.ifIndex)
     }
 
+    func portName(_ endpoint: Endpoint) -> String {
+        let reported = index(of: endpoint).flatMap { devices[endpoint.device].ports[$0].name }
+        return reported ?? formerPortNames[endpoint] ?? String(endpoint.ifIndex)
+    }
+
     package func location(_ endpoint: Endpoint) -> NetworkLocation {
-        let ports = devices[endpoint.device].ports
-        let index = index(of: endpoint)
+        let node = index(of: endpoint).flatMap { devices[endpoint.device].ports[$0].node }
         var location = NetworkLocation(
-            agent: devices[endpoint.device].agent, node: index.flatMap { ports[$0].node } ?? names[endpoint.device],
-            ifIndex: endpoint.ifIndex,
-            port: index.flatMap { ports[$0].name } ?? formerPortNames[endpoint] ?? String(endpoint.ifIndex))
+            agent: devices[endpoint.device].agent, node: node ?? names[endpoint.device], ifIndex: endpoint.ifIndex,
+            port: portName(endpoint))
         if let members = lags[endpoint], location.port == String(endpoint.ifIndex) {
             let listed = members.prefix(4).map { self[$0]?.name ?? String($0.ifIndex) }
             location.label = "LAG " + listed.joined(separator: "+") + (members.count > listed.count ? "+…" : "")

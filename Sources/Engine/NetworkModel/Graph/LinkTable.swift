@@ -37,7 +37,11 @@ extension Array {
 
     /// The elements with a key, in an array that is ordered by it.
     @inline(__always) func range(of key: UInt64, by keyOf: (Element) -> UInt64) -> Range<Int> {
-        lowerBound(of: key, by: keyOf)..<lowerBound(of: key + 1, by: keyOf)
+        let start = lowerBound(of: key, by: keyOf)
+        // Most keys occur at most once, and need no second search.
+        guard start < count, keyOf(self[start]) == key else { return start..<start }
+        guard start + 1 < count, keyOf(self[start + 1]) == key else { return start..<start + 1 }
+        return start..<lowerBound(of: key + 1, by: keyOf)
     }
 }
 
@@ -80,6 +84,10 @@ struct PortReferences: Sendable {
 
 /// Links in the order of their first ends.
 package struct LinkTable: Sequence, Sendable {
+    struct Ends: Equatable {
+        let first: Endpoint, second: Endpoint?
+    }
+
     /// By the device of the first end.
     private var byDevice: [[FabricLink]] = []
     /// The first end of the link at each end, and at each member of an end.
@@ -94,6 +102,26 @@ package struct LinkTable: Sequence, Sendable {
     package subscript(at port: Endpoint) -> FabricLink? {
         guard let first = firstEnds[port].last?.target, let index = index(of: first) else { return nil }
         return byDevice[first.device][index]
+    }
+
+    /// Of the same link, without copying its name and evidence.
+    func ends(at port: Endpoint) -> Ends? { firstEnds[port].last.flatMap { ends(startingAt: $0.target) } }
+
+    private func ends(startingAt first: Endpoint) -> Ends? {
+        index(of: first).map { Ends(first: first, second: byDevice[first.device][$0].second) }
+    }
+
+    /// The ends of `all(at:)`, with that of the device first.
+    package func ends(of device: Int) -> [(near: Endpoint, far: Endpoint?)] {
+        var found: [(near: Endpoint, far: Endpoint?)] = []
+        found.reserveCapacity(firstEnds.byDevice[device].count)
+        for entry in firstEnds.byDevice[device] {
+            guard let link = ends(startingAt: entry.target) else { continue }
+            let isFirst = link.first.device == device
+            guard let near = isFirst ? link.first : link.second, near.ifIndex == entry.ifIndex else { continue }
+            found.append((near, isFirst ? link.second : link.first))
+        }
+        return found
     }
 
     /// - Precondition: a link has this first end.
@@ -122,9 +150,15 @@ package struct LinkTable: Sequence, Sendable {
 
     /// nil for the member of a LAG at which a link ends.
     package func peer(of end: Endpoint) -> Endpoint? {
-        guard let link = self[at: end] else { return nil }
+        guard let link = ends(at: end) else { return nil }
         if link.first == end { return link.second }
         return link.second == end ? link.first : nil
+    }
+
+    /// At the other end of the link at a port or at its LAG.
+    func peerDevice(at port: Endpoint) -> Int? {
+        guard let first = firstEnds[port].last?.target else { return nil }
+        return first.device == port.device ? ends(startingAt: first)?.second?.device : first.device
     }
 
     func ports(of device: Int) -> [Endpoint] { firstEnds.ports(of: device) }

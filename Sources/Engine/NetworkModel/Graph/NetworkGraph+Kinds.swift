@@ -29,6 +29,7 @@ extension NetworkGraph {
 
     /// Evidence takes precedence over the configuration, which may be miscabled.
     private func peerDevice(_ port: Endpoint) -> Int? {
+        if topology.links.isEmpty { return known.peerDevice(at: port) }
         func peer(_ link: FabricLink?) -> Int? {
             guard let link else { return nil }
             if let second = link.second { return link.first.device == port.device ? second.device : link.first.device }
@@ -36,7 +37,7 @@ extension NetworkGraph {
         }
         let discovered = known[at: port]
         if let discovered, !discovered.isRemembered { return peer(discovered) }
-        return (topology.links.isEmpty ? nil : peer(configured[at: port])) ?? peer(discovered)
+        return peer(configured[at: port]) ?? peer(discovered)
     }
 }
 

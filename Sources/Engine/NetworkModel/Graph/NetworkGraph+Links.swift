@@ -5,43 +5,54 @@ internal import NetworkTopology
 internal import ShardEngine
 
 extension NetworkGraph {
-    /// Bounds the temporary memory when all links are new.
-    private static let portsPerBatch = 4_096
-
     /// - Returns: those ports and all others whose links depend on them, in ascending order.
     mutating func decideLinks(
         at seeds: [Endpoint], _ discovered: DiscoveredLinks, stored: StoredInventory, polled: [IPAddress: PolledDevice]
     ) -> [Endpoint] {
-        var visited: Set<Endpoint> = []
-        var batches: [[Endpoint]] = []
-        var batch: [Endpoint] = []
-        for seed in seeds where visited.insert(seed).inserted {
-            var next = batch.count
-            batch.append(seed)
-            while next < batch.count {
-                let port = batch[next]
-                var related = discovered.candidates(at: port) + (known[at: port]?.ends ?? [])
-                if !inventory.lagsOfDevice[port.device].isEmpty { related += inventory.relatives(of: port) }
-                if let peer = storedLink(startingAt: port, stored)?.peer { related.append(peer) }
-                for other in related where visited.insert(other).inserted { batch.append(other) }
-                next += 1
-            }
-            guard batch.count >= Self.portsPerBatch else { continue }
-            batches.append(batch.ordered())
-            batch = []
-        }
-        batches.append(batch.ordered())
-        let ports = batches.joined().ordered()
+        let (related, components) = components(of: seeds, discovered, stored)
+        let ports = related.sorted()
         for port in ports { known.removeLinks(at: port) }
         restoreNames(of: ports, stored)
         let discovery = LinkDiscovery(inventory: inventory, stored: stored, now: time, polled: polled)
-        for batch in batches {
-            for link in discovery.links(from: batch.flatMap(discovered.proposals)) where isInUse(link, stored) {
+        var proposals: [LinkProposal] = []
+        for component in components {
+            proposals.removeAll(keepingCapacity: true)
+            for port in related[component] { proposals += discovered.proposals(from: port) }
+            for link in discovery.links(from: proposals.ordered { $0.origin < $1.origin }) where isInUse(link, stored) {
                 known.insert(discovery.described(link), inventory)
             }
         }
         for port in ports { addRememberedLink(startingAt: port, stored) }
         return ports
+    }
+
+    /// The groups of ports whose links depend on each other. Most are the two ends of one cable.
+    private func components(
+        of seeds: [Endpoint], _ discovered: DiscoveredLinks, _ stored: StoredInventory
+    ) -> (ports: [Endpoint], ranges: [Range<Int>]) {
+        var visited = Set<Endpoint>(minimumCapacity: seeds.count / 2)
+        var ports: [Endpoint] = []
+        var ranges: [Range<Int>] = []
+        func visit(_ port: Endpoint?) {
+            if let port, port != ports.last, visited.insert(port).inserted { ports.append(port) }
+        }
+        var next = 0
+        for seed in seeds {
+            let start = next
+            visit(seed)
+            while next < ports.count {
+                let port = ports[next]
+                discovered.forEachCandidate(at: port, visit)
+                let ends = known.ends(at: port)
+                visit(ends?.first)
+                visit(ends?.second)
+                if !inventory.lagsOfDevice[port.device].isEmpty { inventory.relatives(of: port).forEach(visit) }
+                visit(storedLink(startingAt: port, stored)?.peer)
+                next += 1
+            }
+            if next > start { ranges.append(start..<next) }
+        }
+        return (ports, ranges)
     }
 
     private func storedLink(
@@ -64,9 +75,9 @@ extension NetworkGraph {
 
     private func isInUse(_ link: FabricLink, _ stored: StoredInventory) -> Bool {
         let isRetired = link.ends.contains { end in
-            inventory.physicalPorts(end).allSatisfy {
-                stored.isRetired(inventory.devices[end.device].agent, $0.ifIndex)
-            }
+            let agent = inventory.devices[end.device].agent
+            guard let members = inventory.lags[end] else { return stored.isRetired(agent, end.ifIndex) }
+            return members.allSatisfy { stored.isRetired(agent, $0.ifIndex) }
         }
         return !isRetired && !stored.hasLAGLink(containing: link, inventory)
     }

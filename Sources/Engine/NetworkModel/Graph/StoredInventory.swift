@@ -6,58 +6,6 @@ internal import NetworkTopology
 internal import ShardEngine
 
 package struct StoredInventory: Sendable {
-    /// All times and intervals are in nanoseconds.
-    package struct Switch: Equatable, Sendable {
-        package var hostName: String?, node: String?
-        package var pollingInterval: Int64
-        package var firstSeen: Int64, lastSeen: Int64
-        package var isSilent = false
-        /// When it last came back from silence or a reboot. Its links may take a while to follow.
-        package var returned: Int64?
-        /// The discovered links of which it is the first end, by its ifIndex.
-        var links: [UInt32: Link] = [:]
-        /// The LAG of each member. Some agents omit it while the member is down.
-        package var lagOfMember: [UInt32: UInt32] = [:]
-        /// Ports that are expected to be down, because their link was retired or their incident closed. They are
-        /// checked again once they come up.
-        var retiredPorts: Set<UInt32> = []
-        /// Ports that are in use. A shard that starts afresh cannot tell one that has failed meanwhile from an unused
-        /// one.
-        package var usedPorts: Set<UInt32> = []
-        /// Since when ports that were in use have been shut down. Removing such a port is no fault.
-        package var disabledPorts: [UInt32: Int64] = [:]
-        /// The latest links that have ended, oldest first.
-        var formerLinks: [FormerLink] = []
-        package internal(set) var past = SwitchPast()
-        /// The time before its first packet sample, which ends at `Int64.max` until then; nil if that is not known yet.
-        var unsampled: Range<Int64>?
-        /// The latest time in which each port had no sampling while others had. It ends at `Int64.max` while it lasts.
-        var unsampledPorts: [UInt32: Range<Int64>] = [:]
-        /// At most one, and only while the record is on its way to or from storage; see `takeovers`.
-        var storedTakeover: [AddressTakeover] = []
-        /// Of the ports that are or were in use.
-        var portNames: [UInt32: String] = [:]
-        var renumbering: Renumbering?
-        var fingerprint = Fingerprint()
-    }
-
-    struct Link: Equatable, Sendable {
-        var peer: IPAddress, peerIfIndex: UInt32
-        var portName: String?, peerPortName: String?
-        var lastSeen: Int64
-        /// When it was discovered; nil if release 0.3 did that.
-        var since: Int64?
-
-        var peerPort: SwitchPort { SwitchPort(peer, peerIfIndex) }
-    }
-
-    /// With the peer's address and the ifIndexes of its time.
-    struct FormerLink: Equatable, Sendable {
-        let ifIndex: UInt32
-        let link: Link
-        let until: Int64
-    }
-
     package private(set) var switches: [IPAddress: Switch] = [:]
     /// Why switches have left the inventory. It is only needed until their incidents have ended and their shards have
     /// forgotten them.
@@ -165,10 +113,11 @@ package struct StoredInventory: Sendable {
     }
 
     package mutating func note(arrival: Int64, from agent: IPAddress) {
-        switches[agent]?.lastSeen = arrival
+        guard let index = switches.index(forKey: agent) else { return }
+        switches.values[index].lastSeen = arrival
         // After the clock was set back, the switch would otherwise seem to be its own successor, or a new
         // agent that may yet turn out to be a server.
-        if switches[agent]?.firstSeen ?? .min > arrival {
+        if switches.values[index].firstSeen > arrival {
             change(agent) { $0.firstSeen = max(0, arrival - $0.pollingInterval) }
         }
         if let last = written[agent], abs(arrival - last) > StoredInventory.refreshInterval { changed.insert(agent) }
@@ -239,6 +188,7 @@ package struct StoredInventory: Sendable {
     /// Whether a link is one cable of a stored link between LAGs, some of whose members have no LAG record now. It must
     /// not replace that.
     func hasLAGLink(containing link: FabricLink, _ inventory: Inventory) -> Bool {
+        guard switches[inventory.devices[link.first.device].agent]?.lagOfMember.isEmpty == false else { return false }
         let lags = link.ends.compactMap { end in
             switches[inventory.devices[end.device].agent].flatMap { record in
                 record.lagOfMember[end.ifIndex].map { (end: Endpoint(device: end.device, ifIndex: $0), record: record) }
@@ -258,20 +208,23 @@ package struct StoredInventory: Sendable {
 
     /// Ends a stored link if another has replaced it, or if it has expired.
     private mutating func review(linkAt first: Endpoint, in graph: NetworkGraph) {
-        let inventory = graph.inventory
-        let port = inventory.switchPort(first)
+        let port = graph.inventory.switchPort(first)
         guard let link = link(startingAt: port), isSettled(port.agent, link.peer) else { return }
-        let ends = [first, inventory.endpoint(link.peer, link.peerIfIndex)].compactMap(\.self)
-        let others = ends.flatMap { [$0] + (inventory.lags[$0] ?? []) }.compactMap(graph.confirmedLink)
-        if others.contains(where: { $0.ends != ends }) {
+        let inventory = graph.inventory
+        let peer = inventory.endpoint(link.peer, link.peerIfIndex)
+        let ends = peer.map { [first, $0] } ?? [first]
+        let ports = ends + ends.flatMap { inventory.lags[$0] ?? [] }
+        let own = LinkTable.Ends(first: first, second: peer)
+        let others = ports.compactMap { graph.known.ends(at: $0) == own ? nil : graph.confirmedLink(at: $0) }
+        if !others.isEmpty {
             endLink(of: port.agent, port.ifIndex, at: graph.time)
             // Otherwise only the level has changed, between a LAG and its members.
             let hasLAG = (ends + others.flatMap(\.ends)).contains { inventory.lags[$0] != nil }
             guard !hasLAG || others.contains(where: { $0.ends.map(\.device) != ends.map(\.device) }) else { return }
             let unused = ends.filter { graph.confirmedLink(at: $0) == nil }.flatMap(inventory.physicalPorts)
             retirePorts(unused.filter { inventory.counters($0)?.status ?? .unknown != .unknown }, in: inventory)
-        } else if ends.count == 2, let polled = inventory.lastUp(ends) {
-            switches[port.agent]?.links[port.ifIndex]?.lastSeen = polled
+        } else if let near = inventory.lastUp(first), let far = peer.flatMap(inventory.lastUp) {
+            switches[port.agent]?.links[port.ifIndex]?.lastSeen = min(near, far)
         } else if hasExpired(link.lastSeen, at: graph.time) {
             endLink(of: port.agent, port.ifIndex, at: link.lastSeen)
             retirePorts(ends, in: inventory)
@@ -284,22 +237,21 @@ package struct StoredInventory: Sendable {
         for port in ports { review(linkAt: port, in: graph) }
         var count = linkCount
         for port in ports {
-            guard let link = graph.confirmedLink(at: port), link.first == port else { continue }
-            let near = inventory.location(link.ends[0])
-            let far = inventory.location(link.ends[1])
-            guard let agent = near.agent, let peer = far.agent, let ownCount = switches[agent]?.links.count,
-                switches[peer] != nil
-            else { continue }
-            guard isSettled(agent, peer) else { continue }
-            let known = switches[agent]?.links[port.ifIndex]
-            guard known != nil || count < StoredInventory.linksMax && ownCount < StoredInventory.portsMax
-            else { continue }
+            guard let ends = graph.known.ends(at: port), ends.first == port, let far = ends.second else { continue }
+            let agent = inventory.devices[port.device].agent
+            let peer = inventory.devices[far.device].agent
+            guard let index = switches.index(forKey: agent), switches.index(forKey: peer) != nil else { continue }
+            guard !graph.known[port].isRemembered, isSettled(agent, peer) else { continue }
+            let known = switches.values[index].links[port.ifIndex]
+            let hasRoom = count < Self.linksMax && switches.values[index].links.count < Self.portsMax
+            guard known != nil || hasRoom else { continue }
             let current = Link(
-                peer: peer, peerIfIndex: link.ends[1].ifIndex, portName: near.port, peerPortName: far.port,
-                lastSeen: known?.lastSeen ?? graph.time, since: known == nil ? graph.time : known?.since)
+                peer: peer, peerIfIndex: far.ifIndex, portName: inventory.portName(port),
+                peerPortName: inventory.portName(far), lastSeen: known?.lastSeen ?? graph.time,
+                since: known == nil ? graph.time : known?.since)
             if known == nil { count += 1 }
             guard known != current else { continue }
-            switches[agent]?.links[port.ifIndex] = current
+            switches.values[index].links[port.ifIndex] = current
             changed.insert(agent)
         }
     }
@@ -386,9 +338,12 @@ package struct StoredInventory: Sendable {
 }
 
 extension Inventory {
-    /// The latest time at which polls showed all of these ends up.
-    fileprivate func lastUp(_ ends: [Endpoint]) -> Int64? {
-        let polls = ends.map { physicalPorts($0).compactMap(counters).filter { $0.status == .up }.map(\.polled).max() }
-        return polls.contains(nil) ? nil : polls.compactMap(\.self).min()
+    /// The latest time at which a poll showed a port, or a member of a LAG, up.
+    fileprivate func lastUp(_ end: Endpoint) -> Int64? {
+        var latest: Int64?
+        forEachPort(of: end) { poll, _ in
+            if poll.status == .up { latest = max(poll.polled, latest ?? .min) }
+        }
+        return latest
     }
 }

@@ -50,6 +50,8 @@ package actor LabelMonitor: PersistentService {
     /// The number of published tables, and the last one that each worker has confirmed.
     private var version = 0
     private var confirmed: [ObjectIdentifier: Int] = [:]
+    /// Workers mostly need the same differences. They are released when all have confirmed them.
+    private var lastDifferences: (from: Int?, to: Int, messages: [LabelUpdate])?
     private let changes = ChangeSignal()
     private let confirmations = ChangeSignal()
     private var isStopped = false
@@ -180,6 +182,7 @@ package actor LabelMonitor: PersistentService {
         guard persistence.term == nil else { return }
         tracker = LabelTracker()
         accessPorts = AccessPortSearch()
+        lastDifferences = nil
         hasRestored = false
         appliedImportTime = nil
         stored = LabelTable()
@@ -205,18 +208,26 @@ package actor LabelMonitor: PersistentService {
             confirmed[worker] = nil
             confirmations.notify()
         }
-        var sent = LabelTable()
+        var sent: (table: LabelTable, version: Int?) = (LabelTable(), nil)
         confirmed[worker] = 0
         while persistence.term == term, !Task.isCancelled, let table = latest?.table {
             let sending = version
-            guard try await send(LabelUpdate.messages(from: sent, to: table)) else { return }
-            sent = table
+            guard try await send(differences(from: sent, to: table)) else { return }
+            sent = (table, sending)
             confirmed[worker] = sending
+            if confirmed.values.allSatisfy({ $0 == version }) { lastDifferences = nil }
             confirmations.notify()
             await changes.wait(atMost: Self.keepalivePeriod, on: clock) {
                 version > sending || persistence.term != term
             }
         }
+    }
+
+    private func differences(from old: (table: LabelTable, version: Int?), to current: LabelTable) -> [LabelUpdate] {
+        if let last = lastDifferences, last.from == old.version, last.to == version { return last.messages }
+        let messages = LabelUpdate.messages(from: old.table, to: current)
+        lastDifferences = (old.version, version, messages)
+        return messages
     }
 
     // MARK: Storage

@@ -12,7 +12,7 @@ extension CountingRules {
     mutating func allowForSparseSummaries(_ evidence: CountingEvidence) {
         guard evidence.hasDrawnRows else { return }
         let conversations = Set(
-            evidence.observations.keys.lazy.map { SIMD3($0.point, $0.packet.source, $0.packet.destination) })
+            evidence.observations.lazy.map { one, _ in SIMD3(one.point, one.packet.source, one.packet.destination) })
         guard conversations.count < Self.conversationsPerPointMin * evidence.points.count else { return }
         func widened(_ verdict: CountingVerdict) -> CountingVerdict {
             verdict.isCounted ? verdict.uncertain(byAtLeast: Self.repeatedShareMax) : verdict

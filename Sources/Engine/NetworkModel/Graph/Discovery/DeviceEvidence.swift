@@ -7,11 +7,21 @@ internal import ShardEngine
 struct DeviceEvidence: Sendable {
     struct Change {
         /// The ifIndexes with other receptions; nil if more has changed.
-        let ports: [UInt32]?
+        var ports: [UInt32]?
         /// Under these, other devices may now find something else.
-        let keys: [EvidenceKey]
+        var keys: [EvidenceKey]
         /// The keys that it may have gained, and lost.
-        let added: [EvidenceKey], vacated: [EvidenceKey]
+        var added: [EvidenceKey] = [], vacated: [EvidenceKey] = []
+
+        fileprivate mutating func replace(
+            _ old: ArraySlice<Reception>, by new: ArraySlice<Reception>, under key: EvidenceKey
+        ) {
+            for reception in new where !old.contains(reception) { ports?.append(reception.ifIndex) }
+            for reception in old where !new.contains(reception) { ports?.append(reception.ifIndex) }
+            keys.append(key)
+            if old.isEmpty { added.append(key) }
+            if new.isEmpty { vacated.append(key) }
+        }
     }
 
     /// Of everything but `receptions`.
@@ -71,14 +81,28 @@ struct DeviceEvidence: Sendable {
             return Change(ports: nil, keys: old.keys + keys, added: keys, vacated: old.keys)
         }
         guard receptions != old.receptions else { return nil }
-        let added = receptions.filter { !old.receptions(for: $0.pair.local).contains($0) }
-        let removed = old.receptions.filter { !receptions(for: $0.pair.local).contains($0) }
-        guard !added.isEmpty || !removed.isEmpty else { return nil }
-        return Change(
-            ports: (added + removed).map(\.ifIndex),
-            keys: (added + removed).map(\.key) + (listsPortAddresses ? identities : []),
-            added: added.filter { old.receptions(for: $0.pair.local).isEmpty }.map(\.key),
-            vacated: removed.filter { receptions(for: $0.pair.local).isEmpty }.map(\.key))
+        var change = Change(ports: [], keys: listsPortAddresses ? identities : [])
+        var before = 0..<0
+        var after = 0..<0
+        while before.upperBound < old.receptions.count || after.upperBound < receptions.count {
+            let local = min(old.localAddress(at: before.upperBound), localAddress(at: after.upperBound))
+            before = old.run(of: local, from: before.upperBound)
+            after = run(of: local, from: after.upperBound)
+            guard !before.elementsEqual(after, by: { old.receptions[$0] == receptions[$1] }) else { continue }
+            change.replace(old.receptions[before], by: receptions[after], under: EvidenceKey(MACAddress(local)))
+        }
+        return change
+    }
+
+    /// Larger than any address after the last reception.
+    private func localAddress(at index: Int) -> UInt64 {
+        index < receptions.count ? receptions[index].pair.local.bits : .max
+    }
+
+    private func run(of local: UInt64, from start: Int) -> Range<Int> {
+        var end = start
+        while localAddress(at: end) == local { end += 1 }
+        return start..<end
     }
 
     /// It includes the conditions that depend on the time, so evidence that expires is a change too.

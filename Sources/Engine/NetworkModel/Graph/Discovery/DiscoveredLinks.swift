@@ -27,8 +27,9 @@ struct DiscoveredLinks: Sendable {
     func proposals(from port: Endpoint) -> ArraySlice<LinkProposal> { findings[port.device].proposals.from(port) }
 
     /// The other ends of the proposals at a port.
-    func candidates(at port: Endpoint) -> [Endpoint] {
-        proposals(from: port).map(\.target) + origins[port].map(\.target)
+    func forEachCandidate(at port: Endpoint, _ body: (Endpoint) -> Void) {
+        for proposal in proposals(from: port) { body(proposal.target) }
+        for origin in origins[port] { body(origin.target) }
     }
 
     func proposedPorts(of device: Int) -> [Endpoint] {
@@ -169,7 +170,8 @@ struct DiscoveredLinks: Sendable {
     /// - Returns: the ports that have lost a proposal with a removed device.
     mutating func apply(_ shift: DeviceShift) -> [Endpoint] {
         let removed = shift.indices.indices.filter { shift.indices[$0] == nil }
-        let orphans = removed.flatMap(proposedPorts).flatMap(candidates).compactMap { shift($0) }
+        var orphans: [Endpoint] = []
+        for port in removed.flatMap(proposedPorts) { forEachCandidate(at: port) { orphans.append($0) } }
         for device in removed { changedKeys += evidence[device].keys }
         index.apply(shift)
         origins.apply(shift)
@@ -185,7 +187,7 @@ struct DiscoveredLinks: Sendable {
                 return UnresolvedPort(end: end, neighbor: neighbor, mirror: old.mirror.flatMap { shift($0) })
             }
         }
-        return orphans
+        return orphans.compactMap { shift($0) }
     }
 }
 
@@ -202,26 +204,41 @@ extension [LinkProposal] {
 extension LinkDiscovery {
     /// The link with its current name, and with the latest time at which its ports have repeated each evidence.
     func described(_ link: FabricLink) -> FabricLink {
-        let ports = link.ends.flatMap(inventory.physicalPorts).compactMap { inventory[$0] }
+        let ends = link.ends
         var link = link
-        link.name = FabricLink.name(link.ends.map(inventory.location))
-        for (index, evidence) in link.evidence.enumerated() {
-            let times: [Int64]
-            switch evidence.kind {
-            case .lldpMIB: times = link.ends.flatMap(polledTimes)
-            case .lldp: times = ports.compactMap { $0.lldp?.seen }
-            case .lacp: times = ports.compactMap { $0.lacp?.seen }
-            case .lag: times = ports.map(\.counters.polled)
-            case .mac, .adapter, .counters, .inventory:
-                let frames = ports.map(\.frames).filter { evidence.addresses.contains($0.pair.remote) }
-                times = frames.map(\.seen)
-                link.evidence[index].sampleCount = UInt32(clamping: frames.reduce(0) { $0 + Int($1.samples) })
-            }
-            // While the ends may be recabled, one of them can have new evidence of another link.
-            let hasChangedSince = ports.contains { $0.counters.hasChanged && $0.counters.statusSince > evidence.seen }
-            link.evidence[index].seen = max(evidence.seen, (hasChangedSince ? times.min() : times.max()) ?? .min)
-        }
+        link.name = FabricLink.name(ends.map(inventory.location))
+        link.evidence = link.evidence.map { renewed($0, at: ends) }
         return link
+    }
+
+    private func renewed(_ evidence: LinkEvidence, at ends: [Endpoint]) -> LinkEvidence {
+        var renewed = evidence
+        var times: ClosedRange<Int64>?
+        func note(_ time: Int64) { times = min(time, times?.lowerBound ?? time)...max(time, times?.upperBound ?? time) }
+        func forEachPort(_ body: (PortPoll, PortFrames) -> Void) {
+            for end in ends { inventory.forEachPort(of: end, body) }
+        }
+        switch evidence.kind {
+        case .lldpMIB: ends.flatMap(polledTimes).forEach(note)
+        case .lldp: ends.flatMap(inventory.physicalPorts).compactMap { inventory[$0]?.lldp?.seen }.forEach(note)
+        case .lacp: ends.flatMap(inventory.physicalPorts).compactMap { inventory[$0]?.lacp?.seen }.forEach(note)
+        case .lag: forEachPort { poll, _ in note(poll.polled) }
+        case .mac, .adapter, .counters, .inventory:
+            var samples = 0
+            forEachPort { _, frames in
+                guard frames.pair.remote == evidence.pair?.0 || frames.pair.remote == evidence.pair?.1 else { return }
+                note(frames.seen)
+                samples += Int(frames.samples)
+            }
+            renewed.sampleCount = UInt32(clamping: samples)
+        }
+        // While the ends may be recabled, one of them can have new evidence of another link.
+        var hasChangedSince = false
+        forEachPort { poll, _ in
+            if poll.hasChanged, poll.statusSince > evidence.seen { hasChangedSince = true }
+        }
+        renewed.seen = max(evidence.seen, (hasChangedSince ? times?.lowerBound : times?.upperBound) ?? .min)
+        return renewed
     }
 
     private func polledTimes(at end: Endpoint) -> [Int64] {

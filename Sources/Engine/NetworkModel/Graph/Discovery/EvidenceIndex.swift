@@ -22,23 +22,33 @@ struct EvidenceKey: Hashable, Sendable {
 
 /// A set that is tested much more often than it has members.
 struct EvidenceKeySet {
-    /// In ascending order.
-    private let keys: [UInt32]
-    /// One bit for each key modulo its size, which rules out most other keys.
+    /// Open addressing; 0 is a free slot. The keys are random hashes already.
+    private var slots: [UInt32]
+    /// One bit for each key modulo its size, which rules out most other keys and fits in the cache.
     private var filter: [UInt64]
+    let isEmpty: Bool
 
     init(_ members: [EvidenceKey]) {
-        keys = members.map(\.bits).sorted()
-        let wordCount = 1 << (Int.bitWidth - (members.count / 4).leadingZeroBitCount)
-        filter = Array(repeating: 0, count: wordCount)
-        for key in members { filter[Int(key.bits >> 6) & (wordCount - 1)] |= 1 &<< UInt64(key.bits) }
+        func powerOfTwo(above count: Int) -> Int { 1 << (Int.bitWidth - count.leadingZeroBitCount) }
+        isEmpty = members.isEmpty
+        filter = Array(repeating: 0, count: powerOfTwo(above: members.count / 4))
+        slots = Array(repeating: 0, count: powerOfTwo(above: 2 * members.count))
+        for key in members {
+            filter[Int(key.bits >> 6) & (filter.count - 1)] |= 1 &<< UInt64(key.bits)
+            slots[slot(of: key)] = key.bits
+        }
     }
 
-    var isEmpty: Bool { keys.isEmpty }
-
+    /// A false match of the key 0 is only one more collision.
     @inline(__always) func contains(_ key: EvidenceKey) -> Bool {
         let word = filter[Int(key.bits >> 6) & (filter.count - 1)]
-        return word &>> UInt64(key.bits) & 1 == 1 && keys.includes(key.bits)
+        return word &>> UInt64(key.bits) & 1 == 1 && slots[slot(of: key)] == key.bits
+    }
+
+    private func slot(of key: EvidenceKey) -> Int {
+        var slot = Int(key.bits) & (slots.count - 1)
+        while slots[slot] != key.bits, slots[slot] != 0 { slot = (slot + 1) & (slots.count - 1) }
+        return slot
     }
 }
 

@@ -36,7 +36,10 @@ extension LinkDiscovery {
         let ports = inventory.devices[device].ports
         let summary = AddressSummary(inventory.devices[device])
         var found: [Reception] = []
-        for port in ports where port.frames.samples > 0 && isCurrent(port.frames.seen, at: port) {
+        found.reserveCapacity(ports.count)
+        for index in ports.indices where ports[index].frames.samples > 0 {
+            let port = ports[index]
+            guard isCurrent(port.frames.seen, at: port) else { continue }
             func add(_ pair: PortFrames.Pair, as role: Reception.Role) {
                 found.append(
                     Reception(

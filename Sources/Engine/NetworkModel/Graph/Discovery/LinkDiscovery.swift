@@ -40,6 +40,16 @@ struct LinkDiscovery {
     /// The links that remain of some proposals, without names.
     /// - Parameter all: with each one, all others that share a port or a LAG with it.
     func links(from all: [LinkProposal]) -> [FabricLink] {
+        guard all.allSatisfy({ $0.hasSameEnds(as: all[0]) }) else { return links(fromCompeting: all) }
+        var link: FabricLink?
+        for kind in LinkEvidence.Kind.allCases {
+            guard let proposal = all.first(where: { $0.evidence.kind == kind && !$0.isDoubtful }) else { continue }
+            if link == nil { link = proposal.link } else { link?.evidence += proposal.link.evidence }
+        }
+        return link.map { [$0] } ?? []
+    }
+
+    private func links(fromCompeting all: [LinkProposal]) -> [FabricLink] {
         var links: [FabricLink?] = []
         var linkAt: [Endpoint: Int] = [:]
         func accept(_ all: [FabricLink]) {

@@ -17,7 +17,11 @@ struct LinkProposal: Sendable {
     var link: FabricLink {
         var evidence = evidence
         if target < origin { evidence.pair = evidence.pair.map { ($1, $0) } }
-        return FabricLink(name: "", ends: [min(origin, target), max(origin, target)], evidence: [evidence])
+        return FabricLink(between: origin, and: target, evidence: evidence)
+    }
+
+    func hasSameEnds(as other: LinkProposal) -> Bool {
+        (origin, target) == (other.origin, other.target) || (origin, target) == (other.target, other.origin)
     }
 
     func isSame(as other: LinkProposal) -> Bool {

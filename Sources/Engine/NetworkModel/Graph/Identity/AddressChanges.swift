@@ -29,7 +29,11 @@ extension StoredInventory {
 
     package var identities: IdentityHistory { IdentityHistory(pasts) }
 
-    private var pasts: [IPAddress: SwitchPast] { switches.compactMapValues { $0.past.isEmpty ? nil : $0.past } }
+    private var pasts: [IPAddress: SwitchPast] {
+        // Iterating over the records would copy each.
+        let moved = switches.indices.filter { !switches.values[$0].past.isEmpty }
+        return Dictionary(uniqueKeysWithValues: moved.map { (switches.keys[$0], switches.values[$0].past) })
+    }
 
     /// The current address for each former one that no other agent has taken.
     package var currentAddresses: [IPAddress: IPAddress] {
@@ -62,9 +66,12 @@ extension StoredInventory {
         noteReusedAddresses(devices)
         keepDisplacedSwitches(among: devices, at: now)
         var overdue: [IPAddress: Switch] = [:]
-        for (agent, var record) in switches {
-            record.lastSeen = arrivals[agent] ?? record.lastSeen
-            if now - record.lastSeen > record.pollingInterval { overdue[agent] = record }
+        for index in switches.indices {
+            let agent = switches.keys[index]
+            let lastSeen = arrivals[agent] ?? switches.values[index].lastSeen
+            guard now - lastSeen > switches.values[index].pollingInterval else { continue }
+            overdue[agent] = switches.values[index]
+            overdue[agent]?.lastSeen = lastSeen
         }
         var missing = overdue
         for (agent, takeover) in takeovers where overdue[agent] == nil {

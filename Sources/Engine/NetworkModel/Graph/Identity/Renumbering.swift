@@ -35,7 +35,9 @@ extension StoredInventory {
         guard !device.ports.isEmpty else { return device }
         var device = device
         if let hidden = unsettled[device.agent]?.hidden { device.removePorts { hidden.contains($0.ifIndex) } }
-        guard let record = switches[device.agent], let renumbering = record.renumbering else { return device }
+        guard let renumbering = switches[device.agent]?.renumbering, let record = switches[device.agent] else {
+            return device
+        }
         let period = renumbering.period
         let taken = Set(renumbering.moves.values)
         let vacated = Set(renumbering.moves.keys).subtracting(taken)
@@ -118,6 +120,7 @@ struct PortNames {
             let isNumbered = configured?.isFixed(port.ifIndex) ?? false
             return isNumbered || port.counters.status == .unknown ? nil : port.name
         }
+        holders.reserveCapacity(names.count)
         for case (let index, let name?) in names.enumerated() {
             let polled = device.ports[index].counters.polled
             if let other = holder(of: name)?.counters.polled {
@@ -130,6 +133,11 @@ struct PortNames {
 
     private func holder(of name: String) -> PortState? { holders[name].map { device.ports[$0] } }
 
+    /// The common case, which needs no hashing of the name.
+    private func isOnlyPort(_ ifIndex: UInt32, named name: String) -> Bool {
+        rivalPolls.isEmpty && device.index(ofPort: ifIndex).flatMap { names[$0] } == name
+    }
+
     fileprivate func hasPolled(_ names: some Sequence<String>, since: Int64) -> Bool {
         names.allSatisfy { holder(of: $0)?.counters.polled ?? .min >= since }
     }
@@ -138,7 +146,7 @@ struct PortNames {
     fileprivate func changes(from record: StoredInventory.Switch, since: Int64?) -> Changes {
         var changes = Changes()
         var polls: [Int64] = []
-        for (ifIndex, name) in record.portNames {
+        for (ifIndex, name) in record.portNames where !isOnlyPort(ifIndex, named: name) {
             let index = device.index(ofPort: ifIndex)
             let old = index.map { device.ports[$0].counters } ?? .unknown
             let isRenamed = index.flatMap { names[$0] } ?? name != name
@@ -165,20 +173,17 @@ struct PortNames {
             device.lastPoll - silenceLimit(record.pollingInterval), record.renumbering?.period.lowerBound ?? 0)
         func isShared(_ name: String) -> Bool { rivalPolls[name] ?? .min >= recently }
         let outdated = record.portNames.filter { ifIndex, name in
+            guard !isOnlyPort(ifIndex, named: name) else { return false }
             if let holder = holder(of: name) { return holder.ifIndex != ifIndex || isShared(name) }
             let isRenamed = device.index(ofPort: ifIndex).flatMap { names[$0] } != nil
             return isRenamed || record.portNames.count >= StoredInventory.portsMax
         }
         for ifIndex in outdated.keys { record.portNames[ifIndex] = nil }
-        let unnamed = holders.filter { name, index in
+        for case (let index, let name?) in names.enumerated() where record.portNames.count < StoredInventory.portsMax {
             let port = device.ports[index]
             let isUsed = port.counters.status == .up || port.link != nil || outdated[port.ifIndex] != nil
-            return isUsed && record.portNames[port.ifIndex] == nil && !isShared(name)
-        }
-        for (name, index) in unnamed.ordered(by: { $0.value < $1.value }) {
-            if record.portNames.count < StoredInventory.portsMax {
-                record.portNames[device.ports[index].ifIndex] = name
-            }
+            guard isUsed, record.portNames[port.ifIndex] == nil, holders[name] == index else { continue }
+            if !isShared(name) { record.portNames[port.ifIndex] = name }
         }
     }
 }

@@ -1,0 +1,44 @@
+// Whose ports a poll reads when all switches of a large fabric change at once.
+
+import Bytes
+import FabricHealth
+import ShardEngine
+import Testing
+import Wire
+
+@testable import Monitors
+
+@Suite struct ReadScheduleTests {
+    private static let switchCount = 4_000
+    private var schedule = ReadSchedule()
+
+    /// Returns the agents that one poll reads, if all have this revision.
+    private mutating func poll(ports: UInt8 = 0, hosts: UInt8 = 0, links: UInt8 = 0) throws -> Set<IPAddress> {
+        let revision = try DeviceRevision(wireBytes: [ports, hosts, links])
+        let devices = (1...UInt32(Self.switchCount)).map { number in
+            var device = DeviceState(agent: IPAddress(v4: number), firstArrival: 0, lastArrival: 0, pollingInterval: 0)
+            device.revision = revision
+            return device
+        }
+        let agents = devices.map(\.agent)
+        _ = schedule.nextCompared(among: agents, problems: [], roundSeconds: 300)
+        let selected = Set(schedule.select(changed: Set(agents), among: devices))
+        var reading = FabricReading(agents: devices)
+        reading.devices = devices.filter { selected.contains($0.agent) }
+        schedule.note(reading)
+        return selected
+    }
+
+    @Test mutating func evidenceOfLinksNeverWaits() throws {
+        let counts = try (0..<5).map { try poll(links: $0).count }
+        #expect(counts.allSatisfy { $0 == Self.switchCount })
+    }
+
+    @Test(arguments: [false, true]) mutating func otherChangesTakeTurns(ofHosts: Bool) throws {
+        _ = try poll()
+        let turns = try (1...4).map { try ofHosts ? poll(hosts: $0) : poll(ports: $0) }
+        #expect(turns.allSatisfy { $0.count < Self.switchCount / 3 })
+        #expect(Set(turns.joined()).count == Self.switchCount)
+        #expect(schedule.isCatchingUp == !ofHosts)
+    }
+}
