@@ -9,7 +9,7 @@ import pytest
 from weirtest import ROOT, check, equal, skip, wait_equal, weir
 from weirtest import capture as write_capture
 from weirtest.browser import CHROMIUM, MISSING, browsing
-from weirtest.captures import replay
+from weirtest.captures import replay, simulated
 from weirtest.clusters import Node, clustered
 from weirtest.leaves import Leaves
 from weirtest.releases import each_of, releases_since
@@ -122,10 +122,21 @@ def test_lists_of_the_topology(capture):
         for path in ("/topology/unknown/json", "/labels/ALL/json"):
             check_pages(path, "LEAF9")
         check("the links are adopted", server.ask("/topology/discovered/json", "POST").status < 300)
-        for name in ("nodes", "links", "ports/ALL"):
+        for name in ("nodes", "links", "tree", "ports/ALL"):
             check_pages(f"/topology/{name}/json", "LEAF9")
         links = list(server.json("/topology/links/json").items())
         equal("a page has the same ends", list(server.json("/topology/links/json?limit=9").items()), links[:9])
+
+
+def test_lists_of_flows_and_thresholds(directory):
+    flow, threshold = {"keys": "ethernetprotocol", "value": "frames"}, {"metric": "all", "value": 1}
+    (directory / "define.json").write_text(json.dumps({"flows": {"all": flow}, "thresholds": {"any": threshold}}))
+    with replayed(simulated(directory, 20).path, "--define", directory / "define.json") as server:
+        for path in ("/flowlocations/ALL/all/json?key=2048", "/triggered/ALL/json?thresholdID=any"):
+            rows, count = listed(server, path)
+            matching = [row for row in rows if row["agent"] == "10.0.1.2"]
+            check("the count", count == len(rows) > len(matching) > 3, (count, len(matching)))
+            equal("a page", listed(server, f"{path}&search=10.0.1.2&offset=1&limit=2"), (matching[1:3], len(matching)))
 
 
 def test_a_path_is_followed_hop_by_hop(directory):

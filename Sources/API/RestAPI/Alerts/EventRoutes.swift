@@ -8,6 +8,7 @@ internal import HTTPRouter
 internal import JSON
 internal import Labels
 internal import Monitors
+internal import NetworkModel
 internal import Queries
 internal import QueryDistribution
 internal import SFlow
@@ -89,23 +90,25 @@ enum EventRoutes {
                 Route.Parameter("thresholdID", "Filter by threshold; may be repeated.", example: "busy"),
                 Route.Parameter("metric", "Filter by data source and metric, as they appear in an event.", example: "4.ifinutilization"),
                 Route.Parameter("flowKey", "Filter by flow key, for thresholds with `byFlow`.", example: "10.0.0.1"),
-            ],
+            ] + Route.Parameter.paging(searching: "the threshold, the agent's address, the metric or the flow key"),
             answer: .json(schema: #"{"type":"array","items":{"type":"object"}}"#),
             problems: [400: "invalid agents or metric"]
         ) { request in
             let names = request.values("thresholdID").filter { !$0.isEmpty }
             context.warnIfUnknown(names, of: .threshold, in: request)
             let metric = try request.text("metric").map { text in try understanding { try MetricReference(text, in: context.names) } }
+            let page = try request.page()
             let query = TriggeredQuery(agents: try await context.agents(of: request), thresholds: names)
             let inShards = try await context.queries.gather(query, at: context.queries.now)
             let found = query.sorted(inShards + (await context.fabricThresholds?.triggered(query) ?? [])).filter { one in
                 (metric.map { [nil, one.place.source].contains($0.source) && $0.metric == MetricName(one.metric, in: context.names) }
                     ?? true)
                     && (one.flowKey == nil || request.values("flowKey").isEmpty || request.values("flowKey").contains(one.flowKey ?? ""))
+                    && page.matches([one.threshold, one.place.agent.description, one.metric, one.flowKey])
             }
             return .json(indent: context.indent) { json in
                 json.array { json in
-                    for one in found {
+                    for one in page.part(of: found) {
                         json.element { json in
                             json.object { json in
                                 json.member("thresholdID", one.threshold)
@@ -117,7 +120,7 @@ enum EventRoutes {
                         }
                     }
                 }
-            }
+            }.counting(found.count)
         }
     }
 

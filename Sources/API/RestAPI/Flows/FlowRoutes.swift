@@ -6,6 +6,7 @@ internal import FlowLanguage
 internal import HTTPRouter
 internal import History
 internal import JSON
+internal import NetworkModel
 internal import NetworkTopology
 internal import Queries
 internal import QueryDistribution
@@ -171,7 +172,8 @@ enum FlowRoutes {
     private static func locations(_ context: APIContext) -> Route {
         Route(
             .get, "/flowlocations/{agents}/{name}/json", needs: .read, group: "Flows", summary: "List the data sources that report a flow",
-            pathParameters: [RestAPI.agents, name], queryParameters: [key],
+            pathParameters: [RestAPI.agents, name],
+            queryParameters: [key] + Route.Parameter.paging(searching: "the agent's address or the data source"),
             answer: .json(schema: #"{"type":"array","items":{"type":"object"}}"#),
             problems: [400: "the key parameter is missing", 404: "flow definition not found"]
         ) { request in
@@ -182,11 +184,13 @@ enum FlowRoutes {
             guard let found = try await context.queries.gather(query, at: instant) else {
                 throw HTTPProblem.notFound("unknown flow definition '\(query.flow)'; see /flow/json")
             }
+            let page = try request.page()
+            let matching = found.filter { page.matches([$0.place.agent.description, $0.place.source.description]) }
             return .json(indent: context.indent) { json in
                 json.array { json in
-                    for location in found { json.element { write(location, instant, &$0) } }
+                    for location in page.part(of: matching) { json.element { write(location, instant, &$0) } }
                 }
-            }
+            }.counting(matching.count)
         }
     }
 

@@ -4,6 +4,7 @@ internal import ActiveDefinitions
 internal import Definitions
 internal import HTTPRouter
 internal import JSON
+internal import NetworkModel
 internal import NetworkTopology
 
 extension TopologyQuestions {
@@ -59,10 +60,12 @@ extension TopologyQuestions {
         Route(
             .get, "/topology/tree/json", needs: .read, group: Self.group,
             summary: "Get a spanning tree of the topology",
-            details: Self.own + "An array of links; all links have equal cost.", answer: .json(schema: Self.ofLinks)
-        ) { _ in
-            let links = TopologyGraph(await definitions.current.topology).spanningTree
-            return .json(indent: context.indent) { $0.texts(links) }
+            details: Self.own + "An array of links; all links have equal cost.",
+            queryParameters: Route.Parameter.paging(searching: "a link's name"), answer: .json(schema: Self.ofLinks)
+        ) { request in
+            let page = try request.page()
+            let links = TopologyGraph(await definitions.current.topology).spanningTree.filter { page.matches([$0]) }
+            return .json(indent: context.indent) { $0.texts(Array(page.part(of: links))) }.counting(links.count)
         }
     }
 }
