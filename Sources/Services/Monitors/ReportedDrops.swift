@@ -50,10 +50,11 @@ struct ReportedDrops {
     private func read(by portKey: String, at agents: [IPAddress], isNotification: Bool) async throws
         -> [(port: SwitchPort, reason: Substring, flow: HistoryFlow)]
     {
+        let agents = Set(agents)
         guard !agents.isEmpty else { return [] }
         var query = HistoryFlowsQuery(
             FlowDefinition(keys: [portKey, "reason"], value: "frames", filter: nil, dropped: isNotification),
-            agents: .listed(addresses: Set(Set(agents).ordered().prefix(QueryLimits.agentsMax)), names: []),
+            agents: agents.count <= QueryLimits.agentsMax ? .listed(addresses: agents, names: []) : .all,
             interval: max(0, report.time - Self.window)..<report.time + 1)
         query.usesCurrentPorts = true
         query.mode = .ports

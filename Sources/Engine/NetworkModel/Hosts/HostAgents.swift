@@ -25,8 +25,8 @@ package struct HostAgents: Sendable {
     private static let retention: Int64 = 3_600_000_000_000
     /// Several polling intervals. An agent that has been silent for longer may have lost its NICs and its address.
     package static let silence: Int64 = 120_000_000_000
-    /// Bounds the memory that forged agents take.
-    private static let retainedMax = 50_000
+    /// Bounds the memory that forged agents take. It grows to the most agents that have reported at the same time.
+    private var retainedMax = 50_000
 
     package init() {}
 
@@ -37,12 +37,13 @@ package struct HostAgents: Sendable {
     /// - Parameter current: all that the shards have now.
     func updated(with current: [HostAgent], at now: Int64) -> HostAgents {
         var new = HostAgents()
+        new.retainedMax = max(retainedMax, current.count)
         for agent in current { new.byAddress[agent.address] = agent }
         let retained = byAddress.values.filter { old in
             let lacksNICs = new.byAddress[old.address]?.macs.isEmpty ?? true
             return lacksNICs && old.isServer && !old.macs.isEmpty && abs(now - old.seen) < Self.retention
         }
-        for agent in retained.prefix(Self.retainedMax) { new.byAddress[agent.address] = agent }
+        for agent in retained.prefix(new.retainedMax) { new.byAddress[agent.address] = agent }
         var claimants: [MACAddress: [HostAgent]] = [:]
         for agent in new.byAddress.values {
             for mac in agent.macs where mac.bits != 0 && !mac.isMulticast { claimants[mac, default: []].append(agent) }
