@@ -135,10 +135,8 @@ class Trial:
 
     def counter_sum(self) -> list[float | None]:
         interval = self.interval(self.options.polling)
-        result = self.follower.json(
-            f"/history/metric/ALL/sum:ifinoctets/json?step=10s&{urllib.parse.urlencode(interval)}"
-        )
-        return list(result["series"][0]["points"])
+        path = f"/history/metric/ALL/sum:ifinoctets/json?step=10s&{urllib.parse.urlencode(interval)}"
+        return list(self.run_slow(self.follower, path).json["series"][0]["points"])
 
     def probe_links(self) -> set[int]:
         # More requests would slow the leader down.

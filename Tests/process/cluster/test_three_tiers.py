@@ -1,11 +1,55 @@
 """The results of cluster/scale_trial.py at 1,088 switches. Its times and its memory depend on the machine."""
 
+import contextlib
+import os
 import runpy
+import signal
+import threading
 
 import pytest
 from weirtest import *
+from weirtest.browser import CHROMIUM, MISSING, browsing
 
 
+@contextlib.contextmanager
+def throttled(node, cores):
+    """Lets a process run on one core for a part of every 100 ms, as a CPU quota does."""
+    done = threading.Event()
+
+    def throttle():
+        while not done.wait(0.1 * cores):
+            node.process.send_signal(signal.SIGSTOP)
+            done.wait(0.1 * (1 - cores))
+            node.process.send_signal(signal.SIGCONT)
+
+    for task in os.listdir(f"/proc/{node.process.pid}/task"):
+        with contextlib.suppress(ProcessLookupError):
+            os.sched_setaffinity(int(task), [min(os.sched_getaffinity(0))])
+    thread = threading.Thread(target=throttle)
+    thread.start()
+    try:
+        yield
+    finally:
+        done.set()
+        thread.join()
+
+
+def check_lease_at_the_cpu_request(trial, has_loaded):
+    if not CHROMIUM:
+        return skip("the lease with four Overviews", MISSING)
+    with browsing() as browser, throttled(trial.leader, cores=0.25):
+        pages = [browser.page() for _ in range(4)]
+        for page in pages:
+            # Hidden tabs make no requests.
+            page.command("Emulation.setFocusEmulationEnabled", {"enabled": True})
+            page.go(f"http://127.0.0.1:{trial.leader.http}/html/index.html")
+        for page in pages:
+            page.wait("it has been open for several leases", "performance.now() > 20000", 60)
+            page.wait("it has loaded", has_loaded, 120)
+    return equal("leader terms", trial.cluster.log().count("Elected leader"), 1)
+
+
+@pytest.mark.timeout(300)
 def test_results_are_correct():
     scale = runpy.run_path(str(ROOT / "cluster/scale_trial.py"))
     with scale["trial"](scale["Options"](pods=16, rate=100_000, polling=10, seconds=30)) as trial:
@@ -21,6 +65,7 @@ def test_results_are_correct():
         trial.link_delays({1: 0, 2: 0})
         timing = trial.leader.ask("/fabric/links/json", headers={"Weir-Timing": "cpu"}).headers["Server-Timing"]
         check("a request reports its CPU time", int(timing.removeprefix("cpu;dur=")) > 0, timing)
+        check_lease_at_the_cpu_request(trial, scale["PAGE_HAS_LOADED"])
 
 
 @pytest.mark.parametrize("option", ["--gpu", "--fault=pfc", "--spines=1", "--rate=1"])
