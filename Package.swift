@@ -162,7 +162,7 @@ let package = Package(
             pure),
 
         module("Engine/FabricHealth", ["Bytes", "JSON", "Labels", "NetworkModel", "NetworkTopology", "Packets", "ShardEngine"], pure),
-        module("Engine/GPUJobs", ["Bytes", "FabricHealth", "History", "JSON", "NetworkModel", "Packets", "Workloads"], pure),
+        module("Engine/GPUJobs", ["Bytes", "FabricHealth", "History", "JSON", "NetworkModel", "Workloads"], pure),
 
         module("Cluster/Membership", ["Bytes", "Wire"], pure + requests, exclude: ["README.md"]),
         module(

@@ -384,6 +384,21 @@ def history_requests() -> Iterator[tuple[str, bytes]]:
     yield "ports", b"\3" + selection + steps + listed(signed(0) + b"\0") + b"\1" + listed(listed(WIRE_AGENT + b"\3"))
     yield "datagrams", b"\4" + selection
     yield "pins", b"\5" + listed(WIRE_AGENT + listed(times))
+    assignments = listed(WIRE_AGENT + bytes([1, 1, 20, 0]))
+    first_hops = listed(WIRE_AGENT + listed(WIRE_AGENT + bytes([3, 0, 1])))
+    passes = {
+        "load": b"",
+        "addresses": b"",
+        "entries": listed(WIRE_AGENT + bytes([0, 16, 1])),
+        "peers": listed(WIRE_AGENT + signed(0)) + first_hops,
+        "activity": listed(WIRE_AGENT + signed(0)) + assignments,
+        "members": assignments + signed(1, 0),
+        "series": assignments,
+        "traffic": assignments + listed(bytes([0, 100, 0, 100, 5])) + first_hops + listed() + listed(times),
+        "collisions": assignments + listed(signed(0)) + listed(WIRE_AGENT + listed(WIRE_AGENT)),
+    }
+    for number, (name, contents) in enumerate(passes.items(), 29):
+        yield f"rdma-{name}", bytes([number]) + contents + bytes([0, 0, 1, 2]) + times + selection
 
 
 def topologies() -> Iterator[tuple[str, bytes]]:

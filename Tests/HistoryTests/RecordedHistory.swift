@@ -33,9 +33,10 @@ struct RecordedHistory {
     let shard: Shard
 
     init(
-        bytesMax: Int = 64 << 20, holding: RecordedIntervals.Start = .original, threads: any ParallelWork = SerialWork()
+        bytesMax: Int = 64 << 20, rdmaBytesMax: Int = 64 << 20, holding: RecordedIntervals.Start = .original,
+        threads: any ParallelWork = SerialWork()
     ) {
-        store = HistoryStore(bytesMax: bytesMax, writers: 1, threads: threads)
+        store = HistoryStore(bytesMax: bytesMax, rdmaBytesMax: rdmaBytesMax, writers: 1, threads: threads)
         store.beginHolding([0], holding)
         recorder = Recorder(store)
         shard = Shard(memory: IngestMemory(recorder: recorder))

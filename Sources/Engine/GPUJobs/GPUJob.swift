@@ -10,12 +10,9 @@ package struct JobEnvironment: Sendable {
     let report: FabricReport
     let hosts: GPUHosts
     let workloads: WorkloadTable
-    /// More pairs of a connection and a hop are downsampled.
-    let flowsMax: Int
 
-    package init(report: FabricReport, hosts: GPUHosts, workloads: WorkloadTable, flowsMax: Int) {
+    package init(report: FabricReport, hosts: GPUHosts, workloads: WorkloadTable) {
         (self.report, self.hosts, self.workloads) = (report, hosts, workloads)
-        self.flowsMax = flowsMax
     }
 
     var hasWorkloads: Bool { workloads.count > 0 }
@@ -47,7 +44,7 @@ package struct GPUJob: Sendable {
     /// The ports that its packets have entered or left by.
     var ports: Set<SwitchPort>
     /// Its first and last data sample, without `Retransmissions`.
-    let active: Range<Int64>
+    var active: Range<Int64>
     /// The time of its tenth data sample from the end.
     let lastExchange: Int64
     /// Ten samples within this time end its stall.
@@ -55,7 +52,7 @@ package struct GPUJob: Sendable {
     /// A silence that is this long is neither the gap between two bursts nor a lack of samples.
     let silenceLimit: Int64
     /// Whether it has exchanged data in most of at least three minutes.
-    let isSustained: Bool
+    var isSustained: Bool
     /// The length of the longest pause that reaches into the last 40 seconds.
     let recentPause: Int64
     /// Its bins count from the start of `active`.
@@ -71,18 +68,25 @@ package struct GPUJob: Sendable {
     var slowedSince: Int64?
     /// Why its current silence was found to be a stall. This outlasts a gap in the evidence.
     var stallReason: String?
-    /// Whether downsampling has left its NICs too few samples to show a hash collision.
-    var mayHideCollisions = false
+    var collisionSampling = HashCollisions.Sampling.sufficient
+    /// Whether its baseline is from samples that are lost.
+    var hasLostSamples = false
+    /// Whether those had a step.
+    var hadStep = false
+    /// False if it is only remembered.
+    var isMeasured = true
     var suspectMemory = SuspectMemory()
 
     package var stepSeconds: Double? { steps.seconds }
     package var nicCount: Int { nics.count }
+    var trains: Bool { hadStep || !steps.measurements.isEmpty }
+    var mayHideCollisions: Bool { collisionSampling == .downsampled }
     var hosts: [IPAddress] { Set(nics.compactMap(\.host)).ordered() }
 
-    /// Whether this job is stalled, and the later samples of another on its NICs are so rare that they are probably
-    /// retransmissions. Unlike `Retransmissions`, this also works after the job's own traffic has left the window.
-    func remainsStalled(despite other: GPUJob) -> Bool {
-        guard stallReason != nil, status != .ended, other.id == id || !other.isWorkload,
+    /// Whether the later samples of another job on its NICs are so rare that they are probably retransmissions.
+    /// Unlike `Retransmissions`, this also works after the job's own traffic has left the window.
+    func remainsSilent(despite other: GPUJob) -> Bool {
+        guard status != .ended, other.id == id || !other.isWorkload,
             other.active.upperBound > active.upperBound,
             other.lastExchange < max(active.upperBound, other.active.upperBound - exchangeLength),
             !other.steps.current.contains(where: {

@@ -67,7 +67,7 @@ extension JobReport {
         var object = coverage
         let traffic = job.traffic
         let seconds = Double(traffic.trend.step) / 1e9
-        func trend(_ value: (JobTraffic.Totals) -> Double?) -> JSONValue {
+        func trend(_ value: (TrafficTotals) -> Double?) -> JSONValue {
             series(traffic.trend.points.map(value), from: traffic.trend.start, step: traffic.trend.step)
         }
         let steps = job.steps.measurements.map { step -> JSONValue in

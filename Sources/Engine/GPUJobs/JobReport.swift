@@ -9,17 +9,18 @@ package struct JobReport: Sendable {
     package let jobs: [GPUJob]
     package let gaps: Intervals
     package let oneIn: Int
-    /// Whether the smallest jobs are left out.
+    /// Whether the smallest jobs or the rarest addresses are left out.
     package let isTruncated: Bool
     package let findings: JobFindings
     /// Problems are known only for the present.
     package let isCurrent: Bool
-    /// The work of the analysis, as a number of samples.
-    package let cost: Int
+    /// The estimated work of the analysis.
+    package let cpuSeconds: Double
     let environment: JobEnvironment
 
-    /// What downsampling may have hidden.
+    /// What limits may have hidden.
     package var warning: String? {
+        if isTruncated { return "there are too many RDMA addresses, ports or jobs, so the result is partial" }
         guard oneIn > 1 else { return nil }
         let count = jobs.count(where: \.mayHideCollisions)
         let collisions = count > 0 && isCurrent ? ", as may hash collisions of \(count) of \(jobs.count) jobs" : ""

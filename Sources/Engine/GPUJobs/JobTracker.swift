@@ -8,6 +8,7 @@ internal import History
 package struct JobTracker: Sendable {
     private var jobs: [GPUJob] = []
     private var findings = JobFindings()
+    private var lost = LostSamples()
 
     /// The default interval of reports, and the samples before it that they need.
     package static let reportLength = 300 * second, lookback = 300 * second
@@ -15,34 +16,29 @@ package struct JobTracker: Sendable {
 
     package init() {}
 
-    /// - Parameter interval: ends now.
-    package mutating func update(_ window: SampleWindow, interval: Range<Int64>, _ environment: JobEnvironment)
-        -> JobReport
-    {
-        analyze(window, interval, environment, isCurrent: true, isForRequest: false)
+    /// - Parameter analysis: ends now.
+    package mutating func update(_ analysis: JobAnalysis) -> JobReport {
+        assess(analysis, isCurrent: true, isForRequest: false)
     }
 
-    /// - Parameter isCurrent: whether the interval ends now. Otherwise what the tracker remembers does not apply.
-    package func report(_ window: SampleWindow, interval: Range<Int64>, _ environment: JobEnvironment, isCurrent: Bool)
-        -> JobReport
-    {
+    /// - Parameter isCurrent: whether the analysis ends now. Otherwise what the tracker remembers does not apply.
+    package func report(_ analysis: JobAnalysis, isCurrent: Bool) -> JobReport {
         var tracker = isCurrent ? self : JobTracker()
-        return tracker.analyze(window, interval, environment, isCurrent: isCurrent, isForRequest: true)
+        return tracker.assess(analysis, isCurrent: isCurrent, isForRequest: true)
     }
 
-    private mutating func analyze(
-        _ window: SampleWindow, _ interval: Range<Int64>, _ environment: JobEnvironment, isCurrent: Bool,
-        isForRequest: Bool
-    ) -> JobReport {
-        let analysis = JobAnalysis(window, interval: interval, environment, isForRequest: isForRequest)
+    private mutating func assess(_ analysis: JobAnalysis, isCurrent: Bool, isForRequest: Bool) -> JobReport {
+        let (interval, environment) = (analysis.interval, analysis.environment)
         let end = interval.upperBound
-        jobs = merging(analysis.jobs, window, interval)
+        let previous = jobs
+        lost.update(analysis)
+        jobs = merging(analysis.jobs, gaps: analysis.gaps, interval)
         // The latest job of each NIC.
         var latest: [IPAddress: Range<Int64>] = [:]
         var ids: Set<String> = []
         var ends: [String: Int64] = [:]
         let suspects = Suspects(environment.report)
-        let silence = Silence(environment: environment, gaps: window.gaps, end: end, isCurrent: isCurrent)
+        let silence = Silence(environment: environment, gaps: analysis.gaps, end: end, isCurrent: isCurrent)
         for index in jobs.indices {
             var job = jobs[index]
             let hasSuccessor =
@@ -52,6 +48,9 @@ package struct JobTracker: Sendable {
             if job.status != .ended {
                 (job.status, job.reason) =
                     isReplaced ? (.ended, "another job uses its NICs") : silence.verdict(on: job, suspects)
+                if job.status == .running, job.reason == nil, !job.isMeasured {
+                    (job.status, job.reason) = (.unknown, "samples of its switches are missing")
+                }
                 JobTracker.checkStep(of: &job)
             }
             if job.status != .ended, job.status != .unknown { job.traffic.includeSilence() }
@@ -62,22 +61,25 @@ package struct JobTracker: Sendable {
             if !ids.insert(job.id).inserted { job.id += "-\(job.active.upperBound / second)" }
             jobs[index] = job
         }
-        if !isForRequest { updateFindings(analysis, environment, ends: ends, at: end) }
-        jobs.removeAll { $0.status == .ended && $0.active.upperBound < window.interval.lowerBound }
+        // An inferred job gets the name of a workload that is assigned to it, and its problem continues under that
+        // name. A job that has vanished with its NICs has only lost its samples.
+        let renamed = previous.filter { job in
+            !ids.contains(job.id) && 2 * job.nics.count { latest[$0.address] != nil } >= job.nics.count
+        }
+        if !isForRequest { updateFindings(analysis, ends: ends, renamed: renamed.map(\.id)) }
+        jobs.removeAll { $0.status == .ended && $0.active.upperBound < analysis.window.lowerBound }
         func rank(_ job: GPUJob) -> Int { GPUJob.Status.allCases.firstIndex(of: job.status) ?? 0 }
         let listed = jobs.filter { $0.status != .ended || $0.active.overlaps(interval) }.ordered {
             (rank($0), $0.id) < (rank($1), $1.id)
         }
         return JobReport(
-            interval: interval, jobs: listed, gaps: window.gaps.clamped(to: interval),
-            oneIn: window.oneIn(since: interval.lowerBound) * analysis.set.oneIn,
+            interval: interval, jobs: listed, gaps: analysis.gaps.clamped(to: interval), oneIn: analysis.oneIn,
             isTruncated: analysis.isTruncated, findings: findings, isCurrent: isCurrent,
-            cost: window.count + 6 * analysis.set.flows.count,
-            environment: environment)
+            cpuSeconds: analysis.cpuSeconds, environment: environment)
     }
 
     /// The measured and the remembered jobs, the one with the latest traffic first.
-    private func merging(_ measured: [GPUJob], _ window: SampleWindow, _ interval: Range<Int64>) -> [GPUJob] {
+    private func merging(_ measured: [GPUJob], gaps: Intervals, _ interval: Range<Int64>) -> [GPUJob] {
         let end = interval.upperBound
         let horizon = min(interval.lowerBound, end - JobTracker.reportLength)
         var known: [IPAddress: [Int]] = [:]
@@ -86,16 +88,28 @@ package struct JobTracker: Sendable {
         for (index, job) in jobs.enumerated() { for nic in job.nics { known[nic.address, default: []].append(index) } }
         var measuredIDs = Set(measured.map(\.id))
         var stalledTraffic: [Int: JobTraffic] = [:]
+        var fragmentEnds: [Int: Int64] = [:]
         // A silent job would fall apart as its last samples leave the window, so from the horizon on it is only
         // remembered.
         for var job in measured where job.active.upperBound > horizon {
             let related = Set(job.nics.flatMap { known[$0.address] ?? [] })
-            if let stalled = related.ordered().first(where: { jobs[$0].remainsStalled(despite: job) }) {
+            let mayHang = related.filter { jobs[$0].stallReason != nil || jobs[$0].trains && lost.affect(jobs[$0]) }
+            if let stalled = mayHang.ordered().first(where: { jobs[$0].remainsSilent(despite: job) }) {
                 if job.active.overlaps(jobs[stalled].active) { stalledTraffic[stalled] = job.traffic }
                 continue
             }
+            if let whole = related.ordered().first(where: { lost.isFragment(job, of: jobs[$0]) }) {
+                fragmentEnds[whole] = max(fragmentEnds[whole] ?? .min, job.active.upperBound)
+                continue
+            }
+            // If the known job was measured too, this one is its successor.
+            let resumed = related.ordered().first { index in
+                lost.resumes(job, jobs[index])
+                    && (jobs[index].active.overlaps(job.active) || measured.count { $0.id == job.id } == 1)
+            }
+            if let resumed { job.resume(jobs[resumed]) }
             let former = related.filter {
-                jobs[$0].active.overlaps(job.active)
+                $0 == resumed || jobs[$0].active.overlaps(job.active)
                     || job.isWorkload && jobs[$0].id == job.id && jobs[$0].status != .ended
             }
             if let same = former.ordered().first(where: { jobs[$0].id == job.id }) {
@@ -122,11 +136,16 @@ package struct JobTracker: Sendable {
             merged.append(job)
         }
         let ids = Set(merged.map(\.id))
-        let seconds = Double(Intervals(interval).subtracting(window.gaps).duration) / 1e9
+        let seconds = Double(Intervals(interval).subtracting(gaps).duration) / 1e9
         for (index, var job) in jobs.enumerated() where !continued.contains(index) && !ids.contains(job.id) {
-            let latest = job.stallReason == nil ? horizon : end
+            let latest = job.stallReason == nil && !lost.affect(job) ? horizon : end
             guard (end - JobTracker.silentRetention...latest).contains(job.active.upperBound) else { continue }
             job.traffic = stalledTraffic[index] ?? .silence(seconds: seconds)
+            job.isMeasured = false
+            if let last = fragmentEnds[index], last > job.active.upperBound {
+                job.active = job.active.lowerBound..<last
+            }
+            if lost.affect(job), job.stallReason == nil { job.traffic = JobTraffic() }
             merged.append(job)
         }
         return Array(
@@ -149,15 +168,13 @@ package struct JobTracker: Sendable {
         if job.status == .running, job.slowedSince != nil { job.status = .slowed }
     }
 
-    private mutating func updateFindings(
-        _ analysis: JobAnalysis, _ environment: JobEnvironment, ends: [String: Int64], at end: Int64
-    ) {
+    private mutating func updateFindings(_ analysis: JobAnalysis, ends: [String: Int64], renamed: [String]) {
+        let (environment, end) = (analysis.environment, analysis.interval.upperBound)
         let starts = Dictionary(findings.problems.map { ($0.id, $0.start) }, uniquingKeysWith: min)
-        let gapEnd = analysis.set.window.gaps.bounds?.upperBound ?? .min
+        let gapEnd = analysis.gaps.bounds?.upperBound ?? .min
         let since = max(findings.observed?.lowerBound ?? end, gapEnd)
-        // An inferred job gets the name of a workload that is assigned to it, and its problem continues under that
-        // name.
-        let renamed = Set(findings.running.keys).subtracting(jobs.map(\.id)).filter { _ in gapEnd < end - 60 * second }
+        let hasRecentGap = gapEnd >= end - 60 * second
+        let renamed = hasRecentGap ? [] : renamed.filter(findings.running.keys.contains)
         let earlier = findings.ends.filter { abs(end - $0.value) < 60 * second }.merging(renamed.map { ($0, end) }) {
             $1
         }
@@ -166,7 +183,10 @@ package struct JobTracker: Sendable {
         findings.undersampled = undersampled
         findings.ends = earlier.merging(ends, uniquingKeysWith: max)
         findings.observed = min(since, end)...end
-        findings.problems = HashCollisions(analysis, environment.report).problems(starts: starts)
+        findings.problems = analysis.collisions
+        for (index, problem) in analysis.collisions.enumerated() {
+            findings.problems[index].start = starts[problem.id] ?? problem.start
+        }
         let suspects = Suspects(environment.report, collisions: findings.problems)
         for index in jobs.indices { suspects.remember(in: &jobs[index]) }
         for job in jobs {

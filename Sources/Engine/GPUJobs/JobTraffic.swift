@@ -3,30 +3,9 @@
 internal import Bytes
 internal import FabricHealth
 internal import History
-internal import Packets
 
 package struct JobTraffic: Sendable {
-    struct Totals: Sendable {
-        /// At the first hop.
-        var bytes = 0.0, externalBytes = 0.0, notifications = 0.0
-        /// Data packets at the last hop.
-        var delivered = 0.0, marked = 0.0
-
-        var markedPercent: Double? { delivered > 0 ? 100 * marked / delivered : nil }
-
-        fileprivate mutating func add(
-            _ sample: SampleWindow.Sample, weight: Double, isFirst: Bool, isLast: Bool, isExternal: Bool
-        ) {
-            let packets = weight * Double(sample.packets)
-            if isFirst, isExternal { externalBytes += weight * sample.bytes }
-            guard !isExternal else { return }
-            if isFirst { bytes += weight * sample.bytes }
-            if isFirst, sample.kind == .congestionNotification { notifications += packets }
-            if isLast { (delivered, marked) = (delivered + packets, marked + (sample.isMarked ? packets : 0)) }
-        }
-    }
-
-    private(set) var totals = Totals()
+    private(set) var totals = TrafficTotals()
     /// The time in which the job ran and all samples were recorded.
     private(set) var seconds = 0.0
     /// The same for the silence since then, which counts unless the job has ended.
@@ -36,69 +15,44 @@ package struct JobTraffic: Sendable {
     private(set) var hasTimestamps = false
     /// Bytes in each bin of the job's last minute.
     private(set) var bursts: (start: Int64, bytes: [Float]) = (0, [])
-    private(set) var trend: (start: Int64, step: Int64, points: [Totals]) = (0, second, [])
+    private(set) var trend: (start: Int64, step: Int64, points: [TrafficTotals]) = (0, second, [])
     /// Bytes sent by each port.
     private(set) var outputs: [SwitchPort: Double] = [:]
+    private(set) var layout = TrafficLayout()
 
     init() {}
 
-    /// - Parameters:
-    ///   - indices: of the job's samples.
-    ///   - lifetime: the part of `interval` in which it ran.
-    init(
-        _ indices: [Int], _ flows: [FlowSet.Flow], in analysis: JobAnalysis, interval: Range<Int64>,
-        lifetime: Range<Int64>, step: Double?
-    ) {
-        let set = analysis.set
-        let first = set.bin(at: interval.lowerBound)
-        let weight = Double(set.oneIn)
-        let end = max(first, set.bin(at: lifetime.upperBound - 1) + 1)
-        let recent = max(first, end - 60 * binsPerSecond)..<end
+    /// Its sums follow with ``fill(_:)``.
+    /// - Parameter lifetime: the part of `interval` in which it ran.
+    init(_ scan: RDMAScan, interval: Range<Int64>, lifetime: Range<Int64>, step: Double?) {
+        let bins = scan.bins
+        let first = bins.bin(at: interval.lowerBound)
+        let end = max(first, bins.bin(at: lifetime.upperBound - 1) + 1)
         // A whole number of steps, or the points would beat against them.
         let least = max(5, Double(interval.count) / 120e9)
         let period = step ?? 1
         let width = Int(((least / period).rounded(.up) * period * Double(binsPerSecond)).rounded())
-        let pointCount = (set.binCount - first) / width
-        let firstPoint = set.binCount - pointCount * width
-        seconds = Double(Intervals(lifetime).subtracting(set.window.gaps).duration) / 1e9
-        silentSeconds =
-            Double(Intervals(from: lifetime.upperBound, to: set.end).subtracting(set.window.gaps).duration) / 1e9
-        bursts = (set.time(of: recent.lowerBound), Array(repeating: 0, count: recent.count))
-        trend = (set.time(of: firstPoint), Int64(width) * binLength, Array(repeating: Totals(), count: pointCount))
-        var stamped = 0
-        for index in indices {
-            let sample = set.window.samples[index]
-            let flow = Int(set.flowOfSample[index])
-            let bin = sample.bin(after: set.origin)
-            guard set.isReported[bin] else { continue }
-            let isFirst = analysis.roles.isFirst[flow]
-            let isLast = analysis.roles.isLast[flow]
-            let isExternal = analysis.grouping.isExternal[flow]
-            totals.add(sample, weight: weight, isFirst: isFirst, isLast: isLast, isExternal: isExternal)
-            if bin >= firstPoint {
-                trend.points[(bin - firstPoint) / width].add(
-                    sample, weight: weight, isFirst: isFirst, isLast: isLast, isExternal: isExternal)
-            }
-            guard !isExternal else { continue }
-            if sample.kind == .nak { nakSamples += 1 }
-            guard isFirst else { continue }
-            samples += 1
-            if sample.hasTimestamp { stamped += 1 }
-            if recent.contains(bin) { bursts.bytes[bin - recent.lowerBound] += Float(weight * sample.bytes) }
+        let pointCount = (bins.count - first) / width
+        layout = TrafficLayout(
+            start: bins.bin(at: lifetime.lowerBound), bursts: max(first, end - 60 * binsPerSecond)..<end,
+            trend: (bins.count - pointCount * width, width, pointCount))
+        let silence = Intervals(from: lifetime.upperBound, to: interval.upperBound)
+        seconds = Double(Intervals(lifetime).subtracting(scan.gaps).duration) / 1e9
+        silentSeconds = Double(silence.subtracting(scan.gaps).duration) / 1e9
+        bursts.start = bins.time(of: layout.bursts.lowerBound)
+        trend = (bins.time(of: layout.trend.start), Int64(width) * binLength, [])
+    }
+
+    mutating func fill(_ sums: TrafficSums) {
+        totals = sums.totals
+        samples = sums.samples
+        nakSamples = sums.nakSamples
+        hasTimestamps = 2 * sums.stampedSamples > samples
+        bursts.bytes = sums.bursts.map(Float.init)
+        trend.points = sums.trend
+        for port in sums.ports {
+            if let bytes = port.sentBytes { outputs[SwitchPort(port.agent, port.ifIndex), default: 0] += bytes }
         }
-        hasTimestamps = 2 * stamped > samples
-        // A switch that samples both directions sees each packet twice.
-        var egress: [SwitchPort: Double] = [:]
-        for flow in flows {
-            let bytes = weight * flow.reportedBytes
-            let port = set.output(of: flow)
-            if set.point(of: flow).isIngress {
-                outputs[port, default: 0] += bytes
-            } else {
-                egress[port, default: 0] += bytes
-            }
-        }
-        outputs.merge(egress) { $1 }
     }
 
     mutating func includeSilence() { (seconds, silentSeconds) = (seconds + silentSeconds, 0) }

@@ -83,7 +83,7 @@ package struct FabricConfiguration: Hashable, Sendable {
 package struct FabricConfigurationError: Error, Hashable, Sendable, CustomStringConvertible {
     package enum Setting: String, CaseIterable, Sendable {
         case leaves, spines, hostsPerLeaf, samplingRate, pollingIntervalSeconds, hostSpeedBitsPerSecond
-        case linkSpeedBitsPerSecond, elephants, elephantBitsPerSecond, micePerSecond, lagMembers, rails, jobs, nics, pods
+        case linkSpeedBitsPerSecond, elephants, elephantBitsPerSecond, micePerSecond, lagMembers, rails, jobs, pods
         /// Leaves times hosts per leaf.
         case hosts
     }

@@ -25,6 +25,8 @@ package final class HistoryService: Sendable {
         package var executors: Int
         /// The limit of the whole process, which determines how many scans run at a time. Unit: bytes.
         package var processMemoryMax = Int.max
+        /// For the recent RDMA samples. Unit: bytes.
+        package var rdmaMemoryMax = 64 << 20
 
         package init(memoryMax: Int, directory: String? = nil, diskMax: Int = 0, executors: Int) {
             self.memoryMax = memoryMax
@@ -63,7 +65,8 @@ package final class HistoryService: Sendable {
         // Compaction takes about half of the time that a datagram costs.
         func pool(_ name: String) -> ThreadPool { ThreadPool(named: name, threadCount: configuration.executors / 2) }
         let store = HistoryStore(
-            bytesMax: configuration.memoryMax, writers: configuration.executors, threads: pool("weir-compaction")
+            bytesMax: configuration.memoryMax, rdmaBytesMax: configuration.rdmaMemoryMax,
+            writers: configuration.executors, threads: pool("weir-compaction")
         ) { [compactions] in
             compactions.add((), isDeferrable: false)
         }

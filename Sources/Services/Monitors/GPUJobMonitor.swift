@@ -11,6 +11,7 @@ package import QueryDistribution
 internal import SFlow
 internal import ShardEngine
 package import Supervision
+internal import Synchronization
 package import Workloads
 
 package actor GPUJobMonitor {
@@ -18,12 +19,12 @@ package actor GPUJobMonitor {
     private let fabric: FabricMonitor
     private let directory: HostMonitor
     private let workloads: CurrentWorkloads
-    /// RDMA samples beyond this rate are downsampled. Unit: samples per second.
-    private let sampleRateMax: Int
-    private let refreshes = SharedComputation<Int64?>()
-    private let requests = RequestAnalyzer()
+    /// The analyses of the workers' live windows.
+    private let liveTurns = SharedComputation<Turn>()
+    /// Requests for other intervals than the default queue here first, so at most one delays the detection.
+    private let requestTurns = SharedComputation<Turn>()
+    private var busyRuns = 0
     private var requestCount = 0
-    private var window: SampleWindow?
     private var tracker = JobTracker()
     private var hosts = GPUHosts()
     private var report: JobReport?
@@ -33,20 +34,13 @@ package actor GPUJobMonitor {
     private static let second: Int64 = 1_000_000_000
     /// The longest interval of a report.
     package static let lengthMax = 3_600 * second
-    /// Requests for other intervals than the default, each of which has a window.
-    private static let requestsMax = 4
-    /// The budget of one read, and that of the window, in seconds at `sampleRateMax`.
-    private static let readSeconds = (min: 10, max: 48), windowSeconds = 400
-    /// The budget for flows grows with the window, or it would defeat a higher `sampleRateMax`.
-    private static let flowsMin = 400_000, samplesPerFlow = 10
-    /// The analysis is repeated at most at this rate, which bounds its share of the CPU.
-    private static let samplesPerSecond = 200_000
+    private static let windowLength = JobTracker.reportLength + JobTracker.lookback
+    private static let requestsMax = 4, busyRunsMax = 3
+    /// The analysis is repeated so that it takes this share of a core, but at least this often.
+    private static let cpuShare = 0.2, periodSecondsMax = 25
 
-    package init(
-        queries: QueryCoordinator, fabric: FabricMonitor, directory: HostMonitor, workloads: CurrentWorkloads,
-        sampleRateMax: Int = 10_000
-    ) {
-        self.sampleRateMax = sampleRateMax
+    package init(queries: QueryCoordinator, fabric: FabricMonitor, directory: HostMonitor, workloads: CurrentWorkloads)
+    {
         (self.queries, self.fabric, self.workloads) = (queries, fabric, workloads)
         self.directory = directory
     }
@@ -59,14 +53,17 @@ package actor GPUJobMonitor {
         return job
     }
 
-    private func reset() { (window, tracker, hosts, report) = (nil, JobTracker(), GPUHosts(), nil) }
+    private func reset() { (tracker, hosts, report) = (JobTracker(), GPUHosts(), nil) }
 
     private func run(at time: Int64?) async throws {
-        guard await fabric.report.survey.hasRDMA || window != nil, !isRecent(slack: 0) else { return }
+        guard await fabric.report.survey.hasRDMA || report != nil, !isRecent(forRequest: false) else { return }
         do {
-            try await refreshes.run(time) { try await self.refresh(at: time) }
-        } catch HistoryError.disabled, HistoryError.unsupported, HistoryError.busy {
-            // Nothing is known without the history, or while a worker runs an earlier release. The next run catches up.
+            try await liveTurns.run(.refresh(time)) { try await self.refresh(at: time) }
+            busyRuns = 0
+        } catch HistoryError.disabled, HistoryError.unsupported {
+            // Nothing is known without the history, or while a worker runs a release before 0.3.
+        } catch HistoryError.busy where busyRuns < Self.busyRunsMax {
+            busyRuns += 1
         } catch {
             try Task.checkCancellation()
             throw JobError("failed to read the history: \(error)")
@@ -74,56 +71,72 @@ package actor GPUJobMonitor {
     }
 
     /// Whether the last report is too expensive to repeat yet.
-    /// - Parameter slack: seconds.
-    private func isRecent(slack: Int) -> Bool {
+    /// - Parameter forRequest: a client should not wait while the next periodic analysis runs.
+    private func isRecent(forRequest: Bool) -> Bool {
         guard let report else { return false }
-        let seconds = min(25, report.cost / GPUJobMonitor.samplesPerSecond)
-        return seconds > 0
-            && abs(queries.now.nanoseconds - report.interval.upperBound) < Int64(seconds + slack) * GPUJobMonitor.second
+        let period = min(Self.periodSecondsMax, Int(report.cpuSeconds / Self.cpuShare))
+        let slack = forRequest ? 10 + Int(2 * report.cpuSeconds) : 0
+        let age = abs(queries.now.nanoseconds - report.interval.upperBound)
+        return period > 0 && age < Int64(period + slack) * Self.second
     }
 
     /// The last five minutes.
     /// - Throws: `HistoryError`.
     package func current() async throws -> JobReport {
-        if !isRecent(slack: 10) {
+        if !isRecent(forRequest: true) {
             let fabricReport = await fabric.current()
-            guard fabricReport.survey.hasRDMA || window != nil else {
-                let end = queries.now.nanoseconds + 1
-                let start = max(0, end - JobTracker.reportLength)
-                return tracker.report(
-                    SampleWindow(from: start), interval: start..<end, environment(fabricReport), isCurrent: true)
+            guard fabricReport.survey.hasRDMA || report != nil else {
+                let interval = Self.interval(of: JobTracker.reportLength, until: queries.now.nanoseconds + 1)
+                let analysis = try await JobAnalysis(
+                    RDMAScan(interval), interval: interval, environment(fabricReport), findsCollisions: false)
+                return tracker.report(analysis, isCurrent: true)
             }
-            try await refreshes.run(nil) { try await self.refresh(at: nil) }
+            try await liveTurns.run(.refresh(nil)) {
+                // The analysis for which this one has waited may suffice.
+                if await !self.isRecent(forRequest: true) { try await self.refresh(at: nil) }
+            }
         }
         guard let report else { throw HistoryError.busy }
         if let share { Completeness.current?.note(answered: share.answered, of: share.all, warming: share.warming) }
         return report
     }
 
-    /// - Parameter interval: begins before the present, and is at most ``lengthMax`` long.
-    package func report(for interval: Range<Int64>) async throws -> JobReport {
-        let isCurrent = queries.now.nanoseconds - interval.upperBound < 5 * GPUJobMonitor.second
+    /// - Parameters:
+    ///   - interval: begins before the present, and is at most ``lengthMax`` long.
+    ///   - isExact: whether a past interval is read at the finest retained tier.
+    package func report(for interval: Range<Int64>, isExact: Bool) async throws -> JobReport {
+        let isCurrent = queries.now.nanoseconds - interval.upperBound < 5 * Self.second
         if isCurrent, Int64(interval.count) == JobTracker.reportLength { return try await current() }
-        guard requestCount < GPUJobMonitor.requestsMax else { throw HistoryError.busy }
+        guard requestCount < Self.requestsMax else { throw HistoryError.busy }
         requestCount += 1
         defer { requestCount -= 1 }
         if isCurrent { _ = try await current() }
-        let environment = environment(await fabric.report)
-        let start = max(0, interval.lowerBound - JobTracker.lookback)
-        var interval = interval
-        var samples = SampleWindow(from: start)
-        if isCurrent, let window, window.interval.contains(interval.lowerBound) {
-            (samples, interval) = (window, interval.clamped(to: window.interval))
-        } else {
-            samples.append(
-                try await queries.history.rdmaSamples(
-                    in: start..<interval.upperBound, countMax: Self.readSeconds.max * sampleRateMax),
-                until: interval.upperBound)
-        }
-        return await requests.run { [tracker, samples, interval] in
-            tracker.report(samples, interval: interval, environment, isCurrent: isCurrent)
+        return try await requestTurns.report {
+            guard isCurrent, await self.report != nil, interval.count <= Self.windowLength else {
+                return try await self.analyze(interval, from: .past, isCurrent: isCurrent, isExact: isExact)
+            }
+            return try await self.liveTurns.report {
+                try await self.analyze(interval, from: .live, isCurrent: true, isExact: true)
+            }
         }
     }
+
+    private func analyze(_ wanted: Range<Int64>, from source: RDMAScan.Source, isCurrent: Bool, isExact: Bool)
+        async throws -> JobReport
+    {
+        let environment = environment(await fabric.report)
+        // Neither the tracker nor the live window can go back to the time at which the request arrived.
+        let end = max(wanted.upperBound, isCurrent ? report?.interval.upperBound ?? 0 : 0)
+        let length = source == .live ? Self.windowLength : Int64(wanted.count) + JobTracker.lookback
+        let window = Self.interval(of: length, until: end)
+        let interval = max(wanted.lowerBound, window.lowerBound)..<end
+        return try await queries.history.scanRDMA(in: window, from: source, isExact: isExact) { [tracker] in
+            let analysis = try await JobAnalysis($0, interval: interval, environment, findsCollisions: false)
+            return tracker.report(analysis, isCurrent: isCurrent)
+        }
+    }
+
+    private static func interval(of length: Int64, until end: Int64) -> Range<Int64> { max(0, end - length)..<end }
 
     /// The latest PFC counters of the switches on the paths of some jobs.
     package func pauses(of jobs: [GPUJob], in report: JobReport) async throws -> PauseRates {
@@ -141,39 +154,33 @@ package actor GPUJobMonitor {
     }
 
     private func environment(_ report: FabricReport) -> JobEnvironment {
-        let flowsMax = max(Self.flowsMin, Self.windowSeconds * sampleRateMax / Self.samplesPerFlow)
-        return JobEnvironment(report: report, hosts: hosts, workloads: workloads.table, flowsMax: flowsMax)
+        JobEnvironment(report: report, hosts: hosts, workloads: workloads.table)
     }
 
     private func refresh(at time: Int64?) async throws {
         let now = time ?? queries.now.nanoseconds
-        let end = now + 1
+        let window = Self.interval(of: Self.windowLength, until: now + 1)
+        let interval = Self.interval(of: JobTracker.reportLength, until: now + 1)
         let completeness = Completeness()
-        let start = max(0, end - JobTracker.reportLength - JobTracker.lookback)
-        // The clock has been stepped, or the history could not be read for long.
-        if let window, !(start..<end).contains(window.finalUntil) { self.window = nil }
-        let unread = (window?.finalUntil ?? start)..<end
-        let seconds = min(max(unread.count / 1_000_000_000, Self.readSeconds.min), Self.readSeconds.max)
         // The query also waits for the datagrams that are queued.
         let readings = try await gpuReadings(at: Instant(nanoseconds: now))
         let fabricReport = await fabric.report
-        let samples = try await Completeness.$current.withValue(completeness) {
-            try await queries.history.rdmaSamples(in: unread, countMax: seconds * sampleRateMax)
-        }
         try await directory.refresh()
-        let outages = await queries.history.outages()
-        var window = window.take() ?? SampleWindow(from: unread.lowerBound)
-        window.append(samples, until: end)
-        window.note(outages: outages)
-        window.removeSamples(before: start, countMax: Self.windowSeconds * sampleRateMax)
-        self.window = window
-        hosts = await directory.read { [hosts, window] in
-            hosts.updated(from: $0, fabricReport.survey, for: window, readings: readings)
+        let analysis = try await Completeness.$current.withValue(completeness) {
+            try await queries.history.scanRDMA(in: window, from: .live, isExact: true) { scan in
+                await self.updateHosts(for: scan, fabricReport.survey, readings: readings)
+                return try await JobAnalysis(
+                    scan, interval: interval, self.environment(fabricReport), findsCollisions: true)
+            }
         }
-        let interval = max(window.interval.lowerBound, end - JobTracker.reportLength)..<end
-        let report = tracker.update(window, interval: interval, environment(fabricReport))
+        try Task.checkCancellation()
+        let report = tracker.update(analysis)
         (self.report, share) = (report, completeness.share)
         await fabric.note(report.findings)
+    }
+
+    private func updateHosts(for scan: RDMAScan, _ survey: FabricSurvey, readings: [IPAddress: GPUReading]) async {
+        hosts = await directory.read { [hosts] in hosts.updated(from: $0, survey, for: scan, readings: readings) }
     }
 
     private func gpuReadings(at instant: Instant) async throws -> [IPAddress: GPUReading] {
@@ -209,7 +216,23 @@ package actor GPUJobMonitor {
     }
 }
 
-/// Analyzes one request at a time, without holding up the detection.
-private actor RequestAnalyzer {
-    func run(_ analyze: @Sendable () -> JobReport) -> JobReport { analyze() }
+private enum Turn: Equatable {
+    case refresh(Int64?)
+    case request(ObjectIdentifier)
+}
+
+private final class RequestedReport: Sendable {
+    let report = Mutex<JobReport?>(nil)
+}
+
+extension SharedComputation<Turn> {
+    fileprivate func report(_ analyze: @escaping @Sendable () async throws -> JobReport) async throws -> JobReport {
+        let result = RequestedReport()
+        try await run(.request(ObjectIdentifier(result))) { [completeness = Completeness.current] in
+            let report = try await Completeness.$current.withValue(completeness) { try await analyze() }
+            result.report.withLock { $0 = report }
+        }
+        guard let report = result.report.withLock({ $0 }) else { throw HistoryError.busy }
+        return report
+    }
 }

@@ -161,9 +161,9 @@ package final class SettingKeys: Sendable {
         "pfc.reversed", .list(of: .addressPrefix), default: [], for: [.serve, .coordinator],
         help: "Agents that export sent PFC frames as received and the reverse, as hsflowd on SONiC does")
 
-    package let rdmaSamplesMax = SettingKey<Int>(
-        "rdma.samples.max", .integer(100...50_000), default: 10_000, for: [.serve, .coordinator],
-        help: "RDMA samples per second beyond which the analysis of GPU jobs is downsampled")
+    package let rdmaMemory = SettingKey<Int?>(
+        "rdma.memory", .optional(.bytes(256 << 10...1 << 46)), default: nil, for: [.serve, .worker],
+        help: "Memory for ten minutes of RDMA samples, beyond which GPU analysis downsamples. Defaults to a quarter of memory.max")
 
     package let protect = SettingKey<[String]>(
         "protect", .list(of: .prefix), default: [], for: [.serve, .coordinator],

@@ -36,7 +36,7 @@ extension SettingsTable {
                 keys.historyRetention, keys.historyBucket, keys.historyBucketRegion, keys.historyBucketCredentialsFile,
                 keys.historyBucketPayload, keys.historyBucketInterval, keys.historyBucketCache,
                 keys.historyPrometheus),
-            SettingGroup("Fabric health", keys.topologyAdopt, keys.pfcReversed, keys.rdmaSamplesMax),
+            SettingGroup("Fabric health", keys.topologyAdopt, keys.pfcReversed, keys.rdmaMemory),
             SettingGroup("BGP", keys.bgpStart, keys.bgpPort, keys.bgpAddress),
             SettingGroup(
                 "DDoS protection", keys.protect, keys.notify, keys.notifyTemplate, keys.notifyCA, keys.notifyCert,

@@ -320,21 +320,3 @@ def test_without_rdma():
             [server.ask(path).status for path in ("/job/x/json", "/jobs/json?from=x", "/jobs/json?to=4000000000000")],
             [404, 400, 400],
         )
-
-
-@pytest.mark.parametrize("limit", [100, 50_000])
-def test_the_limit_of_samples(limit, directory):
-    options = ["--gpu-jobs", "ring", "--rate", 100_000, "--duration", 60]
-    with fabric(directory, *options, settings=["--rdma-samples-max", limit]) as (server, [truth], _):
-        equal("only the lower one downsamples", server.json("/jobs/json")["oneIn"] > 1, limit == 100)
-        [job] = jobs_of(server, truth)
-        near("the rate", job["bitsPerSecond"], truth["bitsPerSecond"], 0.2)
-
-
-def test_downsampling_does_not_clear_the_network(directory):
-    options = ["--gpu-rails", 8, "--hosts", 12, "--gpu-jobs", "ring", "--fault", "hash-collision:start=100"]
-    with fabric(directory, *options, settings=["--rdma-samples-max", 100]) as (server, _, _):
-        [problem] = [problem for problem in problems(server) if "job" in problem]
-        equal("the check is partial", (problem["kind"], problem["checked"]["complete"]), ("job_slowed", False))
-        warning = server.get("/jobs/json").headers["Warning"]
-        check("the warning says what may be missing", "hash collisions of 1 of 1 jobs" in warning, warning)

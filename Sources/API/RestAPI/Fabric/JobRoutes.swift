@@ -18,6 +18,7 @@ package enum JobRoutes {
             "from", "Start, as in `/history`; by default five minutes, and at most an hour, before `to`.",
             example: "-2m"),
         Route.Parameter("to", "End; by default now.", example: "-1s"),
+        Route.Parameter("exact", "true reads all retained samples of a past interval.", example: "true"),
     ]
     private static let brief = Route.Parameter("brief", "true omits `addresses` and `hosts`.", example: "true")
     private static let selection =
@@ -85,7 +86,8 @@ package enum JobRoutes {
         let start = max(wanted.lowerBound, end - GPUJobMonitor.lengthMax)
         guard start <= now.nanoseconds else { throw HTTPProblem.badRequest("the interval is in the future") }
         if start > wanted.lowerBound { request.warnings.add("only the last hour of the interval was analyzed") }
-        let report = try await readingHistory { try await monitor.report(for: start..<end) }
+        let isExact = try request.isSet("exact")
+        let report = try await readingHistory { try await monitor.report(for: start..<end, isExact: isExact) }
         if let warning = report.warning { request.warnings.add(warning) }
         return report
     }

@@ -43,7 +43,7 @@ struct Silence {
         }
         guard paused >= job.silenceLimit else { return (.unknown, "its switches have not confirmed the silence yet") }
         // A transfer of weights ends, and leaves the GPUs busy.
-        let trains = !job.steps.measurements.isEmpty
+        let trains = job.trains
         let onset = last - Silence.pollDelay...last + Silence.pollDelay
         if activity == .busy, trains || job.isSustained {
             let mayBeWorking = job.stallReason == nil && paused < Silence.otherWorkMax

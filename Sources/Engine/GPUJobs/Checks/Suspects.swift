@@ -91,7 +91,7 @@ struct Suspects {
             && checked.contains { job.recentPause > 2 * report.liveness.pollingInterval($0.agent) }
         let hasAllPorts = checked.count == ports.count && !ports.isEmpty
         // A collision slows a job down, but does not stall it.
-        let lacksSamples = wasIdle || isEarly || !isStalled && job.mayHideCollisions
+        let lacksSamples = wasIdle || isEarly || !isStalled && job.collisionSampling != .sufficient
         let details = FabricProblem.JobDetails(
             suspects: suspects.map(\.id), switches: Set(checked.map(\.agent)).count, ports: checked.count,
             uncheckedPorts: ports.count - checked.count,

@@ -1,116 +1,86 @@
-// Assigns flows to jobs. A workload that owns both ends is the job. Otherwise hosts that exchange data at the same time
-// are one.
+// Assigns NICs to jobs. A workload that owns both ends of a connection is the job. Otherwise the time of each server is
+// divided into runs, each with its own connections, and the runs that exchange data are one job.
 
 internal import Bytes
+internal import History
 
 struct JobGrouping {
-    /// The data of one queue pair.
-    private struct Connection {
-        let source: Int, destination: Int
-        var samples = 0, first = Int.max, last = Int.min
+    struct Job {
+        let number: Int
+        /// nil for an inferred job.
+        let workload: String?
+        let samples: Int
+        /// In order, and not empty.
+        let nics: [IPAddress]
     }
 
-    /// By flow; negative for none. Workloads have their numbers, and inferred jobs follow.
-    private(set) var jobOfFlow: [Int]
-    /// By flow: whether its other end is not in the job.
-    private(set) var isExternal: [Bool]
-    private(set) var count: Int
+    /// The one with the most samples first.
+    private(set) var jobs: [Job] = []
+    /// Lacks the addresses that are in no job.
+    private(set) var jobOfNIC: [IPAddress: Assignment] = [:]
 
-    init(_ set: FlowSet, isStorage: [Bool]) {
-        jobOfFlow = Array(repeating: -1, count: set.flows.count)
-        isExternal = Array(repeating: false, count: set.flows.count)
-        count = set.workloads.values.count
-        var numbering = Numbering<Int>()
-        var connections: [Connection] = []
-        var inferred: [(flow: Int, connection: Int)] = []
-        // A workload that exchanges nothing with itself, such as a single pod, is only a part of a job.
-        let jobs = Set(
-            set.flows.lazy.map(\.key).filter { $0.isData && $0.sourceOwner == $0.destinationOwner }.map(\.sourceOwner))
-        func job(_ owner: Int32) -> Int { owner >= 0 && jobs.contains(owner) ? Int(owner) : -1 }
-        for (index, flow) in set.flows.enumerated()
-        where flow.key.isData && job(flow.key.sourceOwner) == job(flow.key.destinationOwner) {
-            jobOfFlow[index] = job(flow.key.sourceOwner)
-            guard jobOfFlow[index] < 0, !isStorage[flow.source], !isStorage[flow.destination] else { continue }
-            let number = Int(numbering.number(flow.source << 40 | flow.destination << 16 | Int(flow.key.queuePair)))
-            if number == connections.count {
-                connections.append(Connection(source: flow.source, destination: flow.destination))
+    private static let samplesMin = 10
+    private static let idleSecondsMin = 2
+
+    init(_ scan: RDMAScan, hostOfNIC: [IPAddress: IPAddress], storage: Set<IPAddress>, _ owners: Owners) async throws {
+        var numbering = Numbering<IPAddress>()
+        var servers: [IPAddress: Int] = [:]
+        for nic in scan.addresses.keys where !storage.contains(nic) {
+            servers[nic] = numbering.number(hostOfNIC[nic] ?? nic)
+        }
+        let activity = try await scan.activity(servers: servers, owners: owners.byNIC)
+        // Workloads have their numbers, and runs follow.
+        var groupCount = owners.workloads.count
+        let runs = activity.servers.mapValues { Self.runs(of: $0, scan.bins, count: &groupCount) }
+        var groups: [IPAddress: Assignment] = [:]
+        for nic in scan.addresses.keys {
+            // A workload that exchanges nothing with itself, such as a single pod, is only a part of a job.
+            let owner = owners.byNIC[nic]?.map { activity.workloads.contains($0) ? $0 : Assignment.unassigned }
+            let run = servers[nic].flatMap { runs[$0] } ?? Assignment()
+            groups[nic] = owner?.falling(backOn: run) ?? run
+        }
+        let members = try await scan.members(of: groups, joinable: owners.workloads.count..<groupCount)
+        assign(groups, members, workloads: owners.workloads.values)
+    }
+
+    /// The next job has new queue pairs. That shows only if a former one had enough samples to be missed.
+    private static func runs(of activity: ServerActivity, _ bins: TimeBins, count: inout Int) -> Assignment {
+        var runs = Assignment(count)
+        count += 1
+        var lastConnected = 0
+        var hasVisibleEnd = false
+        for second in 0...bins.count / binsPerSecond where activity.connected.contains(second) {
+            if hasVisibleEnd, second - lastConnected > idleSecondsMin {
+                runs.assign(count, from: second * binsPerSecond)
+                count += 1
+                hasVisibleEnd = false
             }
-            connections[number].samples += flow.samples
-            connections[number].first = min(connections[number].first, flow.first)
-            connections[number].last = max(connections[number].last, flow.last)
-            inferred.append((index, number))
+            lastConnected = second
+            hasVisibleEnd = hasVisibleEnd || activity.ends.contains(second)
         }
-        var components = JobGrouping.components(of: connections, in: set)
-        var roots = Numbering<Int>()
-        for (flow, connection) in inferred {
-            jobOfFlow[flow] = count + Int(roots.number(components.root(of: connection)))
-        }
-        count += roots.values.count
-        assignOtherFlows(in: set)
+        return runs
     }
 
-    private static func components(of connections: [Connection], in set: FlowSet) -> DisjointSets {
-        var hosts = Numbering<IPAddress>()
-        var components = DisjointSets(count: connections.count)
-        let host = zip(set.hostOfNIC, set.window.addresses.values).map { Int(hosts.number($0 ?? $1)) }
-        var byHost = [[Int]](repeating: [], count: hosts.values.count)
-        for number in connections.indices.sorted(by: { connections[$0].first < connections[$1].first }) {
-            byHost[host[connections[number].source]].append(number)
-            byHost[host[connections[number].destination]].append(number)
-        }
-        for numbers in byHost {
-            var samples = 0
-            var count = 0
-            var last = 0
-            for (previous, number) in zip(numbers, numbers.dropFirst()) {
-                (samples, count, last) = (
-                    samples + connections[previous].samples, count + 1, max(last, connections[previous].last)
-                )
-                // The next job has new queue pairs. That shows only if the former ones had enough samples to be missed.
-                if connections[number].first - last > 2 * binsPerSecond, samples >= max(16, 4 * count) {
-                    (samples, count) = (0, 0)
-                } else {
-                    components.join(previous, number)
-                }
+    private mutating func assign(_ groups: [IPAddress: Assignment], _ members: GroupMembers, workloads: [String]) {
+        var components = members.components
+        var samples: [Int: Int] = [:]
+        for (group, count) in members.samples { samples[components.root(of: group), default: 0] += count }
+        samples = samples.filter { $0.value >= Self.samplesMin }
+        var nics: [Int: [IPAddress]] = [:]
+        for (nic, joined) in members.groups {
+            let assignment = groups[nic]?.map { group in
+                guard group >= 0, joined.contains(group) else { return Assignment.unassigned }
+                let job = components.root(of: group)
+                guard samples[job] != nil else { return Assignment.unassigned }
+                if nics[job]?.last != nic { nics[job, default: []].append(nic) }
+                return job
             }
+            if assignment?.isEmpty == false { jobOfNIC[nic] = assignment }
         }
-        return components
-    }
-
-    /// Acknowledgments, CNPs and storage traffic belong to the job that last began on one of their NICs.
-    private mutating func assignOtherFlows(in set: FlowSet) {
-        var starts = [[Int: Int]](repeating: [:], count: set.nicCount)
-        for (flow, job) in zip(set.flows, jobOfFlow) where job >= 0 {
-            for nic in [flow.source, flow.destination] { starts[nic][job] = min(starts[nic][job] ?? .max, flow.first) }
+        jobs = nics.map { number, nics in
+            let workload = number < workloads.count ? workloads[number] : nil
+            return Job(number: number, workload: workload, samples: samples[number] ?? 0, nics: nics.sorted())
         }
-        for (index, flow) in set.flows.enumerated() where jobOfFlow[index] < 0 {
-            func job(_ nic: Int) -> Int? {
-                starts[nic].lazy.filter { $0.value <= flow.last }.max { ($0.value, $0.key) < ($1.value, $1.key) }?.key
-            }
-            let source = job(flow.source)
-            let destination = job(flow.destination)
-            jobOfFlow[index] = source ?? destination ?? -1
-            isExternal[index] = flow.key.isData || source != destination
-        }
-    }
-}
-
-private struct DisjointSets {
-    private var parents: [Int]
-
-    init(count: Int) { parents = Array(0..<count) }
-
-    mutating func root(of element: Int) -> Int {
-        var element = element
-        while parents[element] != element {
-            parents[element] = parents[parents[element]]
-            element = parents[element]
-        }
-        return element
-    }
-
-    mutating func join(_ a: Int, _ b: Int) {
-        let (first, second) = (root(of: a), root(of: b))
-        parents[max(first, second)] = min(first, second)
+        jobs = jobs.ordered { ($1.samples, $0.nics[0]) < ($0.samples, $1.nics[0]) }
     }
 }

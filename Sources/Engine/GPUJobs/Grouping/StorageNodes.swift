@@ -3,62 +3,81 @@
 // differs in one of these.
 
 internal import Bytes
+internal import History
 
 struct StorageNodes {
-    private struct Peer {
-        var sent = 0.0, received = 0.0, samples = 0
-
-        var bytes: Double { sent + received }
+    private struct Node {
+        let hasGPUs: Bool
+        let peers: [IPAddress: Peers.Exchange], listsAllPeers: Bool
+        /// By its list, which may be a sample, and at one switch, which may carry only some of its traffic.
+        let peerCount: Double, peersAtOneSwitch: Double
+        let largestBytes: Double
     }
 
-    /// By address.
-    private(set) var isStorage: [Bool]
-    private var peers: [[Int: Peer]]
+    private(set) var addresses: Set<IPAddress> = []
+    private var nodes: [IPAddress: Node] = [:]
 
-    init(_ set: FlowSet, _ roles: HopRoles, _ hosts: GPUHosts) {
-        isStorage = Array(repeating: false, count: set.nicCount)
-        peers = Array(repeating: [:], count: set.nicCount)
-        for (flow, isFirst) in zip(set.flows, roles.isFirst) where flow.key.isData {
-            let (bytes, samples) = isFirst ? (flow.bytes, flow.samples) : (0, 0)
-            peers[flow.source][flow.destination, default: Peer()].sent += bytes
-            peers[flow.source][flow.destination]?.samples += samples
-            peers[flow.destination][flow.source, default: Peer()].received += bytes
-            peers[flow.destination][flow.source]?.samples += samples
+    /// All-to-all traffic has more pairs. Only addresses without GPUs are then listed, with a sample of their peers.
+    private static let peersMax = 100_000, sampledPeersMin = 16
+
+    /// - Parameter gpuNICs: those of the hosts with GPU counters.
+    init(_ scan: RDMAScan, _ roles: HopRoles, gpuNICs: Set<IPAddress>) async throws {
+        let candidates = scan.addresses.filter { !gpuNICs.contains($0.key) && $0.value.peerCount > 0 }
+        guard !candidates.isEmpty else { return }
+        let isComplete = scan.addresses.values.reduce(0) { $0 + $1.peerCount } <= Self.peersMax
+        let listedMax = max(Self.sampledPeersMin, Self.peersMax / candidates.count)
+        func level(_ summary: AddressSummary) -> Int { (0...).first { summary.peerCount >> $0 <= listedMax } ?? 0 }
+        let levels = isComplete ? scan.addresses.mapValues { _ in 0 } : candidates.mapValues(level)
+        let found = try await scan.peers(levels: levels, firstHops: roles.firstHops)
+        for (nic, summary) in scan.addresses {
+            let peers = found[nic] ?? Peers()
+            nodes[nic] = Node(
+                hasGPUs: gpuNICs.contains(nic), peers: peers.listed, listsAllPeers: levels[nic] == 0,
+                peerCount: Double(levels[nic].map { peers.listed.count << $0 } ?? summary.peerCount),
+                peersAtOneSwitch: Double(summary.peerCount),
+                largestBytes: peers.listed.values.reduce(peers.largestBytes) { max($0, $1.bytes) })
         }
-        let hasGPUs = set.hostOfNIC.map { $0.flatMap { hosts.byAgent[$0]?.readings.isEmpty } == false }
-        let candidates = peers.indices.filter { !hasGPUs[$0] && !peers[$0].isEmpty }
-        let largest = peers.map { $0.values.lazy.map(\.bytes).max() ?? 0 }
-        for nic in candidates {
-            let samples = peers[nic].values.reduce(0) { $0 + $1.samples }
-            let count = Double(peers[nic].count)
-            let usualCount = peers[nic].keys.map { Double(peers[$0].count) }.median ?? count
-            // With few samples for each peer, the number of peers that were seen is random.
-            let margin = Double(samples) < 4 * count ? 3 * usualCount.squareRoot() : 0
-            let isHub = count >= max(5, 1.5 * usualCount + margin)
-            let isMinor = 8 * largest[nic] < peers[nic].keys.map { largest[$0] }.median ?? 0
-            // A rank of a ring whose host has no agent has only two such peers.
-            let servesGPUs = Double(peers[nic].keys.count { hasGPUs[$0] }) >= max(3, 0.9 * count)
-            isStorage[nic] =
-                servesGPUs || isHub || isMinor || count >= max(5, 1.1 * usualCount + margin) && hasTwin(nic)
-        }
+        addresses = Set(candidates.keys.filter(differsFromPeers))
         // A rank is not one-way because of its checkpoints, so this comes after the other tests.
-        for nic in candidates.filter(isOneWay) { isStorage[nic] = true }
+        addresses.formUnion(candidates.keys.filter(isOneWay))
+    }
+
+    private func differsFromPeers(_ nic: IPAddress) -> Bool {
+        guard let node = nodes[nic] else { return false }
+        let peers = node.peers.keys.compactMap { nodes[$0] }
+        // With few samples for each peer, the number of peers that were seen is random.
+        let isSparse = node.peers.values.reduce(0) { $0 + $1.samples } < 4 * peers.count
+        func exceedsPeers(in count: (Node) -> Double, by factor: Double) -> Bool {
+            let usual = peers.map(count).median ?? .infinity
+            return count(node) >= max(5, factor * usual + (isSparse ? 3 * usual.squareRoot() : 0))
+        }
+        let isExact = node.listsAllPeers && 2 * peers.count(where: \.listsAllPeers) > peers.count
+        func hasMorePeers(by factor: Double) -> Bool {
+            exceedsPeers(in: \.peerCount, by: factor) && (isExact || exceedsPeers(in: \.peersAtOneSwitch, by: factor))
+        }
+        let isMinor = 8 * node.largestBytes < peers.map(\.largestBytes).median ?? 0
+        // A rank of a ring whose host has no agent has only two such peers.
+        let servesGPUs = Double(peers.count(where: \.hasGPUs)) >= max(3, 0.9 * Double(peers.count))
+        return servesGPUs || isMinor || hasMorePeers(by: 1.5) || hasMorePeers(by: 1.1) && hasTwin(nic)
     }
 
     /// The servers of a storage cluster have the same clients, and exchange nothing with each other.
-    private func hasTwin(_ nic: Int) -> Bool {
-        guard let client = peers[nic].keys.min() else { return false }
-        return peers[client].keys.filter { $0 != nic && peers[nic][$0] == nil }.ordered().prefix(4).contains { other in
-            10 * peers[nic].keys.count { peers[other][$0] != nil } >= 9 * max(peers[nic].count, peers[other].count)
+    private func hasTwin(_ nic: IPAddress) -> Bool {
+        func peers(of nic: IPAddress) -> [IPAddress: Peers.Exchange] { nodes[nic]?.peers ?? [:] }
+        let clients = peers(of: nic)
+        guard let client = clients.keys.min() else { return false }
+        let strangers = peers(of: client).keys.filter { $0 != nic && clients[$0] == nil }
+        return strangers.ordered().prefix(4).map(peers).contains { others in
+            10 * clients.keys.count { others[$0] != nil } >= 9 * max(clients.count, others.count)
         }
     }
 
-    private func isOneWay(_ nic: Int) -> Bool {
-        let others = peers[nic].filter { !isStorage[$0.key] }
-        let sent = others.values.reduce(0) { $0 + $1.sent }
-        let received = others.values.reduce(0) { $0 + $1.received }
-        // A pair without other peers is a bandwidth test.
-        return others.values.reduce(0) { $0 + $1.samples } >= 12 && 10 * min(sent, received) < max(sent, received)
-            && others.keys.contains { peers[$0].count > 1 }
+    private func isOneWay(_ nic: IPAddress) -> Bool {
+        guard let node = nodes[nic], node.listsAllPeers else { return false }
+        let others = node.peers.filter { !addresses.contains($0.key) }
+        let total = others.values.reduce(into: Peers.Exchange()) { $0.merge($1) }
+        let isBandwidthTest = others.keys.allSatisfy { nodes[$0]?.peerCount ?? 0 <= 1 }
+        let isLopsided = 10 * min(total.sent, total.received) < max(total.sent, total.received)
+        return total.samples >= 12 && isLopsided && !isBandwidthTest
     }
 }

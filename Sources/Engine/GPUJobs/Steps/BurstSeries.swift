@@ -4,8 +4,6 @@
 // of the period. Times of arrival are first averaged over one second, which removes the rhythm in which agents flush;
 // see `Spectrum` for the periods that this hides.
 
-let binsPerSecond = 20
-
 struct BurstSeries {
     private struct Candidate {
         let seconds: Double, correlation: Double

@@ -79,7 +79,10 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
         SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self,
         PinRequest.self, CellsRequest.self,
         CountingEvidenceRequest.self, SamplingRequest.self, RestoredDatagramsRequest.self, PayloadTiersRequest.self,
-        RDMARequest.self, InferenceRequest.self,
+        RDMARequest.self, InferenceRequest.self, LoadWindowRequest.self,
+        PassRequest<AddressPass>.self, PassRequest<EntryPass>.self, PassRequest<PeerPass>.self,
+        PassRequest<ActivityPass>.self, PassRequest<MemberPass>.self, PassRequest<SeriesPass>.self,
+        PassRequest<TrafficPass>.self, PassRequest<CollisionPass>.self,
     ]
 
     package init(_ request: any HistoryRequest) { self.request = request }
@@ -146,7 +149,7 @@ struct PinRequest: HistoryRequest {
 
     static let number: UInt8 = 5
     static let needsMemory = false
-    private static let agentsMax = 4_096
+    private static let agentsMax = 32_768
 
     func respond(_ context: ScanContext) -> Bool {
         context.store.state.withLock { state in

@@ -15,6 +15,8 @@ package final class HistoryStore: Sendable {
     let encoder: Mutex<ParallelEncoder>
     let state = Mutex(State())
     let retainedTotals = RetainedTotals()
+    /// Their memory comes on top of `bytesMax`.
+    let rdmaWindows: RetainedWindows
     let coverage = Mutex(CoverageLog())
     let queuedReports = Mutex<[(stream: StreamID, report: StreamReport)]>([])
     let requestCompaction: (@Sendable () -> Void)?
@@ -57,10 +59,11 @@ package final class HistoryStore: Sendable {
     ///   - threads: share each compaction if one cannot keep up.
     ///   - requestCompaction: wakes a thread that calls ``compactIfFull()``. If nil, the executors do that.
     package init(
-        bytesMax: Int, writers: Int, threads: any ParallelWork = SerialWork(),
+        bytesMax: Int, rdmaBytesMax: Int = 64 << 20, writers: Int, threads: any ParallelWork = SerialWork(),
         requestCompaction: (@Sendable () -> Void)? = nil
     ) {
         (self.bytesMax, self.requestCompaction) = (bytesMax, requestCompaction)
+        rdmaWindows = RetainedWindows(bytesMax: rdmaBytesMax)
         encoder = Mutex(ParallelEncoder(threads))
         stagingBytes = min(bytesMax / 12, max(2, threads.threadCount) * ChunkEncoder.frameBytesMax)
         progress = (0..<writers).map { _ in Progress() }

@@ -43,11 +43,10 @@ package struct GPUConfiguration: Hashable, Sendable {
             }
         }
         try check(.rails, rails, 2...8)
-        try check(.leaves, leavesPerRail, 2...128)
+        try check(.leaves, leavesPerRail, 2...250)
         try check(.jobs, jobs.count, 1...32)
         try check(.hostsPerLeaf, hostsPerLeaf, 2 * jobs.count...64)
         let nics = rails * leavesPerRail * hostsPerLeaf
-        try check(.nics, nics, 8...32_768)
         // Limits a tick to about a million samples.
         try check(.samplingRate, samplingRate, 3 * nics...FabricConfiguration.samplingRateAllowed.upperBound)
         try check(.pollingIntervalSeconds, pollingIntervalSeconds, FabricConfiguration.pollingIntervalSecondsAllowed)

@@ -116,9 +116,7 @@ struct ControlPlane: Sendable {
             logger: logger, awaitsImport: settings.netbox != nil,
             polledNames: { [poller] in await poller.names }, deliver: node.deliverLabels)
         workloadHosts = HostResolver(workloads, directory: hosts, queries: queries)
-        gpuJobs = GPUJobMonitor(
-            queries: queries, fabric: fabricMonitor, directory: hosts, workloads: node.workloads,
-            sampleRateMax: settings.rdmaSamplesMax)
+        gpuJobs = GPUJobMonitor(queries: queries, fabric: fabricMonitor, directory: hosts, workloads: node.workloads)
         counting = CountingMonitor(
             queries: queries, fabric: fabricMonitor, records: node.records, leader: leader, logger: logger,
             isReplay: { node.clock.isCapture })

@@ -91,6 +91,7 @@ func historyService(_ settings: Settings, clock: StateClock = StateClock(.machin
         memoryMax: historyMemory(settings), directory: directory, diskMax: settings.historyDiskMax,
         executors: executorCount(settings))
     configuration.processMemoryMax = memoryMax(settings)
+    configuration.rdmaMemoryMax = settings.rdmaMemory ?? memoryMax(settings) / 4
     configuration.writesPayload = writesPayload(settings)
     configuration.bucket = try historyBucket(settings) { failure in
         guard let failure else { return logger.notice("Reloaded the credentials of the history bucket") }

@@ -65,7 +65,7 @@ final class RetainedTotals: Sendable {
 }
 
 extension HistoryStore {
-    /// For the memory limit.
+    /// For the memory limit. Each call releases what is cheapest to restore.
     /// - Returns: whether any memory was released.
-    package func releaseScanResults() -> Bool { retainedTotals.removeAll() }
+    package func releaseScanResults() -> Bool { retainedTotals.removeAll() || rdmaWindows.release() }
 }

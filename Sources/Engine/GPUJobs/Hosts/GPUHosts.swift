@@ -3,6 +3,7 @@
 
 package import Bytes
 package import FabricHealth
+package import History
 package import NetworkModel
 
 package struct GPUReading: Sendable {
@@ -37,9 +38,9 @@ package struct GPUHosts: Sendable {
     package init() {}
 
     package func updated(
-        from table: HostTable, _ survey: FabricSurvey, for window: SampleWindow, readings: [IPAddress: GPUReading]
+        from table: HostTable, _ survey: FabricSurvey, for scan: RDMAScan, readings: [IPAddress: GPUReading]
     ) -> GPUHosts {
-        let now = window.interval.upperBound
+        let now = scan.bins.interval.upperBound
         var new = GPUHosts()
         new.agents = table.agents
         for (address, agent) in table.agents.byAddress where agent.isServer && !agent.macs.isEmpty {
@@ -51,9 +52,9 @@ package struct GPUHosts: Sendable {
             }
             new.byAgent[address] = host
         }
-        new.cabledSince = window.interval.lowerBound
-        for nic in window.addresses.values {
-            let observations = table.observations.matching(.address(nic), in: window.interval)
+        new.cabledSince = scan.bins.interval.lowerBound
+        for nic in scan.addresses.keys {
+            let observations = table.observations.matching(.address(nic), in: scan.bins.interval)
             let attachments = survey.locator(of: .address(nic)).nearest(observations).filter(\.isDirect)
             let ports = Set(attachments.map { SwitchPort($0.port.agent, $0.observation.key.input) })
             if ports.count == 1 { new.ports[nic] = ports.first }
@@ -63,10 +64,10 @@ package struct GPUHosts: Sendable {
 
     func server(with mac: MACAddress) -> IPAddress? { agents.owner(of: mac).flatMap { $0.isServer ? $0.address : nil } }
 
-    /// nil unless the directory has exactly one port for the NIC in this window.
-    func port(ofNIC nic: Int, in window: SampleWindow) -> SwitchPort? {
-        window.interval.lowerBound >= cabledSince ? ports[window.addresses.values[nic]] : nil
-    }
+    func hasGPUs(_ agent: IPAddress) -> Bool { byAgent[agent]?.readings.isEmpty == false }
+
+    /// nil unless the directory has had exactly one port for the NIC since then.
+    func port(ofNIC nic: IPAddress, since time: Int64) -> SwitchPort? { time >= cabledSince ? ports[nic] : nil }
 
     func haveProcesses(_ agents: [IPAddress], at time: Int64) -> Bool {
         agents.contains { byAgent[$0]?.reading(at: time)?.processes ?? 0 > 0 }
