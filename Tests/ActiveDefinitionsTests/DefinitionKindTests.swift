@@ -1,13 +1,14 @@
 // Every kind in the table, with the example from its schema: a new kind is tested without a change here.
 
-import ActiveDefinitions
 import ClusterStore
 import Definitions
 import Foundation
 import JSON
 import Logging
+import NetworkTopology
 import Testing
 
+@testable import ActiveDefinitions
 @testable import ClusterLeadership
 
 @Suite struct DefinitionKindTests {
@@ -87,6 +88,25 @@ import Testing
         }
         // Secrets stay on the coordinators.
         #expect(kind.secrets.isEmpty || ![.analytics, .forwarding].contains(kind.category))
+    }
+
+    @Test func aTopologyIsReusedOnlyWhileItIsTheSame() throws {
+        func sections(node: String, version: Int = 1) throws -> DefinitionSections {
+            var set = try definitions(#"{maps:{a:{x:['}']},topology:{x:['\\"']}},topology:{nodes:{'\#(node)':{}}}}"#)
+            set.continueVersions(after: 0, topology: UInt64(version))
+            return DefinitionSections(set)
+        }
+        var received = ReceivedDefinitions()
+        // A restored store may have another topology of the same version.
+        for sent in try [sections(node: "}},a"), sections(node: "}},b"), sections(node: "}},b", version: 2)] {
+            for text in [sent.workerDocument, sent.documentWithTopologyVersion, sent.workerDocument] {
+                let set = try received.read(text, reservedMetricNames: [])
+                #expect(set == sent.set && set.topology.version == sent.set.topology.version)
+            }
+        }
+        let unknown = try sections(node: "c", version: 3).documentWithTopologyVersion
+        #expect(throws: DefinitionError.self) { try received.read(unknown, reservedMetricNames: []) }
+        #expect(try received.read(DefinitionSections(.empty).workerDocument, reservedMetricNames: []) == .empty)
     }
 
     @Test(arguments: [

@@ -161,7 +161,7 @@ import Testing
         let (group, room) = (#"{"x":["10.0.0.0/8"]}"#, String(repeating: " ", count: 5 << 20))
         #expect(try await plant.put("/group/g/json", group + room) == 204)
         #expect(DefinitionRoutes.longBodyBytes(path: "/group/g/json") == 60 << 20)
-        #expect(DefinitionRoutes.longBodyBytes(path: "/topology/json") == 60 << 20)
+        #expect(DefinitionRoutes.longBodyBytes(path: "/topology/json") == 124 << 20)
         #expect(DefinitionRoutes.longBodyBytes(path: "/flow/f/json") == nil)
     }
 

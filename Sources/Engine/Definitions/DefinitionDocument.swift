@@ -26,7 +26,8 @@ package struct DefinitionDocument: Sendable {
     package init(text: [UInt8], sizeMax: Int, warn: ((String) -> Void)? = nil) throws(DefinitionError) {
         let json: JSONValue
         do throws(JSONSyntaxError) {
-            json = try RelaxedJSON.parse(text, sizeMax: sizeMax, warn: warn)
+            // It combines many requests, each of which may have had the usual maximum of values.
+            json = try RelaxedJSON.parse(text, sizeMax: sizeMax, valuesMax: .max, warn: warn)
         } catch {
             throw DefinitionError(.syntax, at: "", error.description)
         }

@@ -50,6 +50,7 @@ package actor DefinitionService {
     private var isReplicating = false
     /// Whether the definitions come from another node.
     private var isFollower = false
+    private var received = ReceivedDefinitions()
 
     private struct Waiting {
         let change: DefinitionChange
@@ -219,14 +220,13 @@ package actor DefinitionService {
         }
         DefinitionStore.messages(suspect: absent.map(\.description), in: "the definitions").forEach(report)
         isFollower = false
+        received = ReceivedDefinitions()
         unreplicated = []
         await putInForce(set, programs, kinds: DefinitionKind.allCases, isStart: true)
     }
 
     private func takeOver(_ text: [UInt8]) async throws {
-        var set = DefinitionSet.empty
-        let document = try DefinitionDocument(text: text, sizeMax: text.count)
-        if let refused = set.restore(document, reservedMetricNames: reservedMetricNames).first { throw refused }
+        let set = try received.read(text, reservedMetricNames: reservedMetricNames)
         await followFiles()
         let programs = try programs.changed(from: current, to: set)
         isFollower = true

@@ -211,6 +211,9 @@ package actor ClusterDefinitions: DefinitionKeeper {
         if kinds.contains(.topology) { try checkTopologyIsSupported(set) }
         let sections = DefinitionSections(set.kept, changed: kinds, previous: term.stored)
         try sections.checkLimits()
+        guard sections.protocolVersion <= term.stored.protocolVersion || allNodesSupport(sections.protocolVersion) else {
+            throw StoreError(.needsUpgrade, "a node runs an earlier release, which rejects over 63 MiB of definitions; upgrade it first")
+        }
         do throws(StoreFault) {
             try await writeInTurn(sections)
         } catch {
@@ -270,9 +273,9 @@ package actor ClusterDefinitions: DefinitionKeeper {
     }
 
     /// What workers and ingest nodes need of a set, including its temporary flows. Reuses the text that was just stored.
-    func memberDocuments(of set: DefinitionSet) -> (workers: [UInt8], ingestNodes: [UInt8]) {
+    func memberDocuments(of set: DefinitionSet) -> (workers: WorkerDefinitions, ingestNodes: [UInt8]) {
         let sections = DefinitionSections(set, previous: term?.stored)
-        return (sections.workerDocument, sections.forwardingDocument)
+        return (WorkerDefinitions(sections), sections.forwardingDocument)
     }
 
     /// Maintains the store and publishes its status, until the task is cancelled.

@@ -28,7 +28,7 @@ package actor ClusterLeader {
     /// Sessions by the member's name.
     private var sessions: [String: MemberSession] = [:]
     private var lastConnection: UInt64 = 0
-    private var definitions: (version: UInt64, document: [UInt8])?
+    private var definitions: WorkerDefinitions?
     private var waiting: [Waiting] = []
     private var feeds = MemberFeeds()
     private let reviews = ChangeSignal()
@@ -106,13 +106,20 @@ package actor ClusterLeader {
             throw PeerError(.protocolError, "the first message from a member must be a join request")
         }
         guard !hasEnded else { throw PeerError(.closed, "this coordinator is no longer the leader") }
+        func reject(_ reason: String) async throws {
+            logger.warning("Rejected a member's join request", metadata: ["member": "\(join.name)", "error": "\(reason)"])
+            try await stream.send(MemberOrder.refused(reason))
+        }
+        // Each change of the definitions would wait for it forever.
+        if join.role == .worker, let definitions, stream.protocolVersion < definitions.protocolVersion {
+            return try await reject("the definitions are too large for the release of this worker; upgrade it")
+        }
         lastConnection += 1
         let session = MemberSession(connection: lastConnection, role: join.role, protocolVersion: stream.protocolVersion)
         do {
             try membership.join(join, host: stream.remoteAddress ?? "", connection: session.connection, now: monotonicNow)
         } catch {
-            logger.warning("Rejected a member's join request", metadata: ["member": "\(join.name)", "error": "\(error.message)"])
-            return try await stream.send(MemberOrder.refused(error.message))
+            return try await reject(error.message)
         }
         sessions[join.name]?.end()
         sessions[join.name] = session
@@ -137,7 +144,7 @@ package actor ClusterLeader {
         session.send(.welcome(terms))
         feeds.greet(session)
         guard session.role == .worker else { return }
-        if let definitions { session.send(.definitions(version: definitions.version, document: definitions.document)) }
+        if let definitions { session.send(definitions.complete) }
         session.sendMap(membership.map)
     }
 
@@ -300,19 +307,20 @@ package actor ClusterLeader {
     // MARK: Definitions
 
     /// Sets the initial definitions; each worker gets them when it joins.
-    func begin(version: UInt64, document: [UInt8]) { definitions = (version, document) }
+    func begin(with initial: WorkerDefinitions) { definitions = initial }
 
     /// Sends definitions to all workers; returns when they are active on all that are alive.
-    func spread(version: UInt64, document: [UInt8]) async {
+    func spread(_ changed: WorkerDefinitions) async {
         // After the end of its term this leader would never learn that they are active. The next leader finds them in the
         // store.
         guard !hasEnded else { return }
-        definitions = (version, document)
-        for session in sessions.values where session.role == .worker {
-            session.send(.definitions(version: version, document: document))
+        let next = changed.following(definitions)
+        definitions = next
+        for (name, session) in sessions where session.role == .worker {
+            session.send(next.order(for: session, after: membership.members[name]?.heartbeat))
         }
         await withCheckedContinuation { continuation in
-            waiting.append(Waiting(version: version, continuation: continuation))
+            waiting.append(Waiting(version: next.version, continuation: continuation))
             resumeWaiting()
         }
     }

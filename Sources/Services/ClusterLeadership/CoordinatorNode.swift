@@ -162,8 +162,8 @@ package actor CoordinatorNode {
         guard starting != nil || leader != nil else { return }
         let (document, forwarding) = await keptDefinitions.memberDocuments(of: set)
         await (starting ?? leader)?.spreadForwarding(version: set.version, document: forwarding)
-        if let starting { return await starting.begin(version: set.version, document: document) }
-        await leader?.spread(version: set.version, document: document)
+        if let starting { return await starting.begin(with: document) }
+        await leader?.spread(document)
     }
 
     // MARK: Leading

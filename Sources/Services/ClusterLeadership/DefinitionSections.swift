@@ -5,10 +5,14 @@ internal import ClusterStore
 internal import DataFiles
 internal import Definitions
 internal import JSON
+internal import NetworkTopology
 
 struct DefinitionSections: Sendable {
-    /// Size limit of each category as JSON. Workers receive theirs in one message of at most 64 MiB.
-    static let categoryBytesMax = 63 << 20
+    /// Size limit of each category as JSON. Workers receive theirs in one message.
+    static func bytesMax(of category: DefinitionCategory) -> Int { category == .analytics ? 127 << 20 : formerBytesMax }
+
+    /// Before this protocol version, a message had at most 64 MiB.
+    private static let formerBytesMax = 63 << 20, largeMessagesVersion = 6
 
     let set: DefinitionSet
     private let sections: [DefinitionKind: [DocumentPart]]
@@ -45,7 +49,14 @@ struct DefinitionSections: Sendable {
             + document(DefinitionKind.allCases.filter(\.secrets.isEmpty).flatMap { sections[$0] ?? [] }, opening: "")
     }
 
-    var workerDocument: [UInt8] { document(parts(of: .analytics)).reduce(into: []) { $0 += $1.bytes } }
+    var workerDocument: [UInt8] { text(of: parts(of: .analytics)) }
+
+    /// The same for a worker that already has the topology.
+    var documentWithTopologyVersion: [UInt8] {
+        let kinds = DefinitionKind.allCases.filter { $0.category == .analytics && $0 != .topology }
+        let version = DocumentPart(Array(",\"\(DefinitionKind.topology.member)\":\(set.topology.version)".utf8))
+        return text(of: kinds.flatMap { sections[$0] ?? [] } + [version])
+    }
 
     /// What ingest nodes receive. It has no version, so that it stays the same while other definitions change.
     var forwardingDocument: [UInt8] {
@@ -55,14 +66,16 @@ struct DefinitionSections: Sendable {
     func byteCount(of category: DefinitionCategory) -> Int { parts(of: category).reduce(0) { $0 + $1.bytes.count } }
 
     func checkLimits() throws(StoreError) {
-        for category in DefinitionCategory.allCases where byteCount(of: category) > DefinitionSections.categoryBytesMax
-        {
+        for category in DefinitionCategory.allCases where byteCount(of: category) > Self.bytesMax(of: category) {
             throw StoreError(
                 .tooLarge,
                 "\(category.rawValue) would total \(byteCount(of: category)) bytes; the limit in a cluster is "
-                    + "\(DefinitionSections.categoryBytesMax)")
+                    + "\(Self.bytesMax(of: category))")
         }
     }
+
+    /// The earliest one with which a worker can receive its document.
+    var protocolVersion: Int { byteCount(of: .analytics) > Self.formerBytesMax ? Self.largeMessagesVersion : 0 }
 
     /// How much of the store's reserve the change from `previous` must leave free. Deletions may use half of it, so
     /// that users can make room.
@@ -75,6 +88,14 @@ struct DefinitionSections: Sendable {
     }
 
     func hasSameDefinitions(as other: DefinitionSections) -> Bool { sections == other.sections }
+
+    private func text(of members: [DocumentPart]) -> [UInt8] {
+        let parts = document(members)
+        var text: [UInt8] = []
+        text.reserveCapacity(parts.reduce(0) { $0 + $1.bytes.count })
+        for part in parts { text += part.bytes }
+        return text
+    }
 
     private func document(_ members: [DocumentPart], opening: String = "{") -> [DocumentPart] {
         [DocumentPart(Array("\(opening)\"version\":\(set.version)".utf8))] + members + [

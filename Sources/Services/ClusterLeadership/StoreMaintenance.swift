@@ -3,6 +3,7 @@
 
 internal import Clocks
 package import ClusterStore
+internal import Definitions
 internal import Logging
 
 /// The state of the store as the leader last saw it.
@@ -12,7 +13,7 @@ package struct StoreStatus: Sendable {
     package var isMaintenanceFailing = false
     /// Size of the definitions that workers receive.
     package var definitionBytes = 0
-    package static let definitionBytesMax = DefinitionSections.categoryBytesMax
+    package static let definitionBytesMax = DefinitionSections.bytesMax(of: .analytics)
 }
 
 extension StoreUsage {

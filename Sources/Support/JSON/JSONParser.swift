@@ -19,6 +19,9 @@ struct JSONParser {
     var locatedDepth = 0
     private(set) var memberRanges: [Range<Int>] = []
 
+    /// The members of the objects that are still open. An object is built at its end, so that its storage never grows.
+    private var openMembers: [(offset: Int, name: String, value: JSONValue)] = []
+
     init(_ bytes: [UInt8], valuesMax: Int) {
         self.bytes = bytes
         self.valuesMax = valuesMax
@@ -66,21 +69,33 @@ struct JSONParser {
     }
 
     private mutating func object() throws(Failure) -> JSONObject {
+        let first = openMembers.count
+        try readMembers()
         var object = JSONObject()
+        object.reserveCapacity(openMembers.count - first)
+        for index in first..<openMembers.count {
+            let (start, name, value) = openMembers[index]
+            if let replaced = object.update(name, value), duplicates.count < JSONParser.duplicatesMax, replaced != value {
+                duplicates.append((start, name))
+            }
+        }
+        openMembers.removeLast(openMembers.count - first)
+        return object
+    }
+
+    private mutating func readMembers() throws(Failure) {
         while true {
             try skipBlanks()
-            if take("}") { return object }
+            if take("}") { return }
             let start = offset, name = try memberName()
             try skipBlanks()
             guard take(":") else { throw failure("':' after the name \(JSONValue.excerpt(of: name))") }
             try skipBlanks()
             let value = try value()
             if depth == locatedDepth { memberRanges.append(start..<offset) }
-            if let replaced = object.update(name, value), duplicates.count < JSONParser.duplicatesMax, replaced != value {
-                duplicates.append((start, name))
-            }
+            openMembers.append((start, name, value))
             try skipBlanks()
-            if take("}") { return object }
+            if take("}") { return }
             guard take(",") else { throw failure("',' or '}' after the value of \(JSONValue.excerpt(of: name))") }
         }
     }

@@ -49,6 +49,11 @@ package struct JSONObject: Sendable {
 
     package subscript(name: String) -> JSONValue? { position(of: name).map { members[$0].value } }
 
+    mutating func reserveCapacity(_ count: Int) {
+        members.reserveCapacity(count)
+        if count > JSONObject.unindexedCountMax { positions.reserveCapacity(count) }
+    }
+
     /// Sets a member. An existing one keeps its position.
     package mutating func set(_ name: String, _ value: JSONValue) { _ = update(name, value) }
 

@@ -44,7 +44,7 @@ package enum RelaxedJSON {
         parser.locatedDepth = depth
         do {
             let value = try parser.document()
-            for (offset, name) in parser.duplicates {
+            for (offset, name) in parser.duplicates.ordered(by: { $0.offset < $1.offset }) {
                 let (line, column) = position(of: offset, in: bytes)
                 warn?(
                     """

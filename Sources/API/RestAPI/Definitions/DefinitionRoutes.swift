@@ -45,19 +45,24 @@ package enum DefinitionRoutes {
             self.listBytesMax = listBytesMax
         }
 
-        fileprivate func bytesMax(of kind: DefinitionKind) -> Int { kind.hasLongLists ? listBytesMax : bodyBytesMax }
+        fileprivate func bytesMax(of kind: DefinitionKind) -> Int {
+            if kind == .topology { return DefinitionRoutes.topologyBytesMax }
+            return kind.hasLongLists ? listBytesMax : bodyBytesMax
+        }
     }
 
-    /// Sufficient for two million prefixes (`DefinitionLimits.groupPrefixes`). A following coordinator forwards the request to
-    /// the leader in one message, which may have 64 MiB. Unit: bytes.
+    /// Sufficient for two million prefixes (`DefinitionLimits.groupPrefixes`). Unit: bytes.
     package static let listBytesMax = 60 << 20
+    /// Sufficient for 250,000 links whose ends have names of 70 characters.
+    fileprivate static let topologyBytesMax = 124 << 20
     /// Size of a request that is parsed within a few milliseconds.
     fileprivate static let quickBytes = 256 << 10
     private static let longPaths = DefinitionKind.allCases.filter(\.hasLongLists).map { $0.path + "/" } + ["/workloads/"]
 
     /// Largest request body at this path; nil where the general limit applies. Unit: bytes.
     package static func longBodyBytes(path: String) -> Int? {
-        longPaths.contains { path.hasPrefix($0) } ? listBytesMax : nil
+        if path == DefinitionKind.topology.path + "/json" { return topologyBytesMax }
+        return longPaths.contains { path.hasPrefix($0) } ? listBytesMax : nil
     }
 
     package static func routes(_ service: DefinitionService, _ configuration: Configuration) -> [Route] {

@@ -35,9 +35,9 @@ package struct HTTPServerConfiguration: Sendable {
     package var maxBodyBytes = 4 * 1024 * 1024
     /// Exceptions to ``maxBodyBytes`` for paths that take long lists; nil where it holds.
     package var longBodyBytes: @Sendable (_ path: String) -> Int? = { _ in nil }
-    /// Request bodies held in memory at once, of all connections: 16 of ``maxBodyBytes``, or one with a long list. More is
+    /// Request bodies held in memory at once, of all connections: 32 of ``maxBodyBytes``, or one large topology. More is
     /// answered 503.
-    package var maxBufferedBodyBytes = 64 * 1024 * 1024
+    package var maxBufferedBodyBytes = 128 * 1024 * 1024
 
     /// Memory of large responses that wait for their clients, of all connections. A larger one is sent only while no other waits; what
     /// exceeds it is answered 503. Enough for twenty answers about 48,000 ports.

@@ -1,8 +1,8 @@
 // The settings of message streams, the same for both sides, each with the reason for its default.
 
 package struct MessageStreamLimits: Sendable {
-    /// Size of one message, compressed or not. The largest are snapshots of shards; a larger message ends the stream.
-    package var messageBytesMax = 64 * 1024 * 1024
+    /// Size of one message, compressed or not. The largest have a topology, with indentation; a larger message ends the stream.
+    package var messageBytesMax = 160 * 1024 * 1024
     /// Bytes that the peer may send on a stream before ``MessageStream/receive()`` takes them: the memory that a stream with an
     /// idle reader can hold, beside one message being assembled.
     package var streamWindowBytes = 1024 * 1024
