@@ -262,6 +262,12 @@ private struct HistoryPair {
         }
     }
 
+    @Test func bothDirectionsRequireTheAddressesOfOneHost() {
+        let hosts = [1, 2].map { host in (1...9).map { "10.0.\($0).\(host)" }.joined(separator: ",") }
+        let directions = [hosts, hosts.reversed()].map { "(ipsource=\($0[0])&ipdestination=\($0[1]))" }
+        #expect(RequiredAddresses(filter: directions.joined(separator: "|"))?.fragments.count == 9)
+    }
+
     @Test func anAddressIsFoundAtEveryOffset() throws {
         let addresses = try #require(RequiredAddresses(filter: "vlan=3&or:ipsource.1:arpipsender=10.1.2.3"))
         for length in 10...40 {

@@ -195,11 +195,12 @@ package struct HostRoutes: Sendable {
             var traffic = RecordedTraffic(context, interval)
             traffic.branchesMax = try request.branchesMax()
             var results: [(verdict: PathVerdict, json: JSONValue)] = []
-            for (from, to, own) in [
+            let directions: [Direction] = [
                 (source, destination, filter), (destination, source, filter.map(HostRoutes.mirrored)),
-            ] {
-                results.append(
-                    try await check((from, to, own), &traffic, survey, problems, incidents, in: interval))
+            ]
+            try await traffic.scanPaths(filters: directions.map(HostRoutes.filter(of:)))
+            for direction in directions {
+                results.append(try await check(direction, &traffic, survey, problems, incidents, in: interval))
             }
             // The responses of RoCE and VXLAN have the same destination port.
             if filter != nil, results[0].verdict.hasHops, !results[1].verdict.hasHops, !source.addresses.isEmpty,
@@ -264,15 +265,20 @@ package struct HostRoutes: Sendable {
         return found
     }
 
+    private typealias Direction = (from: Party, to: Party, filter: String?)
+
+    private static func filter(of direction: Direction) -> String {
+        [direction.from.filter(as: "source"), direction.to.filter(as: "destination"), direction.filter]
+            .compactMap { $0.map { "(\($0))" } }.joined(separator: "&")
+    }
+
     private func check(
-        _ direction: (from: Party, to: Party, filter: String?), _ traffic: inout RecordedTraffic,
-        _ survey: FabricSurvey,
+        _ direction: Direction, _ traffic: inout RecordedTraffic, _ survey: FabricSurvey,
         _ problems: [FabricProblem], _ known: (incidents: [Incident], isComplete: Bool),
         in interval: Range<Int64>, unchecked: [String] = []
     ) async throws -> (verdict: PathVerdict, json: JSONValue) {
-        let filter = [direction.from.filter(as: "source"), direction.to.filter(as: "destination"), direction.filter]
-            .compactMap { $0.map { "(\($0))" } }.joined(separator: "&")
         let ends = (direction.from.locations + direction.to.locations).map(\.port.agent)
+        let filter = HostRoutes.filter(of: direction)
         let path = try await traffic.path(filter: filter, ends: ends, survey)
         var verdict = PathVerdict(path, source: direction.from.locations, destination: direction.to.locations)
         verdict.checkCounters(try await traffic.peaks(of: verdict.ports))

@@ -21,7 +21,8 @@ struct RecordedTraffic {
     private var recorded: (seconds: Double, hasGaps: Bool, oneIn: Int)?
     /// Limits a path to its largest branches, and to the drops of as many ports.
     var branchesMax: Int?
-    private var sharedQueries: [HistoryFlowsQuery] = []
+    /// The results of `scanPaths`, which cover all agents.
+    private var scanned: [(definition: FlowDefinition, result: HistoryFlows)] = []
 
     private static let ports = ["null:inputifindex:0", "null:outputifindex:0"], ttl = "null:[or:ipttl:ip6ttl]:-"
     private static let dropKeys = ports + ["reason", "null:direction:-"] + FlowTuple.keys
@@ -58,6 +59,13 @@ struct RecordedTraffic {
         return query
     }
 
+    /// nil without the history.
+    private func run(_ query: HistoryFlowsQuery) async throws -> HistoryFlows? {
+        try await readingHistory { [history] in
+            do { return try await history.flows(query) } catch HistoryError.disabled { return nil }
+        }
+    }
+
     /// One row for each key and port, largest first.
     /// - Parameter count: nil for all.
     private mutating func rows(
@@ -65,12 +73,10 @@ struct RecordedTraffic {
         count: Int? = nil
     ) async throws -> [(fields: [String], place: Place, flow: HistoryFlow)] {
         let definition = FlowDefinition(keys: keys, value: value, filter: filter, dropped: dropped)
-        let shared = sharedQueries.first { $0.definition == definition && $0.agents == agents }
-        var query = shared ?? query(definition, agents: agents)
+        var query = query(definition, agents: agents)
         query.count = count ?? HistoryFlowsQuery.countMax
-        let result: HistoryFlows? = try await readingHistory { [history, query] in
-            do { return try await history.flows(query) } catch HistoryError.disabled { return nil }
-        }
+        var result = agents == .all ? scanned.first { $0.definition == definition }?.result : nil
+        if result == nil { result = try await run(query) }
         guard let result else {
             isDisabled = true
             return []
@@ -85,13 +91,34 @@ struct RecordedTraffic {
         }
     }
 
+    private static func hops(matching filter: String) -> FlowDefinition {
+        FlowDefinition(keys: ports + ["null:direction:-", ttl], value: "bytes", filter: filter)
+    }
+
+    /// Reads the hops and drops of several paths in one scan of the whole fabric. `path` then only traces them.
+    mutating func scanPaths(filters: [String]) async throws {
+        var queries: [HistoryFlowsQuery] = []
+        func add(_ definition: FlowDefinition, count: Int? = nil) {
+            var query = query(definition)
+            query.count = count ?? HistoryFlowsQuery.countMax
+            queries.append(query)
+        }
+        for filter in filters where !scanned.contains(where: { $0.definition.filter == filter }) {
+            // Drops come first. They are rare, so theirs is the finest scan, which the others then share.
+            for dropped in [true, false] {
+                add(FlowDefinition(keys: Self.dropKeys, value: "frames", filter: filter, dropped: dropped))
+            }
+            add(Self.hops(matching: filter), count: branchesMax.map { $0 + 1 })
+        }
+        for query in history.sharingScan(queries) {
+            if let result = try await run(query) { scanned.append((query.definition, result)) }
+        }
+    }
+
     /// - Parameter ends: the switches at which the source and the destination are attached, as far as they are known.
     mutating func path(filter: String, ends: [IPAddress], _ survey: FabricSurvey) async throws -> FlowPath {
-        let hops = FlowDefinition(keys: Self.ports + ["null:direction:-", Self.ttl], value: "bytes", filter: filter)
-        let dropped = [true, false].map {
-            FlowDefinition(keys: Self.dropKeys, value: "frames", filter: filter, dropped: $0)
-        }
-        sharedQueries = history.sharingScan(([hops] + dropped).map { query($0) })
+        try await scanPaths(filters: [filter])
+        let hops = Self.hops(matching: filter)
         var trace = PathTrace(try await pathSamples(hops, at: .all), ends: ends) { survey.neighbor(of: $0, $1) }
         let isDownsampled = recorded?.oneIn ?? 1 > 1
         let limit = branchesMax ?? .max

@@ -39,7 +39,9 @@ package struct RequiredAddresses: Sendable {
     private static func fragments(of condition: Condition) -> Set<Fragment>? {
         switch condition {
         case .not: return nil
-        case .all(let conditions): return conditions.compactMap(fragments).min { $0.count < $1.count }
+        case .all(let conditions):
+            // Independent of the order, so that both directions between two hosts require the same addresses.
+            return conditions.compactMap(fragments).min { ($0.count, $0.hashValue) < ($1.count, $1.hashValue) }
         case .any(let conditions): return union(conditions.map(fragments))
         case .compare(let comparison):
             guard !comparison.isPattern, !comparison.isNegated, isAddress(comparison.subject) else { return nil }

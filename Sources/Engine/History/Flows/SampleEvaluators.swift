@@ -62,8 +62,9 @@ extension [CountedFlow] {
     }
 
     private var commonAddresses: RequiredAddresses? {
-        let filter = first?.scan.definition.filter
-        return allSatisfy { $0.scan.definition.filter == filter } ? RequiredAddresses(filter: filter) : nil
+        let filters = compactMap(\.scan.definition.filter)
+        guard filters.count == count else { return nil }
+        return RequiredAddresses(filter: Set(filters).map { "(\($0))" }.joined(separator: "|"))
     }
 }
 
