@@ -86,7 +86,8 @@ package struct JobTracker: Sendable {
         var continued: Set<Int> = []
         var merged: [GPUJob] = []
         for (index, job) in jobs.enumerated() { for nic in job.nics { known[nic.address, default: []].append(index) } }
-        var measuredIDs = Set(measured.map(\.id))
+        let measuredCounts = Dictionary(measured.map { ($0.id, 1) }, uniquingKeysWith: +)
+        var measuredIDs = Set(measuredCounts.keys)
         var stalledTraffic: [Int: JobTraffic] = [:]
         var fragmentEnds: [Int: Int64] = [:]
         // A silent job would fall apart as its last samples leave the window, so from the horizon on it is only
@@ -105,7 +106,7 @@ package struct JobTracker: Sendable {
             // If the known job was measured too, this one is its successor.
             let resumed = related.ordered().first { index in
                 lost.resumes(job, jobs[index])
-                    && (jobs[index].active.overlaps(job.active) || measured.count { $0.id == job.id } == 1)
+                    && (jobs[index].active.overlaps(job.active) || measuredCounts[job.id] == 1)
             }
             if let resumed { job.resume(jobs[resumed]) }
             let former = related.filter {
