@@ -11,6 +11,8 @@ import Wire
 @Suite struct ReadScheduleTests {
     private static let switchCount = 4_000
     private var schedule = ReadSchedule()
+    private var areAgentsNew = false
+    private var framesFirst: Set<IPAddress> = []
 
     /// Returns the agents that one poll reads, if all have this revision.
     private mutating func poll(ports: UInt8 = 0, hosts: UInt8 = 0, links: UInt8 = 0) throws -> Set<IPAddress> {
@@ -22,9 +24,11 @@ import Wire
         }
         let agents = devices.map(\.agent)
         _ = schedule.nextCompared(among: agents, problems: [], roundSeconds: 300)
-        let selected = Set(schedule.select(changed: Set(agents), among: devices))
+        let selection = schedule.select(changed: Set(agents), among: devices) { [areAgentsNew] _ in areAgentsNew }
+        let selected = Set(selection.complete)
+        framesFirst = selection.framesFirst
         var reading = FabricReading(agents: devices)
-        reading.devices = devices.filter { selected.contains($0.agent) }
+        reading.devices = devices.filter { selected.contains($0.agent) || selection.framesFirst.contains($0.agent) }
         schedule.note(reading)
         return selected
     }
@@ -32,6 +36,18 @@ import Wire
     @Test mutating func evidenceOfLinksNeverWaits() throws {
         let counts = try (0..<5).map { try poll(links: $0).count }
         #expect(counts.allSatisfy { $0 == Self.switchCount })
+    }
+
+    @Test mutating func newAgentsTakeTurnsWhileTheirFramesAreRead() throws {
+        areAgentsNew = true
+        _ = try poll()
+        var read: Set<IPAddress> = []
+        for revision: UInt8 in 1...8 {
+            let turn = try poll(ports: revision, links: revision)
+            #expect(turn.count == Self.switchCount / 8 && turn.union(framesFirst).count == Self.switchCount)
+            read.formUnion(turn)
+        }
+        #expect(read.count == Self.switchCount)
     }
 
     @Test(arguments: [false, true]) mutating func otherChangesTakeTurns(ofHosts: Bool) throws {

@@ -59,6 +59,26 @@ import Testing
         #expect(examined == 2)
     }
 
+    @Test func linksOfNewSwitchesDoNotWaitForTheirOtherChanges() {
+        var network = Network()
+        network.readsOnlyChanges = true
+        for name in ["a", "b"] { network.poll(0, name, 2) }
+        for time in stride(from: 15.0, through: 115, by: 20) { network.switches("ab", at: time) }
+        network.cable(("a", 1), ("b", 3), macs: (1, 2), times: [31, 32, 33, 34])
+        var early: [[UInt32]] = []
+        network.observe = { monitor, now in
+            monitor.readsFramesFirst = now < epoch + 60 * second
+            guard now == epoch + 40 * second else { return }
+            early = monitor.tracker.report.survey.discovered.map { $0.ends.map(\.ifIndex) }
+            #expect(monitor.tracker.report.liveness.inventory.switches.isEmpty && monitor.changed.count == 2)
+            #expect(monitor.tracker.report.survey.hasPartlyReadDevices)
+        }
+        let report = network.report()
+        #expect(early == [[1, 3]] && !report.survey.hasPartlyReadDevices)
+        #expect(report.survey.discovered.map(\.name) == ["a:swp1-b:swp3"] && report.problems == [])
+        #expect(report.liveness.inventory.switches.values.flatMap(\.links.values).map(\.peerPortName) == ["swp3"])
+    }
+
     /// Cables, shared addresses and LLDP neighbors appear at random, and contradict each other.
     @Test(arguments: 0..<24 as Range<UInt64>) func incrementalDiscoveryEqualsACompleteOne(seed: UInt64) {
         var random = SeededGenerator(seed: seed)

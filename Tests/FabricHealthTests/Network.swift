@@ -164,6 +164,8 @@ struct Network {
 final class Monitor {
     let shard = Shard()
     var tracker = FabricTracker()
+    /// Whether new agents wait for their turn, as in a large fabric.
+    var readsFramesFirst = false
     /// The agents whose ports the last evaluation has read because they had changed.
     private(set) var changed: [IPAddress] = []
     private(set) var readPortCount = 0
@@ -210,7 +212,8 @@ final class Monitor {
             tracker.survey(devices, isComplete: true, topology: topology, at: now)
         } else {
             changed = tracker.changedAgents(among: devices)
-            let digests = tracker.portDigests(of: devices.filter { changed.contains($0.agent) })
+            let waiting = Set(changed.filter { readsFramesFirst && tracker.canReadFramesFirst(of: $0) })
+            let digests = tracker.portDigests(of: devices.filter { changed.contains($0.agent) }, framesFirst: waiting)
             let partial = PortChangesQuery(since: digests).answer(of: [shard], at: Instant(nanoseconds: now))
             let reshaped = changed.filter { digests[$0] == nil }
             let query = DeviceQuery(agents: reshaped.reduce(into: [:]) { $0[$1] = [] }, includesSeries: false)

@@ -65,6 +65,22 @@ private final class Memory: Sendable {
         return store
     }
 
+    @Test func aLoadDecodesOnlyWhatHasChangedSinceThePrefetch() async throws {
+        let leader = try await filled(640)
+        let decoded = Mutex(0)
+        let prefetch = PagePrefetch("r", in: memory.backend) { value in
+            decoded.withLock { $0 += 1 }
+            return value
+        }
+        for _ in 0..<200 { await prefetch.advance().value }
+        #expect(decoded.withLock { exchange(&$0, with: 0) } == 640)
+        await leader.apply([("100", .bool(true)), ("new", .null)] + (32..<64).map { ("\($0)", nil) })
+        try await leader.flush()
+        let loaded = Dictionary(uniqueKeysWithValues: try await store().load(after: prefetch).map { ($0.id, $0.value) })
+        #expect(try await loaded == load(leader))
+        #expect(decoded.withLock { $0 } == 33)
+    }
+
     @Test func aWriteCostsWhatChanged() async throws {
         let store = try await filled(320)
         #expect(memory.takeWritten().count == 10)

@@ -41,6 +41,31 @@ package struct LinkSelection: Sendable {
 extension FabricSurvey {
     private typealias RankedLink = (group: Int, index: Int, rank: (urgency: Int, utilization: Float))
 
+    /// Retains the first links of a list, which saves sorting all of them for one page.
+    private struct Ranking {
+        let limit: Int
+        let isRanked: Bool
+        private(set) var count = 0
+        private var links: [RankedLink] = []
+        private var isFull = false
+
+        init(limit: Int, isRanked: Bool) {
+            self.limit = max(1, limit)
+            self.isRanked = isRanked
+        }
+
+        var best: [RankedLink] { isRanked ? links.sorted { $0.rank > $1.rank } : links }
+
+        mutating func add(_ link: RankedLink) {
+            count += 1
+            guard !isFull || isRanked && link.rank > links[limit - 1].rank else { return }
+            links.append(link)
+            guard links.count / 2 >= limit else { return }
+            links = Array(best.prefix(limit))
+            isFull = true
+        }
+    }
+
     /// A page of the links in use by name, and the number on all pages.
     /// - Parameter includesLoss: whether each end has the loss towards it, and the smallest loss that could be shown.
     package func linksJSON(_ selection: LinkSelection, includesLoss: Bool) -> (links: JSONValue, count: Int) {
@@ -50,21 +75,24 @@ extension FabricSurvey {
         let scopedPorts = scope.ports.map { ports in inventory.devices.map { ports[$0.agent] } }
         let isSilent = inventory.devices.map { $0.isSilent(at: graph.time) }
         let faulty = selection.rankingProblems.map { Set($0.filter { $0.severity > .info }.compactMap(\.link)) }
+        // Names are slow to hash, so they are compared only at the devices that have a problem.
+        let troubled = Set(selection.rankingProblems?.flatMap { [$0.location.agent, $0.peer?.agent] } ?? [])
+        let hasProblem = inventory.devices.map { troubled.contains($0.agent) }
         let needsState = faulty != nil || selection.status != nil
-        var found: [RankedLink] = []
+        var found = Ranking(limit: selection.page.positions.upperBound, isRanked: faulty != nil)
         for (group, links) in groups.enumerated() {
             for index in links.indices where !selection.page.hasSearch || matches(links[index]) {
                 let (first, second) = (links[index].first, links[index].second)
                 if let scopedPorts, !isEnd(first, in: scopedPorts), !isEnd(second, in: scopedPorts) { continue }
                 let state = needsState ? state(between: first, second, isSilent) : (status: .unknown, utilization: 0)
                 if let wanted = selection.status, wanted != state.status { continue }
-                let urgency = faulty?.contains(links[index].name) == true ? 1 : 0
-                found.append((group, index, state.status == .down ? (2, 0) : (urgency, state.utilization)))
+                let mayBeFaulty = hasProblem[first.device] || hasProblem[(second ?? first).device]
+                let urgency = mayBeFaulty && faulty?.contains(links[index].name) == true ? 1 : 0
+                found.add((group, index, state.status == .down ? (2, 0) : (urgency, state.utilization)))
             }
         }
-        if faulty != nil { found.sort { $0.rank > $1.rank } }
         var object = JSONObject()
-        for link in selection.page.part(of: found).map({ groups[$0.group][$0.index] }) {
+        for link in selection.page.part(of: found.best).map({ groups[$0.group][$0.index] }) {
             object.set(
                 link.name, .members(["ends": .array(link.ends.map { json(of: $0, includesLoss: includesLoss) })]))
         }
@@ -121,7 +149,7 @@ extension FabricSurvey {
 
     private func state(of end: Endpoint, isSilent: Bool) -> (status: LinkSelection.Status, utilization: Float) {
         guard !isSilent else { return (.unknown, 0) }
-        if let members = graph.inventory.lags[end]?.map(stateOfPort) {
+        if let members = graph.inventory.lags[end]?.map({ stateOfPort($0) }) {
             let best = [LinkSelection.Status.up, .down, .disabled].first(where: members.map(\.status).contains)
             return (best ?? .unknown, members.map(\.utilization).max() ?? 0)
         }

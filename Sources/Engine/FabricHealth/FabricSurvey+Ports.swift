@@ -13,7 +13,7 @@ extension FabricSurvey {
 
     /// Whether a discovered link ends at the port or at its LAG.
     package func hasDiscoveredLink(_ agent: IPAddress, _ ifIndex: UInt32) -> Bool {
-        inventory.endpoint(agent, ifIndex).flatMap(confirmedLink) != nil
+        graph.inventory.endpoint(agent, ifIndex).map { graph.hasConfirmedLink(at: $0) } ?? false
     }
 
     /// The switch at the other end of a configured or discovered link at the port or its LAG.

@@ -38,6 +38,8 @@ private struct DeviceChecks: Sendable {
     /// When its ports were read, and its latest datagram then.
     var read: (time: Int64, arrival: Int64)?
     var hasRDMA = false
+    /// Whether its frames were read ahead of its names and LAGs.
+    var isPartlyRead = false
     var revision = 0
     var portsDown: [UInt32] = []
     var shares: UnlinkedShares = (0, 0, 0)
@@ -124,6 +126,9 @@ package struct FabricSurvey: Sendable {
     /// Changes whenever the ports or links of a device may have changed.
     package func revision(of device: Int) -> Int { checks[device].revision }
 
+    /// Their links may lack names and LAGs, so they must not be adopted yet.
+    package var hasPartlyReadDevices: Bool { checks.contains { $0.isPartlyRead } }
+
     // MARK: Updates
 
     /// Call it after each update of the graph.
@@ -132,10 +137,16 @@ package struct FabricSurvey: Sendable {
         let devices = inventory.devices
         if changes.hasShifted { followDevices() }
         let updated = changes.read.union(changes.sampled)
+        for index in changes.read { checks[index].isPartlyRead = false }
+        for summary in reading.agents {
+            guard let index = inventory.indexOfAgent[summary.agent], changes.sampled.contains(index) else { continue }
+            checks[index].isPartlyRead = devices[index].revision?.ports != summary.revision?.ports
+        }
         for index in changes.read { checks[index].read = (graph.time, devices[index].lastArrival) }
         for index in updated {
             let ports = devices[index].ports
-            checks[index].hasRDMA = ports.indices.contains { ports[$0].frames.traits.contains(.rdma) }
+            let traits = ports.indices.reduce(0) { $0 | ports[$1].frames.traits.rawValue }
+            checks[index].hasRDMA = PortFrames.Traits(rawValue: traits).contains(.rdma)
         }
         time =
             reading.agents.compactMap { inventory.indexOfAgent[$0.agent].flatMap { checks[$0].read?.time } }.min()
@@ -214,7 +225,7 @@ package struct FabricSurvey: Sendable {
         let waiting = checks.indices.filter { checks[$0].hasOutdatedGroups }
         var devices = changes.reviewed.union(waiting.prefix(Self.regroupedDevicesMax))
         if !changes.relinked.isEmpty { tierUpdate.isDue = true }
-        for device in devices {
+        for device in devices.ordered() {
             let shares = inventory.unlinkedShares(of: device, links)
             if Inventory.leafSigns(shares) != Inventory.leafSigns(checks[device].shares) { tierUpdate.isDue = true }
             checks[device].shares = shares
@@ -224,7 +235,7 @@ package struct FabricSurvey: Sendable {
         if changes.hasShifted || tierUpdate.isDue && !isThrottled {
             devices.formUnion(updateTiers().prefix(Self.regroupedDevicesMax))
         }
-        for device in devices {
+        for device in devices.ordered() {
             let groups = groups(of: device)
             checks[device].groups = groups.map(\.rank)
             checks[device].imbalances = groups.compactMap(\.problem)

@@ -69,11 +69,18 @@ package struct LabelTable: Equatable, Sendable {
             guard selector.matches(labels) else { return }
             for (name, value) in labels { counts[name, default: [:]][value, default: LabelCounts()].add(amount) }
         }
+        // Most devices of a pod have the same labels.
+        var groups: [LabelSet: (switches: Int, ports: [LabelSet: Int])] = [:]
         for device in devices.values {
-            add(device.labels, LabelCounts(switches: 1))
-            for (own, count) in zip(device.portSets, device.portCounts) {
-                add(own.inheriting(device.labels), LabelCounts(ports: count))
+            func add(to group: inout (switches: Int, ports: [LabelSet: Int])) {
+                group.switches += 1
+                for (own, count) in zip(device.portSets, device.portCounts) { group.ports[own, default: 0] += count }
             }
+            add(to: &groups[device.labels, default: (0, [:])])
+        }
+        for (labels, group) in groups {
+            add(labels, LabelCounts(switches: group.switches))
+            for (own, count) in group.ports { add(own.inheriting(labels), LabelCounts(ports: count)) }
         }
         for entry in prefixes.all { add(entry.labels, LabelCounts(prefixes: 1)) }
         return counts

@@ -79,12 +79,17 @@ package actor CountingMonitor: PersistentService {
     private var searches: [UnsampledSearch] = []
     /// The time for which the job has last prepared the rules.
     private var prepared: Int64?
+    /// It tries each of these windows once. One with a gap cannot be reused, and would be inferred with every run.
+    private var preparedPast: [Range<Int64>] = []
     /// One at a time, which bounds the memory. nil stands for an update of the timeline.
     private let computations = SharedComputation<Request?>()
     /// Live queries must not wait for those of the past.
     private let presentComputations = SharedComputation<Request?>()
 
+    private static let period = Duration.seconds(30)
     private static let inferencesMax = 32
+    /// The longest range with which a console page opens: one day. Unit: nanoseconds.
+    private static let preparedLength: Int64 = 86_400_000_000_000
     /// A faster inference is repeated for each query. A slower one is reused for a multiple of the time that it took.
     private static let reusedDurationMin = Duration.milliseconds(25)
     private static let presentReuse = (factor: 20, limit: Duration.seconds(60))
@@ -105,9 +110,10 @@ package actor CountingMonitor: PersistentService {
     private var dataTime: Int64 { max(0, queries.now.nanoseconds) }
 
     /// Queries enter a new epoch when its rules are ready, unless the job is late.
-    private var now: Int64 {
-        guard let prepared, (0..<CountingTimeline.epoch / 2).contains(dataTime - prepared) else { return dataTime }
-        return prepared
+    private var now: Int64 { recentlyPrepared ?? dataTime }
+
+    private var recentlyPrepared: Int64? {
+        prepared.flatMap { (0..<CountingTimeline.epoch / 2).contains(dataTime - $0) ? $0 : nil }
     }
 
     // MARK: Queries
@@ -181,7 +187,9 @@ package actor CountingMonitor: PersistentService {
 
     // MARK: Inference
 
-    private func inference(_ scope: CountingScope, _ window: Range<Int64>) async throws -> Inference {
+    private func inference(_ scope: CountingScope, _ window: Range<Int64>, isForJob: Bool = false) async throws
+        -> Inference
+    {
         let moves = await queries.history.identities().filter { $0.hasMoved && $0.affects(window) }
         let request = Request(
             scope: scope, window: window, topologyVersion: queries.definitions().topology.version, identities: moves)
@@ -189,7 +197,14 @@ package actor CountingMonitor: PersistentService {
             let isUsable = inferences.contains { $0.request == request && $0.usableUntil > .now }
             let queue = request.includesPresent ? presentComputations : computations
             @Sendable func refresh() async throws { try await queue.run(request) { try await self.infer(request) } }
-            if isUsable { Task { try? await refresh() } } else { try await refresh() }
+            let isPrepared = scope == .network && request.includesPresent && recentlyPrepared != nil
+            let isLeftToJob =
+                isPrepared && inferences.contains { $0.request == request && $0.usableUntil > .now + Self.period }
+            if !isUsable || isForJob {
+                try await refresh()
+            } else if !isLeftToJob {
+                Task { try? await refresh() }
+            }
         }
         guard let inference = inferences.last(where: { $0.request == request }) else { throw HistoryError.busy }
         return inference
@@ -258,7 +273,7 @@ package actor CountingMonitor: PersistentService {
     // MARK: The timeline
 
     package nonisolated var job: Job {
-        var job = Job("counting-rules", every: .seconds(30), .leaderOnly) { clock in
+        var job = Job("counting-rules", every: Self.period, .leaderOnly) { clock in
             try await self.load()
             do {
                 // The time of a fast replay runs ahead of its workers.
@@ -280,7 +295,14 @@ package actor CountingMonitor: PersistentService {
         guard await fabric.report.isComplete, await fabric.report.survey.portCount > FabricMonitor.hugeFabric else {
             return
         }
-        _ = try await inference(.network, CountingTimeline.windows(at: now)[0])
+        let windows = CountingTimeline.windows(at: now)
+        _ = try await inference(.network, windows[0], isForJob: true)
+        let recent = max(0, now - Self.preparedLength)..<now
+        let past = windows.dropFirst().filter { !timeline.covers($0.clamped(to: recent)) }
+        for window in past where !preparedPast.contains(window) {
+            _ = try? await inference(.network, window, isForJob: true)
+        }
+        preparedPast = past
         prepared = now
     }
 

@@ -27,7 +27,14 @@ struct DeviceReader {
 
     var hasRevisions: Bool { summary.devices.allSatisfy { $0.revision != nil } }
 
-    var allPages: [Page] {
+    /// The ports of a batch are in memory twice, until they have replaced the former ones.
+    var allPagesInBatches: [[Page]] {
+        let pages = allPages
+        let starts = stride(from: 0, to: pages.count, by: Self.concurrentPagesMax)
+        return starts.map { Array(pages[$0...].prefix(Self.concurrentPagesMax)) }
+    }
+
+    private var allPages: [Page] {
         if hasRevisions { return pages(of: summary.devices.map(\.agent)) }
         let count = UInt32(min(summary.sourceCount / DeviceReader.pageSize + 1, DeviceReader.pagesMax))
         return (0..<count).map { .hashed(FabricQuery(allPorts: true, page: $0, pageCount: count)) }
@@ -54,7 +61,11 @@ struct DeviceReader {
     }
 
     func read(_ agents: [IPAddress], uncompared: [IPAddress: [UInt32]]?) async throws -> [DeviceState] {
-        try await concurrently(pages(of: agents)) { try await read($0, uncompared: uncompared) }.flatMap(\.devices)
+        try await read(pages: pages(of: agents), uncompared: uncompared).flatMap(\.devices)
+    }
+
+    func read(pages: [Page], uncompared: [IPAddress: [UInt32]]?) async throws -> [FabricQuery.Answer] {
+        try await concurrently(pages) { try await read($0, uncompared: uncompared) }
     }
 
     /// Each query waits for the datagrams that are queued before it, and concurrent ones share that wait.
@@ -74,7 +85,7 @@ struct DeviceReader {
     }
 
     /// - Parameter uncompared: the ports of an agent whose packet counts are not needed; nil if none are.
-    func read(_ page: Page, uncompared: [IPAddress: [UInt32]]?) async throws -> FabricQuery.Answer {
+    private func read(_ page: Page, uncompared: [IPAddress: [UInt32]]?) async throws -> FabricQuery.Answer {
         try Task.checkCancellation()
         switch page {
         case .hashed(let query):

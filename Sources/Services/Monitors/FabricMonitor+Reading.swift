@@ -35,10 +35,11 @@ extension FabricMonitor {
         let agents = isSmall ? [] : reader.summary.devices.map(\.agent)
         let uncompared = includesCounts ? report.survey.uncomparedPorts(of: agents) : nil
         var pages: [FabricQuery.Answer] = []
-        for page in reader.allPages {
-            let response = try await reader.read(page, uncompared: uncompared)
-            tracker.replacePorts(of: response.devices, at: reader.instant.nanoseconds)
-            pages.append(response)
+        for batch in reader.allPagesInBatches {
+            for response in try await reader.read(pages: batch, uncompared: uncompared) {
+                tracker.replacePorts(of: response.devices, at: reader.instant.nanoseconds)
+                pages.append(response)
+            }
         }
         let query = FabricQuery(allPorts: true)
         var reading = FabricReading(agents: withPausesCorrected(query.sorted(query.merge(pages)).devices))
@@ -57,14 +58,23 @@ extension FabricMonitor {
             compared = schedule.nextCompared(among: agents, problems: report.problems, roundSeconds: surveySeconds)
         }
         let changed = Set(tracker.changedAgents(among: reading.agents)).subtracting(compared)
-        let selected = schedule.select(changed: changed, among: reading.agents)
-        let digests = takesTurns ? portDigests(of: Set(selected), among: reading.agents) : [:]
+        let selection = schedule.select(changed: changed, among: reading.agents) {
+            takesTurns && tracker.canReadFramesFirst(of: $0)
+        }
+        let digests = takesTurns ? portDigests(for: selection, among: reading.agents) : [:]
+        let reshaped = selection.complete.filter { digests[$0] == nil }
+        var failure: (any Error)?
+        do {
+            reading.devices += withPausesCorrected(try await reader.read(reshaped, uncompared: nil))
+        } catch {
+            failure = error
+        }
+        // After the others, so that they have the latest evidence of links.
         for response in try await reader.readChanges(since: digests) {
             reading.portChanges += response.changes
             reading.devices += withPausesCorrected(response.devices)
         }
-        let reshaped = selected.filter { digests[$0] == nil }
-        reading.devices += withPausesCorrected(try await reader.read(reshaped, uncompared: nil))
+        if let failure { throw failure }
         guard !compared.isEmpty else { return }
         let farPorts = tracker.builder.farPorts(of: compared, in: report.survey.graph)
         let farEnds = try await queries.gather(PortSeriesQuery(ports: farPorts), at: reader.instant)
@@ -75,8 +85,11 @@ extension FabricMonitor {
         reading.devices += withPausesCorrected(try await reader.read(compared, uncompared: uncompared))
     }
 
-    private func portDigests(of agents: Set<IPAddress>, among all: [DeviceState]) -> [IPAddress: PortDigests] {
-        tracker.portDigests(of: all.filter { agents.contains($0.agent) })
+    private func portDigests(for selection: ReadSchedule.Selection, among all: [DeviceState]) -> [IPAddress:
+        PortDigests]
+    {
+        let agents = selection.framesFirst.union(selection.complete)
+        return tracker.portDigests(of: all.filter { agents.contains($0.agent) }, framesFirst: selection.framesFirst)
     }
 
     /// Has the counters of agents that somebody looks at compared more often.

@@ -109,7 +109,10 @@ package actor FabricMonitor: PersistentService {
             try await self.refresh(on: $0)
         }
         job.pause = { _ in self.isCatchingUp ? .zero : .seconds(FabricMonitor.intervalSeconds) }
-        job.onStandby = { await self.reset() }
+        job.onStandby = {
+            await self.reset()
+            await self.storage.prefetch.advance()
+        }
         job.onStop = { try? await self.storeNow() }
         return job
     }

@@ -51,8 +51,8 @@ package actor HostMonitor {
     private static let bytesPerSecond = (perPort: 48, min: 4 << 20, max: 24 << 20)
     /// Up to this number of observations and of samples per second, each request sees the latest samples.
     private static let smallNetwork = 5_000
-    /// Beyond this number of observations, only the job refreshes.
-    private static let hugeNetwork = 50_000
+    /// Beyond this number of observations, only the job refreshes, unless it is this far behind.
+    private static let hugeNetwork = 50_000, jobLagMax = 60 * second
 
     package init(queries: QueryCoordinator, fabric: FabricMonitor, workloads: CurrentWorkloads) {
         self.queries = queries
@@ -62,10 +62,15 @@ package actor HostMonitor {
 
     package nonisolated var job: Job {
         var job = Job("hosts", every: Self.period, [.leaderOnly, .followsData]) { _ in
-            if await self.fabric.hasPolled { try await self.refresh() }
+            try await self.run()
         }
         job.onStandby = { await self.reset() }
         return job
+    }
+
+    private func run() async throws {
+        let yieldsToDiscovery = await fabric.schedule.isReadingNewAgents && fabric.isCatchingUp
+        if await fabric.hasPolled, !yieldsToDiscovery { try await refresh() }
     }
 
     private func reset() async { try? await refreshes.run(false) { await self.clear() } }
@@ -87,7 +92,7 @@ package actor HostMonitor {
     /// Brings the directory and `hostaddress:` up to date for a request, as far as that is cheap.
     package func catchUp() async {
         let lag = queries.now.nanoseconds - (state.covered?.upperBound ?? 0)
-        if state.table.observations.count > Self.hugeNetwork, lag < 2 * Self.period.nanoseconds { return }
+        if state.table.observations.count > Self.hugeNetwork, lag < Self.jobLagMax { return }
         if state.isLarge, let lastRequested, lastRequested.duration(to: .now) < Self.period { return }
         lastRequested = .now
         // Detached, so that its gaps are not reported as those of the request. The job reports errors.

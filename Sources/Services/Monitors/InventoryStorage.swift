@@ -11,6 +11,7 @@ actor InventoryStorage {
     private let switches: RecordStore, collector: RecordStore
     /// Repeats the former addresses and ifIndexes, so that other coordinators need not read all switches.
     private let addresses: RecordStore
+    nonisolated let prefetch: PagePrefetch<StoredInventory.Switch?>
     private let logger: Logger
     private var lastCollectorWrite: Duration?
 
@@ -19,7 +20,9 @@ actor InventoryStorage {
     private static let collectorID = "collector"
 
     init(in backend: RecordBackend, logger: Logger) {
-        switches = RecordStore("inventory", in: backend, logger: logger)
+        let name = "inventory"
+        switches = RecordStore(name, in: backend, logger: logger)
+        prefetch = PagePrefetch(name, in: backend) { StoredInventory.Switch(record: $0) }
         collector = RecordStore("collector", in: backend, logger: logger)
         addresses = RecordStore(StoredIdentities.storeName, in: backend, logger: logger)
         self.logger = logger
@@ -29,7 +32,7 @@ actor InventoryStorage {
 
     func load() async throws -> (switches: [IPAddress: StoredInventory.Switch], collector: JSONValue?) {
         var found: [IPAddress: StoredInventory.Switch] = [:]
-        for (id, record) in try await switches.load(as: { StoredInventory.Switch(record: $0) }) {
+        for (id, record) in try await switches.load(after: prefetch) {
             guard let agent = IPAddress(id), let record else {
                 logger.error("Skipped a damaged record of the inventory", metadata: ["id": "\(id)"])
                 continue

@@ -21,18 +21,31 @@ struct ReadSchedule {
         let canWait: Bool, hasFlapped: Bool
     }
 
+    struct Selection {
+        /// The agents all of whose changes are read.
+        let complete: [IPAddress]
+        /// Others whose frames are read while their remaining changes wait.
+        let framesFirst: Set<IPAddress>
+    }
+
     private var turns: [IPAddress: Turns] = [:]
+    /// Of the last selection. They retain their position in the queue.
+    private var framesFirst: Set<IPAddress> = []
     private var poll = 1, comparingPolls = 1
     /// Whether the next poll should follow at once, because many agents may have new links.
     private(set) var isCatchingUp = false
-    /// Each such poll takes one, and each other one returns half, so endless changes cannot occupy the leader.
+    /// Whether that is because of new agents. Their polls are the longest, so other work waits for them.
+    private(set) var isReadingNewAgents = false
+    /// Each poll without a pause takes one, and others return half, so endless changes cannot occupy the leader.
     private var credit = ReadSchedule.creditMax
 
-    /// While the ports of many agents change, as after a start, each is read with every fourth poll.
+    /// While the ports of many agents change, as after a start, a poll reads up to a quarter of them.
     private static let pollsPerRoundOfChanges = 4
+    /// Reading frames takes from that share, because a new link waits for up to two polls.
+    private static let frameReadsPerFullRead = 6
     /// New hosts give way to new links for this long after an agent was read.
     private static let hostPollsMax = 30
-    private static let creditMax = 60.0
+    private static let creditMax = 120.0
     private static let changedAgentsMin = 500
     /// A new leader knows nothing of silent loss.
     private static let firstRoundSeconds = 60
@@ -41,11 +54,13 @@ struct ReadSchedule {
 
     /// New agents, all whose frames may show new links, and as many others as the budget allows. Among those, the ones
     /// with a port that has gone down or up come first, and the ones with only new hosts last.
-    mutating func select(changed: Set<IPAddress>, among all: [DeviceState]) -> [IPAddress] {
-        let budget = max(Self.changedAgentsMin, all.count / Self.pollsPerRoundOfChanges + 1)
+    mutating func select(changed: Set<IPAddress>, among all: [DeviceState], canReadFramesFirst: (IPAddress) -> Bool)
+        -> Selection
+    {
         var unseen = changed
         var immediate: [IPAddress] = []
         var waiting: [WaitingAgent] = []
+        var framesFirst: Set<IPAddress> = []
         for device in all where unseen.remove(device.agent) != nil {
             let known = turns[device.agent] ?? Turns()
             let hasOnlyNewHosts = device.revision?.differsOnlyInHosts(from: known.revision) != false
@@ -55,17 +70,25 @@ struct ReadSchedule {
                 immediate.append(device.agent)
                 continue
             }
+            let mayHaveNewLinks = device.revision?.differsInLinks(from: known.revision) == true
+            if mayHaveNewLinks, canReadFramesFirst(device.agent) { framesFirst.insert(device.agent) }
             let canWait = hasOnlyNewHosts && poll - known.read <= Self.hostPollsMax
             let hasFlapped = device.ports.contains(where: \.counters.hasChanged)
             waiting.append(
                 WaitingAgent(agent: device.agent, read: known.read, canWait: canWait, hasFlapped: hasFlapped))
         }
         waiting = waiting.ordered { $0.canWait == $1.canWait ? $0.read < $1.read : $1.canWait }
+        let capacity = max(Self.changedAgentsMin, all.count / Self.pollsPerRoundOfChanges + 1)
+        let used = (immediate.count + framesFirst.count) / Self.frameReadsPerFullRead
+        let budget = max(Self.changedAgentsMin, capacity - used)
         let postponed = waiting.dropFirst(budget)
-        let isBusy = immediate.count > budget || postponed.first?.canWait == false
+        let isBusy = immediate.count > capacity || postponed.first?.canWait == false
         isCatchingUp = credit >= 1 && isBusy
         credit = isCatchingUp ? credit - 1 : min(credit + 0.5, Self.creditMax)
-        return immediate + (postponed.filter(\.hasFlapped).prefix(budget) + waiting.prefix(budget)).map(\.agent)
+        let due = (postponed.filter(\.hasFlapped).prefix(capacity) + waiting.prefix(budget)).map(\.agent)
+        self.framesFirst = framesFirst.subtracting(due)
+        isReadingNewAgents = isCatchingUp && !self.framesFirst.isEmpty
+        return Selection(complete: immediate + due, framesFirst: self.framesFirst)
     }
 
     mutating func note(_ reading: FabricReading) {
@@ -74,10 +97,11 @@ struct ReadSchedule {
             note(read: device.agent, at: device.revision)
             if device.series.count == device.ports.count { turns[device.agent]?.compared = poll }
         }
+        framesFirst = []
     }
 
     private mutating func note(read agent: IPAddress, at revision: DeviceRevision?) {
-        turns[agent, default: Turns()].read = poll
+        if !framesFirst.contains(agent) { turns[agent, default: Turns()].read = poll }
         turns[agent]?.revision = revision
     }
 
@@ -85,6 +109,7 @@ struct ReadSchedule {
     /// New links take precedence.
     mutating func nextCompared(among all: [IPAddress], problems: [FabricProblem], roundSeconds: Int) -> [IPAddress] {
         poll += 1
+        guard !isReadingNewAgents else { return [] }
         guard !isCatchingUp || poll.isMultiple(of: Self.pollsPerRoundOfChanges) else { return [] }
         for case let agent? in problems.flatMap({ [$0.location.agent, $0.peer?.agent] }) { watch(agent) }
         let waiting = all.map { (agent: $0, turns: turns[$0] ?? Turns()) }.ordered {

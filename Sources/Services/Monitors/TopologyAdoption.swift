@@ -30,9 +30,11 @@ package actor TopologyAdoption {
     }
 
     private func adopt() async throws {
+        // An adoption would delay the links that are still being discovered.
+        guard !monitor.isCatchingUp else { return }
         let survey = await monitor.report.survey
         // A missing shard may hide the evidence that makes a link ambiguous.
-        guard survey.isComplete, survey.graph.time != lastSurvey,
+        guard survey.isComplete, !survey.hasPartlyReadDevices, survey.graph.time != lastSurvey,
             definitions.active.topology.version == survey.topology.version
         else { return }
         // Each adoption rewrites the whole topology, after which all ports are read again.

@@ -7,11 +7,29 @@ struct StoredPage {
     let records: JSONObject
     /// The text of each record, with its ID; nil if the page repeats an ID or has other objects too.
     let members: [[UInt8]]?
+
+    func decodedRecords<Value>(_ convert: (JSONValue) -> Value) -> [DecodedRecord<Value>] {
+        records.members.enumerated().map { index, record in
+            let member = members?[index] ?? PageFormat.member(record.name, record.value)
+            return DecodedRecord(id: record.name, member: member, value: convert(record.value))
+        }
+    }
+}
+
+struct DecodedRecord<Value: Sendable>: Sendable {
+    let id: String
+    /// Its text, with the ID.
+    let member: [UInt8]
+    let value: Value
 }
 
 enum PageFormat {
     private static let version = JSONValue.number(1)
     private static let bytesMax = 4 << 20
+
+    static func member(_ id: String, _ value: JSONValue) -> [UInt8] {
+        JSONValue.string(id).bytes(indent: 0) + [UInt8(ascii: ":")] + value.bytes(indent: 0)
+    }
 
     static func encode(_ records: JSONObject, key: String, compressed: Bool) throws -> [UInt8] {
         var page = JSONObject()

@@ -15,10 +15,6 @@ struct PageTable {
 
         private static let compressedBytesMin = 2_048
 
-        init(_ id: String, _ value: JSONValue) {
-            self.init(member: JSONValue.string(id).bytes(indent: 0) + [UInt8(ascii: ":")] + value.bytes(indent: 0))
-        }
-
         init(member: [UInt8]) {
             bytes = member
             byteCount = member.count
@@ -76,19 +72,17 @@ struct PageTable {
 
     /// Adds a stored page, in ascending order.
     /// - Parameter stored: nil for an unusable page, whose number is then never used.
-    mutating func restore(page number: Int, _ stored: StoredPage?) {
+    mutating func restore(page number: Int, _ stored: [(id: String, member: [UInt8])]?) {
         newest = stored == nil ? number + 1 : number
-        guard let stored else { return }
-        for (index, member) in stored.records.members.enumerated() {
-            remove(member.name)
-            let record = stored.members.map { Record(member: $0[index]) } ?? Record(member.name, member.value)
-            insert(record, id: member.name, into: number)
+        for record in stored ?? [] {
+            remove(record.id)
+            insert(Record(member: record.member), id: record.id, into: number)
         }
     }
 
     /// False if the value is too large, which changes nothing.
     mutating func set(_ id: String, to value: JSONValue) -> Bool {
-        var record = Record(id, value)
+        var record = Record(member: PageFormat.member(id, value))
         guard record.member != self[id]?.member else { return true }
         guard record.byteCount <= PageTable.recordBytesMax else { return false }
         record.compress()

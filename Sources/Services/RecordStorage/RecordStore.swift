@@ -40,15 +40,21 @@ package actor RecordStore {
 
     /// Returns the stored records, except those that `apply` has replaced or removed before. If it is already loaded,
     /// returns all records.
-    package func load() async throws -> [(id: String, value: JSONValue)] { try await load { $0 } }
+    package func load() async throws -> [(id: String, value: JSONValue)] { try await load(nil) { $0 } }
 
     /// The same for many records, which are converted page by page.
-    package func load<Value: Sendable>(
-        as convert: @escaping @Sendable (JSONValue) -> Value
+    package func load<Value>(after prefetch: PagePrefetch<Value>) async throws -> [(id: String, value: Value)] {
+        let records = try await load(prefetch, as: prefetch.convert)
+        await prefetch.removeAll()
+        return records
+    }
+
+    private func load<Value: Sendable>(
+        _ prefetch: PagePrefetch<Value>?, as convert: @escaping @Sendable (JSONValue) -> Value
     ) async throws -> [(id: String, value: Value)] {
         let converted = Mutex<[String: Value]>([:])
         try await serialized { store, generation in
-            let values = try await store.readPages(generation, convert)
+            let values = try await store.readPages(generation, prefetch, convert)
             converted.withLock { $0 = values }
         }
         // A concurrent load may have ended first, and changes may have followed it.
@@ -128,7 +134,7 @@ package actor RecordStore {
 
     /// - Returns: the records that were read, so that they need not be parsed again.
     private func readPages<Value: Sendable>(
-        _ generation: Int, _ convert: @Sendable (JSONValue) -> Value
+        _ generation: Int, _ prefetch: PagePrefetch<Value>?, _ convert: @Sendable (JSONValue) -> Value
     ) async throws -> [String: Value] {
         guard !isLoaded else { return [:] }
         let listed = try await backend.keys(prefix).compactMap { key in
@@ -147,9 +153,10 @@ package actor RecordStore {
             guard let bytes = try await backend.read(key) else { continue }
             pagesRead += 1
             do {
-                let page = try PageFormat.decode(bytes, key: key)
-                stored.restore(page: number, page)
-                for member in page.records.members { values.updateValue(convert(member.value), forKey: member.name) }
+                let prefetched = await prefetch?.take(key, matching: bytes)
+                let records = try prefetched ?? PageFormat.decode(bytes, key: key).decodedRecords(convert)
+                stored.restore(page: number, records.map { ($0.id, $0.member) })
+                for record in records { values.updateValue(record.value, forKey: record.id) }
             } catch {
                 logger.error(
                     "Skipped unreadable records; they remain in the store",

@@ -41,7 +41,7 @@ package struct WireWriter: Sendable {
     }
 
     package mutating func write(word: UInt64) {
-        for shift in stride(from: UInt64(0), to: 64, by: 8) { positionalBytes.append(UInt8(truncatingIfNeeded: word >> shift)) }
+        unsafe withUnsafeBytes(of: word.littleEndian) { unsafe positionalBytes.append(contentsOf: $0) }
     }
 
     package mutating func write(number: Double) { write(word: number.bitPattern) }

@@ -52,6 +52,8 @@ def test_lists(fabric):
     end = problem["location"]
     for query in ("status=down", "ranked=true&limit=1", f"port={end['agent']}%3E{end['ifindex']}"):
         equal(query, listed(fabric, f"/fabric/links/json?{query}")[0], [problem["link"]])
+    ranked, count = listed(fabric, "/fabric/links/json?ranked=true")
+    equal("a ranked page", listed(fabric, "/fabric/links/json?ranked=true&offset=7&limit=3"), (ranked[7:10], count))
     link = fabric.json(f"/fabric/link/json?agent={end['agent']}&ifindex={end['ifindex']}")
     equal("the link's page", [end["status"] for end in link["ends"]], ["down", "down"])
 

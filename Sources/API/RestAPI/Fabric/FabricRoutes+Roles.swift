@@ -10,18 +10,35 @@ internal import NetworkModel
 internal import Queries
 internal import QueryDistribution
 internal import SFlow
+internal import ShardEngine
 
 struct TopologyCoverage {
-    private let transit: [RoleSurvey.Point], linked: [RoleSurvey.Point]
-    private let unknownCount: Int
+    private struct Ports {
+        var count = 0
+        var packets = 0.0
+
+        mutating func add(_ point: RoleSurvey.Point) {
+            count += 1
+            packets += point.packets
+        }
+    }
+
+    private var transit = Ports(), linked = Ports()
+    private var unknownCount = 0
 
     private init(_ roles: RoleSurvey, _ survey: FabricSurvey, hasLink: (RoleSurvey.Point) -> Bool) {
         // The cables of servers are not links.
-        let ports = roles.points.filter { $0.id.isIngress && $0.id.source.isInterface && !survey.isServer($0.id.agent) }
-        let isLinked = ports.map(hasLink)
-        transit = ports.indices.filter { ports[$0].hasTransit || isLinked[$0] }.map { ports[$0] }
-        linked = ports.indices.filter { isLinked[$0] }.map { ports[$0] }
-        unknownCount = ports.indices.count { ports[$0].role == .unknown && !ports[$0].hasTransit && !isLinked[$0] }
+        let servers = Set(survey.inventory.devices.lazy.filter(\.isHost).map(\.agent))
+        for point in roles.points where point.id.isIngress && point.id.source.isInterface {
+            guard !servers.contains(point.id.agent) else { continue }
+            let isLinked = hasLink(point)
+            if isLinked { linked.add(point) }
+            if isLinked || point.hasTransit {
+                transit.add(point)
+            } else if case .unknown = point.role {
+                unknownCount += 1
+            }
+        }
     }
 
     init(configured roles: RoleSurvey, _ survey: FabricSurvey) { self.init(roles, survey, hasLink: \.hasLink) }
@@ -31,12 +48,11 @@ struct TopologyCoverage {
     }
 
     var json: JSONValue {
-        let packets = transit.reduce(0) { $0 + $1.packets }
-        return .members([
+        .members([
             "transitPorts": .count(transit.count), "linkedPorts": .count(linked.count),
             "unknownPorts": .count(unknownCount),
-            "linkedShare": packets > 0
-                ? .number((1000 * linked.reduce(0) { $0 + $1.packets } / packets).rounded(.down) / 1000) : .null,
+            "linkedShare": transit.packets > 0
+                ? .number((1000 * linked.packets / transit.packets).rounded(.down) / 1000) : .null,
         ])
     }
 

@@ -67,6 +67,9 @@ package struct FabricRoutes: Sendable {
                 guard survey.isComplete else {
                     throw HTTPProblem(503, "discovery is partial while shards are missing; try again")
                 }
+                guard !survey.hasPartlyReadDevices else {
+                    throw HTTPProblem(503, "the ports of new switches are still being read; try again in a minute")
+                }
                 let response = try await answering {
                     guard let document = survey.adoptedTopology else { return }
                     try await definitions.apply(.put(name: "", Definition(.topology, json: document)))

@@ -40,7 +40,8 @@ package struct CutOffSwitches: Sendable {
         if mainLinks.count > inventory.devices.count {
             mainLinks = mainLinks.filter { inventory.indexOfAgent[$0.key] != nil }
         }
-        for index in devices where !inventory.devices[index].isHost {
+        // Neighbors have nearby indices, so their ports are still in the cache.
+        for index in devices.ordered() where !inventory.devices[index].isHost {
             let agent = inventory.devices[index].agent
             if let main = survey.mainLink(of: index) {
                 if main.sent >= Double(Impact.forwardingRateMin) { mainLinks[agent] = main.ifIndex }
@@ -125,7 +126,7 @@ extension FabricSurvey {
         var main: (ifIndex: UInt32, sent: Double)?
         for (end, peer) in links.ends(of: device) {
             let near = currentRates(of: end)
-            let far = peer.flatMap(currentRates)
+            let far = peer.flatMap { currentRates(of: $0) }
             let sent = Double.maximum(near?.sent ?? 0, far?.received ?? 0)
             let received = Double.maximum(near?.received ?? 0, far?.sent ?? 0)
             guard min(sent, received) >= Double(Inventory.controlRate), sent > main?.sent ?? 0 else { continue }

@@ -233,7 +233,7 @@ extension Inventory {
         let speed = sum(\.speed)
         guard speed > 0, rate.isFinite else { return nil }
         return LoadSharingGroup.Member(
-            location: location(end), peer: peer.map(location),
+            location: location(end), peer: peer.map { location($0) },
             ifIndexes: [end.ifIndex] + (lags[end] ?? []).map(\.ifIndex),
             rate: rate, previousRate: sum(\.previousOutputRate), inputRate: sum(\.inputRate), speed: speed,
             polled: up.lazy.map(\.polled).max() ?? 0,
@@ -249,11 +249,13 @@ extension Inventory {
     func tiers(_ neighbors: [[Int]], shares: [UnlinkedShares]) -> [Int] {
         let signs = shares.map(Self.leafSigns)
         let candidates = devices.indices.filter { signs[$0].mayHaveHosts }
+        // A hash of each set of neighbors.
+        let cablings = devices.indices.map { signs[$0].mayHaveHosts ? Set(neighbors[$0]).hashValue : 0 }
         // Ports that receive routed packets are usually links that are not known yet. But hosts route too, for their
         // containers. Such a switch is a leaf if it is cabled like one.
         func distances(from leaves: [Int]) -> [Int] {
-            let cablings = Set(leaves.map { Set(neighbors[$0]) })
-            return Self.distances(from: candidates.filter { cablings.contains(Set(neighbors[$0])) }, neighbors)
+            let known = Set(leaves.map { cablings[$0] })
+            return Self.distances(from: candidates.filter { known.contains(cablings[$0]) }, neighbors)
         }
         let certain = candidates.filter { signs[$0].hasHosts }
         let tiers = distances(from: certain)

@@ -112,9 +112,14 @@ package struct FabricTracker: Sendable {
         builder.changedAgents(among: devices, stored: report.liveness.inventory)
     }
 
-    /// For those of them of which only the changed ports have to be read.
-    package func portDigests(of devices: [DeviceState]) -> [IPAddress: PortDigests] {
-        builder.portDigests(of: devices, in: report.survey.graph, stored: report.liveness.inventory)
+    package func canReadFramesFirst(of agent: IPAddress) -> Bool {
+        builder.canReadFramesFirst(of: agent, in: report.survey.graph, stored: report.liveness.inventory)
+    }
+
+    /// For the changed agents of which only the changed ports have to be read.
+    package func portDigests(of devices: [DeviceState], framesFirst: Set<IPAddress> = []) -> [IPAddress: PortDigests] {
+        builder.portDigests(
+            of: devices, framesFirst: framesFirst, in: report.survey.graph, stored: report.liveness.inventory)
     }
 
     /// - Parameter devices: with at least their faulty ports, ordered by agent.
@@ -214,7 +219,9 @@ package struct FabricTracker: Sendable {
     private mutating func notePorts(of devices: [DeviceState], at now: Int64) {
         var faulty: [DeviceState] = []
         for var device in devices {
-            report.survey.graph.noteArrival(of: device)
+            // Otherwise it would seem to have polled all its ports before they are read.
+            let isNew = canReadFramesFirst(of: device.agent)
+            report.survey.graph.noteArrival(of: device, withPollingInterval: !isNew)
             guard !device.ports.isEmpty else { continue }
             device.ports = report.liveness.inventory.withCurrentPorts(device).ports.filter { $0.faults != nil }
             device.series = []

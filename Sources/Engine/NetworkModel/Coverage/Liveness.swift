@@ -69,7 +69,10 @@ package struct Liveness: Sendable {
 
     private mutating func note(_ device: DeviceState, _ known: Contact?, at now: Int64) {
         let arrival = device.lastArrival
-        let record = inventory.switches[device.agent]
+        // A whole record is expensive to copy.
+        let record = inventory.switches[device.agent].map {
+            (pollingInterval: $0.pollingInterval, returned: $0.returned, isSilent: $0.isSilent, lastSeen: $0.lastSeen)
+        }
         var contact =
             known
             ?? Contact(
@@ -124,10 +127,10 @@ package struct Liveness: Sendable {
 
     /// - Parameter isolated: the switches whose neighbors report all links to them down.
     package mutating func findSilentSwitches(isolated: Set<IPAddress>, at now: Int64) {
-        let reporting = inventory.switches.filter { !$0.value.isSilent }
+        let reporting = inventory.switches.compactMap { $1.isSilent ? nil : (agent: $0, interval: $1.pollingInterval) }
         // Datagrams are processed in order, so those of others prove that the switch's are not waiting in a queue.
         let heardUntil = reporting.count < Liveness.quorum ? now : newestArrival
-        for (agent, record) in reporting {
+        for (agent, interval) in reporting {
             guard let contact = contacts[agent] else { continue }
             // A missing ingest node does not excuse a switch that was heard without it, or that its neighbors have lost
             // too.
@@ -140,7 +143,7 @@ package struct Liveness: Sendable {
             let hasReturned = contact.returned > contact.lastArrival - 6 * contact.interval.length
             if heardUntil > since,
                 heardUntil - since
-                    > silenceLimit(max(record.pollingInterval, hasReturned ? contact.interval.length : 0))
+                    > silenceLimit(max(interval, hasReturned ? contact.interval.length : 0))
             {
                 inventory.change(agent) { $0.isSilent = true }
             }

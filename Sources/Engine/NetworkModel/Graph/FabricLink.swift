@@ -8,6 +8,8 @@ package struct FabricLink: Sendable {
     package var name: String
     /// In ascending order. A configured link has only one end if the other is not monitored.
     package private(set) var first: Endpoint, second: Endpoint?
+    /// Whether only the stored inventory has it.
+    let isRemembered: Bool
     /// Of a discovered link.
     package var evidence: [LinkEvidence] = []
 
@@ -16,6 +18,7 @@ package struct FabricLink: Sendable {
         first = ends[0]
         second = ends.count > 1 ? ends[1] : nil
         self.evidence = evidence
+        isRemembered = evidence.first?.kind == .inventory
     }
 
     init(between one: Endpoint, and other: Endpoint, evidence: LinkEvidence) {
@@ -23,11 +26,10 @@ package struct FabricLink: Sendable {
         first = min(one, other)
         second = max(one, other)
         self.evidence = [evidence]
+        isRemembered = evidence.kind == .inventory
     }
 
     package var ends: [Endpoint] { second.map { [first, $0] } ?? [first] }
-    /// Whether only the stored inventory has it.
-    var isRemembered: Bool { evidence.first?.kind == .inventory }
 
     func shifted(by shift: DeviceShift) -> FabricLink? {
         guard let first = shift(first) else { return nil }

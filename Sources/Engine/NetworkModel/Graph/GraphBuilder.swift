@@ -77,16 +77,29 @@ package struct GraphBuilder: Sendable {
         }
     }
 
+    /// Whether new frames can be applied before an agent's other changes are read. In its first polling interval, each
+    /// counter sample is such a change. Frames precede counters then anyway, and it has no stored or configured link.
+    package func canReadFramesFirst(of agent: IPAddress, in graph: NetworkGraph, stored: StoredInventory) -> Bool {
+        guard graph.topology.links.isEmpty, stored.switches.index(forKey: agent) == nil else { return false }
+        guard versions[agent]?.revision != nil, let index = graph.inventory.indexOfAgent[agent] else { return false }
+        return graph.inventory.devices[index].pollingInterval == 0
+    }
+
     /// For those of some changed agents of which only the changed ports have to be read.
-    /// - Parameter devices: with their revisions.
-    package func portDigests(of devices: [DeviceState], in graph: NetworkGraph, stored: StoredInventory)
-        -> [IPAddress: PortDigests]
-    {
-        var digests: [IPAddress: PortDigests] = [:]
+    /// - Parameters:
+    ///   - devices: with their revisions.
+    ///   - framesFirst: those of them whose other changes are read later.
+    package func portDigests(
+        of devices: [DeviceState], framesFirst: Set<IPAddress>, in graph: NetworkGraph, stored: StoredInventory
+    ) -> [IPAddress: PortDigests] {
+        var digests = [IPAddress: PortDigests](minimumCapacity: devices.count)
         for device in devices where stored.unsettled[device.agent] == nil {
-            guard let known = versions[device.agent]?.revision, known.ports == device.revision?.ports else { continue }
+            guard let known = versions[device.agent]?.revision else { continue }
+            let ignoresOtherChanges = framesFirst.contains(device.agent)
+            guard ignoresOtherChanges || known.ports == device.revision?.ports else { continue }
             guard let index = graph.inventory.indexOfAgent[device.agent] else { continue }
-            digests[device.agent] = PortDigests(of: graph.inventory.devices[index], revision: known)
+            digests[device.agent] = PortDigests(
+                of: graph.inventory.devices[index], revision: known, ignoresOtherChanges: ignoresOtherChanges)
         }
         return digests
     }
@@ -303,9 +316,8 @@ package struct GraphBuilder: Sendable {
         changes.decided += graph.decideLinks(at: matched, discovered, stored: stored, polled: polled)
         let configuredEnds = configured.update(changes.reviewed, in: &graph)
         let after = graph.links
-        for port in changes.decided + configuredEnds where before.ends(at: port) != after.ends(at: port) {
-            changes.relinked.insert(port)
-        }
+        let relinked = (changes.decided + configuredEnds).filter { before.ends(at: $0) != after.ends(at: $0) }
+        changes.relinked = Set(relinked).union(changes.relinked)
     }
 
     /// The names and ports of a switch expire before the switch does, so one that is not heard retains its last known

@@ -31,7 +31,7 @@ extension JSONValue {
     }
 
     var membersByIfIndex: [UInt32: JSONValue] {
-        var values: [UInt32: JSONValue] = [:]
+        var values = [UInt32: JSONValue](minimumCapacity: object?.count ?? 0)
         for member in object?.members ?? [] { if let ifIndex = UInt32(member.name) { values[ifIndex] = member.value } }
         return values
     }

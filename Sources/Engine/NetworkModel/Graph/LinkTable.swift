@@ -104,7 +104,13 @@ package struct LinkTable: Sequence, Sendable {
         return byDevice[first.device][index]
     }
 
-    /// Of the same link, without copying its name and evidence.
+    /// Whether current evidence shows a link at a port or at its LAG.
+    func isConfirmed(at port: Endpoint) -> Bool {
+        guard let first = firstEnds[port].last?.target, let index = index(of: first) else { return false }
+        return !byDevice[first.device][index].isRemembered
+    }
+
+    /// Of the link at a port, without copying its name and evidence.
     func ends(at port: Endpoint) -> Ends? { firstEnds[port].last.flatMap { ends(startingAt: $0.target) } }
 
     private func ends(startingAt first: Endpoint) -> Ends? {

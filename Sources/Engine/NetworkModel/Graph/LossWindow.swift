@@ -208,10 +208,10 @@ extension Inventory {
     private func rates(from sender: Endpoint, to receiver: Endpoint) -> (sent: Float, received: Float) {
         // Output discards are subtracted from the sent packets, although Linux has never counted them there. Octets
         // are not affected.
-        let sent = physicalPorts(sender).compactMap(counters).reduce(0) {
-            $0 + Float.maximum($1.outputRate, $1.previousOutputRate)
-        }
-        let received = physicalPorts(receiver).compactMap(counters).reduce(0) { $0 + $1.inputRate }
+        var sent: Float = 0
+        var received: Float = 0
+        forEachPort(of: sender) { poll, _ in sent += Float.maximum(poll.outputRate, poll.previousOutputRate) }
+        forEachPort(of: receiver) { poll, _ in received += poll.inputRate }
         return (sent, received)
     }
 }

@@ -83,11 +83,11 @@ extension NetworkGraph {
     }
 
     private mutating func addRememberedLink(startingAt port: Endpoint, _ stored: StoredInventory) {
-        guard confirmedLink(at: port) == nil, case (let link, let peer?)? = storedLink(startingAt: port, stored) else {
+        guard !hasConfirmedLink(at: port), case (let link, let peer?)? = storedLink(startingAt: port, stored) else {
             return
         }
         let ends = [port, peer]
-        guard (ends + ends.flatMap(inventory.physicalPorts)).allSatisfy({ confirmedLink(at: $0) == nil }) else {
+        guard (ends + ends.flatMap(inventory.physicalPorts)).allSatisfy({ !hasConfirmedLink(at: $0) }) else {
             return
         }
         let evidence = [LinkEvidence(kind: .inventory, seen: link.lastSeen)]

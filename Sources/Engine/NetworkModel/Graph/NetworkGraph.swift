@@ -34,10 +34,11 @@ package struct NetworkGraph: Sendable {
         }
     }
 
-    package mutating func noteArrival(of device: DeviceState) {
+    package mutating func noteArrival(of device: DeviceState, withPollingInterval: Bool) {
         guard let index = inventory.indexOfAgent[device.agent] else { return }
         inventory.devices[index].lastArrival = device.lastArrival
-        if device.pollingInterval > 0 { inventory.devices[index].pollingInterval = device.pollingInterval }
+        guard withPollingInterval, device.pollingInterval > 0 else { return }
+        inventory.devices[index].pollingInterval = device.pollingInterval
     }
 
     package mutating func replacePorts(of device: DeviceState) {
@@ -49,6 +50,8 @@ package struct NetworkGraph: Sendable {
         for device in inventory.devices.indices { inventory.devices[device].series = [] }
         inventory.farSeries = [:]
     }
+
+    package func hasConfirmedLink(at port: Endpoint) -> Bool { known.isConfirmed(at: port) }
 
     package func confirmedLink(at port: Endpoint) -> FabricLink? {
         known[at: port].flatMap { $0.isRemembered ? nil : $0 }

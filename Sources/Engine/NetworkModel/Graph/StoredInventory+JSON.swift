@@ -47,6 +47,7 @@ extension StoredInventory.Switch {
             firstSeen: firstSeen,
             lastSeen: lastSeen, isSilent: stored["silent"] == .bool(true))
         returned = stored["returned"]?.nanoseconds
+        links.reserveCapacity(stored["links"]?.elements.count ?? 0)
         for case .object(let entry) in stored["links"]?.elements ?? [] {
             guard let ifIndex = entry["ifindex"]?.ifIndex, let link = StoredInventory.Link(entry) else { return nil }
             links[ifIndex] = link

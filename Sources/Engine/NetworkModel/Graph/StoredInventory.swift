@@ -117,7 +117,7 @@ package struct StoredInventory: Sendable {
         switches.values[index].lastSeen = arrival
         // After the clock was set back, the switch would otherwise seem to be its own successor, or a new
         // agent that may yet turn out to be a server.
-        if switches.values[index].firstSeen > arrival {
+        if switches[agent]?.firstSeen ?? .min > arrival {
             change(agent) { $0.firstSeen = max(0, arrival - $0.pollingInterval) }
         }
         if let last = written[agent], abs(arrival - last) > StoredInventory.refreshInterval { changed.insert(agent) }
@@ -223,8 +223,9 @@ package struct StoredInventory: Sendable {
             guard !hasLAG || others.contains(where: { $0.ends.map(\.device) != ends.map(\.device) }) else { return }
             let unused = ends.filter { graph.confirmedLink(at: $0) == nil }.flatMap(inventory.physicalPorts)
             retirePorts(unused.filter { inventory.counters($0)?.status ?? .unknown != .unknown }, in: inventory)
-        } else if let near = inventory.lastUp(first), let far = peer.flatMap(inventory.lastUp) {
-            switches[port.agent]?.links[port.ifIndex]?.lastSeen = min(near, far)
+        } else if let near = inventory.lastUp(first), let far = peer.flatMap({ inventory.lastUp($0) }) {
+            guard let index = switches.index(forKey: port.agent) else { return }
+            switches.values[index].links[port.ifIndex]?.lastSeen = min(near, far)
         } else if hasExpired(link.lastSeen, at: graph.time) {
             endLink(of: port.agent, port.ifIndex, at: link.lastSeen)
             retirePorts(ends, in: inventory)
@@ -241,9 +242,9 @@ package struct StoredInventory: Sendable {
             let agent = inventory.devices[port.device].agent
             let peer = inventory.devices[far.device].agent
             guard let index = switches.index(forKey: agent), switches.index(forKey: peer) != nil else { continue }
-            guard !graph.known[port].isRemembered, isSettled(agent, peer) else { continue }
-            let known = switches.values[index].links[port.ifIndex]
-            let hasRoom = count < Self.linksMax && switches.values[index].links.count < Self.portsMax
+            guard graph.hasConfirmedLink(at: port), isSettled(agent, peer) else { continue }
+            let known = switches[agent]?.links[port.ifIndex]
+            let hasRoom = count < Self.linksMax && switches[agent]?.links.count ?? 0 < Self.portsMax
             guard known != nil || hasRoom else { continue }
             let current = Link(
                 peer: peer, peerIfIndex: far.ifIndex, portName: inventory.portName(port),

@@ -25,9 +25,11 @@ struct Digest {
 /// Steady traffic changes no part of it.
 package struct DeviceRevision: Equatable, Sendable {
     /// Of its name, the status of its ports, restarts of their counters, and what LLDP and LACP show.
-    package let ports: UInt32
+    package internal(set) var ports: UInt32
     /// Of the sampled frames at ports that face a host, and at the others.
     fileprivate let hosts: UInt32, links: UInt32
+
+    package func differsInLinks(from other: DeviceRevision?) -> Bool { links != other?.links }
 
     package func differsOnlyInHosts(from other: DeviceRevision?) -> Bool {
         ports == other?.ports && links == other?.links

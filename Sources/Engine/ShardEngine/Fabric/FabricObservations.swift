@@ -43,7 +43,7 @@ package struct NetworkAdapter: Hashable, Sendable {
 }
 
 /// The MAC addresses of the unicast frames that were sampled at a port.
-package struct PortFrames: Sendable, BitwiseCopyable {
+@usableFromInline package struct PortFrames: Sendable, BitwiseCopyable {
     /// The addresses at the two ends: source and destination of a received frame.
     package struct Pair: Hashable, Sendable, BitwiseCopyable {
         /// The upper 32 bits of each address, and the lower 16 bits of both: 12 bytes instead of 16.
@@ -62,20 +62,20 @@ package struct PortFrames: Sendable, BitwiseCopyable {
         static let none = Pair(remote: MACAddress(0), local: MACAddress(0))
     }
 
-    package struct Traits: OptionSet, Sendable, BitwiseCopyable {
-        package let rawValue: UInt8
-        package init(rawValue: UInt8) { self.rawValue = rawValue }
+    @usableFromInline package struct Traits: OptionSet, Sendable, BitwiseCopyable {
+        @usableFromInline package let rawValue: UInt8
+        @inlinable package init(rawValue: UInt8) { self.rawValue = rawValue }
 
         /// A received packet had passed a router: its TTL was not one that hosts start with.
-        package static let decrementedTTL = Traits(rawValue: 1)
+        @inlinable package static var decrementedTTL: Traits { Traits(rawValue: 1) }
         /// The agent reported a next hop, so it routed the packet itself.
-        package static let routed = Traits(rawValue: 2)
+        @inlinable package static var routed: Traits { Traits(rawValue: 2) }
         /// A packet left in the VLAN in which it arrived.
-        package static let sameVLAN = Traits(rawValue: 4)
+        @inlinable package static var sameVLAN: Traits { Traits(rawValue: 4) }
         /// A packet was RoCEv2 or Ultra Ethernet.
-        package static let rdma = Traits(rawValue: 64)
+        @inlinable package static var rdma: Traits { Traits(rawValue: 64) }
         /// Like `decrementedTTL`, for a sent packet. A router's host ports have it too.
-        package static let sentDecrementedTTL = Traits(rawValue: 128)
+        @inlinable package static var sentDecrementedTTL: Traits { Traits(rawValue: 128) }
     }
 
     package internal(set) var pair = Pair.none, previous = Pair.none

@@ -6,14 +6,23 @@ package import Wire
 
 /// The ports of an agent as the leader has them.
 package struct PortDigests: Hashable, Sendable {
+    fileprivate struct Port: Hashable {
+        let ifIndex: UInt32, digest: UInt32
+    }
+
     /// ``DeviceRevision/ports``.
     fileprivate let revision: UInt32
-    fileprivate let digests: [UInt32]
+    /// Whether frames are wanted even if more has changed. The rest is then read later.
+    fileprivate let ignoresOtherChanges: Bool
+    /// In ascending order.
+    fileprivate var ports: [Port] = []
 
-    package init(of device: DeviceState, revision: DeviceRevision) {
+    package init(of device: DeviceState, revision: DeviceRevision, ignoresOtherChanges: Bool) {
         self.revision = revision.ports
-        digests = device.ports.indices.map {
-            device.ports[$0].frames.digest(at: device.ports[$0].ifIndex, isOutput: device.ports[$0].isOutput)
+        self.ignoresOtherChanges = ignoresOtherChanges
+        ports = device.ports.indices.map { index in
+            let digest = device.ports[index].frames.digest(isOutput: device.ports[index].isOutput)
+            return Port(ifIndex: device.ports[index].ifIndex, digest: digest)
         }
     }
 }
@@ -28,6 +37,7 @@ package struct PortChanges: Sendable {
     }
 
     package let agent: IPAddress
+    /// What the leader has once it has applied them. It differs from the agent's if other changes were ignored.
     package let revision: DeviceRevision
     fileprivate var ports: [Port] = []
 
@@ -38,40 +48,46 @@ package struct PortChanges: Sendable {
         device.revision = revision
         var index = 0
         for port in ports {
-            while index < device.ports.count, device.ports[index].ifIndex != port.ifIndex { index += 1 }
-            guard index < device.ports.count else { return }
+            while index < device.ports.count, device.ports[index].ifIndex < port.ifIndex { index += 1 }
+            if index == device.ports.count || device.ports[index].ifIndex != port.ifIndex {
+                device.ports.insert(PortState(ifIndex: port.ifIndex), at: index)
+            }
             device.ports[index].frames = port.frames
             device.ports[index].isOutput = port.isOutput
-            let hasExpired = device.ports[index].counters.status == .unknown
+            // Before the first polling interval has passed, a port without a status has only not been polled yet.
+            let hasExpired = device.ports[index].counters.status == .unknown && device.pollingInterval > 0
             if !hasExpired { device.ports[index].counters = port.counters }
         }
     }
 }
 
 extension AgentView {
-    /// nil if more has changed than the frames at its ports.
+    /// nil if all its ports have to be read.
     package func changes(since known: PortDigests) -> PortChanges? {
+        var revision = revision
+        guard revision.ports == known.revision || known.ignoresOtherChanges else { return nil }
+        revision.ports = known.revision
         var changes = PortChanges(agent: agent.address, revision: revision)
-        guard changes.revision.ports == known.revision else { return nil }
-        var index = 0
+        var next = 0
         for source in agent.sortedSources {
             guard let ifIndex = ifIndex(ofSource: source) else { continue }
-            guard index < known.digests.count else { return nil }
-            defer { index += 1 }
             let frames = source < agent.fabric.frames.count ? agent.fabric.frames[source] : PortFrames()
             let isOutput = agent.inspectionSchedule.outputs.contains(ifIndex)
-            guard frames.digest(at: ifIndex, isOutput: isOutput) != known.digests[index] else { continue }
-            let counters = source < agent.fabric.counters.count ? agent.fabric.counters[source].last : PortPoll()
+            let isKnown = next < known.ports.count && known.ports[next].ifIndex == ifIndex
+            let knownDigest = isKnown ? known.ports[next].digest : nil
+            if isKnown { next += 1 }
+            guard isKnown || known.ignoresOtherChanges else { return nil }
+            guard frames.digest(isOutput: isOutput) != knownDigest else { continue }
+            let counters = source < agent.fabric.counters.count ? agent.fabric.counters[source].last : .unknown
             changes.ports.append(.init(ifIndex: ifIndex, frames: frames, isOutput: isOutput, counters: counters))
         }
-        return index == known.digests.count ? changes : nil
+        return next == known.ports.count ? changes : nil
     }
 }
 
 extension PortFrames {
-    fileprivate func digest(at ifIndex: UInt32, isOutput: Bool) -> UInt32 {
+    fileprivate func digest(isOutput: Bool) -> UInt32 {
         var digest = Digest()
-        digest.add(UInt64(ifIndex))
         digest.add(revision)
         digest.add(flag: isOutput)
         digest.add(flag: comeFromOneHost)
@@ -84,15 +100,20 @@ extension PortFrames {
 extension PortDigests: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(revision)
-        writer.write(unsigned: UInt64(digests.count))
-        for digest in digests { writer.write(unsigned: UInt64(digest)) }
+        writer.write(ignoresOtherChanges)
+        writer.write(unsigned: UInt64(ports.count))
+        for port in ports { writer.write(word: UInt64(port.ifIndex) << 32 | UInt64(port.digest)) }
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         revision = try reader.value()
-        var digests = [UInt32](repeating: 0, count: try reader.count())
-        for index in digests.indices { digests[index] = UInt32(truncatingIfNeeded: try reader.unsigned()) }
-        self.digests = digests
+        ignoresOtherChanges = try reader.value()
+        let count = try reader.count(minimumBytes: 8)
+        ports.reserveCapacity(count)
+        for _ in 0..<count {
+            let word = try reader.word()
+            ports.append(Port(ifIndex: UInt32(word >> 32), digest: UInt32(truncatingIfNeeded: word)))
+        }
     }
 }
 

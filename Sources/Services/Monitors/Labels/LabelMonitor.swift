@@ -138,7 +138,11 @@ package actor LabelMonitor: PersistentService {
 
     /// The kinds of ports would change again with the next links.
     private var yieldsToDiscovery: Bool {
-        fabric.isCatchingUp && tracker.isCurrent && clock.elapsed() - lastUpdate < Self.delayMax
+        get async {
+            let awaitsFirstPoll = await !fabric.hasPolled
+            let canWait = tracker.isCurrent && clock.elapsed() - lastUpdate < Self.delayMax
+            return canWait && (fabric.isCatchingUp || awaitsFirstPoll)
+        }
     }
 
     private func refresh() async throws { try await refreshes.run(true) { try await self.update() } }

@@ -118,7 +118,7 @@ struct DeviceEvidence: Sendable {
         for port in device.ports {
             let isRecent = Self.isRecent(port.counters, discovery)
             func combine(seen: Int64) {
-                hasher.combine(discovery.isCurrent(seen, at: port))
+                hasher.combine(discovery.isCurrent(seen, port.counters))
                 if isRecent { hasher.combine(seen) }
             }
             if isRecent { mayBeRecabled = true }

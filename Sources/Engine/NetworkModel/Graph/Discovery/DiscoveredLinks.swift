@@ -6,9 +6,10 @@ internal import ShardEngine
 struct DiscoveredLinks: Sendable {
     private enum Outdated {
         case device
-        /// The frames at these ports and LAGs, in ascending order.
+        /// The frames at these ports and LAGs.
         case frames([UInt32])
 
+        /// - Precondition: the ends are in ascending order.
         func includes(_ proposal: LinkProposal) -> Bool {
             guard case .frames(let ends) = self else { return true }
             return ends.includes(proposal.origin.ifIndex)
@@ -56,18 +57,21 @@ struct DiscoveredLinks: Sendable {
         -> [Endpoint]
     {
         let devices = discovery.inventory.devices
-        var changes: [Int: DeviceEvidence.Change] = [:]
-        for device in candidates.union(sampled) {
+        var changes = [Outdated?](repeating: nil, count: devices.count)
+        for device in candidates.union(sampled).ordered() {
             let updated =
                 candidates.contains(device) ? nil : evidence[device].withCurrentFrames(of: device, in: discovery)
-            changes[device] = replaceEvidence(of: device, with: updated ?? DeviceEvidence(of: device, in: discovery))
+            let current = updated ?? DeviceEvidence(of: device, in: discovery)
+            guard let change = replaceEvidence(of: device, with: current) else { continue }
+            let ends = change.ports?.map { discovery.inventory.logicalIfIndex($0, of: device) }
+            changes[device] = ends.map(Outdated.frames) ?? .device
         }
         let keys = EvidenceKeySet(exchange(&changedKeys, with: []))
         var search = LinkSearch(discovery, evidence: evidence, index: index)
         var ports: [Endpoint] = []
         examinedPorts = 0
         for device in devices.indices {
-            let outdated = outdatedFindings(of: device, after: changes[device], keys, discovery.inventory)
+            let outdated = outdatedFindings(of: device, after: changes[device], keys)
             let hasSeries = !devices[device].series.isEmpty
             guard outdated != nil || hasSeries else { continue }
             var proposals = outdated.map { renew($0, of: device, &search) } ?? findings[device].proposals
@@ -85,13 +89,10 @@ struct DiscoveredLinks: Sendable {
     }
 
     /// - Parameter keys: those under which anything has changed.
-    private func outdatedFindings(
-        of device: Int, after change: DeviceEvidence.Change?, _ keys: EvidenceKeySet, _ inventory: Inventory
-    ) -> Outdated? {
+    private func outdatedFindings(of device: Int, after change: Outdated?, _ keys: EvidenceKeySet) -> Outdated? {
         guard change != nil || !keys.isEmpty else { return nil }
-        if let change, change.ports == nil { return .device }
+        guard case .frames(var ends) = change ?? .frames([]) else { return .device }
         if findings[device].lookups.contains(where: keys.contains) { return .device }
-        var ends = (change?.ports ?? []).map { inventory.logicalIfIndex($0, of: device) }
         for lookup in findings[device].frameLookups where keys.contains(lookup.key) { ends.append(lookup.ifIndex) }
         guard !ends.isEmpty else { return nil }
         ends.sort()
@@ -100,7 +101,7 @@ struct DiscoveredLinks: Sendable {
 
     /// - Returns: the proposals that are to replace those of the device.
     private mutating func renew(_ outdated: Outdated, of device: Int, _ search: inout LinkSearch) -> [LinkProposal] {
-        let earlier = findings[device]
+        let earlier = findings[device].proposals
         var found: LinkSearch.Findings
         switch outdated {
         case .device:
@@ -108,16 +109,16 @@ struct DiscoveredLinks: Sendable {
             found = search.search(device)
         case .frames(let ends):
             examinedPorts += ends.count
-            found = search.search(device, at: ends, updating: earlier)
+            found = search.search(device, at: ends, updating: exchange(&findings[device], with: .init()))
             found.proposals.removeAll { $0.evidence.kind == .counters }
         }
         // What packet counts have decided remains while there are no new ones.
-        let matched = earlier.proposals.filter { old in
+        let matched = earlier.filter { old in
             guard old.evidence.kind == .counters else { return false }
             return found.unresolved.contains { $0.end == old.origin && $0.neighbor == old.target.device }
         }
         findings[device] = found
-        findings[device].proposals = earlier.proposals
+        findings[device].proposals = earlier
         return found.proposals + matched
     }
 
@@ -145,8 +146,8 @@ struct DiscoveredLinks: Sendable {
         guard let change = current.change(since: evidence[device]) else { return nil }
         // Another of its addresses or names may have the same key.
         let present = change.vacated.isEmpty ? [] : current.keys.map(\.bits).sorted()
-        for key in change.vacated where !present.includes(key.bits) { index.set(key, of: device, isPresent: false) }
-        for key in change.added { index.set(key, of: device, isPresent: true) }
+        for key in change.vacated where !present.includes(key.bits) { index.remove(key, of: device) }
+        for key in change.added { index.insert(key, of: device) }
         changedKeys += change.keys
         evidence[device] = current
         return change
@@ -155,7 +156,7 @@ struct DiscoveredLinks: Sendable {
     /// - Returns: the ends of those that differ.
     private mutating func replaceProposals(of device: Int, with proposals: [LinkProposal]) -> [Endpoint] {
         let old = findings[device].proposals
-        let new = proposals.ordered { $0.origin < $1.origin }
+        let new = proposals.sorted { $0.origin < $1.origin }
         findings[device].proposals = new
         let differing = old.missing(in: new) + new.missing(in: old)
         for proposal in differing {
@@ -164,7 +165,7 @@ struct DiscoveredLinks: Sendable {
                 origins.insert(proposal.origin, at: proposal.target)
             }
         }
-        return differing.flatMap { [$0.origin, $0.target] }
+        return differing.map(\.origin) + differing.map(\.target)
     }
 
     /// - Returns: the ports that have lost a proposal with a removed device.
@@ -196,8 +197,14 @@ extension [LinkProposal] {
         self[range(of: UInt64(port.ifIndex)) { UInt64($0.origin.ifIndex) }]
     }
 
+    /// Both are ordered by origin.
     fileprivate func missing(in others: [LinkProposal]) -> [LinkProposal] {
-        filter { own in !others.from(own.origin).contains { $0.isSame(as: own) && $0.isDoubtful == own.isDoubtful } }
+        var start = 0
+        return filter { own in
+            while start < others.count, others[start].origin < own.origin { start += 1 }
+            let rivals = (start..<others.count).prefix { others[$0].origin == own.origin }
+            return !rivals.contains { others[$0].isSame(as: own) && others[$0].isDoubtful == own.isDoubtful }
+        }
     }
 }
 
@@ -206,7 +213,7 @@ extension LinkDiscovery {
     func described(_ link: FabricLink) -> FabricLink {
         let ends = link.ends
         var link = link
-        link.name = FabricLink.name(ends.map(inventory.location))
+        link.name = FabricLink.name(ends.map { inventory.location($0) })
         link.evidence = link.evidence.map { renewed($0, at: ends) }
         return link
     }

@@ -1,4 +1,4 @@
-// Finds the devices that have an address or a name, in eight bytes for each.
+// Finds the devices that have an address or a name.
 
 internal import Bytes
 internal import NetworkTopology
@@ -53,36 +53,42 @@ struct EvidenceKeySet {
 }
 
 struct EvidenceIndex: Sendable {
-    /// Each entry has a key in its upper half and a device in the lower, in ascending order.
-    private var buckets = [[UInt64]](repeating: [], count: 16_384)
+    /// Most keys belong to one device, and need no array.
+    private var owners: [EvidenceKey: UInt32] = [:]
+    /// The devices of all other keys, in ascending order.
+    private var sharers: [EvidenceKey: [Int]] = [:]
 
     /// What more devices share identifies none of them.
     private static let sharersMax = 64
 
     subscript(key: EvidenceKey) -> [Int] {
-        let entries = buckets[bucket(of: key)]
-        let found = entries.range(of: UInt64(key.bits)) { $0 >> 32 }
-        return found.count > Self.sharersMax ? [] : found.map { Int(UInt32(truncatingIfNeeded: entries[$0])) }
+        if let owner = owners[key] { return [Int(owner)] }
+        guard let devices = sharers[key], devices.count <= Self.sharersMax else { return [] }
+        return devices
     }
 
-    private func bucket(of key: EvidenceKey) -> Int { Int(key.bits) % buckets.count }
+    mutating func insert(_ key: EvidenceKey, of device: Int) {
+        if var devices = sharers.removeValue(forKey: key) {
+            devices.replaceSubrange(devices.range(of: UInt64(device)) { UInt64($0) }, with: [device])
+            sharers[key] = devices
+        } else if let other = owners.updateValue(UInt32(device), forKey: key), other != device {
+            owners[key] = nil
+            sharers[key] = [Int(other), device].ordered()
+        }
+    }
 
-    mutating func set(_ key: EvidenceKey, of device: Int, isPresent: Bool) {
-        let entry = UInt64(key.bits) << 32 | UInt64(device)
-        let bucket = bucket(of: key)
-        let found = buckets[bucket].range(of: entry) { $0 }
-        if !isPresent {
-            buckets[bucket].removeSubrange(found)
-        } else if found.isEmpty {
-            buckets[bucket].insert(entry, at: found.lowerBound)
+    mutating func remove(_ key: EvidenceKey, of device: Int) {
+        if var devices = sharers.removeValue(forKey: key) {
+            devices.removeSubrange(devices.range(of: UInt64(device)) { UInt64($0) })
+            if !devices.isEmpty { sharers[key] = devices }
+        } else if owners[key] == UInt32(device) {
+            owners[key] = nil
         }
     }
 
     mutating func apply(_ shift: DeviceShift) {
-        for bucket in buckets.indices where !buckets[bucket].isEmpty {
-            buckets[bucket] = buckets[bucket].compactMap { entry in
-                shift.indices[Int(UInt32(truncatingIfNeeded: entry))].map { (entry >> 32) << 32 | UInt64($0) }
-            }
-        }
+        for (key, _) in owners.filter({ shift.indices[Int($0.value)] == nil }) { owners[key] = nil }
+        owners = owners.mapValues { UInt32(shift.indices[Int($0)] ?? 0) }
+        sharers = sharers.mapValues { $0.compactMap { shift.indices[$0] } }.filter { !$0.value.isEmpty }
     }
 }

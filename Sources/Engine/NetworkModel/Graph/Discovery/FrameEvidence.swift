@@ -35,46 +35,49 @@ extension LinkDiscovery {
     func receptions(of device: Int) -> [Reception] {
         let ports = inventory.devices[device].ports
         let summary = AddressSummary(inventory.devices[device])
+        let hasLAGs = !inventory.lagsOfDevice[device].isEmpty
         var found: [Reception] = []
         found.reserveCapacity(ports.count)
         for index in ports.indices where ports[index].frames.samples > 0 {
-            let port = ports[index]
-            guard isCurrent(port.frames.seen, at: port) else { continue }
+            let (frames, ifIndex) = (ports[index].frames, ports[index].ifIndex)
+            guard isCurrent(frames.seen, ports[index].counters) else { continue }
+            let hasPassedRouter = frames.hasPassedRouter
             func add(_ pair: PortFrames.Pair, as role: Reception.Role) {
                 found.append(
                     Reception(
-                        pair: pair, ifIndex: port.ifIndex, role: role,
-                        samples: role == .routed ? min(UInt8(clamping: port.frames.samples), Reception.samplesMin) : 0,
-                        hasPassedRouter: port.frames.hasPassedRouter, isBridged: summary.isSource(pair.local)))
+                        pair: pair, ifIndex: ifIndex, role: role,
+                        samples: role == .routed ? min(UInt8(clamping: frames.samples), Reception.samplesMin) : 0,
+                        hasPassedRouter: hasPassedRouter, isBridged: summary.isSource(pair.local)))
             }
-            if port.frames.isPointToPoint {
-                add(port.frames.pair, as: hasOwnAddress(port, of: device, summary) ? .routed : .only)
-            } else {
-                add(port.frames.pair, as: .latest)
-                add(port.frames.previous, as: .previous)
+            guard frames.isPointToPoint else {
+                add(frames.pair, as: .latest)
+                add(frames.previous, as: .previous)
+                continue
             }
+            let end = hasLAGs ? linkEnd(of: ports[index], at: device) : LinkEnd(isOutput: ports[index].isOutput)
+            add(frames.pair, as: summary.isOwnAddress(in: frames, at: end) ? .routed : .only)
         }
-        return found.ordered { $0.pair.local < $1.pair.local }
+        found.sort { $0.pair.local < $1.pair.local }
+        return found
     }
 
-    private func hasOwnAddress(_ port: PortState, of device: Int, _ summary: AddressSummary) -> Bool {
-        let frames = port.frames
-        let local = frames.pair.local
+    private func linkEnd(of port: PortState, at device: Int) -> LinkEnd {
         let end = inventory.logicalPort(port, of: device)
-        var isOutput = port.isOutput
-        var memberCount = 1
-        if let members = inventory.lags[end]?.compactMap({ inventory[$0] }) {
-            if members.contains(where: { $0.frames.samples > 0 && !$0.frames.isPointToPoint }) { return false }
-            isOutput = inventory[end]?.isOutput == true || members.contains(where: \.isOutput)
-            memberCount = members.count
+        guard let members = inventory.lags[end]?.compactMap({ inventory[$0] }) else {
+            return LinkEnd(isOutput: port.isOutput)
         }
-        // An address that also arrives as a source belongs to a station behind a bridge. With parallel links, each
-        // direction may use a different one.
-        guard isOutput || !summary.hasOneWayOutput, !summary.isSource(local) else { return false }
-        if frames.traits.contains(.routed) || summary.adapters.contains(local) { return true }
-        guard !frames.traits.contains(.sameVLAN) else { return false }
-        return frames.hasPassedRouter || summary.portCount(receivingFor: local) > memberCount
+        return LinkEnd(
+            isOutput: inventory[end]?.isOutput == true || members.contains(where: \.isOutput),
+            portCount: members.count,
+            isPointToPoint: members.allSatisfy { $0.frames.samples == 0 || $0.frames.isPointToPoint })
     }
+}
+
+/// What the samples of a port, or of all members of its LAG, show.
+private struct LinkEnd {
+    let isOutput: Bool
+    var portCount = 1
+    var isPointToPoint = true
 }
 
 /// Where a pair of addresses is received, among all devices.
@@ -108,27 +111,28 @@ extension LinkSearch {
         let far = locate(pair.mirrored, among: owners)
         let adapter = adapter(with: pair.remote, among: owners)
         guard far.receiver.value != nil || adapter != nil else { return }
-        guard let port = inventory[Endpoint(device: device, ifIndex: reception.ifIndex)] else { return }
-        let end = inventory.logicalPort(port, of: device)
+        let port = Endpoint(device: device, ifIndex: reception.ifIndex)
+        let end = Endpoint(device: device, ifIndex: inventory.logicalIfIndex(reception.ifIndex, of: device))
         let sharers = devices(with: pair.local, for: end.ifIndex)
         let near = locate(pair, among: sharers.isEmpty ? [device] : sharers)
         guard near.port.value == end else { return }
         if reception.role == .routed, near.routerPort == end, !sharers.isEmpty {
-            if let adapter { proposeAdapterLink(from: end, port.frames, to: adapter) }
+            if let adapter, let frames = inventory[port]?.frames { proposeAdapterLink(from: end, frames, to: adapter) }
             if let peer = far.routerPort, let other = far.routed,
                 reception.samples + other.samples >= Reception.samplesMin
             {
                 // The other end finds the same link.
                 guard end < peer else { return }
                 let farSeen = inventory[Endpoint(device: peer.device, ifIndex: other.ifIndex)]?.frames.seen ?? 0
-                let seen = max(port.frames.seen, farSeen)
+                let seen = max(inventory[port]?.frames.seen ?? 0, farSeen)
                 return propose(end, peer, LinkEvidence(kind: .mac, seen: seen, addresses: (pair.local, pair.remote)))
             }
         }
         guard reception.hasPassedRouter, let neighbor = far.receiver.value, neighbor != device, !far.isBridged else {
             return
         }
-        guard ![device, neighbor].contains(where: { inventory.devices[$0].isSilent(at: discovery.now) }) else { return }
+        guard !inventory.devices[device].isSilent(at: discovery.now) else { return }
+        guard !inventory.devices[neighbor].isSilent(at: discovery.now) else { return }
         let mirror = far.port.value.flatMap { $0.device == neighbor ? $0 : nil }
         findings.unresolved.append(UnresolvedPort(end: end, neighbor: neighbor, mirror: mirror))
     }
@@ -184,32 +188,63 @@ extension Inventory {
 
 /// The addresses at all ports of a device.
 private struct AddressSummary {
-    let adapters: Set<MACAddress>
-    /// Those that its ports receive, in ascending order. Sorting so few is faster than hashing them.
-    private var sources: [UInt64] = [], destinations: [UInt64] = []
+    private let adapters: Set<MACAddress>
+    /// Of the frames that its ports receive.
+    private var sources: AddressCounts, destinations: AddressCounts
     /// Whether packets leave through a port at which none have arrived.
-    var hasOneWayOutput = false
+    private var hasOneWayOutput = false
 
     init(_ device: DeviceState) {
         adapters = Set(device.adapters.map(\.mac))
-        sources.reserveCapacity(device.ports.count)
-        destinations.reserveCapacity(device.ports.count)
+        sources = AddressCounts(capacity: 2 * device.ports.count)
+        destinations = AddressCounts(capacity: device.ports.count)
         for index in device.ports.indices {
             let frames = device.ports[index].frames
             guard frames.samples > 0 else {
                 if device.ports[index].isOutput { hasOneWayOutput = true }
                 continue
             }
-            sources.append(frames.pair.remote.bits)
-            if frames.changed > 0 { sources.append(frames.previous.remote.bits) }
-            destinations.append(frames.pair.local.bits)
+            sources.add(frames.pair.remote)
+            if frames.changed > 0 { sources.add(frames.previous.remote) }
+            destinations.add(frames.pair.local)
         }
-        sources.sort()
-        destinations.sort()
     }
 
-    func isSource(_ mac: MACAddress) -> Bool { !sources.range(of: mac.bits) { $0 }.isEmpty }
-    func portCount(receivingFor mac: MACAddress) -> Int { destinations.range(of: mac.bits) { $0 }.count }
+    func isSource(_ mac: MACAddress) -> Bool { sources[mac] > 0 }
+
+    /// Whether the destination of some frames is an address of the device itself.
+    func isOwnAddress(in frames: PortFrames, at end: LinkEnd) -> Bool {
+        let local = frames.pair.local
+        // An address that also arrives as a source belongs to a station behind a bridge. With parallel links, each
+        // direction may use a different one.
+        guard end.isPointToPoint, end.isOutput || !hasOneWayOutput, !isSource(local) else { return false }
+        if frames.traits.contains(.routed) || adapters.contains(local) { return true }
+        guard !frames.traits.contains(.sameVLAN) else { return false }
+        return frames.hasPassedRouter || destinations[local] > end.portCount
+    }
+}
+
+/// Counts a few addresses, by open addressing. While links are being discovered, each poll does that for all ports.
+private struct AddressCounts {
+    private var slots: [(mac: MACAddress, count: Int)]
+
+    init(capacity: Int) {
+        slots = Array(
+            repeating: (MACAddress(0), 0), count: 1 << (Int.bitWidth - (capacity * 3 / 2).leadingZeroBitCount))
+    }
+
+    subscript(mac: MACAddress) -> Int { slots[slot(of: mac)].count }
+
+    mutating func add(_ mac: MACAddress) {
+        let slot = slot(of: mac)
+        slots[slot] = (mac, slots[slot].count + 1)
+    }
+
+    private func slot(of mac: MACAddress) -> Int {
+        var slot = Int(EvidenceKey(mac).bits) & (slots.count - 1)
+        while slots[slot].count > 0, slots[slot].mac.bits != mac.bits { slot = (slot + 1) & (slots.count - 1) }
+        return slot
+    }
 }
 
 extension PortFrames {

@@ -117,8 +117,7 @@ struct LinkDiscovery {
     }
 
     /// A port that went down and came up again may have another cable.
-    func isCurrent(_ seen: Int64, at port: PortState) -> Bool {
-        let counters = port.counters
+    func isCurrent(_ seen: Int64, _ counters: PortPoll) -> Bool {
         let isOutdated =
             counters.hasChanged && counters.status == .up && counters.statusSince - seen > LinkDiscovery.grace / 5
         return now - seen <= LinkDiscovery.lifetime && !(isOutdated && now - counters.statusSince > LinkDiscovery.grace)

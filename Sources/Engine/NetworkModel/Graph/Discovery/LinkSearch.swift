@@ -61,8 +61,10 @@ struct LinkSearch {
         }
         for port in inventory.devices[device].ports {
             let end = Endpoint(device: device, ifIndex: port.ifIndex)
-            if let lldp = port.lldp, discovery.isCurrent(lldp.seen, at: port) { search(lldp, kind: .lldp, at: end) }
-            if let lacp = port.lacp, discovery.isCurrent(lacp.seen, at: port) { search(lacp, at: end) }
+            if let lldp = port.lldp, discovery.isCurrent(lldp.seen, port.counters) {
+                search(lldp, kind: .lldp, at: end)
+            }
+            if let lacp = port.lacp, discovery.isCurrent(lacp.seen, port.counters) { search(lacp, at: end) }
             if let systems = port.lagSystems { searchLAG(systems, of: port, at: device) }
         }
         searchFrames(of: device, at: nil)
@@ -71,7 +73,7 @@ struct LinkSearch {
 
     /// Renews only what the frames at some ports and LAGs have shown.
     /// - Parameter ends: their ifIndexes in ascending order.
-    mutating func search(_ device: Int, at ends: [UInt32], updating earlier: Findings) -> Findings {
+    mutating func search(_ device: Int, at ends: [UInt32], updating earlier: consuming Findings) -> Findings {
         findings = earlier
         findings.proposals.removeAll { $0.restsOnAddresses && ends.includes($0.origin.ifIndex) }
         findings.unresolved.removeAll { ends.includes($0.end.ifIndex) }
@@ -111,7 +113,7 @@ struct LinkSearch {
         for device in devices(with: EvidenceKey(hashing: [lacp.remote, lacp.local])) {
             for port in inventory.devices[device].ports {
                 guard let other = port.lacp, other.local == lacp.remote, other.remote == lacp.local else { continue }
-                if discovery.isCurrent(other.seen, at: port) {
+                if discovery.isCurrent(other.seen, port.counters) {
                     found.add(Endpoint(device: device, ifIndex: port.ifIndex))
                 }
             }
@@ -147,8 +149,11 @@ struct LinkSearch {
 }
 
 extension [UInt32] {
+    private static var linearSearchMax: Int { 16 }
+
     /// For an array in ascending order.
     func includes(_ value: UInt32) -> Bool {
+        guard count > Self.linearSearchMax else { return contains(value) }
         let index = lowerBound(of: UInt64(value)) { UInt64($0) }
         return index < count && self[index] == value
     }
