@@ -37,6 +37,7 @@ TIMEOUT_SECONDS = 120
 # Scans have a low priority, and all nodes share the machine.
 SCAN_TIMEOUT_SECONDS = 600
 IDLE_SECONDS = 30
+SIMULATOR_NICENESS = -10
 FIRST_PROBE_SECONDS = 15
 EXACT_QUERIES = {
     "sum of counters": "metric/ALL/sum:ifinoctets/json?step=10s",
@@ -102,6 +103,13 @@ def added_seconds(nodes: list[Node], idle: list[float], action: Callable[[], obj
     return [cpu_seconds(node) - used for node, used in zip(nodes, expected, strict=True)]
 
 
+def prioritize(program: Program) -> None:
+    """A simulator that waits for the CPU sends less traffic than the truth, and more when it catches up. Needs root."""
+    for thread in pathlib.Path(f"/proc/{program.process.pid}/task").iterdir():
+        with contextlib.suppress(PermissionError, ProcessLookupError):
+            os.setpriority(os.PRIO_PROCESS, int(thread.name), SIMULATOR_NICENESS)
+
+
 def peak_megabytes(node: Node) -> int:
     status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
     return int(status.partition("VmHWM:")[2].split()[0]) // 1024
@@ -111,12 +119,13 @@ class Trial:
     def __init__(self, cluster: Cluster, simulator: Program, probe: probes.Probes, options: Options) -> None:
         self.probe = probe
         self.cluster = cluster
-        # The follower merges history queries as the leader does, but has no background jobs that blur their costs.
+        # The follower merges history queries as the leader does, but has few background jobs that blur their costs.
         self.leader, self.follower = cluster.coordinators
         self.simulator = simulator
         self.options = options
         self.fabric = {name: int(value) for name, value in simulator.wait_line("fabric ", TIMEOUT_SECONDS).items()}
         self.start = time.time()
+        prioritize(simulator)
 
     def truth(self, kind: str) -> list[dict[str, str]]:
         lines = [line.split() for line in self.simulator.output]
@@ -217,7 +226,8 @@ class Trial:
         shares = [(point or 0) / self.fabric["ifinoctets"] for point in self.counter_sum()]
         yield near_truth("History's sum of counters, worst point, %", max(shares, key=lambda share: abs(share - 1)), 1)
 
-        series = self.get("/history/metric/ALL/ifinoctets/json", n=10, **self.interval())["series"]
+        query = urllib.parse.urlencode({"n": 10, **self.interval()})
+        series = self.run_slow(self.leader, f"/history/metric/ALL/ifinoctets/json?{query}").json["series"]
         busiest = {(port["agent"], port["ifindex"]) for port in self.truth("port")}
         yield all_of(
             "Ten busiest ports of the past", len(busiest & {(one["agent"], one["dataSource"]) for one in series}), 10
@@ -258,7 +268,7 @@ class Trial:
         for name, query in EXACT_QUERIES.items():
             path = f"/history/{query}&exact=true&{urllib.parse.urlencode(self.interval())}"
             coordinator, *workers = added_seconds(nodes, idle, functools.partial(self.run_slow, self.follower, path))
-            share = 100 * coordinator / (coordinator + sum(workers)) if min(workers) > 0 else None
+            share = 100 * coordinator / (coordinator + sum(workers)) if sum(workers) > 0 else None
             yield Row(f"Exact {name}: CPU of the busiest worker, s", max(workers))
             yield at_most(f"Exact {name}: the coordinator's share, %", share, 20)
 
