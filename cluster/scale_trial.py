@@ -37,6 +37,7 @@ TIMEOUT_SECONDS = 120
 # Scans have a low priority, and all nodes share the machine.
 SCAN_TIMEOUT_SECONDS = 600
 IDLE_SECONDS = 30
+SETTLING_SECONDS = 15
 SIMULATOR_NICENESS = -10
 FIRST_PROBE_SECONDS = 15
 EXACT_QUERIES = {
@@ -208,17 +209,15 @@ class Trial:
         [total] = self.get("/history/flows/ALL/json", aggMode="dedup", **self.interval(self.options.polling))["flows"]
         yield near_truth("Overview's total, % of the truth", total["rate"] / self.fabric["bytesPerSecond"], 5)
 
-        hosts = [
-            one for one in self.truth("host") if one["agent"] in self.sampling_agents(f"ipsource={one['address']}")
-        ]
+        hosts = self.truth("host")
+        hosts = [one for one in hosts if one["agent"] in self.sampling_agents(f"ipsource={one['address']}")]
         yield all_of("Ordinary hosts located, of those sampled", sum(map(self.is_located, hosts)), len(hosts))
 
         shown = sampled = 0
         for flow in self.truth("flow"):
             agents = self.sampling_agents(f"ipsource={flow['source']}&ipdestination={flow['destination']}")
-            path = self.get(
-                "/fabric/path/json", source=flow["source"], destination=flow["destination"], **self.interval()
-            )
+            ends = {name: flow[name] for name in ("source", "destination")}
+            path = self.get("/fabric/path/json", **ends, **self.interval())
             sampled += len(agents)
             shown += len(agents & set(flow["agents"].split(",")) & {hop["agent"] for hop in path["hops"]})
         yield all_of("Hops of four flows, of those sampled", shown, sampled)
@@ -229,9 +228,8 @@ class Trial:
         query = urllib.parse.urlencode({"n": 10, **self.interval()})
         series = self.run_slow(self.leader, f"/history/metric/ALL/ifinoctets/json?{query}").json["series"]
         busiest = {(port["agent"], port["ifindex"]) for port in self.truth("port")}
-        yield all_of(
-            "Ten busiest ports of the past", len(busiest & {(one["agent"], one["dataSource"]) for one in series}), 10
-        )
+        found = {(one["agent"], one["dataSource"]) for one in series}
+        yield all_of("Ten busiest ports of the past", len(busiest & found), 10)
 
     def is_located(self, host: dict[str, str]) -> bool:
         locations = self.get("/fabric/host/json", address=host["address"])["locations"]
@@ -268,9 +266,15 @@ class Trial:
         for name, query in EXACT_QUERIES.items():
             path = f"/history/{query}&exact=true&{urllib.parse.urlencode(self.interval())}"
             coordinator, *workers = added_seconds(nodes, idle, functools.partial(self.run_slow, self.follower, path))
-            share = 100 * coordinator / (coordinator + sum(workers)) if sum(workers) > 0 else None
+            share = 100 * coordinator / (coordinator + sum(workers)) if min(workers) > 0 else None
             yield Row(f"Exact {name}: CPU of the busiest worker, s", max(workers))
             yield at_most(f"Exact {name}: the coordinator's share, %", share, 20)
+
+    def query_costs_without_traffic(self) -> Iterator[Row]:
+        """Ingestion and compaction vary by more than a query costs each of many workers."""
+        self.simulator.process.kill()
+        time.sleep(SETTLING_SECONDS)
+        yield from self.query_costs()
 
     def pages(self) -> Iterator[Row]:
         if not CHROMIUM:
@@ -369,7 +373,10 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     for field in dataclasses.fields(Options):
         parser.add_argument(f"--{field.name}", type=int, default=field.default, help="default: %(default)s")
-    options = Options(**vars(parser.parse_args()))
+    parser.add_argument("--only-queries", action="store_true", help="stop the traffic and measure the exact queries")
+    arguments = vars(parser.parse_args())
+    only_queries = arguments.pop("only_queries")
+    options = Options(**arguments)
     if options.pods < 2 or options.seconds < 3 * options.polling:
         parser.error("a trial needs at least 2 pods and 3 polling intervals")
     status = 0
@@ -377,7 +384,8 @@ def main() -> int:
         print(f"| Switches | {run.fabric['switches']:,} | Target | |\n| --- | --- | --- | --- |", flush=True)
         results = [run.link_delay, run.discovery, run.link_failure, run.accuracy]
         costs = [run.transfer, run.query_costs, run.pages, run.new_scope]
-        for measure in [*results, *costs, run.ranges, run.memory, run.failover]:
+        everything = [*results, *costs, run.ranges, run.memory, run.failover]
+        for measure in [run.discovery, run.query_costs_without_traffic] if only_queries else everything:
             try:
                 for row in measure():
                     print(row, flush=True)
