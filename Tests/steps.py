@@ -17,6 +17,7 @@ from weirtest import fairtime, sessions
 
 # Exit status of a step that cannot run here; its last line of output has the reason.
 SKIPPED = 77
+FAILURE_LINES_REPEATED = 3
 SLOWEST_SHOWN = 10
 # A low-priority step gets a tenth of the CPU share of the others.
 NICENESS = 10
@@ -39,7 +40,7 @@ class Results:
         self.passed = self.failed = self.skipped = self.retries = 0
         self._began = time.monotonic()
         self._times: list[tuple[float, str]] = []
-        self._failures: list[str] = []
+        self._failures: list[tuple[str, str]] = []
         self._lock = threading.Lock()
 
     def report(
@@ -60,7 +61,7 @@ class Results:
             cpu = "" if outcome.cpu_seconds is None else f"CPU {outcome.cpu_seconds:3.0f} s"
             print(f"{mark:<5} {outcome.seconds:4.0f} s  {cpu:<9}  {name}{f' ({note})' if note else ''}")
             if failed:
-                self._failures.append(name)
+                self._failures.append((name, details))
             if details:
                 print("\n".join("    " + line for line in details.splitlines()))
             sys.stdout.flush()
@@ -76,8 +77,10 @@ class Results:
             print("Slowest tests:")
             print("\n".join(f"     {seconds:6.1f} s  {name}" for seconds, name in slowest))
         # A long log is often cut in the middle.
-        for name in self._failures:
+        for name, details in self._failures:
             print(f"Failed: {name}")
+            for line in details.splitlines()[-FAILURE_LINES_REPEATED:]:
+                print(f"    {line:.200}")
         minutes, seconds = divmod(round(time.monotonic() - self._began), 60)
         used = os.times()
         print(

@@ -315,9 +315,9 @@ def cluttered_store(recording):
         failing = "sflow_cluster_store_maintenance_failing"
         recording.record(16, "WeirStoreMaintenanceFailing", once=lambda now: now[failing])
         for number in range(4):
-            put(cluster.front, f"/map/large{number}/json", label=[f"{n:01000}" for n in range(13_500)])
+            put(cluster.front, f"/map/large{number}/json", label=[f"{n:01000}" for n in range(27_000)])
         size = "sflow_cluster_definitions_bytes"
-        recording.record(11, "WeirDefinitionsNearLimit", once=lambda now: now[size] > 54e6)
+        recording.record(11, "WeirDefinitionsNearLimit", once=lambda now: now[size] > 108e6)
 
 
 @pytest.mark.skipif(not PROMTOOL, reason="Prometheus is not installed")

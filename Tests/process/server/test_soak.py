@@ -26,7 +26,8 @@ SCRAPES = [
     "/table/ALL/agent,ifname,sort:ifinutilization:-20/json",
     "/dump/ALL/ALL/json",
     "/activeflows/ALL/pairs/json?maxFlows=50",
-    "/history/flows/ALL/json?keys=ipsource&from=-1m",
+    # A query's memory grows with the samples in its interval, so that must be full before the memory is compared.
+    f"/history/flows/ALL/json?keys=ipsource&from=-{min(60, SECONDS // 6)}s",
     "/history/metric/ALL/sum:ifinoctets,ifinutilization/json?n=5",
     "/agents/json",
     "/analyzer/json",
