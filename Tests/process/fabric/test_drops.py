@@ -1,10 +1,13 @@
 """Drops are ranked by their rate, located at the port that drops, and have the counters of the requested time."""
 
+import functools
+import itertools
 import random
 import struct
 
+import pytest
 from weirtest import CAPTURE_START, capture, check, counters_sample, datagram, equal, framed, opaque
-from weirtest.switches import frame, replayed
+from weirtest.switches import Network, frame, replayed
 
 TTL_EXCEEDED, ACL, NO_BUFFER_SPACE = 257, 258, 259
 
@@ -161,3 +164,19 @@ def test_downsampled_notifications(directory):
         drops["history"]["oneIn"] > 1 and 700 < drops["reasons"][0]["packetsPerSecond"] < 1300,
         drops,
     )
+
+
+@pytest.mark.parametrize(("ports", "hosts", "is_truncated"), [(4, 240, None), (1000, 1, True)])
+def test_more_flows_than_a_query_lists(directory, ports, hosts, is_truncated):
+    """Each of over 10,000 flows has two notifications. The flow with the rare reason has only one."""
+    net = Network()
+    common = itertools.product(range(11), range(1, ports + 1), [ACL] * 2, range(hosts))
+    for index, (switch, *drop) in enumerate([(0, 1, TTL_EXCEEDED, 1), *common]):
+        net.add(index / 1000, switch, functools.partial(notification(*drop), index + 1))
+    with replayed(net.write(directory / "drops.pcap")) as server:
+        drops = server.json("/fabric/drops/json?maxRows=10000")
+    reasons = {row["reason"]: row["notifications"] for row in drops["reasons"]}
+    equal("reasons", reasons, {"acl": 22 * ports * hosts, "ttl_exceeded": 1})
+    equal("ports", {row["reasons"][0]["notifications"] for row in drops["ports"]}, {2 * hosts})
+    equal("flows", {("source" in row, row["notifications"] % 2) for row in drops["flows"]}, {(True, 0)})
+    equal("only too many ports truncate the result", drops["history"].get("truncated"), is_truncated)

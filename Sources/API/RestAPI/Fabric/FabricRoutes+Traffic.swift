@@ -89,19 +89,20 @@ extension FabricRoutes {
             let named: AgentSelector = listed.isEmpty ? .all : .listed(addresses: listed, names: [])
             let agents = try await context.restrict(named, toLabelsOf: request)
             var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 60))
+            traffic.discardingPortsMax = max(limit, traffic.discardingPortsMax)
             var counters: [DiscardRates]? = []
             if filter == nil {
-                counters = try await traffic.discardRates(
-                    of: agents, count: max(limit, RecordedTraffic.discardingPorts))
+                counters = try await traffic.discardRates(of: agents, count: traffic.discardingPortsMax)
             }
             if counters == nil, request.text("to") == nil {
                 counters = try await latestDiscardRates(of: agents, count: limit)
             }
             let drops = try await traffic.drops(filter: filter, agents: agents, counters: counters ?? [])
+            let others = try await traffic.dropsAtOtherPorts(than: drops, filter: filter, agents: agents)
             let inventory = await monitor.current().survey.inventory
             return response(
                 .members([
-                    "history": traffic.status, "reasons": drops.reasonsJSON,
+                    "history": traffic.status, "reasons": (drops + others).reasonsJSON,
                     "ports": drops.portsJSON(
                         inventory, counters: counters ?? [], seconds: traffic.seconds, count: limit),
                     "flows": drops.flowsJSON(inventory, count: limit),

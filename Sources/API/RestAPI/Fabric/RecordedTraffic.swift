@@ -13,21 +13,20 @@ internal import SFlow
 internal import ShardEngine
 
 struct RecordedTraffic {
-    private let history: HistoryCoordinator
-    private let interval: Range<Int64>
+    let history: HistoryCoordinator
+    let interval: Range<Int64>
     private(set) var isDisabled = false
-    private var isTruncated = false
+    var isTruncated = false
     /// nil before the first query.
     private var recorded: (seconds: Double, hasGaps: Bool, oneIn: Int)?
     /// Limits a path to its largest branches, and to the drops of as many ports.
     var branchesMax: Int?
+    /// The number of ports whose counters locate and weigh drops, even if fewer are listed.
+    var discardingPortsMax = 1_000
     /// The results of `scanPaths`, which cover all agents.
     private var scanned: [(definition: FlowDefinition, result: HistoryFlows)] = []
 
-    private static let ports = ["null:inputifindex:0", "null:outputifindex:0"], ttl = "null:[or:ipttl:ip6ttl]:-"
-    private static let dropKeys = ports + ["reason", "null:direction:-"] + FlowTuple.keys
-    /// The number of ports whose counters locate and weigh drops, even if fewer are listed.
-    static let discardingPorts = 1_000
+    static let ports = ["null:inputifindex:0", "null:outputifindex:0"], ttl = "null:[or:ipttl:ip6ttl]:-"
 
     init(_ context: APIContext, _ interval: Range<Int64>) {
         (history, self.interval) = (context.queries.history, interval)
@@ -52,7 +51,7 @@ struct RecordedTraffic {
         }
     }
 
-    private func query(_ definition: FlowDefinition, agents: AgentSelector = .all) -> HistoryFlowsQuery {
+    func query(_ definition: FlowDefinition, agents: AgentSelector = .all) -> HistoryFlowsQuery {
         var query = HistoryFlowsQuery(definition, agents: agents, interval: interval)
         query.usesCurrentPorts = true
         query.mode = .ports
@@ -60,7 +59,7 @@ struct RecordedTraffic {
     }
 
     /// nil without the history.
-    private func run(_ query: HistoryFlowsQuery) async throws -> HistoryFlows? {
+    func run(_ query: HistoryFlowsQuery) async throws -> HistoryFlows? {
         try await readingHistory { [history] in
             do { return try await history.flows(query) } catch HistoryError.disabled { return nil }
         }
@@ -68,7 +67,7 @@ struct RecordedTraffic {
 
     /// One row for each key and port, largest first.
     /// - Parameter count: nil for all.
-    private mutating func rows(
+    mutating func rows(
         _ keys: [String], value: String, filter: String?, dropped: Bool = false, agents: AgentSelector = .all,
         count: Int? = nil
     ) async throws -> [(fields: [String], place: Place, flow: HistoryFlow)] {
@@ -160,85 +159,6 @@ struct RecordedTraffic {
                 agent: $0.place.agent, input: UInt32($0.fields[0]) ?? 0, output: UInt32($0.fields[1]) ?? 0,
                 isIngress: $0.fields[2] == "ingress",
                 ttl: Int($0.fields[3]), bitsPerSecond: 8 * ($0.flow.rate ?? 0), samples: $0.flow.samples)
-        }
-    }
-
-    /// - Parameter counters: of the same interval. With a filter they only locate drops, and are read here if any needs
-    ///   that.
-    mutating func drops(filter: String?, agents: AgentSelector = .all, counters: [DiscardRates] = []) async throws
-        -> [Drop]
-    {
-        var drops: [Drop] = []
-        for isNotification in [true, false] {
-            for (fields, place, flow) in try await rows(
-                Self.dropKeys, value: "frames", filter: filter, dropped: isNotification, agents: agents)
-            {
-                let output = !isNotification && fields[3] == "egress" ? place.ifIndex : UInt32(fields[1])
-                var drop = Drop(
-                    agent: place.agent, input: UInt32(fields[0]) ?? 0, output: output ?? 0, reason: fields[2],
-                    flow: FlowTuple(fields.dropFirst(4)))
-                if isNotification {
-                    // Unlike the number of samples, the total makes up for downsampling.
-                    drop.notifications = Int(UInt32(exactly: flow.total.rounded()) ?? .max)
-                } else {
-                    drop.packetsPerSecond = flow.rate ?? 0
-                    drop.variance = drop.packetsPerSecond * drop.packetsPerSecond / Double(max(1, flow.samples))
-                }
-                drops.append(drop)
-            }
-        }
-        let unlocated = Set(drops.filter(\.lacksOutput).map(\.agent))
-        let outputs = try await outputs(at: unlocated, filter: filter)
-        var counters = counters
-        if filter != nil, !unlocated.isEmpty {
-            counters =
-                try await discardRates(
-                    of: .listed(addresses: unlocated, names: []), count: RecordedTraffic.discardingPorts) ?? []
-        }
-        return drops.located(outputs: outputs, counters: counters)
-            .estimated(seconds: seconds, counters: filter == nil ? counters : [])
-    }
-
-    /// Of the largest flows, which are those that fill queues.
-    private mutating func outputs(at agents: Set<IPAddress>, filter: String?) async throws -> [FlowOutput] {
-        guard !agents.isEmpty else { return [] }
-        let rows = try await rows(
-            [RecordedTraffic.ports[1]] + FlowTuple.keys, value: "frames", filter: filter,
-            agents: .listed(addresses: agents, names: []),
-            count: HistoryFlowsQuery.countMax)
-        return rows.compactMap { fields, place, _ in
-            guard let output = UInt32(fields[0]), (1..<0x3FFF_FFFF).contains(output) else { return nil }
-            return FlowOutput(agent: place.agent, flow: FlowTuple(fields.dropFirst()), output: output)
-        }
-    }
-
-    /// The means of the ports with the most input discards, and of those with the most output discards; nil without the
-    /// history.
-    func discardRates(of agents: AgentSelector, count: Int) async throws -> [DiscardRates]? {
-        let result: HistoryMetrics? = try await readingHistory { [history, interval] in
-            let terms = try ["ifindiscards", "ifoutdiscards"].map { try HistoryMetricsQuery.Term($0) }
-            var query = HistoryMetricsQuery(terms, agents: agents, interval: interval, step: Int64(interval.count))
-            query.count = count
-            do { return try await history.metrics(query) } catch HistoryError.disabled { return nil }
-        }
-        guard let series = result?.series else { return nil }
-        // A port that a full list lacks has at most the rate of its last one.
-        let unlisted = [0, 1].map { term -> Double? in
-            let listed = series.filter { $0.term == term }
-            return listed.count == count && listed.last?.mean == 0 ? 0 : nil
-        }
-        var ports: [(agent: IPAddress, ifIndex: UInt32, rates: [Double?], seconds: Double)] = []
-        var indices: [IPAddress: [UInt32: Int]] = [:]
-        for one in series {
-            guard let (agent, ifIndex) = one.port else { continue }
-            let index = indices[agent]?[ifIndex] ?? ports.count
-            if index == ports.count { ports.append((agent, ifIndex, unlisted, one.seconds)) }
-            indices[agent, default: [:]][ifIndex] = index
-            ports[index].rates[one.term] = one.mean
-        }
-        return ports.map {
-            DiscardRates(
-                agent: $0.agent, ifIndex: $0.ifIndex, input: $0.rates[0], output: $0.rates[1], seconds: $0.seconds)
         }
     }
 

@@ -29,8 +29,8 @@ extension [Drop] {
     /// that has nearly all output discards of the switch.
     /// - Parameter outputs: the largest first.
     package func located(outputs: [FlowOutput], counters: [DiscardRates]) -> [Drop] {
-        let known =
-            filter { $0.output != 0 }.map { FlowOutput(agent: $0.agent, flow: $0.flow, output: $0.output) } + outputs
+        let located = filter { $0.output != 0 && $0.flow != .unknown }
+        let known = located.map { FlowOutput(agent: $0.agent, flow: $0.flow, output: $0.output) } + outputs
         let outputOfFlow = Dictionary(known.map { (FlowAtSwitch(agent: $0.agent, flow: $0.flow), $0.output) }) {
             first, _ in first
         }

@@ -13,6 +13,9 @@ package struct FlowTuple: Hashable, Sendable {
         "tcpdestinationport:udpdestinationport",
     ].map { "null:[or:\($0)]:-" }
 
+    /// Stands for all flows that are not listed.
+    package static let unknown = FlowTuple([])
+
     package init(_ fields: some Sequence<String>) { self.fields = Array(fields) }
 
     package var json: JSONObject {
@@ -116,8 +119,9 @@ extension [Drop] {
     }
 
     package func flowsJSON(_ inventory: Inventory, count: Int) -> JSONValue {
-        .array(
-            groups { [$0.agent.description, $0.reason] + $0.flow.fields }.prefix(count).map { drops in
+        let listed = filter { $0.flow != .unknown }
+        return .array(
+            listed.groups { [$0.agent.description, $0.reason] + $0.flow.fields }.prefix(count).map { drops in
                 var object = drops[0].flow.json
                 let port = drops.groups(by: \.port)[0][0].port
                 object.set("reason", .string(drops[0].reason))

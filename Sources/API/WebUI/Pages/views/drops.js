@@ -61,6 +61,14 @@ const reasons = dropReasonTable(byId('reasons')),
   ports = dropPortTable(byId('ports')),
   flows = dropFlowTable(byId('flows'), 15);
 
+/** @param {{ enabled: boolean, complete: boolean, truncated?: boolean }} history */
+function reasonsNote({ enabled, complete, truncated }) {
+  if (!enabled) return 'not available: the history is disabled';
+  const ranking = 'ranked by estimated rate, because agents limit notifications';
+  if (truncated) return `${ranking}; rates are approximate, because there are too many drops: narrow the scope or range`;
+  return complete ? ranking : `${ranking}; part of this range was not recorded`;
+}
+
 refresh(byId('details'), async (signal) => {
   const path = withQuery('fabric/drops/json', range.parameters), drops = await get(path, {}, signal);
   await loadHostsOf(drops.flows);
@@ -68,13 +76,6 @@ refresh(byId('details'), async (signal) => {
   flows.show(drops.flows);
   ports.show(drops.ports);
   render(byId('ports-note'), drops.history.enabled ? 'mean of the range' : 'counters of the latest poll');
-  render(
-    byId('reasons-note'),
-    !drops.history.enabled
-      ? 'not available: the history is disabled'
-      : `ranked by estimated rate, because agents limit notifications${
-        drops.history.complete ? '' : '; part of this range was not recorded'
-      }`,
-  );
+  render(byId('reasons-note'), reasonsNote(drops.history));
   showCurl([['Drops', path]]);
 }, { interval: 5_000 });

@@ -1,0 +1,128 @@
+// The history queries for dropped packets: notifications, samples that are marked as discarded, and counters.
+
+internal import Bytes
+internal import FabricHealth
+internal import FlowLanguage
+internal import History
+internal import Queries
+internal import ShardEngine
+
+extension RecordedTraffic {
+    private static let dropPortKeys = ports + ["reason", "null:direction:-"]
+    static let dropKeys = dropPortKeys + FlowTuple.keys
+
+    /// - Parameter counters: of the same interval. With a filter they only locate drops, and are read here if any needs
+    ///   that.
+    mutating func drops(filter: String?, agents: AgentSelector = .all, counters: [DiscardRates] = []) async throws
+        -> [Drop]
+    {
+        var drops: [Drop] = []
+        for areNotifications in [true, false] {
+            func read(by keys: [String], count: Int?) async throws -> [Drop] {
+                try await rows(
+                    keys, value: "frames", filter: filter, dropped: areNotifications, agents: agents, count: count
+                )
+                .map { fields, place, flow in
+                    let output = !areNotifications && fields[3] == "egress" ? place.ifIndex : UInt32(fields[1])
+                    return Drop(
+                        agent: place.agent, input: UInt32(fields[0]) ?? 0, output: output ?? 0, reason: fields[2],
+                        flow: FlowTuple(fields.dropFirst(4))
+                    ).counting(flow, areNotifications: areNotifications)
+                }
+            }
+            let flows = try await read(by: Self.dropKeys, count: HistoryFlowsQuery.countMax)
+            drops += flows
+            if flows.count == HistoryFlowsQuery.countMax {
+                drops += flows.remainders(ofPorts: try await read(by: Self.dropPortKeys, count: nil))
+            }
+        }
+        let unlocated = Set(drops.filter(\.lacksOutput).map(\.agent))
+        let outputs = try await outputs(at: unlocated, filter: filter)
+        var counters = counters
+        if filter != nil, !unlocated.isEmpty {
+            counters =
+                try await discardRates(
+                    of: .listed(addresses: unlocated, names: []), count: discardingPortsMax) ?? []
+        }
+        drops = drops.located(outputs: outputs, counters: counters)
+        if filter == nil, drops.needs(moreThan: counters, limit: discardingPortsMax) { isTruncated = true }
+        // Without their flows, the drops in a queue may not be found at its port.
+        if drops.contains(where: { $0.flow == .unknown && $0.lacksOutput }) { isTruncated = true }
+        return drops.estimated(seconds: seconds, counters: filter == nil ? counters : [])
+    }
+
+    /// What the drops lack of each reason if too many ports have any. Only the reasons and the rates are meaningful.
+    func dropsAtOtherPorts(than drops: [Drop], filter: String?, agents: AgentSelector) async throws -> [Drop] {
+        guard isTruncated, drops.count >= HistoryFlowsQuery.countMax else { return [] }
+        var totals: [Drop] = []
+        for areNotifications in [true, false] {
+            let definition = FlowDefinition(
+                keys: ["reason"], value: "frames", filter: filter, dropped: areNotifications)
+            var query = query(definition, agents: agents)
+            query.mode = .sum
+            query.count = HistoryFlowsQuery.countMax
+            for flow in try await run(query)?.flows ?? [] {
+                let drop = Drop(agent: IPAddress(v4: 0), input: 0, output: 0, reason: flow.key, flow: .unknown)
+                totals.append(drop.counting(flow, areNotifications: areNotifications))
+            }
+        }
+        return drops.remainders(ofReasons: totals).estimated(seconds: seconds, counters: [])
+    }
+
+    /// Of the largest flows, which are those that fill queues.
+    private mutating func outputs(at agents: Set<IPAddress>, filter: String?) async throws -> [FlowOutput] {
+        guard !agents.isEmpty else { return [] }
+        let rows = try await rows(
+            [RecordedTraffic.ports[1]] + FlowTuple.keys, value: "frames", filter: filter,
+            agents: .listed(addresses: agents, names: []),
+            count: HistoryFlowsQuery.countMax)
+        return rows.compactMap { fields, place, _ in
+            guard let output = UInt32(fields[0]), (1..<0x3FFF_FFFF).contains(output) else { return nil }
+            return FlowOutput(agent: place.agent, flow: FlowTuple(fields.dropFirst()), output: output)
+        }
+    }
+
+    /// The means of the ports with the most input discards, and of those with the most output discards; nil without the
+    /// history.
+    func discardRates(of agents: AgentSelector, count: Int) async throws -> [DiscardRates]? {
+        let result: HistoryMetrics? = try await readingHistory { [history, interval] in
+            let terms = try ["ifindiscards", "ifoutdiscards"].map { try HistoryMetricsQuery.Term($0) }
+            var query = HistoryMetricsQuery(terms, agents: agents, interval: interval, step: Int64(interval.count))
+            query.count = count
+            do { return try await history.metrics(query) } catch HistoryError.disabled { return nil }
+        }
+        guard let series = result?.series else { return nil }
+        // A port that a full list lacks has at most the rate of its last one.
+        let unlisted = [0, 1].map { term -> Double? in
+            let listed = series.filter { $0.term == term }
+            return listed.count == count && listed.last?.mean == 0 ? 0 : nil
+        }
+        var ports: [(agent: IPAddress, ifIndex: UInt32, rates: [Double?], seconds: Double)] = []
+        var indices: [IPAddress: [UInt32: Int]] = [:]
+        for one in series {
+            guard let (agent, ifIndex) = one.port else { continue }
+            let index = indices[agent]?[ifIndex] ?? ports.count
+            if index == ports.count { ports.append((agent, ifIndex, unlisted, one.seconds)) }
+            indices[agent, default: [:]][ifIndex] = index
+            ports[index].rates[one.term] = one.mean
+        }
+        return ports.map {
+            DiscardRates(
+                agent: $0.agent, ifIndex: $0.ifIndex, input: $0.rates[0], output: $0.rates[1], seconds: $0.seconds)
+        }
+    }
+}
+
+extension Drop {
+    fileprivate func counting(_ flow: HistoryFlow, areNotifications: Bool) -> Drop {
+        var drop = self
+        if areNotifications {
+            // Unlike the number of samples, the total makes up for downsampling.
+            drop.notifications = Int(UInt32(exactly: flow.total.rounded()) ?? .max)
+        } else {
+            drop.packetsPerSecond = flow.rate ?? 0
+            drop.variance = drop.packetsPerSecond * drop.packetsPerSecond / Double(max(1, flow.samples))
+        }
+        return drop
+    }
+}
