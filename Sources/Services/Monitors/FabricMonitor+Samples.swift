@@ -39,7 +39,7 @@ extension FabricMonitor {
             let interval = latest(Self.burstPeriod + 2 * pollingCycle(of: ports))
             let bursts = try? await RecordedBursts(history: queries.history, interval: interval)
                 .read(at: ports, report.survey)
-            tracker.note(bursts: bursts ?? [:], readAt: ports)
+            tracker.note(bursts: bursts ?? [:], readAt: bursts == nil ? [] : ports)
         }
     }
 

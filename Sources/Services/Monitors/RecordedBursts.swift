@@ -15,7 +15,9 @@ package struct RecordedBursts {
     let interval: Range<Int64>
 
     private static let second: Int64 = 1_000_000_000, stepsMax: Int64 = 300
-    private static let portsMax = 64, seriesMax = 200
+    package static let portsMax = 1_024
+    /// A series is the traffic from one input to one output. The points of all must fit into one query.
+    private static let portsPerQuery = 32, seriesMax = 800
     /// An input port with this share of a burst takes part in it.
     private static let senderShareMin = 0.1
 
@@ -26,10 +28,26 @@ package struct RecordedBursts {
         self.interval = interval
     }
 
+    /// Reads the first ``portsMax``.
     package func read(at ports: [SwitchPort], _ survey: FabricSurvey) async throws -> [SwitchPort: PortBurst] {
-        let outputs = ports.prefix(Self.portsMax)
-        guard !outputs.isEmpty else { return [:] }
-        let filter = "outputifindex=" + Set(outputs.map { String($0.ifIndex) }).ordered().joined(separator: ",")
+        var remaining = Set(ports.prefix(Self.portsMax)).ordered()[...]
+        var batchSize = Self.portsPerQuery
+        var found: [SwitchPort: PortBurst] = [:]
+        while !remaining.isEmpty {
+            let batch = remaining.prefix(batchSize)
+            let series = try await series(to: batch)
+            if series.count == Self.seriesMax, batch.count > 1 {
+                batchSize = batch.count / 2
+                continue
+            }
+            for port in batch { found[port] = burst(at: port, in: series, survey) }
+            remaining.removeFirst(batch.count)
+        }
+        return found
+    }
+
+    private func series(to outputs: ArraySlice<SwitchPort>) async throws -> [HistoryFlow] {
+        let filter = outputs.map { "(outputifindex=\($0.ifIndex)&agent=\($0.agent))" }.joined(separator: "|")
         var query = HistoryFlowsQuery(
             FlowDefinition(
                 keys: ["outputifindex", "null:inputifindex:0"], value: "bytes", filter: filter, dropped: false),
@@ -38,18 +56,16 @@ package struct RecordedBursts {
         query.mode = .ports
         query.count = Self.seriesMax
         query.step = step
-        let series: [HistoryFlow]
-        do { series = try await history.flows(query).flows } catch HistoryError.disabled { return [:] }
-        var found: [SwitchPort: PortBurst] = [:]
-        for port in outputs {
-            guard let speed = survey.load(of: port)?.speed else { continue }
-            let own = series.filter { $0.place?.agent == port.agent && $0.key.hasPrefix("\(port.ifIndex),") }
-            // A packet may be sampled both on ingress and on egress.
-            let source = SourceName.numbered(DataSource(classNumber: 0, index: port.ifIndex))
-            let egress = own.filter { $0.place?.source == source }
-            found[port] = burst(in: egress.isEmpty ? own : egress, speed: speed)
-        }
-        return found
+        do { return try await history.flows(query).flows } catch HistoryError.disabled { return [] }
+    }
+
+    private func burst(at port: SwitchPort, in series: [HistoryFlow], _ survey: FabricSurvey) -> PortBurst? {
+        let own = series.filter { $0.place?.agent == port.agent && $0.key.hasPrefix("\(port.ifIndex),") }
+        guard !own.isEmpty, let speed = survey.load(of: port)?.speed else { return nil }
+        // A packet may be sampled both on ingress and on egress.
+        let source = SourceName.numbered(DataSource(classNumber: 0, index: port.ifIndex))
+        let egress = own.filter { $0.place?.source == source }
+        return burst(in: egress.isEmpty ? own : egress, speed: speed)
     }
 
     private func burst(in inputs: [HistoryFlow], speed: Double) -> PortBurst? {

@@ -52,6 +52,7 @@ class Network:
     def __init__(self):
         self.agents, self.samples, self.sequences = {}, [], {}
         self.boots = {}
+        self.sampling_rate = 1000
 
     def uptime(self, switch, seconds):
         """In milliseconds. `boots` has the times at which a switch starts again."""
@@ -103,13 +104,14 @@ class Network:
     def receive(self, switch, port, header, output=0, vlan=None, times=range(1, 20, 2)):
         records = [framed(1, struct.pack(">III", 1, 1018, 4) + opaque(header))]
         records += [framed(1001, struct.pack(">4I", vlan, 0, vlan, 0))] if vlan else []
+        rate = self.sampling_rate
         for seconds in times:
             self.add(
                 seconds,
                 switch,
                 lambda: framed(
                     1,
-                    struct.pack(">8I", self.number(switch, port, "flow"), port, 1000, 0, 0, port, output, len(records))
+                    struct.pack(">8I", self.number(switch, port, "flow"), port, rate, 0, 0, port, output, len(records))
                     + b"".join(records),
                 ),
             )

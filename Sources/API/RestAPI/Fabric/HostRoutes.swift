@@ -301,6 +301,10 @@ package struct HostRoutes: Sendable {
         }
         verdict.rank()
         verdict.unchecked += unchecked
+        if outputs.count > RecordedBursts.portsMax {
+            verdict.unchecked.append(
+                "Only \(RecordedBursts.portsMax) of \(outputs.count) ports were checked for bursts")
+        }
         var explained: Set<PathVerdict.Port> = []
         for index in verdict.findings.indices where explained.count < HostRoutes.explainedPortsMax {
             guard let (port, ifIndexes) = verdict.findings[index].congested, explained.insert(port).inserted else {

@@ -15,6 +15,8 @@ package struct CutOffSwitches: Sendable {
         var last: Int64
         /// Why it is more than a pause.
         var cause: String?
+        /// How often its samples were read.
+        var reads = 0
     }
 
     /// The link over which each switch sends most, while it is in use.
@@ -27,9 +29,12 @@ package struct CutOffSwitches: Sendable {
     private static let samplesMin = 20, switchesPerRead = 16
 
     /// The switches whose samples may explain an interruption.
-    package var candidates: [IPAddress] {
-        let open = interruptions.values.filter { $0.cause == nil }.ordered { $0.port < $1.port }
-        return open.prefix(Self.switchesPerRead).flatMap { [$0.port.agent, $0.peer.agent] }
+    package var candidates: [IPAddress] { due.flatMap { [$0.port.agent, $0.peer.agent] } }
+
+    /// Unexplained interruptions take turns, so that they cannot hide one that has a cause.
+    private var due: ArraySlice<Interruption> {
+        let open = interruptions.values.filter { $0.cause == nil }
+        return open.ordered { ($0.reads, $0.port) < ($1.reads, $1.port) }.prefix(Self.switchesPerRead)
     }
 
     func contains(_ agent: IPAddress) -> Bool { interruptions[agent] != nil }
@@ -83,6 +88,7 @@ package struct CutOffSwitches: Sendable {
 
     mutating func note(_ arrivals: [SwitchPort: Arrivals], in inventory: Inventory) {
         func isDiscarding(_ counts: Arrivals) -> Bool { counts.discarded >= max(Self.samplesMin, counts.all / 2) }
+        for interruption in due { interruptions[interruption.port.agent]?.reads += 1 }
         for (agent, interruption) in interruptions where interruption.cause == nil {
             let own = arrivals.filter { $0.key.agent == agent }.values
             let total: Arrivals = own.reduce((0, 0)) { ($0.0 + $1.discarded, $0.1 + $1.all) }

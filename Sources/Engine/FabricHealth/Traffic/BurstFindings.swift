@@ -50,10 +50,11 @@ package struct BurstFindings: Sendable {
     /// When the samples of ports last showed no burst.
     private var cleared: [SwitchPort: Int64] = [:]
     private var recent: [SwitchPort: Recent] = [:]
+    private var portsPerRead = BurstFindings.portsPerReadMin
     package private(set) var lastRead: Int64 = 0
 
     private static let jumpMin: Float = 1
-    private static let portsPerRead = 16, jumpsMax = 10_000
+    private static let portsPerReadMin = 16, switchesPerPortRead = 64, jumpsMax = 100_000
     private static let listedTime = 60 * second
     /// A burst that lasts until the latest samples may be the start of an overload, which the counters will show.
     private static let sampleDelay = 3 * second
@@ -61,10 +62,12 @@ package struct BurstFindings: Sendable {
     /// The ports whose counters suggest a burst most strongly. Those that had none lately go last.
     package var candidates: [SwitchPort] {
         let ranks = jumps.map { (cleared[$0.key] ?? 0, -$0.value, $0.key) }
-        return ranks.ordered { $0 < $1 }.prefix(Self.portsPerRead).map(\.2)
+        return ranks.ordered { $0 < $1 }.prefix(portsPerRead).map(\.2)
     }
 
     mutating func note(read devices: Set<Int>, in inventory: Inventory) {
+        let switchCount = inventory.devices.indices.count { !inventory.devices[$0].isHost }
+        portsPerRead = max(Self.portsPerReadMin, switchCount / Self.switchesPerPortRead)
         for index in devices where !inventory.devices[index].isHost && jumps.count < Self.jumpsMax {
             let device = inventory.devices[index]
             let seconds = Float(device.pollingInterval) / 1e9
