@@ -227,7 +227,7 @@ let package = Package(
             [
                 "ActiveDefinitions", "BGP", "BGPSpeaker", "Bytes", "Clocks", "ClusterRPC", "ClusterStore", "DataFiles", "Datagrams",
                 "Definitions", "EventLogs", "ExactStatistics", "History", "JSON", "Labels", "Membership", "NetworkTopology", "Queries",
-                "ShardEngine",
+                "ShardEngine", "Supervision",
                 "Transport", "Wire", nioCore, logging,
             ], common + requests),
         module(

@@ -9,7 +9,6 @@ import argparse
 import collections
 import contextlib
 import dataclasses
-import functools
 import os
 import pathlib
 import re
@@ -18,7 +17,7 @@ import statistics
 import subprocess
 import time
 import urllib.parse
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any
 
 from weirtest import ROOT, Answer, Late, Program, Rest, probes, temporary_directory, wait_until
@@ -31,13 +30,12 @@ API_BYTES = """performance.getEntriesByType('resource').filter(one => one.initia
     .reduce((sum, one) => sum + one.decodedBodySize, 0)"""
 # -1 without any timing. A cheap page takes 0 ms.
 API_MILLISECONDS = """performance.getEntriesByType('resource').flatMap(one => one.serverTiming)
-    .reduce((sum, one) => Math.max(0, sum) + one.duration, -1)"""
+    .filter(one => one.name === 'cpu').reduce((sum, one) => Math.max(0, sum) + one.duration, -1)"""
 PAGES = ROOT / "Sources/API/WebUI/Pages"
 TIMEOUT_SECONDS = 120
 # Scans have a low priority, and all nodes share the machine.
 SCAN_TIMEOUT_SECONDS = 600
 IDLE_SECONDS = 30
-SETTLING_SECONDS = 15
 SIMULATOR_NICENESS = -10
 FIRST_PROBE_SECONDS = 15
 EXACT_QUERIES = {
@@ -89,19 +87,11 @@ def cpu_seconds(node: Node) -> float:
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def idle_cores(nodes: list[Node]) -> list[float]:
-    """What ingestion and background jobs take."""
-    before = [cpu_seconds(node) for node in nodes]
+def idle_cores(node: Node) -> float:
+    """What its background jobs take."""
+    before = cpu_seconds(node)
     time.sleep(IDLE_SECONDS)
-    return [(cpu_seconds(node) - start) / IDLE_SECONDS for node, start in zip(nodes, before, strict=True)]
-
-
-def added_seconds(nodes: list[Node], idle: list[float], action: Callable[[], object]) -> list[float]:
-    """The CPU time of each node beyond its idle use. Background jobs come in bursts, so it can be negative."""
-    start, before = time.monotonic(), [cpu_seconds(node) for node in nodes]
-    action()
-    expected = [used + cores * (time.monotonic() - start) for used, cores in zip(before, idle, strict=True)]
-    return [cpu_seconds(node) - used for node, used in zip(nodes, expected, strict=True)]
+    return (cpu_seconds(node) - before) / IDLE_SECONDS
 
 
 def prioritize(program: Program) -> None:
@@ -120,7 +110,7 @@ class Trial:
     def __init__(self, cluster: Cluster, simulator: Program, probe: probes.Probes, options: Options) -> None:
         self.probe = probe
         self.cluster = cluster
-        # The follower merges history queries as the leader does, but has few background jobs that blur their costs.
+        # The follower merges history queries as the leader does, but has few background jobs that add to its traffic.
         self.leader, self.follower = cluster.coordinators
         self.simulator = simulator
         self.options = options
@@ -133,7 +123,7 @@ class Trial:
         return [dict(word.split("=") for word in words[1:]) for words in lines if words[0] == kind]
 
     def get(self, path: str, **parameters: object) -> Any:
-        return self.leader.json(f"{path}?{urllib.parse.urlencode(parameters)}")
+        return self.run_slow(self.leader, f"{path}?{urllib.parse.urlencode(parameters)}").json
 
     def interval(self, start: int = 0) -> dict[str, int]:
         """From a second of the simulation until the link fails."""
@@ -225,8 +215,7 @@ class Trial:
         shares = [(point or 0) / self.fabric["ifinoctets"] for point in self.counter_sum()]
         yield near_truth("History's sum of counters, worst point, %", max(shares, key=lambda share: abs(share - 1)), 1)
 
-        query = urllib.parse.urlencode({"n": 10, **self.interval()})
-        series = self.run_slow(self.leader, f"/history/metric/ALL/ifinoctets/json?{query}").json["series"]
+        series = self.get("/history/metric/ALL/ifinoctets/json", n=10, **self.interval())["series"]
         busiest = {(port["agent"], port["ifindex"]) for port in self.truth("port")}
         found = {(one["agent"], one["dataSource"]) for one in series}
         yield all_of("Ten busiest ports of the past", len(busiest & found), 10)
@@ -255,25 +244,26 @@ class Trial:
             kilobytes = sum(after[peer] - before[peer] for peer in peers) / 1e3
         yield at_most("Sent to the coordinator for one sum, kB", kilobytes or None, 1000)
 
-    def run_slow(self, node: Rest, path: str) -> Answer:
-        response = node.ask(path, headers={"Weir-Timing": "cpu"}, timeout=SCAN_TIMEOUT_SECONDS)
+    def run_slow(self, node: Rest, path: str, headers: dict[str, str] | None = None) -> Answer:
+        response = node.ask(path, headers=headers or {}, timeout=SCAN_TIMEOUT_SECONDS)
         assert response.status == 200, response.text
         return response
 
+    def timing(self, node: Rest, path: str) -> dict[str, float]:
+        """The CPU seconds that a request reports."""
+        header = self.run_slow(node, path, {"Weir-Timing": "cpu"}).headers["Server-Timing"]
+        return {name: int(duration) / 1e3 for name, duration in re.findall(r"([\w-]+);dur=(\d+)", header)}
+
     def query_costs(self) -> Iterator[Row]:
-        nodes = [self.follower, *self.cluster.workers]
-        idle = idle_cores(nodes)
         for name, query in EXACT_QUERIES.items():
-            path = f"/history/{query}&exact=true&{urllib.parse.urlencode(self.interval())}"
-            coordinator, *workers = added_seconds(nodes, idle, functools.partial(self.run_slow, self.follower, path))
-            share = 100 * coordinator / (coordinator + sum(workers)) if min(workers) > 0 else None
-            yield Row(f"Exact {name}: CPU of the busiest worker, s", max(workers))
-            yield at_most(f"Exact {name}: the coordinator's share, %", share, 20)
+            timing = self.timing(self.leader, f"/history/{query}&exact=true&{urllib.parse.urlencode(self.interval())}")
+            share = 100 * timing["cpu"] / (timing["cpu"] + timing["scans"])
+            yield Row(f"Exact {name}: CPU of the busiest worker, s", timing["busiest-worker"])
+            yield at_most(f"Exact {name}: the leader's share, %", share, 20)
 
     def query_costs_without_traffic(self) -> Iterator[Row]:
-        """Ingestion and compaction vary by more than a query costs each of many workers."""
+        """Scans have a low priority, so they finish much sooner."""
         self.simulator.process.kill()
-        time.sleep(SETTLING_SECONDS)
         yield from self.query_costs()
 
     def pages(self) -> Iterator[Row]:
@@ -289,7 +279,7 @@ class Trial:
             "port": port,
             "incident": {"id": self.get("/incidents/json")["incidents"][0]["id"]},
         }
-        yield Row("Leader's background jobs, cores", idle_cores([self.leader])[0])
+        yield Row("Leader's background jobs, cores", idle_cores(self.leader))
         with browsing() as browser:
             for name in sorted({file.stem for file in PAGES.glob("*.html")} - {"login"}):
                 url = f"{name}.html?{urllib.parse.urlencode(subjects.get(name, {}))}"
@@ -308,8 +298,7 @@ class Trial:
         """The counting rules of a part of the fabric are inferred when it is first selected."""
         for tier in ("leaf", "*"):
             query = urllib.parse.urlencode({"aggMode": "dedup", "from": "-1m", "label.tier": tier})
-            response = self.run_slow(self.leader, f"/history/flows/ALL/json?{query}")
-            seconds = int(response.headers["Server-Timing"].removeprefix("cpu;dur=")) / 1e3
+            seconds = self.timing(self.leader, f"/history/flows/ALL/json?{query}")["cpu"]
             yield at_most(f"Leader's CPU for the first total of `label.tier={tier}`, s", seconds, 0.5)
 
     def ranges(self) -> Iterator[Row]:

@@ -4,6 +4,7 @@
 internal import ClusterRPC
 internal import History
 internal import Queries
+internal import Supervision
 internal import Synchronization
 internal import Transport
 internal import Wire
@@ -31,7 +32,9 @@ struct RemoteHistoryHost: HistoryHost {
             throw HostUnavailable(host: name, why: error.description)
         }
         switch reply {
-        case .response(let response)?: return response
+        case .response(let response, let scanNanoseconds)?:
+            if let scanNanoseconds { CPUMeter.current?.addScan(nanoseconds: scanNanoseconds, at: name) }
+            return response
         case .failure(let error)?: throw error
         case nil: throw HostUnavailable(host: name, why: "closed the stream before the response was complete")
         }

@@ -52,8 +52,11 @@ package final class LocalHistoryHost: HistoryHost {
         let current = current.withLock { $0 }
         let environment = await current.environment()
         let workloads = workloads.loaded
+        let meter = CPUMeter.current
         return try await service.scans.run(needsMemory: Request.needsMemory) { [store = service.store] isCancelled in
-            try request.respond(
+            let start = CPUMeter.threadNanoseconds()
+            defer { meter?.addScan(onThisThreadSince: start) }
+            return try request.respond(
                 ScanContext(
                     store: store, environment: environment, topology: current.topology, routes: current.routes,
                     deviceNames: current.deviceNames, workloads: workloads, labels: current.labels,

@@ -27,6 +27,7 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case portShards = 51
     case lowestHostMAC = 52
     case surveyedMoves = 53
+    case scanNanoseconds = 54
     case summaryNeeds = 80
     case offeredSummaries = 81
     case selectedSummaries = 82

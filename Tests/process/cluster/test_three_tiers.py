@@ -10,6 +10,8 @@ import pytest
 from weirtest import *
 from weirtest.browser import CHROMIUM, MISSING, browsing
 
+LOAD_SECONDS = 120
+
 
 @contextlib.contextmanager
 def throttled(node, cores):
@@ -42,10 +44,11 @@ def check_lease_at_the_cpu_request(trial, has_loaded):
         for page in pages:
             # Hidden tabs make no requests.
             page.command("Emulation.setFocusEmulationEnabled", {"enabled": True})
-            page.go(f"http://127.0.0.1:{trial.leader.http}/html/index.html")
+            # The tabs share six connections, so this one's files wait for the queries of the others.
+            page.go(f"http://127.0.0.1:{trial.leader.http}/html/index.html", LOAD_SECONDS)
         for page in pages:
             page.wait("it has been open for several leases", "performance.now() > 20000", 60)
-            page.wait("it has loaded", has_loaded, 120)
+            page.wait("it has loaded", has_loaded, LOAD_SECONDS)
     return equal("leader terms", trial.cluster.log().count("Elected leader"), 1)
 
 
@@ -63,8 +66,9 @@ def test_results_are_correct():
         [delay] = trial.link_failure()
         check("the failed link is reported and shown", delay.value is not None)
         trial.link_delays({1: 0, 2: 0})
-        timing = trial.leader.ask("/fabric/links/json", headers={"Weir-Timing": "cpu"}).headers["Server-Timing"]
-        check("a request reports its CPU time", int(timing.removeprefix("cpu;dur=")) > 0, timing)
+        timing = trial.timing(trial.leader, "/history/flows/ALL/json?keys=ipsource&from=-10s")
+        check("a request reports its CPU time", timing["cpu"] > 0, timing)
+        check("and that of several workers", timing["scans"] > timing["busiest-worker"] > 0, timing)
         check_lease_at_the_cpu_request(trial, scale["PAGE_HAS_LOADED"])
 
 

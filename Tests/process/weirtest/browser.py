@@ -171,13 +171,13 @@ class Page:
             url = self._request_urls.get(event["requestId"])
             self.sizes[url] = event["encodedDataLength"]
 
-    def go(self, url):
+    def go(self, url, seconds=10.0):
         """Loads an address, and deletes the records of the previous page."""
         self.console, self.urls, self.sizes, self.statuses = [], [], {}, {}
         answer = self.command("Page.navigate", {"url": url})
         if answer.get("errorText"):
             raise BrowserError(f"{url}: {answer['errorText']}")
-        self.wait("the page is loaded", "document.readyState === 'complete' && location.href !== 'about:blank'")
+        self.wait("the page is loaded", "document.readyState === 'complete' && location.href !== 'about:blank'", seconds)
 
     def value(self, expression, seconds=30.0):
         """The JSON value of an expression in the page; a promise is awaited."""

@@ -10,15 +10,24 @@ extension Route {
         var route = self
         route.handler = { [handler, answer] request in
             guard request.http.headers["weir-timing"]?.lowercased() == "cpu" else { return try await handler(request) }
-            var (response, time) = try await CPUMeter.measure {
+            var (response, meter) = try await CPUMeter.measure {
                 var response = try await handler(request)
                 if case .json = answer { response.body = try await response.body.generatedAhead() }
                 return response
             }
-            response.headers.add("server-timing", "cpu;dur=\(Int((time / .milliseconds(1)).rounded(.up)))")
+            response.headers.add("server-timing", meter.serverTiming)
             return response
         }
         return route
+    }
+}
+
+extension CPUMeter {
+    fileprivate var serverTiming: String {
+        let scans = scanNanoseconds.map { Duration.nanoseconds($0) }
+        var metrics = [("cpu", time)]
+        if let busiest = scans.max() { metrics += [("scans", scans.reduce(.zero, +)), ("busiest-worker", busiest)] }
+        return metrics.map { "\($0);dur=\(Int(($1 / .milliseconds(1)).rounded(.up)))" }.joined(separator: ", ")
     }
 }
 

@@ -106,14 +106,16 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
 
 /// A worker's message in return.
 package enum HistoryReply<Response: WireCodable & Sendable>: WireCodable, Sendable {
-    case response(Response)
+    /// With the CPU time of its scan; nil from earlier releases.
+    case response(Response, scanNanoseconds: Int?)
     case failure(HistoryError)
 
     package func encode(into writer: inout WireWriter) {
         switch self {
-        case .response(let response):
+        case .response(let response, let scanNanoseconds):
             writer.write(true)
             writer.write(response)
+            writer.write(scanNanoseconds, tag: .scanNanoseconds)
         case .failure(let error):
             writer.write(false)
             writer.write(error)
@@ -121,7 +123,11 @@ package enum HistoryReply<Response: WireCodable & Sendable>: WireCodable, Sendab
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        self = try reader.value(Bool.self) ? .response(try reader.value()) : .failure(try reader.value())
+        if try reader.value(Bool.self) {
+            self = .response(try reader.value(), scanNanoseconds: try reader.value(Int.self, tag: .scanNanoseconds))
+        } else {
+            self = .failure(try reader.value())
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 
 internal import ClusterRPC
 internal import History
+internal import Supervision
 internal import Transport
 internal import Wire
 
@@ -26,7 +27,9 @@ struct HistoryResponder {
     {
         let reply: HistoryReply<Request.Response>
         do {
-            reply = .response(try await host.respond(to: request))
+            let meter = CPUMeter()
+            let response = try await CPUMeter.$current.withValue(meter) { try await host.respond(to: request) }
+            reply = .response(response, scanNanoseconds: meter.scanNanoseconds.first)
         } catch let error as HistoryError {
             reply = .failure(error)
         }
