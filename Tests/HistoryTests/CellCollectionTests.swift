@@ -15,11 +15,11 @@ private final class CountedHost: HistoryHost {
     let cells: FlowCells
     let sent = Atomic(0)
 
-    init(_ values: [Int]) {
+    init(_ values: [Int], at origin: CellOrigin = CellOrigin()) {
         var cells = FlowCells(.rate)
         for (key, value) in values.enumerated() where value != 0 {
             let bytes = Array("\(key)".utf8)
-            let cell = cells.insert(bytes.span.bytes, CellOrigin())
+            let cell = cells.insert(bytes.span.bytes, origin)
             cells.addRates(0..<1, of: CountedDatagram()) { _ in RateTerm(cell: cell, value: Double(value), scale: 1) }
         }
         self.cells = cells
@@ -38,7 +38,7 @@ private final class CountedHost: HistoryHost {
     /// - Returns: the number of cells that were sent.
     @discardableResult
     private func expectExactRanking(of values: [[Int]], count: Int) async throws -> Int {
-        let hosts = values.map(CountedHost.init)
+        let hosts = values.map { CountedHost($0) }
         let parts: [ScanPlan.Part] = hosts.map { ($0, Selection(agents: .all, times: [Intervals()])) }
         let definition = FlowDefinition(keys: [], value: "bytes")
         let scan = FlowScan(definition: definition, grouping: .none, isEdge: false, isCore: false, source: nil)
@@ -62,6 +62,32 @@ private final class CountedHost: HistoryHost {
             (0..<Self.keyCount).map { key in key == 0 ? 9_000 : key % 5 == host ? 10_000 + key : 1 }
         }
         try await expectExactRanking(of: values, count: 2)
+    }
+
+    @Test(arguments: [HistoryFlowsQuery.Mode.max, .min])
+    func onlyTheBestCellOfEachKeyIsRetained(mode: HistoryFlowsQuery.Mode) async throws {
+        var random = SeededGenerator(seed: 1)
+        let keyCount = 200
+        // Agent 1 has moved, so two hosts have parts of its cells. Many values are equal.
+        var selection = Selection(agents: .all, times: Array(repeating: Intervals(), count: 4_096))
+        selection.sharedShards = [selection.shard(of: IPAddress(v4: 1))]
+        let hosts = [4, 1, 2, 1, 3, 5].map { (agent: UInt32) in
+            let values = (0..<keyCount).map { _ in Int.random(in: 1...4, using: &random) }
+            return CountedHost(values, at: CellOrigin(agent: IPAddress(v4: agent), kind: .numbered))
+        }
+        let definition = FlowDefinition(keys: [], value: "bytes")
+        var scan = FlowScan(definition: definition, grouping: .source, isEdge: false, isCore: false, source: nil)
+        scan.keptCell = mode == .max ? .largest : .smallest
+        let best = try await CellCollection(scan, .rate, largest: nil, from: hosts.map { ($0, selection) }).cells
+        let all = hosts.reduce(into: FlowCells(.rate)) { $0.merge($1.cells) }
+        func flows(_ cells: FlowCells) -> [String] {
+            FlowRanking(cells, mode: mode, count: keyCount).top.map {
+                "\(cells.index.key($0.cell)) \(cells.index.origin($0.cell).agent) \($0.value)"
+            }
+        }
+        #expect(flows(best) == flows(all))
+        #expect(best.samples == all.samples)
+        #expect(best.index.count == 2 * keyCount)
     }
 
     @Test func equalAndNegativeValues() async throws {

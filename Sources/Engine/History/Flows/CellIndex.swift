@@ -96,7 +96,7 @@ struct CellIndex: Sendable {
         cells.append(Cell(origin: origin, start: Int32(bytes.count), count: Int32(key.byteCount)))
         // The buffer is only read during the call.
         unsafe key.withUnsafeBytes { unsafe bytes.append(contentsOf: $0) }
-        if cells.count * 2 > slots.count { grow() }
+        if cells.count * 2 > slots.count { resize(to: 2 * slots.count) }
         return cells.count - 1
     }
 
@@ -162,9 +162,16 @@ struct CellIndex: Sendable {
         return UInt32(truncatingIfNeeded: mix(hash, UInt64(key.byteCount) << 8 | UInt64(origin.kind.rawValue)))
     }
 
-    private mutating func grow() {
+    mutating func reserve(_ count: Int) {
+        cells.reserveCapacity(count)
+        var slotCount = slots.count
+        while slotCount < 2 * count { slotCount *= 2 }
+        if slotCount > slots.count { resize(to: slotCount) }
+    }
+
+    private mutating func resize(to slotCount: Int) {
         let used = slots
-        slots = [Slot](repeating: Slot(), count: slots.count * 2)
+        slots = [Slot](repeating: Slot(), count: slotCount)
         for one in used where one.number >= 0 {
             var slot = Int(one.tag) & (slots.count - 1)
             while slots[slot].number >= 0 { slot = (slot + 1) & (slots.count - 1) }
@@ -178,7 +185,7 @@ extension CellIndex: WireCodable {
         writer.write(bytes: bytes)
         writer.write(unsigned: UInt64(cells.count))
         for cell in cells {
-            writer.write(cell.origin.kind)
+            writer.write(byte: cell.origin.kind.rawValue)
             writer.write(cell.origin.agent)
             writer.write(unsigned: cell.origin.source)
             writer.write(unsigned: UInt64(cell.count))
@@ -188,9 +195,13 @@ extension CellIndex: WireCodable {
     init(from reader: inout WireReader) throws(WireError) {
         let all = try reader.byteArray()
         var start = 0
-        for number in 0..<(try reader.count(minimumBytes: 5)) {
-            let kind: CellOrigin.Kind = try reader.value()
-            let origin = CellOrigin(agent: try reader.value(), kind: kind, source: try reader.unsigned())
+        let cellCount = try reader.count(minimumBytes: 5)
+        reserve(min(cellCount, FlowCells.countMax))
+        bytes.reserveCapacity(all.count)
+        for number in 0..<cellCount {
+            // The generic `value()` is not specialized across modules, and would take most of the time.
+            guard let kind = CellOrigin.Kind(rawValue: try reader.byte()) else { throw reader.fault(.badValue) }
+            let origin = CellOrigin(agent: try IPAddress(from: &reader), kind: kind, source: try reader.unsigned())
             let count = try reader.quantity()
             // Any bytes are valid values.
             guard count <= all.count - start, kind != .named || origin.source <= count,

@@ -28,6 +28,11 @@ struct FlowCells: Sendable {
         (tallies, self.countMax) = (Tallies(function), countMax)
     }
 
+    mutating func reserve(_ count: Int) {
+        index.reserve(count)
+        tallies.reserve(count)
+    }
+
     @inline(__always)
     mutating func insert(_ key: RawSpan, _ origin: CellOrigin) -> Int {
         if isFull { shrink() }

@@ -147,7 +147,9 @@ struct FlowCounts {
         var listed = CellIndex()
         let index = ranking.cells.index
         if mode == .avg { scan.grouping = .none }
-        for row in ranking.top + (listsRest ? ranking.rest : []) {
+        let rows = ranking.top + (listsRest ? ranking.rest : [])
+        listed.reserve(rows.count)
+        for row in rows {
             _ = mode == .avg ? listed.insertKey(row.cell, of: index) : listed.insert(row.cell, of: index)
         }
         let layout = SeriesLayout(steps: steps, cells: listed, count: ranking.top.count, restHasAll: restHasAll)

@@ -53,6 +53,9 @@ struct FlowRanking {
         var keys = CellIndex()
         var rows: [Row] = []
         var sums: [FixedSum] = []
+        keys.reserve(cells.index.count)
+        rows.reserveCapacity(cells.index.count)
+        sums.reserveCapacity(cells.index.count)
         for cell in 0..<cells.index.count {
             let number = keys.insertKey(cell, of: cells.index)
             let value = cells.tallies.value(cell)

@@ -95,6 +95,20 @@ struct SeriesLayout: Sendable {
     let cells: CellIndex, count: Int
     /// Whether that last series also has all cells that are not listed.
     let restHasAll: Bool
+
+    /// Without the cells of the last series whose agents are read by other hosts.
+    fileprivate func limited(to selection: Selection) -> SeriesLayout {
+        var isRead = selection.times.map { !$0.isEmpty }
+        for shard in selection.sharedShards + selection.shardsOfMovedSwitches { isRead[shard] = true }
+        guard cells.count > count, isRead.contains(false) else { return self }
+        var own = CellIndex()
+        for number in 0..<cells.count {
+            let origin = cells.origin(number)
+            let isForeign = origin.kind == .numbered && !isRead[selection.shard(of: origin.agent)]
+            if number < count || !isForeign { _ = own.insert(number, of: cells) }
+        }
+        return SeriesLayout(steps: steps, cells: own, count: count, restHasAll: restHasAll)
+    }
 }
 
 struct FlowSeriesRequest: HistoryRequest {
@@ -131,7 +145,7 @@ extension ScanPlan {
     {
         var points = Tallies(function, count: (layout.count + 1) * layout.steps.count)
         let report = try await scan {
-            FlowSeriesRequest(selection: $0, scan: flows, layout: layout, firstScan: first?.id)
+            FlowSeriesRequest(selection: $0, scan: flows, layout: layout.limited(to: $0), firstScan: first?.id)
         } merge: { part in
             guard part.function == function, part.items.count == points.items.count else {
                 throw HistoryError.invalidResponse

@@ -76,6 +76,8 @@ private struct FlowQueryRun {
 
     /// They give a total within about 1 %.
     private static let sufficientSamples = 40_000
+    /// With fewer, its error exceeds 10 %.
+    private static let roughSamplesMax = 400
 
     init(_ query: HistoryFlowsQuery) throws {
         guard (0...query.countMax).contains(query.count) else {
@@ -179,13 +181,14 @@ private struct FlowQueryRun {
         if function == .rate { result.range = margins.range(around: total, resolution: margins.resolution) }
     }
 
-    /// A finer plan for a selective query that has found too few samples.
+    /// A finer plan for a filtered query that has found too few samples.
     private func refined(_ plan: ScanPlan, after cells: FlowCells) -> ScanPlan? {
         let isSelective = query.definition.dropped || RequiredAddresses(filter: query.definition.filter) != nil
-        guard isSelective, !needsPayload, !cells.isTruncated else { return nil }
+        let isRough = query.definition.filter != nil && cells.samples < Self.roughSamplesMax
+        guard isSelective || isRough, !needsPayload, !cells.isTruncated else { return nil }
         let samples = max(1, min(cells.samples, Self.sufficientSamples))
         let levels = Layer.ranks.count { samples * Layer.oneIn(level: $0, rarity: 0) < Self.sufficientSamples }
-        return plan.refined(by: levels, costMax: ScanPlan.selectiveCostMax)
+        return plan.refined(by: levels, costMax: isSelective ? ScanPlan.selectiveCostMax : ScanPlan.filteredCostMax)
     }
 
     private func flow(_ series: Int, of points: Tallies, divisor: Double, _ coverage: Coverage) -> HistoryFlow {

@@ -120,8 +120,11 @@ struct Tallies: Sendable {
 
     init(_ function: ValueFunction, count: Int = 0) {
         self.function = function
+        reserve(count)
         for _ in 0..<count { append() }
     }
+
+    mutating func reserve(_ count: Int) { items.reserveCapacity(count) }
 
     mutating func append() {
         items.append(Tally())
@@ -240,7 +243,8 @@ extension Tallies: WireCodable {
             let samples = try reader.quantity()
             guard samples > 0 else { continue }
             items[index] = Tally(
-                samples: samples, lastArrival: try reader.signed(), sum: try reader.value(), weight: try reader.value(),
+                samples: samples, lastArrival: try reader.signed(), sum: try FixedSum(from: &reader),
+                weight: try Int(from: &reader),
                 number: try reader.finiteNumber())
             if function == .count { for hash in try reader.value([UInt64].self) { insert(hash, at: index) } }
             if function.isPercentile {

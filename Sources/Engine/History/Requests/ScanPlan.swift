@@ -51,6 +51,8 @@ struct ScanPlan: Sendable {
     static let costMax = 96 << 20
     /// Passing over a sample costs a small part of evaluating it.
     static let selectiveCostMax = 32 * costMax
+    /// For other filters, which are evaluated for every sample.
+    static let filteredCostMax = 4 * costMax
     private static let exclusionsMax = 4
 
     /// - Parameters:

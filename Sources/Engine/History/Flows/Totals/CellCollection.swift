@@ -55,6 +55,7 @@ struct CellCollection {
         cells = partial
         pending = []
         missingMax = 0
+        var best = parts.count > 1 && cells.tallies.function == .rate ? scan.keptCell.map(BestCells.init) : nil
         try await withThrowingTaskGroup(of: (Int, Scanned<CellExcerpt>).self) { group in
             for (index, part) in parts.enumerated() {
                 let request = CellsRequest(selection: part.selection, scan: scan, ticket: ticket, choice: choice)
@@ -67,7 +68,7 @@ struct CellCollection {
                 if scan.grouping == .role, own.margins == nil { own.margins = own.marginsOfCells }
                 report.merge(response.report)
                 if excerpt.isComplete {
-                    complete.merge(own)
+                    complete.merge(best?.take(from: own, parts[index].selection) ?? own)
                 } else {
                     partial.merge(own)
                     pending.append(parts[index])
@@ -76,6 +77,7 @@ struct CellCollection {
             }
         }
         ticket.companions = []
+        if let best { complete.merge(best.cells) }
         cells = complete
         cells.merge(partial)
     }

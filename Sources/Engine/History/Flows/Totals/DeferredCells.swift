@@ -183,13 +183,9 @@ final class DeferredCells {
         return sums
     }
 
-    /// Ties are decided as in `FlowRanking`.
     private func isBetter(
         _ a: (origin: Origin, value: Double), than b: (origin: Origin, value: Double), _ kept: FlowScan.KeptCell
     ) -> Bool {
-        guard a.value == b.value else { return kept == .largest ? a.value > b.value : a.value < b.value }
-        let first = expanded(a.origin)
-        let second = expanded(b.origin)
-        return (first.agent, first.source) < (second.agent, second.source)
+        kept.prefers((expanded(a.origin), a.value), to: (expanded(b.origin), b.value))
     }
 }
