@@ -13,17 +13,19 @@ import Wire
     private var schedule = ReadSchedule()
     private var areAgentsNew = false
     private var framesFirst: Set<IPAddress> = []
+    private var compared: Set<IPAddress> = []
+    private var reportingCount = Self.switchCount
 
     /// Returns the agents that one poll reads, if all have this revision.
     private mutating func poll(ports: UInt8 = 0, hosts: UInt8 = 0, links: UInt8 = 0) throws -> Set<IPAddress> {
         let revision = try DeviceRevision(wireBytes: [ports, hosts, links])
-        let devices = (1...UInt32(Self.switchCount)).map { number in
+        let devices = (1...UInt32(reportingCount)).map { number in
             var device = DeviceState(agent: IPAddress(v4: number), firstArrival: 0, lastArrival: 0, pollingInterval: 0)
             device.revision = revision
             return device
         }
         let agents = devices.map(\.agent)
-        _ = schedule.nextCompared(among: agents, problems: [], roundSeconds: 300)
+        compared.formUnion(schedule.nextCompared(among: agents, problems: [], roundSeconds: 300))
         let selection = schedule.select(changed: Set(agents), among: devices) { [areAgentsNew] _ in areAgentsNew }
         let selected = Set(selection.complete)
         framesFirst = selection.framesFirst
@@ -48,6 +50,17 @@ import Wire
             read.formUnion(turn)
         }
         #expect(read.count == Self.switchCount)
+    }
+
+    @Test mutating func establishedAgentsAreComparedWhileNewOnesAreRead() throws {
+        reportingCount = 1
+        for _ in 0..<100 { _ = try poll() }
+        reportingCount = Self.switchCount
+        areAgentsNew = true
+        for revision: UInt8 in 0...1 { _ = try poll(ports: revision, links: revision) }
+        compared = []
+        for revision: UInt8 in 2...5 { _ = try poll(ports: revision, links: revision) }
+        #expect(schedule.isReadingNewAgents && compared == [IPAddress(v4: 1)])
     }
 
     @Test(arguments: [false, true]) mutating func otherChangesTakeTurns(ofHosts: Bool) throws {

@@ -79,8 +79,8 @@ package actor CountingMonitor: PersistentService {
     private var searches: [UnsampledSearch] = []
     /// The time for which the job has last prepared the rules.
     private var prepared: Int64?
-    /// It tries each of these windows once. One with a gap cannot be reused, and would be inferred with every run.
-    private var preparedPast: [Range<Int64>] = []
+    /// Past windows that the job skips. One with a gap cannot be reused, and would be inferred with every run.
+    private var unreusableWindows: [Range<Int64>] = []
     /// One at a time, which bounds the memory. nil stands for an update of the timeline.
     private let computations = SharedComputation<Request?>()
     /// Live queries must not wait for those of the past.
@@ -299,10 +299,11 @@ package actor CountingMonitor: PersistentService {
         _ = try await inference(.network, windows[0], isForJob: true)
         let recent = max(0, now - Self.preparedLength)..<now
         let past = windows.dropFirst().filter { !timeline.covers($0.clamped(to: recent)) }
-        for window in past where !preparedPast.contains(window) {
-            _ = try? await inference(.network, window, isForJob: true)
+        unreusableWindows.removeAll { !past.contains($0) }
+        for window in past where !unreusableWindows.contains(window) {
+            guard let inference = try? await inference(.network, window, isForJob: true) else { continue }
+            if inference.usableUntil <= .now { unreusableWindows.append(window) }
         }
-        preparedPast = past
         prepared = now
     }
 

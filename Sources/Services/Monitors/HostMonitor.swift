@@ -44,7 +44,7 @@ package actor HostMonitor {
     /// How far a new leader reads back: at all, and with the full budget.
     private static let backlog = 900 * second, exactBacklog = 300 * second
     /// Bounds the size of a response.
-    private static let slice = 20 * second
+    private static let slice = (min: 5 * second, max: 20 * second)
     private static let expiryPeriod = 300 * second
     /// Datagrams beyond a rate are downsampled: a sample per port every five seconds, but at least about 20,000 and at
     /// most 100,000 samples/s.
@@ -198,12 +198,18 @@ package actor HostMonitor {
         let counted = countedFrom..<max(countedFrom, interval.upperBound - Self.overlap)
         var start = interval.lowerBound
         var isMissingShards = false
+        var slice = Self.slice.max
         while start < interval.upperBound {
-            let end = max(min(start + Self.slice, interval.upperBound), interval.upperBound - Self.exactBacklog)
-            let seconds = Int(min(end - start, Self.slice) / Self.second) + 1
+            let end = max(min(start + slice, interval.upperBound), interval.upperBound - Self.exactBacklog)
+            let length = min(end - start, slice)
+            let seconds = Int(length / Self.second) + 1
             let found = try await queries.history.hostObservations(
                 in: start..<end, counted: counted, serverMACs: serverMACs,
                 bytesMax: seconds * budget)
+            if found.hasFullResponse, length > Self.slice.min {
+                slice = length / 2
+                continue
+            }
             state.table.add(found.all)
             state.covered = covered.lowerBound..<max(end, covered.upperBound)
             state.lastRead[found.oneIn] = end

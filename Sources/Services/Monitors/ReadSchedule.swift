@@ -9,6 +9,7 @@ struct ReadSchedule {
     /// In polls since the start; 0 for never.
     private struct Turns {
         var read = 0, compared = 0
+        var firstRead: Int?
         /// Until when it is compared more often.
         var watched = 0
         /// As it was read.
@@ -45,6 +46,7 @@ struct ReadSchedule {
     private static let frameReadsPerFullRead = 6
     /// New hosts give way to new links for this long after an agent was read.
     private static let hostPollsMax = 30
+    private static let pollsUntilEstablished = 120 / FabricMonitor.intervalSeconds
     private static let creditMax = 120.0
     private static let changedAgentsMin = 500
     /// A new leader knows nothing of silent loss.
@@ -103,23 +105,27 @@ struct ReadSchedule {
     private mutating func note(read agent: IPAddress, at revision: DeviceRevision?) {
         if !framesFirst.contains(agent) { turns[agent, default: Turns()].read = poll }
         turns[agent]?.revision = revision
+        if turns[agent]?.firstRead == nil { turns[agent]?.firstRead = poll }
     }
 
     /// Those whose turn it is, and up to as many that have or had a problem. Call it once per periodic poll.
-    /// New links take precedence.
+    /// New links take precedence. While new agents are being read, only the established ones have turns.
     mutating func nextCompared(among all: [IPAddress], problems: [FabricProblem], roundSeconds: Int) -> [IPAddress] {
         poll += 1
-        guard !isReadingNewAgents else { return [] }
         guard !isCatchingUp || poll.isMultiple(of: Self.pollsPerRoundOfChanges) else { return [] }
         for case let agent? in problems.flatMap({ [$0.location.agent, $0.peer?.agent] }) { watch(agent) }
-        let waiting = all.map { (agent: $0, turns: turns[$0] ?? Turns()) }.ordered {
+        var waiting = all.map { (agent: $0, turns: turns[$0] ?? Turns()) }.ordered {
             $0.turns.compared < $1.turns.compared
         }
         if turns.count > 2 * all.count { turns = Dictionary(waiting.map { ($0, $1) }) { $1 } }
-        comparingPolls += 1
+        if isReadingNewAgents {
+            waiting.removeAll { poll - ($0.turns.firstRead ?? poll) < Self.pollsUntilEstablished }
+        } else {
+            comparingPolls += 1
+        }
         let isFirstRound = comparingPolls * FabricMonitor.intervalSeconds <= Self.firstRoundSeconds
         let seconds = isFirstRound ? min(roundSeconds, Self.firstRoundSeconds) : roundSeconds
-        let count = all.count * FabricMonitor.intervalSeconds / seconds + 1
+        let count = waiting.count * FabricMonitor.intervalSeconds / seconds + 1
         let watched = waiting.dropFirst(count).filter { _, turns in
             turns.watched > poll && poll - turns.compared >= Self.watch.period
         }

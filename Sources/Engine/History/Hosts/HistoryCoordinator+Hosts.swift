@@ -16,6 +16,8 @@ package struct RecordedObservations: Sendable {
     /// The coarsest downsampling.
     package var oneIn = 1
     package var isTruncated = false
+    /// Whether a worker had more observations than fit into a response. A shorter interval may be complete.
+    package var hasFullResponse = false
 
     /// - Parameter other: of the same interval.
     fileprivate mutating func merge(_ other: RecordedObservations) {
@@ -49,6 +51,7 @@ extension HistoryCoordinator {
                 HostObservationsRequest(selection: $0, counted: counted, serverMACs: macs)
             } merge: {
                 result.all += $0
+                if $0.count == HostObservationsRequest.countMax { result.hasFullResponse = true }
             }
             result.gaps = plan.unrecorded(in: interval, unreadable: report.unreadable)
             result.oneIn = max(1, report.coarsest)

@@ -14,6 +14,8 @@ struct HostObservationsRequest: HistoryRequest {
 
     static let number: UInt8 = 25
     static let protocolVersion = 6
+    /// Keeps a response below the size limit of messages.
+    static let countMax = 500_000
 
     func respond(_ context: ScanContext) -> Scanned<[HostObservation]> {
         var collector = ObservationCollector(counted: counted, serverMACs: Set(serverMACs))
@@ -59,8 +61,6 @@ private struct ObservationCollector: DatagramVisitor {
     private var frame = 0..<0
     private var reportedVLAN: UInt16?
 
-    /// Keeps a response below the size limit of messages.
-    private static let countMax = 500_000
     /// Forged source addresses must not displace other hosts.
     private static let perStationMax = 128, perAgentMax = 32_768
     private static let ethernet: UInt32 = 1
@@ -138,7 +138,9 @@ private struct ObservationCollector: DatagramVisitor {
         if let index = indexes[key] { return observations[index].merge(observation) }
         let station = Station(agent: agent, mac: key.mac)
         guard countOfStation[station, default: 0] < Self.perStationMax else { return }
-        guard observations.count < Self.countMax, countOfAgent[agent, default: 0] < Self.perAgentMax else {
+        guard observations.count < HostObservationsRequest.countMax,
+            countOfAgent[agent, default: 0] < Self.perAgentMax
+        else {
             isTruncated = true
             return
         }
