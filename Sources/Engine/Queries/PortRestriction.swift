@@ -8,20 +8,28 @@ internal import Synchronization
 package import Wire
 
 package struct PortRestriction: Hashable, Sendable {
-    /// By their current ifIndexes; nil for all ports of all agents.
+    /// By their current ifIndexes; nil if they are not listed.
     package var ports: [IPAddress: PortSet]? { list?.ports }
     package let attributes: RowFilter
     private let list: PortList?
+    /// nil for all agents. A list has only the agents of the part.
+    package let part: AgentPart?
 
     package static let none = PortRestriction()
 
-    package init(ports: [IPAddress: PortSet]? = nil, attributes: RowFilter = .none) {
+    package init(ports: [IPAddress: PortSet]? = nil, attributes: RowFilter = .none, part: AgentPart? = nil) {
+        var ports = ports
+        if let part { ports = ports?.filter { part.hashes.contains($0.key.stableHash) } }
         list = ports.map { PortList($0) }
+        self.part = part
         self.attributes = attributes
     }
 
     /// nil if the agent is not selected.
-    package func ports(of agent: IPAddress) -> PortSet? { ports == nil ? .all : ports?[agent] }
+    package func ports(of agent: IPAddress) -> PortSet? {
+        if let ports { return ports[agent] }
+        return part?.hashes.contains(agent.stableHash) == false ? nil : .all
+    }
 
     /// Whether it selects or excludes each agent with all of its data sources.
     package var isOfAgentsOnly: Bool { attributes == .none && ports?.values.allSatisfy { $0 == .all } ?? true }
@@ -38,7 +46,8 @@ package struct PortRestriction: Hashable, Sendable {
             if shared?.isEmpty == false { common[agent.key] = shared }
         }
         let conditions = attributes.conditions + other.attributes.conditions
-        return PortRestriction(ports: common ?? other.ports, attributes: RowFilter(conditions: conditions))
+        return PortRestriction(
+            ports: common ?? other.ports, attributes: RowFilter(conditions: conditions), part: part ?? other.part)
     }
 }
 
@@ -65,7 +74,7 @@ extension AgentSelector {
         case .all: break
         case .listed(let addresses, let names) where names.isEmpty:
             let ports = combined.ports?.filter { addresses.contains($0.key) }
-            combined = PortRestriction(ports: ports, attributes: combined.attributes)
+            combined = PortRestriction(ports: ports, attributes: combined.attributes, part: combined.part)
         default: return .restricted(base, combined)
         }
         guard let agents = combined.ports?.keys, agents.count <= QueryLimits.agentsMax else {
@@ -80,11 +89,12 @@ extension PortRestriction: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(list?.encoded)
         writer.write(attributes)
+        writer.write(part)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         let ports = try reader.value(EncodedMessage?.self)?.decode([IPAddress: PortSet].self)
-        self.init(ports: ports, attributes: try reader.value())
+        self.init(ports: ports, attributes: try reader.value(), part: try reader.value())
     }
 }
 

@@ -16,12 +16,13 @@ final class TenantStream {
     private(set) var list = DatagramList(), sampleCount = 0
     /// Whether one of them is the first of its sub-agent.
     private(set) var hasNewSubAgent = false
-    private var counts: [Series: (sequence: UInt32, pool: UInt32)] = [:]
+    /// By the 64-bit hash of the series, which takes a fraction of its memory. The hash has a random seed.
+    private var counts: [Int: (sequence: UInt32, pool: UInt32)] = [:]
     private var bytes: [UInt8] = []
     private let nodeID: UInt32
 
     /// Forged agents must not exhaust memory. At this size numbering starts again, which collectors take for a restart.
-    private static let seriesMax = 250_000
+    private static let seriesMax = 1_500_000
 
     /// Renumbered datagrams never repeat, so only the hop count can end a loop between tenants.
     private static let hopsMax: UInt32 = 3
@@ -77,9 +78,10 @@ final class TenantStream {
     }
 
     private func next(_ series: Series, _ samplingRate: UInt32 = 0) -> (sequence: UInt32, pool: UInt32) {
-        let last = counts[series] ?? (0, 0)
+        let key = series.hashValue
+        let last = counts[key] ?? (0, 0)
         let next = (last.sequence &+ 1, last.pool &+ samplingRate)
-        counts[series] = next
+        counts[key] = next
         return next
     }
 

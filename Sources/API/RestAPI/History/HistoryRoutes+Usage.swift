@@ -20,7 +20,7 @@ extension HistoryRoutes {
             Route.Parameter(
                 "sum", "true adds the rates of all selected ports before taking the percentile.", example: "false"),
             Route.Parameter("step", "Adds the figures of each step, a multiple of 5m.", example: "1d"),
-            UsageGroups.parameter,
+            UsageGroups.parameter, .part,
         ] + PortParameters.all + interval
 
     /// The polls of the last seconds are always missing.
@@ -63,7 +63,7 @@ extension HistoryRoutes {
     ) {
         try await readingHistory {
             let interval = try request.interval(now: context.queries.now)
-            var query = UsageQuery(agents: try await agents(of: request, context), interval: interval)
+            var query = UsageQuery(agents: try await agentsOfPart(request, context), interval: interval)
             query.count = try request.count ?? query.count
             query.isSum = try request.isSet("sum")
             if request.text("step") != nil { query.step = try request.step(for: interval, seriesCount: 1) }
@@ -91,6 +91,10 @@ extension HistoryRoutes {
             if result.rows.contains(where: { $0.total.coverage > 0 && $0.total.input.p95 == nil }) {
                 request.warnings.add("p95 and peak are null where the history has too few five-minute rates")
             }
+            if grouping == nil, result.rows.count == UsageQuery.countMax {
+                request.warnings.add(
+                    "only \(UsageQuery.countMax) ports are listed; request all in parts, as with part=1/8")
+            }
             let found = grouping == nil ? result.rows.first?.portCount : nil
             if let found, let listed = query.filter.list?.values.joined().count, found < listed {
                 request.warnings.add("the sum has only \(found) of the \(listed) listed ports")
@@ -103,6 +107,15 @@ extension HistoryRoutes {
             }
             return (query, result, grouping)
         }
+    }
+
+    private static func agentsOfPart(_ request: RouteRequest, _ context: APIContext) async throws -> AgentSelector {
+        let all = try await agents(of: request, context)
+        guard let text = request.text(Route.Parameter.part.name) else { return all }
+        guard try !request.isSet("sum"), request.text(UsageGroups.parameter.name) == nil else {
+            throw HTTPProblem.badRequest("part cannot be combined with sum or groupBy, whose sums need all agents")
+        }
+        return try await context.restrict(all, toPart: text)
     }
 
     private static func usageColumns(_ grouping: UsageGroups? = nil) -> [String] {

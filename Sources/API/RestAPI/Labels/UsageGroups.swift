@@ -16,7 +16,8 @@ struct UsageGroups {
 
     static let parameter = Route.Parameter(
         "groupBy", "A row for each value of this label, with the sum of its ports.", example: "label.tier")
-    private static let countMax = 1_000
+    /// Enough for one for each switch.
+    private static let countMax = 20_000
 
     /// nil if the request is not grouped.
     init?(_ query: UsageQuery, _ request: RouteRequest, _ context: APIContext) async throws {
@@ -29,6 +30,8 @@ struct UsageGroups {
         for warning in table.warnings(aboutLabels: [name]) { request.warnings.add(warning) }
         let groups = try Self.groups(by: name, of: query, in: table)
         var grouped = query
+        // That limit is for ports. The result has all groups, and is ranked here.
+        grouped.count = min(query.count, UsageQuery.countMax)
         grouped.groups = groups.map { query.summands(among: $0.value, in: table) }
         usage = try await context.queries.history.usage(grouped)
         func rank(_ row: UsageRow) -> Double {

@@ -28,18 +28,18 @@ enum TableRoutes {
                     "metrics", "Columns separated by `,`: `metric`, `null:metric`, `sort:metric:-10`.",
                     example: "ifname,sort:ifinutilization:-5"),
             ],
-            takesFilters: true, answer: .json(schema: APISchemas.table),
+            queryParameters: [.part], takesFilters: true, answer: .json(schema: APISchemas.table),
             problems: [400: "invalid agents, columns or filters"]
         ) { request in
-            let agents = try await context.agents(of: request)
+            let agents = try await context.restrict(context.agents(of: request), toPart: request.part)
             let query = try understanding {
                 try RowQuery.table(
                     agents: agents, columns: request.parameter("metrics"),
-                    filter: try context.filter(request), in: context.names)
+                    filter: try context.filter(request, except: request.optionNames), in: context.names)
             }
             context.warnIfUnknown(query.columns, in: request)
             await context.warnAboutFlows(among: query.columns.listedNames, at: agents, in: request)
-            await context.warnAboutFilters(in: request)
+            await context.warnAboutFilters(in: request, except: request.optionNames)
             let instant = context.queries.now
             let format = TableFormat(instant: instant, indent: context.indent)
             return .json(RowStream(try await context.queries.rows(query, at: instant), format: format).body)
@@ -55,22 +55,37 @@ enum TableRoutes {
                 RestAPI.agents,
                 Route.Parameter("metrics", "ALL, or metrics separated by `;` or `,`.", example: "ALL"),
             ],
-            takesFilters: true, answer: .json(schema: APISchemas.metricArray),
+            queryParameters: [.part], takesFilters: true, answer: .json(schema: APISchemas.metricArray),
             problems: [400: "invalid agents, metrics or filters"]
         ) { request in
-            let agents = try await context.agents(of: request)
+            let agents = try await context.restrict(context.agents(of: request), toPart: request.part)
             let (columns, filter) = try understanding {
-                (try RowQuery.Columns(request.parameter("metrics"), in: context.names), try context.filter(request))
+                (
+                    try RowQuery.Columns(request.parameter("metrics"), in: context.names),
+                    try context.filter(request, except: request.optionNames)
+                )
             }
             context.warnIfUnknown(columns, in: request)
             await context.warnAboutFlows(among: columns.listedNames, at: agents, in: request)
-            await context.warnAboutFilters(in: request)
+            await context.warnAboutFilters(in: request, except: request.optionNames)
             let metrics: [MetricReference]? = if case .anyOf(let metrics) = columns { metrics } else { nil }
             let objects = TextQuery(agents: agents, filter: filter, form: .objects(of: metrics, indent: context.indent))
             let dump = Dump(try await context.queries.text(objects, at: context.queries.now), indent: context.indent)
             return .json(HTTPBodyStream { try await dump.next() })
         }
     }
+}
+
+extension RouteRequest {
+    /// nil unless it is a fraction: other values filter a custom metric that is named `part`.
+    fileprivate var part: String? {
+        let value = text(Route.Parameter.part.name)
+        let terms = value?.split(separator: "/") ?? []
+        return terms.count == 2 && terms.allSatisfy { Int($0) != nil } ? value : nil
+    }
+
+    /// The parameters that are not filters.
+    fileprivate var optionNames: [String] { part == nil ? [] : [Route.Parameter.part.name] }
 }
 
 private struct TableFormat: RowFormat {

@@ -49,6 +49,10 @@ extension TopologyQuestions {
             }
             let offset = try request.count("offset", default: 0, max: HostQuery.hostsMaxMax)
             let count = min(Int(try request.number("maxHosts") ?? 1000), HostQuery.hostsMaxMax)
+            // A shortened page would look like the last one to a client that pages only by offset.
+            guard offset + count <= HostQuery.hostsMaxMax || request.text("minMac") != nil else {
+                throw HTTPProblem.badRequest("offset + maxHosts exceeds \(HostQuery.hostsMaxMax); continue with minMac instead of offset")
+            }
             var query = HostQuery(agents: try await context.agents(of: request), ifIndex: ifIndex, hostsMax: offset + count)
             query.lowestMAC = try lowestMAC(of: request)
             return try await hosts(query, from: offset, matching: request.page(size: 0).words, for: request)

@@ -2,6 +2,7 @@
 // hash, so a partition reads little of the others.
 
 internal import Bytes
+internal import Queries
 internal import Wire
 
 struct AgentPartition: Sendable {
@@ -13,6 +14,12 @@ struct AgentPartition: Sendable {
     var canSplit: Bool { hashes.upperBound - hashes.lowerBound > UInt64.max >> AgentPartition.splitsMax }
 
     func contains(_ agent: IPAddress) -> Bool { hashes.contains(agent.stableHash) }
+
+    /// nil if none of its agents is in the part.
+    func limited(to part: AgentPart?) -> AgentPartition? {
+        guard let part else { return self }
+        return hashes.overlaps(part.hashes) ? AgentPartition(hashes: hashes.clamped(to: part.hashes)) : nil
+    }
 
     /// Requires `canSplit`.
     var halves: [AgentPartition] {

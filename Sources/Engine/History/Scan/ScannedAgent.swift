@@ -49,7 +49,7 @@ final class ScannedAgent {
         let profile = earlier?.profile ?? current
         let polled = earlier?.renumbering == nil ? context.deviceNames[currentAddress] : nil
         self.profile = profile
-        listedPorts = restriction.ports.map { $0[currentAddress] ?? PortSet() }
+        listedPorts = restriction == .none ? nil : restriction.ports(of: currentAddress) ?? PortSet()
         let attributes = restriction.attributes
         matchingPorts = attributes == .none ? nil : profile?.interfaces(matching: attributes, of: currentAddress) ?? []
         naming = AgentNaming(currentAddress, hostName: earlier?.hostName ?? current?.hostName, in: context.topology)

@@ -3,6 +3,7 @@
 
 internal import Bytes
 internal import NetworkModel
+internal import Queries
 internal import Wire
 
 struct UsageScan: Sendable {
@@ -18,6 +19,7 @@ struct UsageScan: Sendable {
         until isDone: () -> Bool = { false },
         _ body: (PortID, PortHour, _ times: Range<Int64>, _ step: Int) -> Void
     ) -> Intervals {
+        guard let partition = partition.limited(to: selection.agents.restriction.part) else { return Intervals() }
         var listed = filter.agents(among: context.addresses(selection.agents))
         if let subset { listed = listed?.intersection(subset) ?? subset }
         let portClass = selection.agents.portClass

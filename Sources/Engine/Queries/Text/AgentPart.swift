@@ -22,5 +22,13 @@ package struct AgentPart: Hashable, Sendable {
         self.init(number, of: count)
     }
 
+    /// The division for a ``PortRestriction``. The history is sorted by these hashes, so it can skip the other parts.
+    package var hashes: ClosedRange<UInt64> {
+        let width = UInt64.max / UInt64(count)
+        let first = UInt64(number - 1) * width
+        return first...(number == count ? .max : first + width - 1)
+    }
+
+    /// The division for scrapes, on which the workers of all releases agree.
     func contains(_ agent: IPAddress) -> Bool { agent.stableHash % UInt64(count) == UInt64(number - 1) }
 }
