@@ -33,6 +33,7 @@ def test_parts(directory):
             check("each part has some", all(map(ports, (1, 2, 3))))
         for query in ("part=4/3", "part=1/2&sum=true", "part=1/2&groupBy=label.kind"):
             equal(query, cluster.front.ask(f"/history/usage/ALL/json?{query}").status, 400)
-        equal("an invalid part", cluster.front.ask("/dump/ALL/ALL/json?part=0/3").status, 400)
+        for part in ("0/3", "/3", "1/", "1/2/3"):
+            equal(part, cluster.front.ask(f"/dump/ALL/ALL/json?part={part}").status, 400)
         for query, status in [("maxHosts=1", 200), ("maxHosts=2", 400), ("maxHosts=2&minMac=000000000001", 200)]:
             equal(query, cluster.front.ask(f"/topology/hosts/ALL/json?offset=99999&{query}").status, status)

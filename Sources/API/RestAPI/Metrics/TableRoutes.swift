@@ -77,11 +77,10 @@ enum TableRoutes {
 }
 
 extension RouteRequest {
-    /// nil unless it is a fraction: other values filter a custom metric that is named `part`.
+    /// nil unless it resembles a fraction: other values filter a custom metric that is named `part`.
     fileprivate var part: String? {
-        let value = text(Route.Parameter.part.name)
-        let terms = value?.split(separator: "/") ?? []
-        return terms.count == 2 && terms.allSatisfy { Int($0) != nil } ? value : nil
+        guard let value = text(Route.Parameter.part.name), value.contains("/") else { return nil }
+        return value.contains(where: \.isLetter) ? nil : value
     }
 
     /// The parameters that are not filters.

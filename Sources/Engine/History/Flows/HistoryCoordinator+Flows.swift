@@ -168,8 +168,13 @@ private struct FlowQueryRun {
         let means = counts.sumOfRest.value
         let sum = measured(ranking.top.count, divisor: 1)
         result.other = mode == .avg && means != 0 ? measured(ranking.top.count, divisor: sum.total / means) : sum
+        guard !mode.isAdditive else { return result }
+        // Downsampling leaves a small flow at only some of its data sources, so a choice among them is biased.
+        let countedSamples = result.flows.reduce(sum.samples) { $0 &+ $1.samples }
+        let hasChosenSources = mode == .avg || cells.isTruncated || countedSamples < cells.samples
+        let isBiased = result.oneIn > 1 && hasChosenSources && sum.samples > 0
         // Without the discarded flows it is only a lower bound.
-        if result.isTruncated, !mode.isAdditive { result.other?.error = nil }
+        if result.isTruncated || isBiased { result.other?.error = nil }
         return result
     }
 

@@ -65,7 +65,7 @@ const reasons = dropReasonTable(byId('reasons')),
 function reasonsNote({ enabled, complete, truncated }) {
   if (!enabled) return 'not available: the history is disabled';
   const ranking = 'ranked by estimated rate, because agents limit notifications';
-  if (truncated) return `${ranking}; rates are approximate, because there are too many drops: narrow the scope or range`;
+  if (truncated) return `${ranking}; rates are approximate with so many drops: narrow the scope or range`;
   return complete ? ranking : `${ranking}; part of this range was not recorded`;
 }
 
