@@ -69,7 +69,7 @@ def ports(server):
 
 
 def check_no_gap(what, load, begin):
-    answers = load.asker.since(begin)
+    answers = wait_until(f"{what}: a query has completed", lambda: load.asker.since(begin))
     bad = [answer for answer in answers if answer[2:] != (200, "1024/1024", AGENTS)]
     check(f"{what}: all of {len(answers)} answers are whole", answers and not bad, lambda: f"{len(bad)} are not: {bad[:3]}")
     figure("slowest answer, s", f"{load.asker.slowest:.2f}")
