@@ -5,6 +5,7 @@ internal import ClusterRPC
 internal import HTTPRouter
 internal import Logging
 internal import NIOCore
+internal import NIOPosix
 internal import Prometheus
 internal import Settings
 internal import Transport
@@ -68,6 +69,13 @@ struct ClusterPort {
             },
         ]
     }
+}
+
+/// Its event loop runs until the process exits: a stream or a connection attempt can outlive its owner, and would then
+/// schedule work on a loop that has been shut down.
+func peerDialer(_ settings: Settings, logger: Logger) throws -> PeerDialer {
+    let secret = try clusterSecret(settings, logger: logger)
+    return PeerDialer(group: MultiThreadedEventLoopGroup(numberOfThreads: 1), tls: peerTLS(settings), secret: secret, logger: logger)
 }
 
 /// The settings for TLS between nodes; nil for none.

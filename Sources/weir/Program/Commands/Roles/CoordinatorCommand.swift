@@ -19,8 +19,6 @@ internal import Labels
 internal import Logging
 internal import Membership
 internal import Monitors
-internal import NIOCore
-internal import NIOPosix
 internal import Prometheus
 internal import RecordStorage
 internal import RestAPI
@@ -51,8 +49,7 @@ struct CoordinatorCommand {
         ProcessMemory.shareHeaps()
         let define = try settings.define.map(defineFile)
         let ends = EndOfService()
-        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let peers = PeerDialer(group: group, tls: peerTLS(settings), secret: try clusterSecret(settings, logger: logger), logger: logger)
+        let peers = try peerDialer(settings, logger: logger)
         let store = ReservingStore(try clusterStore(settings), logger: logger)
         // It writes only the session key, once. Without it, no operator could sign in to mitigate an attack.
         let access = try accessPolicy(settings, store: store.usingReserve, logger: logger)
@@ -124,7 +121,6 @@ struct CoordinatorCommand {
         await cluster.stop()
         await view.close()
         await store.close()
-        try await group.shutdownGracefully()
         logger.notice("Stopped")
     }
 

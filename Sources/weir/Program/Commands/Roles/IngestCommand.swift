@@ -8,8 +8,6 @@ internal import Datagrams
 internal import Ingest
 internal import Logging
 internal import Membership
-internal import NIOCore
-internal import NIOPosix
 internal import Settings
 internal import Supervision
 internal import Transport
@@ -31,8 +29,7 @@ struct IngestCommand {
     func run() async throws {
         ProcessMemory.retainFreed()
         let ends = EndOfService()
-        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let peers = PeerDialer(group: group, tls: peerTLS(settings), secret: try clusterSecret(settings, logger: logger), logger: logger)
+        let peers = try peerDialer(settings, logger: logger)
         let incarnation = UInt64.random(in: 1...UInt64.max)
         let isReplay = settings.replay != nil
         let clock = StateClock(isReplay && settings.replayPace == .fast ? .capture : .machine)
@@ -69,8 +66,7 @@ struct IngestCommand {
             logger.notice("Stopping before a coordinator was reached", metadata: ["reason": "\(reason)"])
             membership.cancel()
             await membership.value
-            await cluster.stop()
-            return try await group.shutdownGracefully()
+            return await cluster.stop()
         }
         let forwarder = ShardForwarder(
             shardCount: terms.shardCount, name: name, incarnation: incarnation,
@@ -96,7 +92,6 @@ struct IngestCommand {
         membership.cancel()
         await membership.value
         await cluster.stop()
-        try await group.shutdownGracefully()
         logger.notice("Stopped", metadata: ["datagrams": "\(node.counters.snapshot.datagramsReceived)"])
         if let error = reason.error { throw error }
     }

@@ -10,8 +10,6 @@ internal import Glibc
 internal import HistoryStorage
 internal import Logging
 internal import Membership
-internal import NIOCore
-internal import NIOPosix
 internal import Settings
 internal import ShardEngine
 internal import Supervision
@@ -35,8 +33,7 @@ struct WorkerCommand {
     func run() async throws {
         ProcessMemory.retainFreed()
         let ends = EndOfService()
-        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let peers = PeerDialer(group: group, tls: peerTLS(settings), secret: try clusterSecret(settings, logger: logger), logger: logger)
+        let peers = try peerDialer(settings, logger: logger)
         let incarnation = UInt64.random(in: 1...UInt64.max)
         // Routes are only asked for while there are sources of them.
         let (routesWanted, wish) = AsyncStream.makeStream(of: Bool.self, bufferingPolicy: .bufferingNewest(1))
@@ -78,7 +75,6 @@ struct WorkerCommand {
         await supervisor.stop()
         node.stop()
         parts.history?.stop()
-        try await group.shutdownGracefully()
         logger.notice("Stopped")
         if let error = reason.error { throw error }
     }
