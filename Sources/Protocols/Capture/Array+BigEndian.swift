@@ -3,19 +3,15 @@
 package import Bytes
 
 extension [UInt8] {
-    package mutating func append16(_ value: UInt16) {
-        append(UInt8(truncatingIfNeeded: value >> 8))
-        append(UInt8(truncatingIfNeeded: value))
-    }
+    package mutating func append16(_ value: UInt16) { append(bigEndian: value) }
+    package mutating func append32(_ value: UInt32) { append(bigEndian: value) }
+    package mutating func append64(_ value: UInt64) { append(bigEndian: value) }
 
-    package mutating func append32(_ value: UInt32) {
-        append16(UInt16(truncatingIfNeeded: value >> 16))
-        append16(UInt16(truncatingIfNeeded: value))
-    }
-
-    package mutating func append64(_ value: UInt64) {
-        append32(UInt32(truncatingIfNeeded: value >> 32))
-        append32(UInt32(truncatingIfNeeded: value))
+    /// In one step, because each `append` checks the capacity and the uniqueness of the array.
+    @inline(__always)
+    private mutating func append(bigEndian value: some FixedWidthInteger) {
+        // The pointer is used only within the closure.
+        unsafe Swift.withUnsafeBytes(of: value.bigEndian) { unsafe append(contentsOf: $0) }
     }
 
     package mutating func append(_ address: MACAddress) {

@@ -29,11 +29,8 @@ extension SimulatedFlow {
         ).append(to: &bytes)
         if !isFragment { appendTransport(packet: packet, segmentOctets: segmentOctets, to: &bytes) }
         let length = min(SimulatedFlow.sampledBytesMax, frameOctets - 4)
-        var filler = UInt8(truncatingIfNeeded: packet)
-        while bytes.count - start < length {
-            bytes.append(filler)
-            filler &+= 1
-        }
+        let fillerCount = max(0, length - (bytes.count - start))
+        bytes += (0..<fillerCount).lazy.map { UInt8(truncatingIfNeeded: packet &+ $0) }
         bytes.removeLast(bytes.count - start - length)
     }
 

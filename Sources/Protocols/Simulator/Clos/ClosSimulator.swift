@@ -29,7 +29,7 @@ package struct ClosSimulator: SimulatedNetwork {
     private var drawsDue = 0.0
     package private(set) var output = DatagramOutput()
 
-    private static let portsPerPoll = 8
+    private static let portsPerPoll = 8, sampleBytes = 256
     private static let hostSpeed = 25_000_000_000, linkSpeed = 100_000_000_000
     private static let services: [UInt16] = [443, 443, 5432, 9092]
     /// The switches have been running for a day, so that they do not count as restarted.
@@ -128,6 +128,12 @@ package struct ClosSimulator: SimulatedNetwork {
         output.spreadTimes(tick: UInt64(tick - 1))
     }
 
+    private static func emptySample() -> [UInt8] {
+        var sample: [UInt8] = []
+        sample.reserveCapacity(sampleBytes)
+        return sample
+    }
+
     private mutating func send(_ sample: [UInt8], from node: Int) {
         let now = uptime
         output.add(sample, from: &nodes[node], at: now)
@@ -136,12 +142,13 @@ package struct ClosSimulator: SimulatedNetwork {
     // MARK: Counters
 
     private mutating func poll(from first: ClosLayout.Port) {
-        for port in layout.ports(of: first.node)[first.position...].prefix(ClosSimulator.portsPerPoll) {
+        for position in (first.position..<layout.portCount(of: first.node)).prefix(ClosSimulator.portsPerPoll) {
+            let port = ClosLayout.Port(node: first.node, position: position)
             self[port].counterSequence &+= 1
             send(counters(of: port), from: port.node)
         }
         if first.position == 0 {
-            var sample: [UInt8] = []
+            var sample = ClosSimulator.emptySample()
             let start = sample.openCounters(
                 nodes[first.node], sequence: self[first].counterSequence, FabricSimulator.physicalClass, 1, records: 1)
             sample.appendDescription(nodes[first.node])
@@ -166,7 +173,7 @@ package struct ClosSimulator: SimulatedNetwork {
             packets(healthy: state.healthy.input, faulty: state.faulty.input), octetsEach: ClosTraffic.frameOctets)
         counters.sent.add(
             packets(healthy: state.healthy.output, faulty: state.faulty.output), octetsEach: ClosTraffic.frameOctets)
-        var sample: [UInt8] = []
+        var sample = ClosSimulator.emptySample()
         let start = sample.openCounters(
             nodes[port.node], sequence: state.counterSequence, FabricSimulator.interfaceClass, port.ifIndex, records: 2)
         sample.appendInterface(counters, isDown: isLinkDown && [port, peer].contains(traffic.faultyPort))
@@ -199,7 +206,7 @@ package struct ClosSimulator: SimulatedNetwork {
             hopLimit: UInt8(64 - position), sourceVLAN: 0, destinationVLAN: 0, nextHop: nil)
         self[input].flowSequence &+= 1
         let state = self[input]
-        var sample: [UInt8] = []
+        var sample = ClosSimulator.emptySample()
         let start = sample.open(FlowTag.flowSample)
         sample.append32(state.flowSequence)
         sample.append32(input.ifIndex)

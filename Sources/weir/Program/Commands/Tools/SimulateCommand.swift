@@ -27,6 +27,8 @@ struct SimulateCommand {
     private static let fileEpoch: Int64 = 1_700_000_000_000_000_000
     /// Simulated time that is written to a file if `duration` is unset. Unit: seconds.
     private static let fileSeconds = 60.0
+    /// They fit into a receive buffer of the default size. A pause after each datagram costs more than sending it.
+    private static let datagramsPerBurst = 32
 
     init(_ settings: Settings) { self.settings = settings }
 
@@ -131,13 +133,14 @@ struct SimulateCommand {
     private func send(_ fabric: inout any SimulatedNetwork, to target: Endpoint) throws {
         let socket = try ConnectedUDPSocket(host: target.host, port: target.port)
         let started = Pace(), isPaced = settings.gpu || settings.pods > 1
+        let burstLength = settings.gpu ? 1 : SimulateCommand.datagramsPerBurst
         var count = 0
         for tick in 1...max(1, ticks(settings.duration > 0 ? settings.duration : .greatestFiniteMagnitude)) {
             fabric.nextTick()
             for datagram in fabric.datagrams {
                 // Without timestamps, arrival times are all that shows the bursts of a job. A tick of a large
                 // fabric would overflow the receive buffer.
-                if isPaced { started.wait(until: datagram.timeNanoseconds) }
+                if isPaced, count.isMultiple(of: burstLength) { started.wait(until: datagram.timeNanoseconds) }
                 // The collector need not be running yet.
                 fabric.withPayload(of: datagram) { bytes in _ = socket.send(bytes) }
                 count += 1
