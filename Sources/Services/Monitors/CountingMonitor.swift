@@ -38,6 +38,7 @@ package actor CountingMonitor: PersistentService {
         let window: Range<Int64>
         let topologyVersion: UInt64
         let identities: IdentityHistory
+        let includesRoles: Bool
 
         var includesPresent: Bool { window.upperBound == .max }
     }
@@ -45,7 +46,7 @@ package actor CountingMonitor: PersistentService {
     private struct Inference {
         let request: Request
         let periods: [CountingPeriod]
-        /// Only for the present, and for workers of release 0.3.
+        /// Only if requested, and for workers of release 0.3.
         let roles: RoleSurvey?
         let needsRoles: Bool
         let bgpAgents: Set<IPAddress>
@@ -170,7 +171,7 @@ package actor CountingMonitor: PersistentService {
 
     /// Of the last five to ten minutes.
     package func roles(in scope: CountingScope = .network) async throws -> RoleSurvey {
-        guard let roles = try await inference(scope, presentWindow).roles else {
+        guard let roles = try await inference(scope, presentWindow, wantsRoles: true).roles else {
             throw HistoryError.invalidResponse
         }
         return roles
@@ -187,12 +188,15 @@ package actor CountingMonitor: PersistentService {
 
     // MARK: Inference
 
-    private func inference(_ scope: CountingScope, _ window: Range<Int64>, isForJob: Bool = false) async throws
-        -> Inference
-    {
+    private func inference(
+        _ scope: CountingScope, _ window: Range<Int64>, wantsRoles: Bool = false, isForJob: Bool = false
+    ) async throws -> Inference {
+        // Live queries share the job's inference of the whole network.
+        let includesRoles = wantsRoles || scope == .network && window.upperBound == .max
         let moves = await queries.history.identities().filter { $0.hasMoved && $0.affects(window) }
         let request = Request(
-            scope: scope, window: window, topologyVersion: queries.definitions().topology.version, identities: moves)
+            scope: scope, window: window, topologyVersion: queries.definitions().topology.version, identities: moves,
+            includesRoles: includesRoles)
         if !isCurrent(request) {
             let isUsable = inferences.contains { $0.request == request && $0.usableUntil > .now }
             let queue = request.includesPresent ? presentComputations : computations
@@ -220,7 +224,7 @@ package actor CountingMonitor: PersistentService {
         let begin = ContinuousClock.now
         let (collected, phases) = try await phases(request.scope, request.window)
         let needsRoles = collected.evidence.hasReleasedWorkers
-        let roles = needsRoles || request.includesPresent ? RoleSurvey(collected, phases) : nil
+        let roles = needsRoles || request.includesRoles ? RoleSurvey(collected, phases) : nil
         let uplinks = request.includesPresent ? await uplinks(in: collected) : UplinkEvidence()
         let duration = ContinuousClock.now - begin
         let reuse = request.includesPresent || isReplay() ? Self.presentReuse : Self.pastReuse

@@ -63,14 +63,19 @@ package struct WireReader: Sendable {
     package mutating func unsigned() throws(WireError) -> UInt64 {
         var value: UInt64 = 0
         var shift: UInt64 = 0
-        while true {
-            let next = try byte()
+        // A local offset stays in a register.
+        var position = offset
+        defer { offset = position }
+        while position < bytes.count {
+            let next = bytes[position]
+            position += 1
             // The tenth byte has room for one bit only.
-            guard shift < 63 || next <= 1 else { throw fault(.badValue) }
+            guard shift < 63 || next <= 1 else { throw WireError(.badValue, at: position) }
             value |= UInt64(next & 0x7f) &<< shift
             if next < 0x80 { return value }
             shift &+= 7
         }
+        throw WireError(.truncated, at: position)
     }
 
     package mutating func signed() throws(WireError) -> Int64 {
@@ -87,10 +92,10 @@ package struct WireReader: Sendable {
 
     package mutating func word() throws(WireError) -> UInt64 {
         guard remainingCount >= 8 else { throw fault(.truncated) }
-        var word: UInt64 = 0
-        for place in 0..<8 { word |= UInt64(bytes[offset + place]) << UInt64(8 * place) }
+        // The bounds are checked, and any bytes are a valid value.
+        let word = unsafe bytes.withUnsafeBytes { [offset] in unsafe $0.loadUnaligned(fromByteOffset: offset, as: UInt64.self) }
         offset += 8
-        return word
+        return UInt64(littleEndian: word)
     }
 
     package mutating func number() throws(WireError) -> Double { Double(bitPattern: try word()) }

@@ -29,6 +29,13 @@ package struct WireWriter: Sendable {
 
     package mutating func write(unsigned value: UInt64) {
         var rest = value
+        if rest >> 56 != 0 {
+            // Time stamps are this large, and one `append` is much faster than eight.
+            var word: UInt64 = 0
+            for index in 0..<8 { word |= (rest >> (7 * index) & 0x7f | 0x80) << (8 * index) }
+            write(word: word)
+            rest >>= 56
+        }
         while rest >= 0x80 {
             positionalBytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
             rest >>= 7
