@@ -162,6 +162,17 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
         #expect(bench.records.values.map { $0.text(indent: 0).utf8.count < 40_000 } == [true])
     }
 
+    @Test func theOldestStormsLoseTheirCondensedSymptoms() throws {
+        var bench = Bench()
+        for agent in 1...11 {
+            bench.run((0..<2000).map { condition(agent, $0) }, seconds: 4)
+            bench.run([], seconds: 4)
+        }
+        try bench.failOver()
+        #expect(bench.incidents.filter(\.lacksSymptoms).map(\.start) == [bench.incidents.map(\.start).min()])
+        #expect(bench.incidents.count { $0.allSymptoms.count == 2000 } == 10)
+    }
+
     @Test func conditionsOfOneCauseAreOneIncident() {
         var bench = Bench()
         var errors = condition(1, 1)

@@ -95,7 +95,7 @@ package enum ProtectionRoute {
             "sflow_protection_enabled", "gauge", "1 while at least one prefix is protected.",
             [([], report.isDetecting ? 1 : 0)])
         add(
-            "sflow_protection_partial", "gauge", "1 while detection misses the samples of some shards.",
+            "sflow_protection_partial", "gauge", "1 while detection misses some shards, or is at its limit of attacks.",
             [([], report.isDetecting && report.blindSpot != nil ? 1 : 0)])
         add("sflow_ddos_protect_connections_current", "gauge", "BGP sessions.", [([], Double(sessions.count { $0 }))])
         add("sflow_ddos_protect_connections_configured", "gauge", "BGP neighbors.", [([], Double(sessions.count))])

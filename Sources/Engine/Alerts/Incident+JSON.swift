@@ -6,12 +6,14 @@ package import JSON
 
 extension Incident {
     /// An element of `/incidents/json`.
-    package var json: JSONValue {
+    package var json: JSONValue { json(listing: listed) }
+
+    private func json(listing listed: [Symptom]) -> JSONValue {
         let symptoms = listed.map { symptom in
             JSONValue.object(
                 JSONObject([
                     "kind": .string(symptom.rule.kind), "severity": .string(symptom.condition.severity.rawValue),
-                    "summary": .string(symptom.condition.summary),
+                    "summary": .string(symptom.summary),
                     "state": .string(symptom.state.rawValue),
                     "start": symptom.condition.since.map(JSONValue.milliseconds),
                     "location": symptom.condition.location.json,
@@ -37,8 +39,8 @@ extension Incident {
     }
 
     /// The response of `/incidents/{id}/json`.
-    package var detailsJSON: JSONValue {
-        var object = json.object ?? JSONObject()
+    package func detailsJSON(listing symptoms: [Symptom]) -> JSONValue {
+        var object = json(listing: symptoms).object ?? JSONObject()
         let pending = recipients.keys.filter { due(to: $0, acceptsAcknowledgement: false) != nil }
         object.set("source", .string(rule.source.rawValue))
         object.set("notifications", deliveriesJSON)

@@ -62,7 +62,7 @@ extension Incident {
     /// An incident without a location, such as an outage of Weir, concerns everybody.
     package func matches(_ selector: LabelSelector, in table: LabelTable) -> Bool {
         if selector.isEmpty || !symptoms[0].condition.hasLocation(in: table) { return true }
-        return symptoms.contains { $0.condition.matches(selector, in: table) }
+        return allSymptoms.contains { $0.condition.matches(selector, in: table) }
     }
 
     /// Adds those that all causes share. Call it once, before the first message.

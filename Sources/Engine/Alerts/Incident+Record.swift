@@ -28,7 +28,7 @@ extension Incident {
                 "groupSize": .number(Double(groupSize)), "count": .number(Double(count)),
                 "symptoms": .array(symptoms.prefix(Incident.symptomsListedMax).map(\.record)),
                 "unlisted": unlisted.isEmpty ? nil : .array(unlisted.map(JSONValue.string)), "topFlows": topFlowsJSON,
-                "url": .string(url),
+                "condensed": condensed.isEmpty ? nil : .array(condensed.map(\.row)), "url": .string(url),
                 "reason": reason.map(JSONValue.string), "acknowledgement": acknowledgement?.json,
                 "muted": isMuted ? .bool(true) : nil,
                 "recipients": .object(JSONObject(recipients)), "lastConfirmed": .milliseconds(lastConfirmed),
@@ -62,6 +62,7 @@ extension Incident {
         acknowledgement = stored["acknowledgement"]?.object.map {
             Acknowledgement(user: $0.text("user") ?? "", time: $0.time("time") ?? 0)
         }
+        condensed = stored.elements("condensed").compactMap { Symptom(row: $0, source: rule.source) }
         isMuted = stored["muted"] == .bool(true)
         revision = stored.integer("revision") ?? 0
         newsSince = stored.time("newsSince")
@@ -181,7 +182,7 @@ extension Symptom {
     }
 
     /// One of which nothing but its identity is known.
-    fileprivate init(_ rule: AlertRule.Key, hash: UInt64, _ severity: AlertSeverity) {
+    init(_ rule: AlertRule.Key, hash: UInt64, _ severity: AlertSeverity) {
         self.init(
             rule: rule, condition: AlertCondition(id: "", scope: "", severity: severity, labels: [:]), state: .unknown,
             lastFailing: 0)

@@ -30,6 +30,8 @@ package struct Symptom: Equatable, Sendable {
     var claimsObject: Bool { isActiveCause || hold != nil }
     /// False if only its identity was stored, and it has not been observed since.
     var isDescribed: Bool { !condition.summary.isEmpty || state == .failing }
+    /// Whether anything but its identity is known.
+    package var canBeShown: Bool { isDescribed || condition.location != AlertLocation() }
 }
 
 /// Evidence that a symptom is over.
@@ -108,6 +110,8 @@ package struct Incident: Equatable, Sendable {
     package internal(set) var count: Int
     /// Never empty.
     package var symptoms: [Symptom]
+    /// Once it is resolved, those beyond the listed ones, with little more than their locations and times.
+    var condensed: [Symptom] = []
     /// The largest flows on the port of the first symptom.
     package var topFlows: [Flow] = []
     /// The console's page for it.
@@ -209,7 +213,7 @@ package struct Incident: Equatable, Sendable {
                     || location.ifIndex.map(ifIndexes.contains) ?? (symptom.rule.kind == Incident.silenceKind))
         }
         return outage != nil
-            || symptoms.contains { symptom in
+            || allSymptoms.contains { symptom in
                 matches(symptom.condition.location, symptom)
                     || symptom.condition.peer.map { matches($0, symptom) } ?? false
             }

@@ -58,7 +58,7 @@ extension Incident {
         lastConfirmed = now
         end = max(onset, recovery.time)
         reason = recovery.reason
-        symptoms = Array(symptoms.prefix(Incident.symptomsListedMax))
+        condenseSymptoms()
         for index in symptoms.indices where symptoms[index].state == .failing { symptoms[index].state = .unknown }
     }
 
@@ -88,6 +88,9 @@ extension Incident {
         // The new occurrence must be among the listed symptoms. Former effects have no evidence of recovery.
         symptoms = Array(symptoms.filter { $0.state == .resolved }.prefix(Incident.symptomsListedMax / 2))
         for index in symptoms.indices { symptoms[index].hold = nil }
+        // Effects count again when they return, and must not look like lost symptoms then.
+        if !condensed.isEmpty { count = symptoms.count }
+        condensed = []
         if condition.severity != severity { change(to: condition.severity, at: now) }
     }
 }

@@ -165,6 +165,7 @@ extension IncidentTracker {
             pastOutages[id] = nil
             changed.insert(id)
         }
+        changed.formUnion(archive.limitCondensedSymptoms())
     }
 
     // MARK: Store

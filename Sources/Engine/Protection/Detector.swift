@@ -53,7 +53,7 @@ package final class Detector {
     /// The agent of the latest sample, and when samples last came from different ones.
     private var lastAgent: IPAddress?, lastAgentChange = -Double.infinity
 
-    private static let attacksMax = 1000
+    package static let attacksMax = 1000
     /// Without a datagram for this long no attack ends, and after the second time the silence does not count as calm.
     /// Unit: seconds.
     private static let silence = (pause: 2.0, outage: 5.0)
@@ -230,14 +230,15 @@ package final class Detector {
         return proven
     }
 
+    /// Whether further attacks are ignored.
+    package var isFull: Bool {
+        guard attacked.count >= Detector.attacksMax else { return false }
+        return attacked.count { $0.attack?.confirmed != nil } >= Detector.attacksMax
+    }
+
     /// - Parameter time: of the latest sample.
     func begin(_ track: Track, estimate: RateEstimate, at time: Double) {
-        guard
-            attacked.count < Detector.attacksMax
-                || attacked.count(where: { $0.attack?.confirmed != nil }) < Detector.attacksMax
-        else {
-            return
-        }
+        guard !isFull else { return }
         for series in track.series {
             series.isWitness = series.isWitness && hasPassed(0, since: now - 5, at: series.lastSample)
             if series.excess.suggestsExcess(track.thresholds) { series.isWitness = true }

@@ -44,6 +44,13 @@ final class Destination: Sendable {
 
     func count(_ change: (inout ForwardingStatistics) -> Void) { state.withLock { change(&$0.statistics) } }
 
+    func report(_ error: String) {
+        state.withLock { state in
+            state.statistics.error = error
+            state.lastError = monotonicNow
+        }
+    }
+
     /// - Parameter samples: the number of samples in the datagrams, if they were counted.
     func send(_ datagrams: [DatagramList.Entry], of list: DatagramList, samples: Int = 0) {
         guard !datagrams.isEmpty else { return }

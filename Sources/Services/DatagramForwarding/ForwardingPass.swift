@@ -68,6 +68,9 @@ struct ForwardingPass {
         for (destination, _, stream) in tenants {
             willSend(stream.list)
             destination.send(stream.list.entries, of: stream.list, samples: stream.sampleCount)
+            if stream.hasRestarted {
+                destination.report("sequence numbers restarted: more than \(TenantStream.seriesMax) data sources")
+            }
             stream.removeAll()
         }
     }

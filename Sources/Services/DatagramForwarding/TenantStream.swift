@@ -16,13 +16,15 @@ final class TenantStream {
     private(set) var list = DatagramList(), sampleCount = 0
     /// Whether one of them is the first of its sub-agent.
     private(set) var hasNewSubAgent = false
+    /// Whether the numbering has started again among them.
+    private(set) var hasRestarted = false
     /// By the 64-bit hash of the series, which takes a fraction of its memory. The hash has a random seed.
     private var counts: [Int: (sequence: UInt32, pool: UInt32)] = [:]
     private var bytes: [UInt8] = []
     private let nodeID: UInt32
 
     /// Forged agents must not exhaust memory. At this size numbering starts again, which collectors take for a restart.
-    private static let seriesMax = 1_500_000
+    static let seriesMax = 1_500_000
 
     /// Renumbered datagrams never repeat, so only the hop count can end a loop between tenants.
     private static let hopsMax: UInt32 = 3
@@ -35,11 +37,15 @@ final class TenantStream {
         list.removeAll()
         sampleCount = 0
         hasNewSubAgent = false
+        hasRestarted = false
     }
 
     /// Adds a datagram with these samples of the original one.
     func add(_ samples: [SampleSummary], of original: RawSpan, _ header: DatagramHeader) {
-        if counts.count > TenantStream.seriesMax { counts = [:] }
+        if counts.count > TenantStream.seriesMax {
+            counts = [:]
+            hasRestarted = true
+        }
         let origin = UInt32(truncatingIfNeeded: IPAddress(v4: header.subAgent).stableHash) ^ nodeID
         let subAgent = TenantSubAgent.id(hops: TenantSubAgent.hops(of: header.subAgent) + 1, origin: origin)
         let agent = header.agent

@@ -35,7 +35,7 @@ extension FabricMonitor {
             tracker.note(arrivals: arrivals ?? [:])
         }
         if abs(report.time - report.bursts.lastRead) >= Self.burstPeriod {
-            let ports = report.bursts.candidates
+            let ports = report.bursts.candidates(in: report.survey.inventory)
             let interval = latest(Self.burstPeriod + 2 * pollingCycle(of: ports))
             let bursts = try? await RecordedBursts(history: queries.history, interval: interval)
                 .read(at: ports, report.survey)
@@ -62,9 +62,9 @@ extension FabricMonitor {
             let ports = overloads.flatMap { withLAG($0.port) }
             let filter = "\(portKey)=" + Set(ports.map { String($0.ifIndex) }).ordered().joined(separator: ",")
             for end in ["source", "destination"] {
-                let flows = try await flows(
-                    by: [portKey, "or:ip\(end):ip6\(end)"], filter: filter, at: ports.map(\.agent),
-                    in: latest(pollingCycle(of: ports)))
+                let query = query(
+                    by: [portKey, "or:ip\(end):ip6\(end)"], filter: filter, in: latest(pollingCycle(of: ports)))
+                let flows = try await largestFlows(query, at: ports.map(\.agent)).byPort
                 for overload in overloads {
                     let own = withLAG(overload.port).flatMap { flows[$0] ?? [] }
                     let total = own.reduce(0) { $0 + $1.total }
@@ -79,8 +79,8 @@ extension FabricMonitor {
     }
 
     private func floodingAgents(at ports: [SwitchPort]) async throws -> Set<IPAddress> {
-        let definition = FlowDefinition(keys: ["agent", "outputifindex"], value: "frames", filter: nil, dropped: false)
-        let flows = try await read(definition, at: ports.map(\.agent), in: latest(pollingCycle(of: ports)))
+        let query = query(by: ["outputifindex"], value: "frames", filter: nil, in: latest(pollingCycle(of: ports)))
+        let flows = try await queries.history.allFlows(query, at: ports.map(\.agent))
         let flooding = Dictionary(grouping: flows) { $0.key.prefix { $0 != "," } }.filter { _, flows in
             let flooded = flows.first { $0.key.hasSuffix(",multiple") }?.total ?? 0
             return flooded > Self.floodedShareMin * flows.reduce(0) { $0 + $1.total }
@@ -96,9 +96,12 @@ extension FabricMonitor {
 
     private func forwardedTraffic(of agents: [IPAddress]) async throws -> [IPAddress: BlackHoles.Forwarded] {
         let interval = latest(BlackHoles.window)
-        let sampled = try await flows(by: ["outputifindex"], filter: "direction=ingress", at: agents, in: interval)
-        let denied = try await flows(
-            by: ["outputifindex"], filter: "reason=acl", dropped: true, at: agents, in: interval)
+        func outputs(_ filter: String, dropped: Bool) async throws -> [SwitchPort: [HistoryFlow]] {
+            let query = query(by: ["outputifindex"], filter: filter, dropped: dropped, in: interval)
+            return try await queries.history.allFlows(query, at: agents).byPort
+        }
+        let sampled = try await outputs("direction=ingress", dropped: false)
+        let denied = try await outputs("reason=acl", dropped: true)
         var found = Dictionary(agents.map { ($0, BlackHoles.Forwarded()) }) { $1 }
         let seconds = Double(BlackHoles.window) / 1e9
         for (port, flows) in sampled where denied[port] == nil {
@@ -108,34 +111,43 @@ extension FabricMonitor {
     }
 
     private func arrivals(at agents: [IPAddress]) async throws -> [SwitchPort: CutOffSwitches.Arrivals] {
-        let keys = ["inputifindex", "null:outputifindex:unknown"]
-        let flows = try await flows(by: keys, filter: "direction=ingress", at: agents, in: latest(BlackHoles.window))
-        return flows.mapValues { flows in
-            (flows.first { $0.key.hasSuffix(",discard") }?.samples ?? 0, flows.reduce(0) { $0 + $1.samples })
+        let interval = latest(BlackHoles.window)
+        func samples(_ filter: String, at agents: [IPAddress]) async throws -> [SwitchPort: Int] {
+            var query = query(by: ["inputifindex"], filter: filter, in: interval)
+            // The evidence is a number of samples, which must not depend on how many switches are read.
+            query.isExact = true
+            return try await queries.history.allFlows(query, at: agents).byPort.mapValues { $0[0].samples }
         }
+        let discarded = try await samples("direction=ingress&outputifindex=discard", at: agents)
+        let all = try await samples("direction=ingress", at: discarded.keys.map(\.agent))
+        return Dictionary(uniqueKeysWithValues: all.map { ($0, (discarded[$0] ?? 0, $1)) })
     }
 
-    private func read(_ definition: FlowDefinition, at agents: [IPAddress], in interval: Range<Int64>) async throws
-        -> [HistoryFlow]
-    {
-        guard !agents.isEmpty else { return [] }
-        var query = HistoryFlowsQuery(
-            definition, agents: .listed(addresses: Set(agents), names: []), interval: interval)
+    /// - Parameter keys: they follow the agent.
+    private func query(
+        by keys: [String], value: String = "bytes", filter: String?, dropped: Bool = false, in interval: Range<Int64>
+    ) -> HistoryFlowsQuery {
+        let definition = FlowDefinition(keys: ["agent"] + keys, value: value, filter: filter, dropped: dropped)
+        var query = HistoryFlowsQuery(definition, agents: .all, interval: interval)
         query.usesCurrentPorts = true
         query.mode = .sum
+        return query
+    }
+
+    private func largestFlows(_ query: HistoryFlowsQuery, at agents: [IPAddress]) async throws -> [HistoryFlow] {
+        var query = query
+        query.agents = .listed(addresses: Set(agents), names: [])
         query.count = HistoryFlowsQuery.countMax
         query.needsOther = false
         do { return try await queries.history.flows(query).flows } catch HistoryError.disabled { return [] }
     }
+}
 
-    /// - Parameter keys: the first is that of the port.
-    private func flows(
-        by keys: [String], filter: String, dropped: Bool = false, at agents: [IPAddress], in interval: Range<Int64>
-    ) async throws -> [SwitchPort: [HistoryFlow]] {
-        let definition = FlowDefinition(keys: ["agent"] + keys, value: "bytes", filter: filter, dropped: dropped)
-        let flows = try await read(definition, at: agents, in: interval)
+extension [HistoryFlow] {
+    /// For keys that begin with an agent and an ifIndex.
+    fileprivate var byPort: [SwitchPort: [HistoryFlow]] {
         var found: [SwitchPort: [HistoryFlow]] = [:]
-        for flow in flows {
+        for flow in self {
             let fields = flow.key.split(separator: ",").map(String.init)
             guard fields.count > 1, let agent = IPAddress(fields[0]), let ifIndex = UInt32(fields[1]) else { continue }
             found[SwitchPort(agent, ifIndex), default: []].append(flow)

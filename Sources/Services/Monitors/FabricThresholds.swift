@@ -115,7 +115,7 @@ package actor FabricThresholds {
             }
             guard watches[name]?.threshold == watch.threshold, watches[name]?.flow == watch.flow else { continue }
             let isComplete = completeness.share?.isComplete ?? true
-            watches[name]?.isMeasured = values != nil && isComplete
+            watches[name]?.isMeasured = isComplete && values?.hasAllFlows(above: watch.threshold) == true
             guard let values, isComplete || watch.threshold.aggregation?.growsWithSources == true else { continue }
             update(name, values, isComplete: isComplete, at: instant.nanoseconds)
         }
@@ -192,7 +192,7 @@ package actor FabricThresholds {
             watch.states[key, default: State(pending: event)].belowSince = nil
         }
         let isFull = watch.states.count > FabricThresholds.statesMax
-        guard isComplete || isFull else { return }
+        guard isComplete && values.hasAllFlows(above: threshold) || isFull else { return }
         for (key, state) in watch.states where !above.contains(key) {
             let since = state.belowSince ?? now
             watch.states[key] =
@@ -219,6 +219,13 @@ package actor FabricThresholds {
             }
         }
         await logEvents(due.ordered { ($0.threshold, $0.flowKey ?? "") < ($1.threshold, $1.flowKey ?? "") })
+    }
+}
+
+extension [FabricThresholds.Value] {
+    /// Otherwise a flow that is not listed may still exceed the threshold.
+    fileprivate func hasAllFlows(above threshold: ThresholdDefinition) -> Bool {
+        count < ActiveFlowsQuery.maxFlowsMax || self[count - 1].number <= threshold.value
     }
 }
 

@@ -50,23 +50,12 @@ struct ReportedDrops {
     private func read(by portKey: String, at agents: [IPAddress], isNotification: Bool) async throws
         -> [(port: SwitchPort, reason: Substring, flow: HistoryFlow)]
     {
-        let agents = Set(agents)
-        guard !agents.isEmpty else { return [] }
         var query = HistoryFlowsQuery(
             FlowDefinition(keys: [portKey, "reason"], value: "frames", filter: nil, dropped: isNotification),
-            agents: agents.count <= QueryLimits.agentsMax ? .listed(addresses: agents, names: []) : .all,
-            interval: max(0, report.time - Self.window)..<report.time + 1)
+            agents: .all, interval: max(0, report.time - Self.window)..<report.time + 1)
         query.usesCurrentPorts = true
         query.mode = .ports
-        query.count = HistoryFlowsQuery.countMax
-        let flows: [HistoryFlow]
-        do {
-            flows = try await history.flows(query).flows
-        } catch HistoryError.disabled {
-            // The counters alone decide.
-            return []
-        }
-        return flows.compactMap { flow in
+        return try await history.allFlows(query, at: agents).compactMap { flow in
             let fields = flow.key.split(separator: ",")
             guard fields.count == 2, let ifIndex = UInt32(fields[0]), let agent = flow.place?.agent else { return nil }
             return (SwitchPort(agent, ifIndex), fields[1], flow)

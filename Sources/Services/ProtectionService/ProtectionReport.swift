@@ -75,7 +75,7 @@ package struct ProtectionReport: Sendable {
     package fileprivate(set) var stale: [StaleRoute] = []
     /// Whether this process runs the detection.
     package fileprivate(set) var isDetecting = false
-    /// Why the detection does not see all samples.
+    /// Why detection may miss an attack.
     package fileprivate(set) var blindSpot: String?
     /// Whether the rates at several agents should be added, but no topology says which.
     package fileprivate(set) var lacksTopology = false

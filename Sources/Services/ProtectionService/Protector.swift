@@ -35,7 +35,7 @@ package actor Protector {
     var staleRoutes = StaleRoutes()
     /// Until when clients want the ``TrafficFlows``, by the machine's clock.
     var trafficFlowsUntil = 0.0
-    /// Why detection does not see all samples; nil if it does.
+    /// Why detection may miss an attack.
     private(set) var blindSpot: String?
     private var hasTakenOver = false, hasFollowed = false
     /// The version of the definitions from which the detector has its policy.
@@ -151,10 +151,11 @@ package actor Protector {
             } else {
                 nil
             }
-        if let problem, problem != blindSpot, !Task.isCancelled {
-            logger.warning("DDoS detection is partial", metadata: ["reason": "\(problem)"])
+        let limit = detector?.isFull == true ? "no more than \(Detector.attacksMax) attacks are detected at once" : nil
+        if let reason = problem ?? limit, reason != blindSpot, !Task.isCancelled {
+            logger.warning("DDoS detection is partial", metadata: ["reason": "\(reason)"])
         }
-        blindSpot = problem
+        blindSpot = problem ?? limit
         return (answer?.batch.samples ?? [], problem == nil)
     }
 

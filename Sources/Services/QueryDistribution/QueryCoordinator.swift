@@ -121,7 +121,7 @@ package struct QueryCoordinator: Sendable {
                 let partials = try await askAll(questions) { try await found[$0.host].answer($0.request) }
                 try selection.receive(partials)
             case .done(let flows):
-                return ActiveFlows(flows: flows, keySeparator: keySeparator)
+                return ActiveFlows(flows: flows, isTruncated: flows.count == ActiveFlowsQuery.maxFlowsMax, keySeparator: keySeparator)
             }
         }
     }
@@ -145,6 +145,8 @@ package struct QueryCoordinator: Sendable {
 /// The largest flows of a definition.
 package struct ActiveFlows: Sendable {
     package var flows: [ActiveFlowAnswer]
+    /// Whether smaller flows may be missing because of `ActiveFlowsQuery.maxFlowsMax`.
+    package let isTruncated: Bool
     fileprivate let keySeparator: String
 
     package func keyText(_ flow: ActiveFlowAnswer) -> String { ActiveFlow.keyText(flow.key, separator: keySeparator) }

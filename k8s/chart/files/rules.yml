@@ -212,7 +212,7 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "DDoS detection misses the samples of some shards: see the Cluster page"
+          summary: "DDoS detection misses some shards, or is at its limit of attacks: see the Protection page"
 
   - name: fabric
     rules:

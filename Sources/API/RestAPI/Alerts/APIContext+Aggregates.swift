@@ -3,7 +3,9 @@
 internal import Bytes
 package import Definitions
 internal import FabricHealth
+internal import FlowLanguage
 internal import HTTPRouter
+internal import History
 internal import Labels
 package import Monitors
 internal import NetworkModel
@@ -37,7 +39,10 @@ extension APIContext {
                 agents: agents, flow: threshold.metric, maxFlows: ActiveFlowsQuery.maxFlowsMax,
                 minValue: threshold.byFlow ? threshold.value : 0, mode: mode)
             guard let found = try await activeFlows(query, at: instant) else { return nil }
-            return threshold.byFlow ? found.thresholdValues : [.init(found.flows.reduce(0) { $0 + $1.value })]
+            if threshold.byFlow { return found.thresholdValues }
+            let listed = found.flows.reduce(0) { $0 + $1.value }
+            let isDecided = !found.isTruncated || listed > threshold.value
+            return [.init(isDecided ? listed : try await recordedTotal(of: query, at: instant))]
         }
         let pairs = threshold.metricTerms.flatMap { term in term.patterns.map { (name: term.name, pattern: $0) } }
         let term = try MetricTerm("\(aggregation.rawValue):\(threshold.metric)", in: names)
@@ -45,6 +50,26 @@ extension APIContext {
         let query = countingLAGsOnce(requested, selectedBy: Definition(threshold).labelSelector)
         guard case .number(let number)? = try await queries.metrics(query, at: instant).first?.value else { return nil }
         return [.init(number)]
+    }
+
+    /// For more flows than a live query lists.
+    private func recordedTotal(of query: ActiveFlowsQuery, at instant: Instant) async throws -> Double {
+        func failure(_ cause: String) -> JobError {
+            JobError("failed to read the sum of more than \(query.maxFlows) flows from the history: \(cause)")
+        }
+        guard let definition = definitions().flows[query.flow] else { throw failure("the flow was deleted") }
+        var recent = HistoryFlowsQuery(recent: definition, agents: query.agents, at: instant)
+        recent.mode = HistoryFlowsQuery.Mode(rawValue: query.mode.rawValue) ?? .max
+        recent.count = 1
+        // Downsampling biases the total of the other modes.
+        recent.isExact = query.mode != .sum && query.mode != .dedup
+        let result: HistoryFlows
+        do { result = try await queries.history.flows(withCountingRules(recent)) } catch { throw failure("\(error)") }
+        let isBiased = recent.isExact && (result.oneIn > 1 || result.isTruncated)
+        guard !isBiased, let largest = result.flows.first?.rate, let others = result.other?.rate else {
+            throw failure("it does not have their rates")
+        }
+        return largest + others
     }
 
     /// Then their flows are unknown, not zero.

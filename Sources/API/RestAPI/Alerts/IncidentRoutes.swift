@@ -76,6 +76,9 @@ enum IncidentRoutes {
             let matching = try select(found.incidents, request).filter { page.matches([$0.summary]) }
                 .filter { $0.matches(scope.selector, in: scope.table) }
                 .withEffectsAsSymptoms
+            if request.text("agent") != nil || !scope.isEverything {
+                request.warnAboutLostLocations(of: found.incidents)
+            }
             let isBrief = try request.isSet("brief")
             let ranked = matching.indices.ordered { (matching[$1].severity, $0) < (matching[$0].severity, $1) }
             let listed = page.part(of: ranked).ordered().map { matching[$0].json }
@@ -114,15 +117,24 @@ enum IncidentRoutes {
                 which one is `pending`. `traffic` has the agents and the filter with which `/history/flows` shows the \
                 affected traffic.
                 """,
-            pathParameters: [id], answer: FabricRoutes.object,
-            problems: [404: "incident not found", 503: "the store is not available"]
+            pathParameters: [id],
+            queryParameters: [
+                Route.Parameter("maxSymptoms", "Maximum number of symptoms (default 20).", example: "100")
+            ]
+                + Route.Parameter.paging(searching: "a symptom's summary", limit: nil),
+            answer: FabricRoutes.object,
+            problems: [400: "invalid parameter", 404: "incident not found", 503: "the store is not available"]
         ) { request in
             let incident: Incident?
             do { incident = try await service.incident(request.parameter("id")) } catch {
                 throw HTTPProblem(503, "\(error)")
             }
             guard let incident else { throw HTTPProblem.notFound("incident not found; see /incidents/json") }
-            return .json(indent: context.indent) { $0.value(incident.detailsJSON) }
+            let size = try request.count("maxSymptoms", default: Incident.symptomsListedMax, max: 1_000_000)
+            let page = try request.page(size: size)
+            let matching = incident.allSymptoms.filter { $0.canBeShown && page.matches([$0.summary]) }
+            let body = incident.detailsJSON(listing: Array(page.part(of: matching)))
+            return .json(indent: context.indent) { $0.value(body) }.counting(matching.count)
         }
     }
 
@@ -149,5 +161,12 @@ enum IncidentRoutes {
             case .alreadyResolved: throw HTTPProblem(409, "the incident is already resolved")
             }
         }
+    }
+}
+
+extension RouteRequest {
+    func warnAboutLostLocations(of incidents: [Incident]) {
+        guard let incident = incidents.first(where: \.lacksSymptoms) else { return }
+        warnings.add("not all locations of large incidents were retained, such as those of \(incident.id)")
     }
 }

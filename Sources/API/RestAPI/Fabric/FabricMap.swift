@@ -106,6 +106,7 @@ struct FabricMap {
 extension Incident {
     /// Where its cause is. Its other symptoms would mark all neighbors of a failed switch.
     fileprivate func agents(in scope: LabelScope) -> Set<IPAddress> {
+        let symptoms = allSymptoms
         let causes = symptoms.filter { $0.rule == rule }
         let unresolved = causes.filter { $0.state != .resolved }
         let relevant = end == nil && !unresolved.isEmpty ? unresolved : causes

@@ -48,6 +48,7 @@ extension FabricRoutes {
                 incidents.removeAll { $0.end != nil }
             } else {
                 states = states.map { SwitchState(agent: $0.agent, name: $0.name) }
+                request.warnAboutLostLocations(of: incidents)
             }
             let map = FabricMap(states, incidents: incidents, scope: scope)
             let json = map.json(groupedBy: names, page: try request.page(), switchesMax: switchesMax)

@@ -8,6 +8,7 @@ internal import HTTPRouter
 internal import History
 internal import JSON
 internal import Monitors
+internal import NetworkModel
 internal import Queries
 internal import QueryDistribution
 internal import SFlow
@@ -20,6 +21,8 @@ extension FabricRoutes {
         Route.Parameter("filter", "A filter as in flow definitions.", example: "ipprotocol=tcp"),
         Route.Parameter.match,
     ]
+
+    private static let dropRowsMax = 10_000
 
     static let maxBranches = Route.Parameter(
         "maxBranches", "Only the largest branches of a path; `history.truncated` is true if there are more.",
@@ -75,37 +78,44 @@ extension FabricRoutes {
                 "Weir extension. Reasons and flows come from drop notifications and from samples of discarded "
                 + "packets, which requires the history. They are ranked by `packetsPerSecond`, an estimate. The "
                 + "ports' discard counters are means of the same interval, or those of the latest poll without the "
-                + "history, and are omitted with a filter. Each drop is in the `packetsPerSecond` of one port only.",
+                + "history, and are omitted with a filter. Each drop is in the `packetsPerSecond` of one port only. "
+                + "`portCount` and `flowCount` are the numbers on all pages, or null if only the largest were read.",
             queryParameters: FabricRoutes.selection + FabricRoutes.interval(seconds: 60) + [
                 Route.Parameter("agent", "Only the drops of this agent address.", example: "10.0.1.1"),
                 Route.Parameter("maxRows", "Maximum number of ports, and of flows (default 100).", example: "10"),
                 .label,
-            ],
+            ] + Route.Parameter.paging(searching: "the location, the reason or a flow's fields", limit: nil),
             answer: FabricRoutes.object, problems: [400: "invalid parameter"]
         ) { request in
-            let limit = try request.count("maxRows", default: 100, max: 10_000)
+            let page = try request.page(size: request.count("maxRows", default: 100, max: Self.dropRowsMax))
             let filter = try await request.trafficFilter(context)
             let listed = try request.agentAddresses()
             let named: AgentSelector = listed.isEmpty ? .all : .listed(addresses: listed, names: [])
             let agents = try await context.restrict(named, toLabelsOf: request)
             var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 60))
-            traffic.discardingPortsMax = max(limit, traffic.discardingPortsMax)
+            // All pages must rank the same ports.
+            let isPaged = page.hasSearch || request.text("offset") != nil
+            let neededRows = isPaged ? Self.dropRowsMax : page.positions.count
+            traffic.discardingPortsMax = max(neededRows, traffic.discardingPortsMax)
             var counters: [DiscardRates]? = []
             if filter == nil {
                 counters = try await traffic.discardRates(of: agents, count: traffic.discardingPortsMax)
             }
             if counters == nil, request.text("to") == nil {
-                counters = try await latestDiscardRates(of: agents, count: limit)
+                counters = try await latestDiscardRates(of: agents, count: traffic.discardingPortsMax)
             }
             let drops = try await traffic.drops(filter: filter, agents: agents, counters: counters ?? [])
             let others = try await traffic.dropsAtOtherPorts(than: drops, filter: filter, agents: agents)
             let inventory = await monitor.current().survey.inventory
+            let ports = drops.portsJSON(inventory, counters: counters ?? [], seconds: traffic.seconds, page)
+            let flows = drops.flowsJSON(inventory, page)
+            let lacksPorts = !others.isEmpty || counters?.mayLackPorts(limit: traffic.discardingPortsMax) == true
+            let lacksFlows = (drops + others).contains { $0.flow == .unknown }
             return response(
                 .members([
                     "history": traffic.status, "reasons": (drops + others).reasonsJSON,
-                    "ports": drops.portsJSON(
-                        inventory, counters: counters ?? [], seconds: traffic.seconds, count: limit),
-                    "flows": drops.flowsJSON(inventory, count: limit),
+                    "ports": ports.rows, "portCount": lacksPorts ? .null : .count(ports.count),
+                    "flows": flows.rows, "flowCount": lacksFlows ? .null : .count(flows.count),
                 ]))
         }
     }

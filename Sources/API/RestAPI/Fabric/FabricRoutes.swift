@@ -119,6 +119,7 @@ package struct FabricRoutes: Sendable {
                 .members([
                     "time": .time(report.time), "complete": .bool(report.isComplete),
                     "coverage": report.survey.coverage,
+                    "skippedBurstChecks": report.bursts.skippedCount > 0 ? .count(report.bursts.skippedCount) : nil,
                     "count": .count(problems.count), "problems": .array(page.part(of: problems).map(\.json)),
                 ]))
         }

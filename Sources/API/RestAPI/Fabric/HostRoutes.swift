@@ -21,6 +21,8 @@ package struct HostRoutes: Sendable {
         /// Addresses or prefixes; none for any.
         var addresses: [String] = []
         var locations: [HostAttachment] = []
+        /// Says which addresses were not located.
+        var unchecked: [String] = []
 
         var json: JSONValue {
             .members(["name": name.map(JSONValue.string), "addresses": .array(addresses.map(JSONValue.string))])
@@ -39,7 +41,7 @@ package struct HostRoutes: Sendable {
     private let monitor: FabricMonitor
     private let hosts: HostNames
 
-    private static let addressesMax = 500, matchesMax = 20, locationsMax = 100
+    private static let addressesMax = 500, matchesMax = 1_000, locationsMax = 100
     /// Number of a host's addresses that a verdict locates: the NICs of a GPU server.
     private static let locatedMax = 8
     /// Number of congested ports in each direction whose flows are listed. Each takes a scan.
@@ -121,7 +123,7 @@ package struct HostRoutes: Sendable {
             summary: "Get the names and addresses of hosts",
             details:
                 "Weir extension. `hosts` has a member for each known address, and for the best "
-                + "\(HostRoutes.matchesMax) matches of `search`. Addresses with the same `id` are one host. Names "
+                + "matches of `search`, of which there are `count`. Addresses with the same `id` are one host. Names "
                 + "come from agents, LLDP, and reverse DNS if `--dns-servers` is set.",
             queryParameters: [
                 Route.Parameter(
@@ -129,6 +131,8 @@ package struct HostRoutes: Sendable {
                     "Up to \(HostRoutes.addressesMax) IP or MAC addresses, separated by `,`; may be repeated.",
                     example: "10.1.1.1"),
                 Route.Parameter("search", "A part of a name.", example: "host1"),
+                Route.Parameter("offset", "Number of matches to skip.", example: "0"),
+                Route.Parameter("limit", "Maximum number of matches (default 20).", example: "10"),
             ],
             answer: FabricRoutes.object, problems: [400: "invalid parameter"]
         ) { request in
@@ -142,17 +146,13 @@ package struct HostRoutes: Sendable {
             for case (let text, let host?) in zip(texts, await hosts.hosts(with: addresses)) {
                 found.set(text, host.json)
             }
-            if let text = request.text("search") {
-                guard text.utf8.count <= 255 else {
-                    throw HTTPProblem.badRequest("search: a host name has at most 255 bytes")
-                }
-                for host in await hosts.search(text).prefix(HostRoutes.matchesMax) {
-                    found.set(host.addresses[0].description, host.json)
-                }
-            }
+            let page = try request.page(size: request.count("limit", default: 20, max: HostRoutes.matchesMax))
+            var matches: [KnownHost]?
+            if let text = request.text("search") { matches = await hosts.search(text) }
+            for host in page.part(of: matches ?? []) { found.set(host.addresses[0].description, host.json) }
             let body = JSONValue.members([
                 "reverseDNS": .bool(hosts.usesDNS), "complete": .bool(await hosts.directory.isComplete),
-                "hosts": .object(found),
+                "hosts": .object(found), "count": matches.map { .count($0.count) },
             ])
             return .json(indent: context.indent) { $0.value(body) }
         }
@@ -190,8 +190,8 @@ package struct HostRoutes: Sendable {
             let survey = try request.survey(of: report, context)
             let incidents = await context.alerts?.incidents(in: interval) ?? (incidents: [], isComplete: false)
             let problems = report.problems.filter { $0.start < interval.upperBound }
-            source.locations = try await locate(source, survey, around: interval)
-            destination.locations = try await locate(destination, survey, around: interval)
+            try await locate(&source, survey, around: interval)
+            try await locate(&destination, survey, around: interval)
             var traffic = RecordedTraffic(context, interval)
             traffic.branchesMax = try request.branchesMax()
             var results: [(verdict: PathVerdict, json: JSONValue)] = []
@@ -249,20 +249,22 @@ package struct HostRoutes: Sendable {
     }
 
     /// Includes the five minutes before the interval, in case the host has been cut off since.
-    private func locate(_ party: Party, _ survey: FabricSurvey, around interval: Range<Int64>) async throws
-        -> [HostAttachment]
-    {
+    private func locate(_ party: inout Party, _ survey: FabricSurvey, around interval: Range<Int64>) async throws {
         var traffic = RecordedTraffic(context, max(0, interval.lowerBound - 300_000_000_000)..<interval.upperBound)
         let addresses = party.addresses.compactMap { IPAddress($0) }
         let sampled = await hosts.directory.read { table in
             addresses.filter { table[$0]?.sampledAddresses.contains($0) == true }
         }
-        var found: [HostAttachment] = []
         // Other addresses take a scan each. The first may be that of a management interface.
-        for address in sampled.isEmpty ? addresses.prefix(2) : sampled.prefix(HostRoutes.locatedMax) {
-            found += try await traffic.locations(of: .address(address), in: hosts.directory, survey)
+        let located = sampled.isEmpty ? addresses.prefix(2) : sampled.prefix(HostRoutes.locatedMax)
+        for address in located {
+            party.locations += try await traffic.locations(of: .address(address), in: hosts.directory, survey)
         }
-        return found
+        // A named host has addresses that it never uses in the fabric.
+        let relevantCount = party.name == nil ? addresses.count : sampled.count
+        if located.count < relevantCount {
+            party.unchecked = ["The ports of only \(located.count) of \(relevantCount) addresses were looked up"]
+        }
     }
 
     private typealias Direction = (from: Party, to: Party, filter: String?)
@@ -300,7 +302,7 @@ package struct HostRoutes: Sendable {
             if let burst = port.output.flatMap({ bursts[$0] }) { verdict.add(burst, at: port) }
         }
         verdict.rank()
-        verdict.unchecked += unchecked
+        verdict.unchecked += unchecked + direction.from.unchecked + direction.to.unchecked
         if outputs.count > RecordedBursts.portsMax {
             verdict.unchecked.append(
                 "Only \(RecordedBursts.portsMax) of \(outputs.count) ports were checked for bursts")
@@ -317,6 +319,9 @@ package struct HostRoutes: Sendable {
             guard verdict.findings[index].lacksReason else { continue }
             verdict.findings[index].explain(
                 by: try await traffic.drops(filter: nil, agents: .listed(addresses: [port.agent], names: [])))
+        }
+        if let large = known.incidents.first(where: { $0.rule.source == .problem && $0.lacksSymptoms }) {
+            verdict.unchecked.append("Not all locations of the incident \(large.id) were retained")
         }
         if !known.isComplete {
             verdict.unchecked.append(
@@ -364,25 +369,5 @@ package struct HostRoutes: Sendable {
             }
         }
         return result + (opposites[word] ?? word)
-    }
-}
-
-extension PathVerdict {
-    fileprivate mutating func add(_ incident: Incident, during interval: Range<Int64>) {
-        for symptom in incident.symptoms
-        where symptom.condition.since ?? .min < interval.upperBound && symptom.end ?? .max >= interval.lowerBound {
-            let condition = symptom.condition
-            guard let kind = FabricProblem.Kind(rawValue: symptom.rule.name),
-                let severity = FabricProblem.Severity(rawValue: condition.severity.rawValue)
-            else { continue }
-            let ends = [condition.location, condition.peer].compactMap { end -> (agent: IPAddress, ifIndex: UInt32?)? in
-                guard let end, let agent = end.agent.flatMap({ IPAddress($0) }) else { return nil }
-                return (agent, end.ifIndex.flatMap { UInt32($0) })
-            }
-            add(
-                kind, severity, at: ends, isOutput: condition.labels["direction"] == "out",
-                summary: condition.summary.isEmpty ? incident.summary : condition.summary,
-                incident: incident.id)
-        }
     }
 }

@@ -75,8 +75,7 @@ extension APIContext {
         return try await queries.activeFlows(query, at: instant)
     }
 
-    /// The live tables do not know the sources and TTLs of a flow's packets, so the rates come from the history. A mean
-    /// over twice the smoothing time has the same delay and variance as the smoothed rate.
+    /// The live tables do not know the sources and TTLs of a flow's packets, so the rates come from the history.
     private func recountedFlows(
         _ query: ActiveFlowsQuery, _ definition: FlowDefinition, at instant: Instant
     ) async throws -> ActiveFlows? {
@@ -84,9 +83,7 @@ extension APIContext {
             agents: query.agents, flow: query.flow, maxFlows: Self.candidatesPerFlow * query.maxFlows, mode: .sum,
             keyFilter: query.keyFilter)
         guard var live = try await queries.activeFlows(candidates, at: instant) else { return nil }
-        let end = min(max(0, instant.nanoseconds), historyTimeMax - 1) + 1
-        let length = Int64(2e9 * max(1, definition.t))
-        var recent = HistoryFlowsQuery(definition, agents: query.agents, interval: max(0, end - length)..<end)
+        var recent = HistoryFlowsQuery(recent: definition, agents: query.agents, at: instant)
         recent.mode = .dedup
         recent.count = query.keyFilter == nil ? candidates.maxFlows : HistoryFlowsQuery.countMax
         let counted = try await readingHistory { try await queries.history.flows(withCountingRules(recent)) }
@@ -98,8 +95,31 @@ extension APIContext {
             let perSecond = abs(rate / flow.total)
             return byKey[flow.key]?.recounted(rate, within: range.lowerBound * perSecond...range.upperBound * perSecond)
         }
-        live.flows = Array(flows.prefix(query.maxFlows))
+        let mayLackMatches = query.keyFilter != nil && counted.flows.count == recent.count
+        let others = mayLackMatches ? live.estimates(ofFlowsBelow: counted.flows) : []
+        live.flows = Array((flows + others.filter { $0.value >= query.minValue }).prefix(query.maxFlows))
         return live
+    }
+}
+
+extension ActiveFlows {
+    /// For sums whose flows are too small for a ranking. Each rate is between that of the busiest port and the sum.
+    fileprivate func estimates(ofFlowsBelow ranking: [HistoryFlow]) -> [ActiveFlowAnswer] {
+        let ranked = Set(ranking.map(\.key))
+        let estimates = flows.filter { !ranked.contains(keyText($0)) }.map { flow in
+            let rate = min(flow.tally.best?.value ?? 0, flow.value, ranking.last?.rate ?? 0)
+            return flow.recounted(rate, within: rate...flow.value)
+        }
+        return estimates.ordered { $0.value > $1.value }
+    }
+}
+
+extension HistoryFlowsQuery {
+    /// A mean over twice the smoothing time has the same delay and variance as the smoothed rate.
+    init(recent definition: FlowDefinition, agents: AgentSelector, at instant: Instant) {
+        let end = min(max(0, instant.nanoseconds), historyTimeMax - 1) + 1
+        let length = Int64(2e9 * max(1, definition.t))
+        self.init(definition, agents: agents, interval: max(0, end - length)..<end)
     }
 }
 

@@ -66,7 +66,7 @@ enum FlowRoutes {
                 """,
             pathParameters: [RestAPI.agents, name],
             queryParameters: [
-                Route.Parameter("maxFlows", "Maximum number of flows (default 100).", example: "10"),
+                Route.Parameter("maxFlows", "Maximum number of flows (default 100, at most 10,000).", example: "10"),
                 Route.Parameter("minValue", "Minimum value of a flow.", example: "1000"),
                 Route.Parameter("aggMode", "max, dedup, min, sum, avg, edge or core.", example: "sum"),
                 Route.Parameter(
@@ -86,6 +86,9 @@ enum FlowRoutes {
                 request.warnings.add("flow '\(query.flow)' has aggMode edge, which needs a topology; see /topology/json")
             }
             let instant = context.queries.now, answer = try await context.activeFlows(query, at: instant)
+            if answer?.isTruncated == true, query.maxFlows == ActiveFlowsQuery.maxFlowsMax {
+                request.warnings.add("only the \(query.maxFlows) largest flows are listed; select fewer agents, or add a filter")
+            }
             let errors = try request.isSet("error") ? try await errors(of: answer?.flows ?? [], query, context, at: instant) : nil
             let response = HTTPResponse.json(indent: context.indent) { json in
                 json.array { json in

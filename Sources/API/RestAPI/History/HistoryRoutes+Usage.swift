@@ -12,7 +12,7 @@ internal import Timestamps
 extension HistoryRoutes {
     private static let usageParameters =
         [
-            Route.Parameter("n", "Number of ports (default 100).", example: "10"),
+            Route.Parameter("n", "Number of ports (default 100, and 10,000 with `part`).", example: "10"),
             Route.Parameter(
                 "sort",
                 "Ports with the largest `p95` (default), `mean`, `peak`, `bytes`, `utilization` or `growth` first.",
@@ -64,7 +64,8 @@ extension HistoryRoutes {
         try await readingHistory {
             let interval = try request.interval(now: context.queries.now)
             var query = UsageQuery(agents: try await agentsOfPart(request, context), interval: interval)
-            query.count = try request.count ?? query.count
+            let isExport = request.text(Route.Parameter.part.name) != nil
+            query.count = try request.count ?? (isExport ? UsageQuery.countMax : query.count)
             query.isSum = try request.isSet("sum")
             if request.text("step") != nil { query.step = try request.step(for: interval, seriesCount: 1) }
             if let text = request.text("sort") {

@@ -59,6 +59,10 @@ package struct PrometheusHistory: Sendable {
             let deadline = ContinuousClock.now + PrometheusHistory.timeout
             for term in query.terms.indices {
                 let listed = result.series.filter { $0.term == term }.compactMap(\.port)
+                if listed.count > Self.namedPortsMax, listed.count >= query.count {
+                    warnings.add(
+                        "only the first \(Self.namedPortsMax) ports are certain to have their points from Prometheus")
+                }
                 found += try await series(term, query, including: listed, older: older, of: stepCount, deadline)
             }
         } catch {

@@ -3,15 +3,23 @@
 internal import BGP
 internal import Bytes
 internal import JSON
+internal import NetworkModel
 internal import Packets
 internal import Protection
 internal import ProtectionService
 
 extension JSONWriter {
-    mutating func report(_ report: ProtectionReport) {
+    mutating func report(_ report: ProtectionReport, _ page: ListPage) {
+        func matches(_ attack: Attack) -> Bool {
+            page.matches([attack.key.name, "\(attack.key.target)", attack.group])
+        }
+        let current = report.attacks.filter { matches($0.attack) }
+        let past = report.past.filter(matches)
         object { json in
-            json.list("attacks", report.attacks) { $0.attack($1.attack, $1) }
-            json.list("past", report.past) { $0.attack($1, nil) }
+            if page.part(of: current).count < current.count { json.member("count", current.count) }
+            if page.part(of: past).count < past.count { json.member("pastCount", past.count) }
+            json.list("attacks", Array(page.part(of: current))) { $0.attack($1.attack, $1) }
+            json.list("past", Array(page.part(of: past))) { $0.attack($1, nil) }
             json.list("stale", report.stale) { json, stale in
                 json.object { json in
                     json.member("name", stale.name)

@@ -57,13 +57,15 @@ package enum ProtectionRoutes {
                 apply, and until when. `error` is the 95 % sampling error of a rate, and an attack's `warning` says \
                 what the samples cannot show about its mitigation. `perAgent` is true if thresholds apply to each of \
                 several agents separately, because there is no topology. `atLeast` is true if an attack is so new \
-                that its rates may be much higher.
+                that its rates may be much higher. If a page omits attacks, `count` and `pastCount` are their totals.
                 """,
+            queryParameters: Route.Parameter.paging(searching: "the name, target or group"),
             answer: .json(
                 schema: #"{"type":"object","properties":{"attacks":{"type":"array"},"past":{"type":"array"}}}"#)
-        ) { _ in
+        ) { request in
+            let page = try request.page()
             let report = await protector.report
-            return .json(indent: indent) { $0.report(report) }
+            return .json(indent: indent) { $0.report(report, page) }
         }
     }
 

@@ -33,7 +33,11 @@ struct LinkEnds {
     }
 
     func status(_ link: Topology.Link) -> String {
-        guard let isUp1 = port(at: link.end1)?.isUp, let isUp2 = port(at: link.end2)?.isUp else { return "unmonitored" }
+        LinkEnds.status(isUp1: port(at: link.end1)?.isUp, isUp2: port(at: link.end2)?.isUp)
+    }
+
+    static func status(isUp1: Bool?, isUp2: Bool?) -> String {
+        guard let isUp1, let isUp2 else { return "unmonitored" }
         return isUp1 && isUp2 ? "up" : "down"
     }
 }

@@ -61,6 +61,31 @@ extension TopologyQuestions {
         return (link, try await linkEnds(of: selector, topology, at: instant))
     }
 
+    private static let nodesPerBatch = 500
+
+    /// In batches, because the ports of a large fabric do not fit into a coordinator's memory.
+    func linkCountsByStatus(_ topology: Topology, _ agents: NodeAgents, at instant: Instant) async throws -> [String: Int] {
+        var isUp = [(end1: Bool?, end2: Bool?)](repeating: (nil, nil), count: topology.links.count)
+        var linksOfNode: [String: [Int]] = [:]
+        for (index, link) in topology.links.enumerated() {
+            for end in [link.end1, link.end2] { linksOfNode[end.node, default: []].append(index) }
+        }
+        let nodes = Array(linksOfNode.keys)
+        for start in stride(from: 0, to: nodes.count, by: Self.nodesPerBatch) {
+            let batch = nodes[start...].prefix(Self.nodesPerBatch)
+            let selector = topology.selector(ofNodes: Array(batch))
+            let ends = LinkEnds(try await context.queries.gather(PortQuery(agents: selector), at: instant), agents)
+            for node in batch {
+                for index in linksOfNode[node] ?? [] {
+                    let link = topology.links[index]
+                    if link.end1.node == node { isUp[index].end1 = ends.port(at: link.end1)?.isUp }
+                    if link.end2.node == node { isUp[index].end2 = ends.port(at: link.end2)?.isUp }
+                }
+            }
+        }
+        return isUp.reduce(into: [:]) { $0[LinkEnds.status(isUp1: $1.end1, isUp2: $1.end2), default: 0] += 1 }
+    }
+
     private func linkEnds(of selector: AgentSelector, _ topology: Topology, at instant: Instant) async throws -> LinkEnds {
         let agents = NodeAgents(try await context.queries.gather(AgentQuery(agents: selector), at: instant), topology)
         return LinkEnds(try await context.queries.gather(PortQuery(agents: selector), at: instant), agents)

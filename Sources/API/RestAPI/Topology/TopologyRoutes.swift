@@ -134,8 +134,7 @@ struct TopologyQuestions: Sendable {
             let instant = context.queries.now
             let found = try await context.queries.gather(AgentQuery(agents: .all), at: instant)
             let agents = NodeAgents(found, topology)
-            let ends = LinkEnds(try await context.queries.gather(PortQuery(agents: .topology), at: instant), agents)
-            let links = Dictionary(grouping: topology.links, by: ends.status).mapValues(\.count)
+            let links = try await linkCountsByStatus(topology, agents, at: instant)
             let nodes = Dictionary(grouping: topology.nodes) { agents.status($0.name) }.mapValues(\.count)
             return .json(indent: context.indent) { json in
                 json.object { json in

@@ -32,14 +32,16 @@ package struct BlackHoles: Sendable {
     private static let oversampling = 1.5
     /// Unit: standard deviations.
     private static let margin = 4.0
-    private static let agentsPerRead = 16
+    /// A round takes no longer than one of comparing the counters of a large fabric.
+    private static let agentsPerReadMin = 16, readsPerRoundMax = 32
     private static let rateMin = Double(Impact.forwardingRateMin)
 
     /// The switches whose samples are read next: those under suspicion, and others in turn.
     package var candidates: [IPAddress] {
         let waiting = deficits.ordered { ($0.value.read, $0.key) < ($1.value.read, $1.key) }.map(\.key)
-        let suspected = waiting.filter { unsent[$0] != nil }.prefix(Self.agentsPerRead)
-        return Array(suspected + waiting.filter { unsent[$0] == nil }.prefix(Self.agentsPerRead))
+        let count = max(Self.agentsPerReadMin, waiting.count / Self.readsPerRoundMax + 1)
+        let suspected = waiting.filter { unsent[$0] != nil }.prefix(count)
+        return Array(suspected + waiting.filter { unsent[$0] == nil }.prefix(count))
     }
 
     /// Counters follow a change of the traffic within two polls.

@@ -15,8 +15,6 @@ package struct CutOffSwitches: Sendable {
         var last: Int64
         /// Why it is more than a pause.
         var cause: String?
-        /// How often its samples were read.
-        var reads = 0
     }
 
     /// The link over which each switch sends most, while it is in use.
@@ -26,15 +24,11 @@ package struct CutOffSwitches: Sendable {
     private static let evidenceTime = 90 * second
     /// About one ARP request per second. Unit: bits per second.
     private static let hostRateMin: Float = 300
-    private static let samplesMin = 20, switchesPerRead = 16
+    private static let samplesMin = 20
 
     /// The switches whose samples may explain an interruption.
-    package var candidates: [IPAddress] { due.flatMap { [$0.port.agent, $0.peer.agent] } }
-
-    /// Unexplained interruptions take turns, so that they cannot hide one that has a cause.
-    private var due: ArraySlice<Interruption> {
-        let open = interruptions.values.filter { $0.cause == nil }
-        return open.ordered { ($0.reads, $0.port) < ($1.reads, $1.port) }.prefix(Self.switchesPerRead)
+    package var candidates: [IPAddress] {
+        interruptions.values.filter { $0.cause == nil }.flatMap { [$0.port.agent, $0.peer.agent] }
     }
 
     func contains(_ agent: IPAddress) -> Bool { interruptions[agent] != nil }
@@ -88,15 +82,15 @@ package struct CutOffSwitches: Sendable {
 
     mutating func note(_ arrivals: [SwitchPort: Arrivals], in inventory: Inventory) {
         func isDiscarding(_ counts: Arrivals) -> Bool { counts.discarded >= max(Self.samplesMin, counts.all / 2) }
-        for interruption in due { interruptions[interruption.port.agent]?.reads += 1 }
+        let totals = Dictionary(arrivals.map { ($0.key.agent, $0.value) }) {
+            ($0.discarded + $1.discarded, $0.all + $1.all)
+        }
         for (agent, interruption) in interruptions where interruption.cause == nil {
-            let own = arrivals.filter { $0.key.agent == agent }.values
-            let total: Arrivals = own.reduce((0, 0)) { ($0.0 + $1.discarded, $0.1 + $1.all) }
             let ends = [interruption.port, interruption.peer]
             if let end = ends.first(where: { arrivals[$0].map(isDiscarding) == true }) {
                 let location = inventory.location(agent: end.agent, ifIndex: end.ifIndex)
                 interruptions[agent]?.cause = "\(location) discards what it receives; check its VLANs"
-            } else if isDiscarding(total) {
+            } else if totals[agent].map(isDiscarding) == true {
                 interruptions[agent]?.cause = "it discards what its hosts send"
             }
         }

@@ -50,7 +50,8 @@ package struct BurstFindings: Sendable {
     /// When the samples of ports last showed no burst.
     private var cleared: [SwitchPort: Int64] = [:]
     private var recent: [SwitchPort: Recent] = [:]
-    private var portsPerRead = BurstFindings.portsPerReadMin
+    /// The ports whose counters suggested a burst, but that the last read has left out.
+    package private(set) var skippedCount = 0
     package private(set) var lastRead: Int64 = 0
 
     private static let jumpMin: Float = 1
@@ -60,14 +61,14 @@ package struct BurstFindings: Sendable {
     private static let sampleDelay = 3 * second
 
     /// The ports whose counters suggest a burst most strongly. Those that had none lately go last.
-    package var candidates: [SwitchPort] {
+    package func candidates(in inventory: Inventory) -> [SwitchPort] {
+        let switchCount = inventory.devices.indices.count { !inventory.devices[$0].isHost }
+        let portsPerRead = max(Self.portsPerReadMin, switchCount / Self.switchesPerPortRead)
         let ranks = jumps.map { (cleared[$0.key] ?? 0, -$0.value, $0.key) }
         return ranks.ordered { $0 < $1 }.prefix(portsPerRead).map(\.2)
     }
 
     mutating func note(read devices: Set<Int>, in inventory: Inventory) {
-        let switchCount = inventory.devices.indices.count { !inventory.devices[$0].isHost }
-        portsPerRead = max(Self.portsPerReadMin, switchCount / Self.switchesPerPortRead)
         for index in devices where !inventory.devices[index].isHost && jumps.count < Self.jumpsMax {
             let device = inventory.devices[index]
             let seconds = Float(device.pollingInterval) / 1e9
@@ -82,6 +83,7 @@ package struct BurstFindings: Sendable {
     mutating func note(_ bursts: [SwitchPort: PortBurst], readAt ports: [SwitchPort], in report: FabricReport) {
         let now = report.time
         lastRead = now
+        skippedCount = max(0, jumps.count - ports.count)
         jumps = [:]
         cleared = cleared.filter { abs(now - $0.value) < hour }
         for port in ports { cleared[port] = bursts[port]?.burst.isFull == true ? nil : now }

@@ -2,6 +2,7 @@
 
 package import Bytes
 package import JSON
+package import NetworkModel
 
 /// The addresses, protocol and ports of a flow; empty where a packet has none.
 package struct FlowTuple: Hashable, Sendable {
@@ -118,20 +119,27 @@ extension [Drop] {
             })
     }
 
-    package func flowsJSON(_ inventory: Inventory, count: Int) -> JSONValue {
-        let listed = filter { $0.flow != .unknown }
-        return .array(
-            listed.groups { [$0.agent.description, $0.reason] + $0.flow.fields }.prefix(count).map { drops in
-                var object = drops[0].flow.json
-                let port = drops.groups(by: \.port)[0][0].port
-                object.set("reason", .string(drops[0].reason))
-                object.set("location", inventory.location(agent: drops[0].agent, ifIndex: port).json)
-                return drops.adding(to: object)
-            })
+    /// - Returns: those of the page, and the number on all pages.
+    package func flowsJSON(_ inventory: Inventory, _ page: ListPage) -> (rows: JSONValue, count: Int) {
+        func location(of drops: [Drop]) -> NetworkLocation {
+            inventory.location(agent: drops[0].agent, ifIndex: drops.groups(by: \.port)[0][0].port)
+        }
+        func texts(of drop: Drop) -> [String] { [drop.agent.description, drop.reason] + drop.flow.fields }
+        let flows = filter { $0.flow != .unknown }.groups(by: texts)
+        let matching = flows.filter { page.matches(texts(of: $0[0]) + [location(of: $0).description]) }
+        let rows = page.part(of: matching).map { drops in
+            var object = drops[0].flow.json
+            object.set("reason", .string(drops[0].reason))
+            object.set("location", location(of: drops).json)
+            return drops.adding(to: object)
+        }
+        return (.array(rows), matching.count)
     }
 
     /// Ranked by their rates; see `DropsByPort`.
-    package func portsJSON(_ inventory: Inventory, counters: [DiscardRates], seconds: Double, count: Int) -> JSONValue {
+    package func portsJSON(_ inventory: Inventory, counters: [DiscardRates], seconds: Double, _ page: ListPage) -> (
+        rows: JSONValue, count: Int
+    ) {
         let groups = groups(by: \.dropPort)
         let drops = Dictionary(groups.map { ($0[0].dropPort, $0) }, uniquingKeysWith: +)
         let rates = Dictionary(counters.map { ($0.dropPort, $0) }) { first, _ in first }
@@ -139,18 +147,31 @@ extension [Drop] {
         let totals = DropsByPort(self, counters: counters, seconds: seconds, inventory).rates
         let counting = counters.map(\.dropPort).filter { totals[$0] ?? 0 > 0 }
         let keys = (counting + groups.map { $0[0].dropPort }).filter { seen.insert($0).inserted }
-        let weights = keys.map { totals[$0] ?? 0 }
-        return .array(
-            keys.indices.ordered { weights[$0] > weights[$1] }.prefix(count).map { index in
-                let key = keys[index]
-                return .members([
-                    "location": inventory.location(agent: key.agent, ifIndex: key.ifIndex).json,
-                    "packetsPerSecond": .number(weights[index]),
-                    "inputDiscardsPerSecond": .known(rates[key]?.input),
-                    "outputDiscardsPerSecond": .known(rates[key]?.output),
-                    "reasons": (drops[key] ?? []).reasonsJSON,
-                ])
-            })
+        func location(of port: DropPort) -> NetworkLocation {
+            inventory.location(agent: port.agent, ifIndex: port.ifIndex)
+        }
+        let matching = keys.filter { port in
+            page.matches([port.agent.description, location(of: port).description] + (drops[port] ?? []).map(\.reason))
+        }
+        let ranked = matching.map { (port: $0, rate: totals[$0] ?? 0) }.ordered { $0.rate > $1.rate }
+        let rows = page.part(of: ranked).map { port, rate in
+            JSONValue.members([
+                "location": location(of: port).json, "packetsPerSecond": .number(rate),
+                "inputDiscardsPerSecond": .known(rates[port]?.input),
+                "outputDiscardsPerSecond": .known(rates[port]?.output),
+                "reasons": (drops[port] ?? []).reasonsJSON,
+            ])
+        }
+        return (.array(rows), matching.count)
+    }
+}
+
+extension [DiscardRates] {
+    /// - Parameter limit: the number of ports that were read for each direction.
+    package func mayLackPorts(limit: Int) -> Bool {
+        let inputs = Set(filter { $0.input ?? 0 > 0 }.map(\.dropPort))
+        let outputs = Set(filter { $0.output ?? 0 > 0 }.map(\.dropPort))
+        return Swift.max(inputs.count, outputs.count) >= limit
     }
 }
 

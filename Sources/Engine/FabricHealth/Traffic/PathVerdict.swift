@@ -160,8 +160,13 @@ package struct PathVerdict: Sendable {
         // Samples and notifications are about the same drops, and may not both name the port.
         let located = Set(path.drops.filter { $0.port != nil }.map { "\($0.agent) \($0.reason)" })
         let distinct = path.drops.filter { $0.port != nil || !located.contains("\($0.agent) \($0.reason)") }
-        for drops in distinct.groups(by: { "\($0.agent) \($0.port ?? 0) \($0.reason)" }).prefix(PathVerdict.findingsMax)
-        { add(drops) }
+        // The largest come first.
+        let groups = distinct.groups { "\($0.agent) \($0.port ?? 0) \($0.reason)" }
+        for drops in groups.prefix(PathVerdict.findingsMax) { add(drops) }
+        if groups.count > PathVerdict.findingsMax {
+            unchecked.append(
+                "Only the largest \(PathVerdict.findingsMax) of \(groups.count) causes of drops were checked")
+        }
     }
 
     private mutating func add(_ port: Port) { if portSet.insert(port).inserted { ports.append(port) } }
@@ -313,6 +318,9 @@ package struct PathVerdict: Sendable {
     /// Call it after the last check. A stray drop is less likely to be the cause than a faulty port.
     package mutating func rank() {
         let ranks = findings.map { $0.severity == .critical ? 0 : $0.kind == "drops" && $0.congested == nil ? 2 : 1 }
+        if findings.count > PathVerdict.findingsMax {
+            unchecked.append("Only the first \(PathVerdict.findingsMax) of \(findings.count) findings are listed")
+        }
         findings = findings.indices.ordered { (ranks[$0], $0) < (ranks[$1], $1) }.prefix(PathVerdict.findingsMax).map {
             findings[$0]
         }

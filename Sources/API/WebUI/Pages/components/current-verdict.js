@@ -23,7 +23,7 @@ function isListed(problem, open) {
  * @param {Awaited<ReturnType<typeof import('../data/fabric.js').currentProblems>>} report
  * @param {import('../data/incidents.js').Incident[]} incidents those that are listed
  */
-export function currentVerdict({ complete, coverage, problems }, incidents) {
+export function currentVerdict({ complete, coverage, problems, skippedBurstChecks }, incidents) {
   const open = incidents.filter(({ state, severity }) => state !== 'resolved' && severity !== 'info');
   const faults = problems.filter((problem) => problem.severity !== 'info' && !isListed(problem, open));
   const unlisted = faults.length > 0 && problemItems(faults.map((fault) => fault.id), faults);
@@ -35,5 +35,6 @@ export function currentVerdict({ complete, coverage, problems }, incidents) {
   if (open.length > 0) return null;
   if (coverage.ports === 0) return notice('Nothing to check.', 'No agent reports port counters.');
   const checked = `Checked ${counted(coverage.ports, 'port')} and ${counted(coverage.links, 'known link')}.`;
-  return verdict('good', 'No problems found now.', checked);
+  const skipped = skippedBurstChecks ? ` Short bursts were not checked at ${counted(skippedBurstChecks, 'port')}.` : '';
+  return verdict('good', 'No problems found now.', checked + skipped);
 }

@@ -166,7 +166,7 @@ export function utilizationOf(link) {
 /**
  * @param {AbortSignal} signal @param {string[]} [agents] the problems of others may be left out
  * @returns {Promise<{complete: boolean, count: number, coverage: {topology: string, ports: number, links: number,
- *   linksMonitored: number}, problems: Problem[]}>}
+ *   linksMonitored: number}, problems: Problem[], skippedBurstChecks?: number}>}
  */
 export async function currentProblems(signal, agents = []) {
   const agent = agents.length <= listedAgentsMax ? agents : undefined;

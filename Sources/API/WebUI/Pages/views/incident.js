@@ -24,6 +24,8 @@ import { locationLinks, valueText } from '../components/mentions.js';
 import { originNote, problemItems, problemURL, severityBadge } from '../components/problem-table.js';
 import { refresh } from '../components/refresh.js';
 
+const symptomsMax = { page: 500, ticket: 20 };
+
 /** @typedef {import('../data/incidents.js').Symptom} Symptom */
 /** @typedef {import('../data/flows.js').FlowQuery} FlowQuery */
 /** @typedef {{destination: string, status: string, severity?: string, time?: number}} Delivery */
@@ -66,8 +68,10 @@ function ticketText() {
     `Start: ${utc(start)}`,
     ...end ? [`End: ${utc(end)} (${lengthText(end - start)})`] : [],
     ...list(
-      'Cause and symptoms',
-      incident.symptoms.map((symptom) => `${symptom.summary} (${roleOf(symptom)}, ${symptom.state})`),
+      incident.count > symptomsMax.ticket ? `First of ${count(incident.count)} symptoms` : 'Cause and symptoms',
+      incident.symptoms.slice(0, symptomsMax.ticket).map((symptom) =>
+        `${symptom.summary} (${roleOf(symptom)}, ${symptom.state})`
+      ),
     ),
     ...list('Affected traffic', affected.length > 0 ? affected : storedFlows()),
     ...list(
@@ -193,7 +197,8 @@ function selectRange() {
 
 const reload = refresh(byId('incident'), async (signal) => {
   const isFirst = incident === undefined;
-  const [found] = await Promise.all([id && unlessMissing(get(path, {}, signal)), isFirst && loadServerTime(signal)]);
+  const request = id && unlessMissing(get(path, { maxSymptoms: symptomsMax.page }, signal));
+  const [found] = await Promise.all([request, isFirst && loadServerTime(signal)]);
   byId('incident').hidden = !found;
   render(byId('missing'));
   if (!found) {

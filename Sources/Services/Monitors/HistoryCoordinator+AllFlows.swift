@@ -1,0 +1,34 @@
+// Reads all rows of a query whose number grows with the agents, such as one for each port.
+
+internal import Bytes
+internal import History
+internal import Queries
+
+extension HistoryCoordinator {
+    /// With a row for each of 64 ports, the rows of this many switches fit into one result.
+    private static let denseBatchSize = 128
+
+    /// Divides the agents until each result fits. Empty without the history.
+    /// - Parameter query: each of its rows must belong to one agent. Its `agents` and `count` are replaced.
+    func allFlows(_ query: HistoryFlowsQuery, at agents: [IPAddress]) async throws -> [HistoryFlow] {
+        var query = query
+        query.count = HistoryFlowsQuery.countMax
+        query.needsOther = false
+        var remaining = Set(agents).ordered()[...]
+        var batchSize = QueryLimits.agentsMax
+        var found: [HistoryFlow] = []
+        while !remaining.isEmpty {
+            let batch = remaining.prefix(batchSize)
+            query.agents = .listed(addresses: Set(batch), names: [])
+            let rows: [HistoryFlow]
+            do { rows = try await flows(query).flows } catch HistoryError.disabled { return [] }
+            if rows.count == query.count, batch.count > 1 {
+                batchSize = min(batch.count / 2, Self.denseBatchSize)
+                continue
+            }
+            found += rows
+            remaining.removeFirst(batch.count)
+        }
+        return found
+    }
+}
