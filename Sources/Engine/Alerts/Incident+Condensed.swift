@@ -17,14 +17,21 @@ extension Incident {
     }
 
     mutating func condenseSymptoms() {
-        var byteCount = 0
-        for symptom in symptoms.dropFirst(Incident.symptomsListedMax) {
-            let row = symptom.row
-            byteCount += row.bytes(indent: 0).count + 1
-            guard byteCount <= Incident.condensedBytesMax else { break }
-            if let short = Symptom(row: row, source: rule.source) { condensed.append(short) }
-        }
+        let rows = Incident.rows(of: symptoms.dropFirst(Incident.symptomsListedMax))
+        condensed = rows.compactMap { Symptom(row: $0, source: rule.source) }
         symptoms = Array(symptoms.prefix(Incident.symptomsListedMax))
+    }
+
+    /// Those of the first symptoms that fit into a record.
+    static func rows(of symptoms: some Sequence<Symptom>, besideBytes usedBytes: Int = 0) -> [JSONValue] {
+        var rows: [JSONValue] = []
+        var byteCount = usedBytes
+        for row in symptoms.lazy.map(\.row) {
+            byteCount += row.bytes(indent: 0).count + 1
+            guard byteCount <= condensedBytesMax else { break }
+            rows.append(row)
+        }
+        return rows
     }
 }
 
@@ -35,7 +42,8 @@ extension Symptom {
     package var summary: String {
         guard condition.summary.isEmpty else { return condition.summary }
         let ends = [condition.location, condition.peer].compactMap { $0?.text }
-        return ends.isEmpty ? rule.name : "\(rule.name) at \(ends.joined(separator: " and "))"
+        let fault = rule.source == .problem ? rule.name.split(separator: "_").joined(separator: " ") : rule.name
+        return ends.isEmpty ? fault : "\(fault) at \(ends.joined(separator: " and "))"
     }
 
     /// The stored form of a condensed symptom. An empty field is unknown.
@@ -45,6 +53,14 @@ extension Symptom {
         let times = [condition.since, end].map { $0.map { String($0 / 1_000_000) } }
         let ends = [condition.location, condition.peer].flatMap { [$0?.agent, $0?.node, $0?.ifIndex, $0?.port] }
         return .array((kind + times + ends).map { .string($0 ?? "") })
+    }
+
+    mutating func restoreDetails(from row: JSONValue) {
+        guard let details = Symptom(row: row, source: rule.source)?.condition else { return }
+        condition.location = details.location
+        condition.peer = details.peer
+        condition.since = details.since
+        condition.labels = details.labels
     }
 
     init?(row: JSONValue, source: AlertRule.Source) {

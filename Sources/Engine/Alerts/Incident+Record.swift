@@ -5,9 +5,10 @@ internal import Definitions
 package import JSON
 
 extension Incident {
-    /// Of the symptoms that are not listed it has only what is needed to recognize them or their recovery.
+    /// Of the symptoms that are not listed it has only what is needed to recognize and locate them.
     package var record: JSONValue {
-        let unlisted = symptoms.dropFirst(Incident.symptomsListedMax).filter(\.isActiveCause).map { symptom in
+        let causes = symptoms.dropFirst(Incident.symptomsListedMax).filter(\.isActiveCause)
+        let unlisted = causes.map { symptom in
             let location = symptom.condition.location
             return [
                 symptom.rule == rule ? "" : symptom.rule.name, String(symptom.condition.hash, radix: 36),
@@ -15,6 +16,9 @@ extension Incident {
             ]
             .map { $0 ?? "" }.joined(separator: " ")
         }
+        // Only problems have names and peers. Earlier releases reject further words in `unlisted`.
+        let unlistedBytes = unlisted.reduce(0) { $0 + $1.utf8.count }
+        let details = rule.source == .problem ? Incident.rows(of: causes, besideBytes: unlistedBytes) : []
         let recipients = recipients.mapValues {
             ($0.severity?.rawValue ?? "") + ($0.isAcknowledged ? " acknowledged" : "")
                 + ($0.isOutdated ? " outdated" : "")
@@ -28,6 +32,7 @@ extension Incident {
                 "groupSize": .number(Double(groupSize)), "count": .number(Double(count)),
                 "symptoms": .array(symptoms.prefix(Incident.symptomsListedMax).map(\.record)),
                 "unlisted": unlisted.isEmpty ? nil : .array(unlisted.map(JSONValue.string)), "topFlows": topFlowsJSON,
+                "unlistedDetails": details.isEmpty ? nil : .array(details),
                 "condensed": condensed.isEmpty ? nil : .array(condensed.map(\.row)), "url": .string(url),
                 "reason": reason.map(JSONValue.string), "acknowledgement": acknowledgement?.json,
                 "muted": isMuted ? .bool(true) : nil,
@@ -48,6 +53,7 @@ extension Incident {
         }
         guard let rule = stored.rule, let severity = severities.last?.severity else { return nil }
         var symptoms = stored.objects("symptoms").compactMap { Symptom(record: $0, source: rule.source) }
+        var details = stored.elements("unlistedDetails").makeIterator()
         for case .string(let text) in stored.elements("unlisted") {
             let words = text.split(separator: " ", omittingEmptySubsequences: false).map {
                 $0.isEmpty ? nil : String($0)
@@ -55,6 +61,7 @@ extension Incident {
             guard words.count == 4, let hash = words[1].flatMap({ UInt64($0, radix: 36) }) else { return nil }
             var symptom = Symptom(AlertRule.Key(source: rule.source, name: words[0] ?? rule.name), hash: hash, severity)
             symptom.condition.location = AlertLocation(agent: words[2], ifIndex: words[3])
+            if let row = details.next() { symptom.restoreDetails(from: row) }
             symptoms.append(symptom)
         }
         guard symptoms.first?.condition.isSecondary == false else { return nil }

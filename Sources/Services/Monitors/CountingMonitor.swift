@@ -15,22 +15,9 @@ internal import NetworkTopology
 package import Queries
 package import QueryDistribution
 package import RecordStorage
-package import ShardEngine
+internal import ShardEngine
 package import Supervision
 internal import Wire
-
-/// The ports among which each packet counts once.
-package struct CountingScope: Equatable, Sendable {
-    let agents: AgentSelector
-    let source: SourceName?
-
-    package static let network = CountingScope(agents: .all)
-
-    package init(agents: AgentSelector, source: SourceName? = nil) {
-        self.agents = agents
-        self.source = source
-    }
-}
 
 package actor CountingMonitor: PersistentService {
     private struct Request: Equatable {

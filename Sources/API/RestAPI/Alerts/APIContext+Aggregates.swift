@@ -4,6 +4,7 @@ internal import Bytes
 package import Definitions
 internal import FabricHealth
 internal import FlowLanguage
+internal import Glibc
 internal import HTTPRouter
 internal import History
 internal import Labels
@@ -58,18 +59,24 @@ extension APIContext {
             JobError("failed to read the sum of more than \(query.maxFlows) flows from the history: \(cause)")
         }
         guard let definition = definitions().flows[query.flow] else { throw failure("the flow was deleted") }
-        var recent = HistoryFlowsQuery(recent: definition, agents: query.agents, at: instant)
+        let smoothing = Smoothing(seconds: max(1, definition.t))
+        var recent = HistoryFlowsQuery(definition, agents: query.agents, last: smoothing.length, at: instant)
+        recent.step = smoothing.step
         recent.mode = HistoryFlowsQuery.Mode(rawValue: query.mode.rawValue) ?? .max
         recent.count = 1
         // Downsampling biases the total of the other modes.
         recent.isExact = query.mode != .sum && query.mode != .dedup
         let result: HistoryFlows
-        do { result = try await queries.history.flows(withCountingRules(recent)) } catch { throw failure("\(error)") }
+        do {
+            result = try await readingHistory { try await queries.history.flows(withCountingRules(recent)) }
+        } catch let problem as HTTPProblem {
+            throw failure(problem.message)
+        }
         let isBiased = recent.isExact && (result.oneIn > 1 || result.isTruncated)
-        guard !isBiased, let largest = result.flows.first?.rate, let others = result.other?.rate else {
+        guard !isBiased, let largest = result.flows.first, let others = result.other else {
             throw failure("it does not have their rates")
         }
-        return largest + others
+        return smoothing.rate(of: largest.points) + smoothing.rate(of: others.points)
     }
 
     /// Then their flows are unknown, not zero.
@@ -88,5 +95,25 @@ extension APIContext {
         guard let snapshot = labels?.latest else { return nil }
         guard let ports = LabelScope(selector, in: snapshot.table).ports, !ports.isEmpty else { return nil }
         return agents.restricted(to: PortRestriction(ports: ports))
+    }
+}
+
+/// The exponential smoothing of live flows, applied to recorded rates.
+private struct Smoothing {
+    let seconds: Double
+
+    /// Older traffic has less than 1 % of the weight.
+    private static let timeConstants = 5.0
+    private static let stepsPerTimeConstant = 20.0
+
+    private var stepSeconds: Double { (seconds / Self.stepsPerTimeConstant).rounded(.up) }
+    /// Unit of both: nanoseconds.
+    var step: Int64 { Int64(1e9 * stepSeconds) }
+    var length: Int64 { step * Int64((Self.timeConstants * seconds / stepSeconds).rounded(.up)) }
+
+    /// Like a live rate, it has nothing from times without datagrams.
+    func rate(of points: [Double?]) -> Double {
+        let decay = exp(-stepSeconds / seconds)
+        return points.reduce(0) { decay * $0 + (1 - decay) * ($1 ?? 0) }
     }
 }

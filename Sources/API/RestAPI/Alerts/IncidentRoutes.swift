@@ -115,7 +115,7 @@ enum IncidentRoutes {
                 Weir extension. An open or resolved incident, with the `notifications` that were delivered and the \
                 destinations for \
                 which one is `pending`. `traffic` has the agents and the filter with which `/history/flows` shows the \
-                affected traffic.
+                affected traffic. The header `Weir-Count` has the number of matching symptoms.
                 """,
             pathParameters: [id],
             queryParameters: [

@@ -83,7 +83,9 @@ extension APIContext {
             agents: query.agents, flow: query.flow, maxFlows: Self.candidatesPerFlow * query.maxFlows, mode: .sum,
             keyFilter: query.keyFilter)
         guard var live = try await queries.activeFlows(candidates, at: instant) else { return nil }
-        var recent = HistoryFlowsQuery(recent: definition, agents: query.agents, at: instant)
+        // A mean over twice the smoothing time has the same delay and variance as the smoothed rate.
+        let length = Int64(2e9 * max(1, definition.t))
+        var recent = HistoryFlowsQuery(definition, agents: query.agents, last: length, at: instant)
         recent.mode = .dedup
         recent.count = query.keyFilter == nil ? candidates.maxFlows : HistoryFlowsQuery.countMax
         let counted = try await readingHistory { try await queries.history.flows(withCountingRules(recent)) }
@@ -115,10 +117,8 @@ extension ActiveFlows {
 }
 
 extension HistoryFlowsQuery {
-    /// A mean over twice the smoothing time has the same delay and variance as the smoothed rate.
-    init(recent definition: FlowDefinition, agents: AgentSelector, at instant: Instant) {
+    init(_ definition: FlowDefinition, agents: AgentSelector, last length: Int64, at instant: Instant) {
         let end = min(max(0, instant.nanoseconds), historyTimeMax - 1) + 1
-        let length = Int64(2e9 * max(1, definition.t))
         self.init(definition, agents: agents, interval: max(0, end - length)..<end)
     }
 }

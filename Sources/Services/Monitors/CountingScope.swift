@@ -1,0 +1,16 @@
+// The ports among which each packet counts once.
+
+package import Queries
+package import ShardEngine
+
+package struct CountingScope: Equatable, Sendable {
+    let agents: AgentSelector
+    let source: SourceName?
+
+    package static let network = CountingScope(agents: .all)
+
+    package init(agents: AgentSelector, source: SourceName? = nil) {
+        self.agents = agents
+        self.source = source
+    }
+}
