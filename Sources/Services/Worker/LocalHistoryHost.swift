@@ -67,12 +67,20 @@ package final class LocalHistoryHost: HistoryHost {
     /// Updates the names before agents can expire: soon after the start, and then every 30 seconds.
     var namingJob: Job {
         // The names of forged agents, which send one datagram each, would outlast their eviction at the memory limit.
-        var job = Job("history-names", every: .seconds(30)) { _ in await self.updateNames(of: .all, datagramsMin: 2) }
+        var job = Job("history-names", every: .seconds(30)) { _ in try await self.refreshNames() }
         job.pause = { .seconds($0.runs < 5 ? 1 << $0.runs : 30) }
         return job
     }
 
     package func updateNames() async { await updateNames(of: .all) }
+
+    private func refreshNames() async throws {
+        let evictions = service.store.profiles.activeEvictions
+        await updateNames(of: .all, datagramsMin: 2)
+        guard service.store.profiles.activeEvictions > evictions else { return }
+        throw JobError(
+            "the history lacks the host and port names of some agents: raise --history-memory, or add workers")
+    }
 
     private func updateNames(of selector: AgentSelector, datagramsMin: UInt64 = 0) async {
         let listed: Set<IPAddress>? =

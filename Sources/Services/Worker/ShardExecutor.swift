@@ -106,6 +106,7 @@ package final class ShardExecutor: Sendable {
         self.executorCount = executorCount
         self.events = events
         self.history = history
+        history?.addExecutor(index)
         startThread(named: "weir-shard-\(index)") { [self] in
             ProcessMemory.prepareHeap()
             let recorder = history.map { Recorder($0, writer: index) }

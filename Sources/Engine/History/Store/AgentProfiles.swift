@@ -14,9 +14,15 @@ package struct AgentProfiles: Sendable {
     package private(set) var version = 0
     /// An estimate of the memory.
     private(set) var byteCount = 0
+    /// The evictions of agents that were still reporting.
+    package private(set) var activeEvictions = 0
 
-    /// Beyond this number, the agents that have been gone longest are forgotten.
-    private static let countMax = 32_768
+    /// The limit is one agent for so many bytes of the history's memory.
+    private static let memoryPerAgent = 8 << 10
+    private static let lowestLimit = 32_768
+    private static let switchPortsMin = 16
+    /// All profiles are updated twice in this time.
+    private static let activeTime = 60 * second
     private static let numberingsMax = 16
 
     package init() {}
@@ -34,13 +40,24 @@ package struct AgentProfiles: Sendable {
         }
         version = version + 1
         byteCount = byteCount + completed.byteCount - (known?.byteCount ?? 0)
-        guard byAgent.count > AgentProfiles.countMax else { return }
-        for old in byAgent.keys.ordered(by: { updated[$0] ?? 0 < updated[$1] ?? 0 }).prefix(AgentProfiles.countMax / 4)
-        {
+    }
+
+    /// Servers can far outnumber switches, so they go first. Among equals, those that have been gone longest do.
+    mutating func evictExcess(historyBytes: Int, at time: Int64) {
+        let limit = max(Self.lowestLimit, historyBytes / Self.memoryPerAgent)
+        guard byAgent.count > limit else { return }
+        let ranked = byAgent.map { (agent: $0.key, rank: evictionRank(of: $0.key, $0.value)) }
+        for (old, rank) in ranked.ordered(by: { $0.rank < $1.rank }).dropLast(limit / 4 * 3) {
+            if time - rank.updated < Self.activeTime { activeEvictions += 1 }
             byteCount -= byAgent.removeValue(forKey: old)?.byteCount ?? 0
             updated[old] = nil
             setNumberings(nil, of: old)
         }
+    }
+
+    private func evictionRank(of agent: IPAddress, _ profile: AgentProfile) -> (kind: Int, updated: Int64) {
+        let isSwitch = profile.interfacesByType.values.joined().count >= Self.switchPortsMin
+        return (isSwitch ? 1 : 0, updated[agent] ?? 0)
     }
 
     private mutating func add(_ former: FormerNumbering, of agent: IPAddress) {

@@ -27,6 +27,8 @@ package final class HistoryStore: Sendable {
 
     private final class Progress: Sendable {
         let time = Atomic<Int64>(0)
+        /// There may be fewer executors than writers.
+        let hasExecutor = Atomic(false)
     }
 
     struct State {
@@ -102,16 +104,25 @@ package final class HistoryStore: Sendable {
         if time < historyTimeMax { _ = progress[writer].time.max(time, ordering: .releasing) }
     }
 
-    /// The times that all executors have processed; nil before the first datagram. There may be fewer executors than
-    /// writers.
+    /// Called for every executor before the first datagram.
+    package func addExecutor(_ writer: Int) { progress[writer].hasExecutor.store(true, ordering: .relaxed) }
+
+    /// The times that all executors have processed; nil before the first datagram.
     package var seen: Range<Int64>? {
         var through = Int64.max
+        var isAnyStarting = false
         for one in progress {
             let time = one.time.load(ordering: .acquiring)
-            if time > 0 { through = min(through, time) }
+            if time > 0 {
+                through = min(through, time)
+            } else if one.hasExecutor.load(ordering: .relaxed) {
+                isAnyStarting = true
+            }
         }
         let from = oldest.load(ordering: .relaxed)
-        return from <= through && through < .max ? from..<through + 1 : nil
+        guard from <= through, through < .max else { return nil }
+        // In a replay, the first batches of an executor can cover hours.
+        return from..<(isAnyStarting ? from : through) + 1
     }
 
     /// The time up to which any executor has recorded.
@@ -152,7 +163,10 @@ package final class HistoryStore: Sendable {
     /// - Parameter since: the time of the clock from which the profile applies.
     package func update(_ profile: AgentProfile, of agent: IPAddress, since: Int64) {
         let time = seen?.upperBound ?? 0
-        state.withLock { $0.profiles.update(agent, profile, since: since, at: time) }
+        state.withLock { state in
+            state.profiles.update(agent, profile, since: since, at: time)
+            state.profiles.evictExcess(historyBytes: bytesMax, at: time)
+        }
     }
 
     package var profiles: AgentProfiles { state.withLock { $0.profiles } }
