@@ -155,14 +155,52 @@ extension HistoryFlow {
     @Test(arguments: [false, true]) func aWorkerInfersTheSameRules(hasStatedKinds: Bool) async throws {
         let (history, _) = try simulate(days: 1, busyHours: 1, hasSpine: true)
         let collected = try await history.coordinator.countingEvidence(of: .all, source: nil, in: days(0))
-        let first = try #require(collected.evidence.points.map(\.id).min())
+        let first = try #require(try collected.merged().points.map(\.id).min())
         var known = KnownPorts()
         known.neighbor = { agent, _ in agent == first.agent ? nil : first.agent }
         if hasStatedKinds { known.statedKinds = [first.agent: [first.source.index: .fabric]] }
-        let request = try InferenceRequest(
-            wireBytes: InferenceRequest(days(0), collected, known).encoded(.tagged), .tagged)
-        let local = CountingPhases(of: days(0), collected.evidence, collected.slots, known)
-        #expect(try CountingPhases(wireBytes: request.phases.wireBytes).periods == local.periods)
+        var options = InferenceOptions()
+        options.needsRoles = true
+        options.unsampledPorts = [first.agent: Set(0...32)]
+        let request = InferenceRequest(days(0), collected, known, options).encoded(.tagged)
+        let remote = try InferredRules(wireBytes: InferenceRequest(wireBytes: request, .tagged).infer().wireBytes)
+        let evidence = try collected.merged()
+        let local = CountingPhases(of: days(0), evidence, collected.slots, known)
+        #expect(remote.periods == local.periods)
+        #expect(
+            remote.roles?.wireBytes == RoleSurvey(evidence, local.overall, lostShare: collected.lostShare).wireBytes)
+        let uplinks = UplinkEvidence(evidence, collected.slots, ports: options.unsampledPorts)
+        #expect(remote.uplinks.wireBytes == uplinks.wireBytes && uplinks.wireBytes != UplinkEvidence().wireBytes)
+    }
+
+    @Test func evidenceOfAnEarlierReleaseIsRelayed() async throws {
+        let (history, _) = try simulate(days: 1, busyHours: 1, hasSpine: true)
+        let evidence = try await history.coordinator.countingEvidence(of: .all, source: nil, in: days(0)).merged()
+        #expect(EvidencePart(evidence).wireBytes == evidence.wireBytes)
+        let received = try EvidencePart(wireBytes: evidence.wireBytes)
+        var relayed = CollectedEvidence()
+        relayed.add(try EvidencePart(wireBytes: received.encoded(.tagged), .tagged))
+        let merged = try relayed.merged()
+        #expect(received.isFromReleasedWorker && merged.hasReleasedWorkers && merged.wireBytes == evidence.wireBytes)
+    }
+
+    @Test func anHourWaitsForAllExecutors() {
+        let store = HistoryStore(bytesMax: 1 << 20, writers: 3)
+        for writer in 0..<2 { store.addExecutor(writer) }
+        store.note(arrival: start)
+        store.note(processed: start + 3 * hour, by: 0)
+        #expect(store.seen == start..<start + 1)
+        store.note(processed: start + 2 * hour, by: 1)
+        #expect(store.seen == start..<start + 2 * hour + 1)
+    }
+
+    @Test func omittedFlowsAreBounded() async throws {
+        let (history, network) = try simulate(days: 1, busyHours: 2)
+        history.dropSamples()
+        let query = HistoryFlowsQuery(pairKeys, in: days(0))
+        let result = try await history.coordinator.flows(query)
+        let omitted = network.truth[0, default: [:]].filter { result.totals[$0.key] == nil }
+        #expect(try #require(omitted.values.max()) < #require(result.omittedTotalMax(for: query)))
     }
 
     @Test func countingRulesNeedNoSamples() async throws {
@@ -170,11 +208,12 @@ extension HistoryFlow {
         history.dropSamples()
         let window = days(0, count: 2)
         let collected = try await history.coordinator.countingEvidence(of: .all, source: nil, in: window)
-        let samplesMax = collected.evidence.observations.map(\.amount.samples).max() ?? 0
+        let samplesMax = try collected.merged().observations.map(\.amount.samples).max() ?? 0
         #expect(samplesMax > 5, "a large row is many samples, or the hosts of an MLAG would count half")
         var query = HistoryFlowsQuery([], in: days(1))
         query.mode = .dedup
-        query.schedule.windows = CountingPhases(of: window, collected.evidence, collected.slots, KnownPorts()).periods
+        query.schedule.windows =
+            CountingPhases(of: window, try collected.merged(), collected.slots, KnownPorts()).periods
         let total = try await history.coordinator.flows(query).flows.first?.total ?? 0
         #expect(abs(total / network.truth[1, default: [:]].values.reduce(0, +) - 1) < 0.03)
     }
@@ -198,7 +237,7 @@ extension HistoryFlow {
         let collected = try await history.coordinator.countingEvidence(of: .all, source: nil, in: query.interval)
         query.mode = .dedup
         query.schedule.windows =
-            CountingPhases(of: query.interval, collected.evidence, collected.slots, KnownPorts()).periods
+            CountingPhases(of: query.interval, try collected.merged(), collected.slots, KnownPorts()).periods
         let range = try #require(try await history.coordinator.flows(query).range)
         #expect(range.lowerBound < 401_000 && range.upperBound > 399_000)
     }

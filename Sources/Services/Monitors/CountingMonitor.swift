@@ -25,20 +25,16 @@ package actor CountingMonitor: PersistentService {
         let window: Range<Int64>
         let topologyVersion: UInt64
         let identities: IdentityHistory
-        let includesRoles: Bool
 
         var includesPresent: Bool { window.upperBound == .max }
     }
 
     private struct Inference {
         let request: Request
-        let periods: [CountingPeriod]
-        /// Only if requested, and for workers of release 0.3.
-        let roles: RoleSurvey?
-        let needsRoles: Bool
+        /// Has the uplinks and roles of the present, and the roles for workers of release 0.3.
+        let rules: InferredRules
+        let hasReleasedWorkers: Bool
         let bgpAgents: Set<IPAddress>
-        /// Only for the present.
-        let uplinks: UplinkEvidence
         let expiry: ContinuousClock.Instant
         /// After its expiry, it serves queries until this time while the next one is made.
         let usableUntil: ContinuousClock.Instant
@@ -122,8 +118,8 @@ package actor CountingMonitor: PersistentService {
         }
         for window in CountingTimeline.windows(at: now).reversed() where !known.covers(window.clamped(to: interval)) {
             let inference = try await inference(scope, window)
-            schedule.windows += inference.periods.filter { $0.interval.overlaps(interval) }
-            if inference.needsRoles { inference.roles?.update(&roles) }
+            schedule.windows += inference.rules.periods.filter { $0.interval.overlaps(interval) }
+            if inference.hasReleasedWorkers { inference.rules.roles?.update(&roles) }
         }
         return (schedule, roles)
     }
@@ -146,7 +142,7 @@ package actor CountingMonitor: PersistentService {
         // What a port leads to rarely changes, so the last minutes also serve for the past.
         let uplinks =
             absence.hasPorts
-            ? try await inference(CountingScope(agents: agents), presentWindow).uplinks : UplinkEvidence()
+            ? try await inference(CountingScope(agents: agents), presentWindow).rules.uplinks : UplinkEvidence()
         let result = UnsampledTraffic(absence, in: report.survey.graph, uplinks: uplinks, isSelected: isSelected)
         if report.survey.portCount > DeviceReader.pageSize, searches.count < Self.inferencesMax {
             searches.append(UnsampledSearch(agents: agents, absence: absence, result: result))
@@ -158,7 +154,7 @@ package actor CountingMonitor: PersistentService {
 
     /// Of the last five to ten minutes.
     package func roles(in scope: CountingScope = .network) async throws -> RoleSurvey {
-        guard let roles = try await inference(scope, presentWindow, wantsRoles: true).roles else {
+        guard let roles = try await inference(scope, presentWindow).rules.roles else {
             throw HistoryError.invalidResponse
         }
         return roles
@@ -175,15 +171,12 @@ package actor CountingMonitor: PersistentService {
 
     // MARK: Inference
 
-    private func inference(
-        _ scope: CountingScope, _ window: Range<Int64>, wantsRoles: Bool = false, isForJob: Bool = false
-    ) async throws -> Inference {
-        // Live queries share the job's inference of the whole network.
-        let includesRoles = wantsRoles || scope == .network && window.upperBound == .max
+    private func inference(_ scope: CountingScope, _ window: Range<Int64>, isForJob: Bool = false) async throws
+        -> Inference
+    {
         let moves = await queries.history.identities().filter { $0.hasMoved && $0.affects(window) }
         let request = Request(
-            scope: scope, window: window, topologyVersion: queries.definitions().topology.version, identities: moves,
-            includesRoles: includesRoles)
+            scope: scope, window: window, topologyVersion: queries.definitions().topology.version, identities: moves)
         if !isCurrent(request) {
             let isUsable = inferences.contains { $0.request == request && $0.usableUntil > .now }
             let queue = request.includesPresent ? presentComputations : computations
@@ -209,27 +202,23 @@ package actor CountingMonitor: PersistentService {
     private nonisolated func infer(_ request: Request) async throws {
         guard await !isCurrent(request) else { return }
         let begin = ContinuousClock.now
-        let (collected, phases) = try await phases(request.scope, request.window)
-        let needsRoles = collected.evidence.hasReleasedWorkers
-        let roles = needsRoles || request.includesRoles ? RoleSurvey(collected, phases) : nil
-        let uplinks = request.includesPresent ? await uplinks(in: collected) : UplinkEvidence()
+        let (collected, rules) = try await inferRules(request.scope, request.window)
         let duration = ContinuousClock.now - begin
         let reuse = request.includesPresent || isReplay() ? Self.presentReuse : Self.pastReuse
         // Rules that lack a shard would count its packets twice when it returns.
-        let isReusable = duration >= Self.reusedDurationMin && collected.gap == nil && collected.evidence.count > 0
+        let isReusable = duration >= Self.reusedDurationMin && collected.gap == nil && collected.count > 0
         let lifetime = isReusable ? min(duration * reuse.factor, reuse.limit) : .zero
         await retain(
             Inference(
-                request: request, periods: phases.periods, roles: roles, needsRoles: needsRoles,
-                bgpAgents: collected.evidence.bgpAgents, uplinks: uplinks,
-                expiry: .now + lifetime, usableUntil: .now + lifetime * 2))
+                request: request, rules: rules, hasReleasedWorkers: collected.hasReleasedWorkers,
+                bgpAgents: collected.bgpAgents, expiry: .now + lifetime, usableUntil: .now + lifetime * 2))
     }
 
-    private nonisolated func uplinks(in collected: CollectedEvidence) async -> UplinkEvidence {
+    private nonisolated func unsampledPorts(since start: Int64) async -> [IPAddress: Set<UInt32>] {
         let ports = await fabric.report.liveness.inventory.unsampledIfIndexes
         // The evidence has the ifIndexes that were sent.
-        let renumbered = await queries.history.identities().renumbered(since: collected.slots.interval.lowerBound)
-        return UplinkEvidence(collected.evidence, collected.slots, ports: ports.filter { !renumbered.contains($0.key) })
+        let renumbered = await queries.history.identities().renumbered(since: start)
+        return ports.filter { !renumbered.contains($0.key) }
     }
 
     private func retain(_ new: Inference) {
@@ -239,17 +228,18 @@ package actor CountingMonitor: PersistentService {
     }
 
     @concurrent
-    private nonisolated func phases(
-        _ scope: CountingScope, _ window: Range<Int64>
-    ) async throws -> (CollectedEvidence, CountingPhases) {
+    private nonisolated func inferRules(
+        _ scope: CountingScope, _ window: Range<Int64>, previous: CountingRules? = nil
+    ) async throws -> (CollectedEvidence, InferredRules) {
         // Gaps here are not those of the request that happened to start the inference.
         try await Completeness.$current.withValue(nil) {
             let collected = try await queries.history.countingEvidence(
                 of: scope.agents, source: scope.source, in: window)
             var known = KnownPorts()
+            known.isSubset = scope != .network
             // The other end of a link counts its packets only if all its ports are selected.
             let hasAllPorts = scope.source == nil && scope.agents.selectsAllSources
-            if hasAllPorts, collected.evidence.count > 0 {
+            if hasAllPorts, collected.count > 0 {
                 let survey = await fabric.current().survey(during: window)
                 // The evidence has the ifIndexes that were sent.
                 let renumbered = await queries.history.identities().renumbered(since: window.lowerBound)
@@ -257,7 +247,12 @@ package actor CountingMonitor: PersistentService {
                 // In a part of the network, packets also enter at fabric ports.
                 if scope == .network { known.statedKinds = survey.statedKinds.filter { !renumbered.contains($0.key) } }
             }
-            return (collected, try await queries.history.countingPhases(of: window, collected, known))
+            let isPresent = window.upperBound == .max
+            var options = InferenceOptions()
+            options.previousRules = previous
+            options.needsRoles = isPresent || collected.hasReleasedWorkers
+            if isPresent { options.unsampledPorts = await unsampledPorts(since: collected.start) }
+            return (collected, try await queries.history.inferRules(of: window, collected, known, options))
         }
     }
 
@@ -343,14 +338,9 @@ package actor CountingMonitor: PersistentService {
     private nonisolated func lastingPeriods(
         of epoch: Range<Int64>, previous: CountingRules?
     ) async throws -> [CountingPeriod] {
-        let (collected, phases) = try await phases(.network, epoch)
-        let evidence = collected.evidence
-        guard evidence.count > 0, collected.gap == nil, !evidence.hasReleasedWorkers else { return [] }
-        guard let previous, phases.periods.count == 1, previous.agree(with: phases.periods[0].rules, on: evidence)
-        else {
-            return phases.periods
-        }
-        return [CountingPeriod(epoch, previous)]
+        let (collected, rules) = try await inferRules(.network, epoch, previous: previous)
+        let isFinal = collected.count > 0 && collected.gap == nil && !collected.hasReleasedWorkers
+        return isFinal ? rules.periods : []
     }
 
     // MARK: Storage

@@ -27,6 +27,9 @@ extension HistoryFlows {
         if sources.isProrated {
             warnings.append("a part of a summary's period is estimated, at an end of the interval or a shard's move")
         }
+        if let bound = omittedTotalMax(for: query) {
+            warnings.append("summaries may omit flows with a total below \(Int(min(bound, 9e18)))")
+        }
         if isInconclusive {
             let bound = upperBound.map { "is below \(Int(min($0, 9e18))) with 95 % confidence" } ?? "is unknown"
             warnings.append("nothing was found, but the data is incomplete: the total \(bound)")

@@ -21,7 +21,7 @@ struct CountingEvidenceRequest: HistoryRequest {
     static let number: UInt8 = 6
     static let protocolVersion = 5
 
-    func respond(_ context: ScanContext) -> Scanned<CountingEvidence> {
+    func respond(_ context: ScanContext) -> Scanned<EvidencePart> {
         var collector = EvidenceCollector(self, context.topology)
         var report = ScanReport()
         report.summaries = readSummaries(context) { collector.add($0, sample: $1) }
@@ -30,7 +30,7 @@ struct CountingEvidenceRequest: HistoryRequest {
             report.merge(scan.run { collector.add($0.entry, $1, of: $0.agent, weight: $0.weight) })
         }
         collector.evidence.seal()
-        return Scanned(report: report, result: collector.evidence)
+        return Scanned(report: report, result: EvidencePart(collector.evidence))
     }
 }
 

@@ -1,17 +1,8 @@
 // Collects the evidence for counting rules from all hosts. It comes from the history, and so costs ingest nothing.
 
-package import NetworkModel
+internal import NetworkModel
 package import Queries
 package import ShardEngine
-
-package struct CollectedEvidence: Sendable {
-    package var evidence = CountingEvidence()
-    package var slots = TimeSlots(covering: 0..<0)
-    /// See `CoverageSummary.lostShare`.
-    var lostShare = 0.0
-    /// Set if some shards are missing all the time.
-    package var gap: HistoryGap?
-}
 
 extension HistoryCoordinator {
     /// - Throws: ``HistoryError``.
@@ -36,7 +27,7 @@ extension HistoryCoordinator {
                     plan = try await self.plan(request, isExact: false, costMax: costMax)
                 }
                 collected = try await plan.countingEvidence(source: source, in: request.interval)
-                if !collected.evidence.isOverLimit { break }
+                if !collected.isOverLimit { break }
             }
             return collected
         }
@@ -55,9 +46,9 @@ extension ScanPlan {
         let report = try await plan.scan {
             CountingEvidenceRequest(selection: $0, source: source, slotLength: Int(slots.length))
         } merge: {
-            collected.evidence.merge($0)
+            collected.add($0)
         }
-        collected.evidence.hasDrawnRows = report.summaries.threshold > 0
+        collected.hasDrawnRows = report.summaries.threshold > 0
         if let bounds = held.bounds {
             collected.lostShare = try await agentCoverage(Steps(bounds, step: nil)).lostShare
         }

@@ -1,70 +1,110 @@
 // Has one worker infer the counting rules from the evidence of all. In a large fabric, that takes over 100 MB and
 // seconds of CPU time, which the leader needs for its model.
 
-internal import Bytes
+package import Bytes
 package import NetworkModel
-internal import Wire
+package import Wire
+
+/// What an inference does besides finding the rules.
+package struct InferenceOptions: Sendable {
+    package var needsRoles = false
+    /// The ports that `InferredRules.uplinks` describes.
+    package var unsampledPorts: [IPAddress: Set<UInt32>] = [:]
+    /// They are the result if they still fit.
+    package var previousRules: CountingRules?
+
+    package init() {}
+}
+
+package struct InferredRules: Sendable {
+    /// In order. Together they are the window.
+    package var periods: [CountingPeriod]
+    package var roles: RoleSurvey?
+    package let uplinks: UplinkEvidence
+}
 
 extension HistoryCoordinator {
     /// Less evidence is evaluated faster than it is sent.
     private static let delegatedObservationsMin = 20_000
 
-    package func countingPhases(of window: Range<Int64>, _ collected: CollectedEvidence, _ known: KnownPorts)
-        async throws -> CountingPhases
-    {
-        let evidence = collected.evidence
+    package func inferRules(
+        of window: Range<Int64>, _ collected: CollectedEvidence, _ known: KnownPorts, _ options: InferenceOptions
+    ) async throws -> InferredRules {
+        let request = InferenceRequest(window, collected, known, options)
         let workers = hosts().filter { $0.nodeName != nil && !$0.isDeparting }
-        if evidence.count >= Self.delegatedObservationsMin, !evidence.isOverLimit, let worker = workers.randomElement()
-        {
-            // A worker may be busy, or run an earlier release.
-            if let phases = try? await worker.respond(to: InferenceRequest(window, collected, known)) { return phases }
-            try Task.checkCancellation()
-        }
-        return CountingPhases(of: window, evidence, collected.slots, known)
+        let isDelegated = collected.count >= Self.delegatedObservationsMin && !collected.isOverLimit
+        // A worker may be busy, or run an earlier release.
+        let response = isDelegated ? try? await workers.randomElement()?.respond(to: request) : nil
+        try Task.checkCancellation()
+        var result = try response ?? request.infer()
+        result.roles?.gap = collected.gap
+        return result
     }
 }
 
 struct InferenceRequest: HistoryRequest {
     private let window: Range<Int64>
-    private var evidence: CountingEvidence
-    private let slots: TimeSlots
+    private let collected: CollectedEvidence
     private var neighbors: [(port: SwitchPort, neighbor: IPAddress)] = []
     private let statedKinds: [IPAddress: [UInt32: PortKind]]
+    private let isSubset: Bool
+    private var options = InferenceOptions()
 
     static let number: UInt8 = 111
     static let protocolVersion = 6
 
-    init(_ window: Range<Int64>, _ collected: CollectedEvidence, _ known: KnownPorts) {
+    init(_ window: Range<Int64>, _ collected: CollectedEvidence, _ known: KnownPorts, _ options: InferenceOptions) {
         self.window = window
-        evidence = collected.evidence
-        slots = collected.slots
-        neighbors = evidence.neighbors(in: known)
+        self.collected = collected
+        self.options = options
         statedKinds = known.statedKinds
+        isSubset = known.isSubset
+        for (agent, ifIndexes) in collected.parts.flatMap(\.inputPorts) {
+            for ifIndex in ifIndexes {
+                guard let neighbor = known.neighbor(agent, ifIndex) else { continue }
+                neighbors.append((SwitchPort(agent, ifIndex), neighbor))
+            }
+        }
     }
 
-    func respond(_ context: ScanContext) -> CountingPhases { phases }
+    func respond(_ context: ScanContext) throws(HistoryError) -> InferredRules { try infer() }
 
-    var phases: CountingPhases {
+    func infer() throws(HistoryError) -> InferredRules {
+        let evidence = try collected.merged()
+        let phases = CountingPhases(of: window, evidence, collected.slots, knownPorts)
+        let uplinks = UplinkEvidence(evidence, collected.slots, ports: options.unsampledPorts)
+        var result = InferredRules(periods: phases.periods, uplinks: uplinks)
+        if options.needsRoles { result.roles = RoleSurvey(evidence, phases.overall, lostShare: collected.lostShare) }
+        guard let previous = options.previousRules, phases.periods.count == 1 else { return result }
+        if previous.agree(with: phases.periods[0].rules, on: evidence) {
+            result.periods = [CountingPeriod(window, previous)]
+        }
+        return result
+    }
+
+    private var knownPorts: KnownPorts {
         var known = KnownPorts()
         let byPort = Dictionary(neighbors.map { ($0.port, $0.neighbor) }) { first, _ in first }
         known.neighbor = { byPort[SwitchPort($0, $1)] }
         known.statedKinds = statedKinds
-        return CountingPhases(of: window, evidence, slots, known)
+        known.isSubset = isSubset
+        return known
     }
 
     func encode(into writer: inout WireWriter) {
         writer.write(window.lowerBound)
         writer.write(window.upperBound)
-        writer.write(interval: slots.interval)
         writer.write(unsigned: UInt64(neighbors.count))
         for (port, neighbor) in neighbors {
-            writer.write(port.agent)
-            writer.write(port.ifIndex)
+            writer.write(port)
             writer.write(neighbor)
         }
         writer.write(statedKinds.mapValues { $0.mapValues(\.rawValue) })
-        writer.write(evidence)
-        writer.write(evidence.hasDrawnRows)
+        writer.write(isSubset)
+        writer.write(options.needsRoles)
+        writer.write(options.unsampledPorts.mapValues { $0.ordered() })
+        writer.write(options.previousRules)
+        collected.encode(into: &writer)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -72,14 +112,27 @@ struct InferenceRequest: HistoryRequest {
         let end = try reader.signed()
         guard start >= 0, start < end else { throw reader.fault(.badValue) }
         window = start..<end
-        slots = TimeSlots(covering: try reader.interval().clamped(to: 0..<historyTimeMax))
-        for _ in 0..<(try reader.count(minimumBytes: 5)) {
-            neighbors.append((SwitchPort(try reader.value(), try reader.value()), try reader.value()))
-        }
+        for _ in 0..<(try reader.count(minimumBytes: 5)) { neighbors.append((try reader.value(), try reader.value())) }
         let kinds: [IPAddress: [UInt32: String]] = try reader.value()
         statedKinds = kinds.mapValues { $0.compactMapValues(PortKind.init(rawValue:)) }
-        evidence = try reader.value()
-        guard !evidence.isOverLimit else { throw reader.fault(.badValue) }
-        evidence.hasDrawnRows = try reader.value()
+        isSubset = try reader.value()
+        options.needsRoles = try reader.value()
+        options.unsampledPorts = try reader.value([IPAddress: [UInt32]].self).mapValues(Set.init)
+        options.previousRules = try reader.value(CountingRules?.self)
+        collected = try CollectedEvidence(from: &reader)
+    }
+}
+
+extension InferredRules: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(periods)
+        writer.write(roles)
+        writer.write(uplinks)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        periods = try reader.value()
+        roles = try reader.value(RoleSurvey?.self)
+        uplinks = try reader.value()
     }
 }

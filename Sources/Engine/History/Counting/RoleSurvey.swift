@@ -5,6 +5,7 @@ package import NetworkModel
 package import Queries
 internal import SFlow
 internal import ShardEngine
+package import Wire
 
 package struct RoleSurvey: Sendable {
     package struct Point: Sendable {
@@ -22,24 +23,23 @@ package struct RoleSurvey: Sendable {
     package let points: [Point]
     /// Whether the roles count nearly all packets as the rules do, and the samples lack nearly none.
     package let isSufficient: Bool
-    package let gap: HistoryGap?
+    /// Not part of the encoding.
+    package internal(set) var gap: HistoryGap?
 
     /// Most transit ports are first for a little traffic, such as their neighbor's routing protocols.
     fileprivate static let negligibleShare = 0.02
     /// At a quiet port, these few samples are a larger share.
     fileprivate static let negligibleSamples = (count: 16.0, shareMax: 0.1)
 
-    package init(_ collected: CollectedEvidence, _ phases: CountingPhases) {
-        let rules = phases.overall
-        let sampled = zip(collected.evidence.points, rules.verdicts(at: collected.evidence))
-        points = zip(sampled, rules.transitPackets(at: collected.evidence)).map { sampled, transit in
+    init(_ evidence: CountingEvidence, _ rules: CountingRules, lostShare: Double) {
+        let sampled = zip(evidence.points, rules.verdicts(at: evidence))
+        points = zip(sampled, rules.transitPackets(at: evidence)).map { sampled, transit in
             let (point, verdicts) = sampled
             let role = verdicts.role(at: point)
             return Point(
                 id: point.id, role: role, packets: verdicts.packets, hasLink: point.peer != nil,
                 hasTransit: role == .transit || 2 * transit > verdicts.packets)
         }
-        gap = collected.gap
         var edge = 0.0
         var unknown = 0.0
         for (point, verdicts) in sampled {
@@ -48,7 +48,7 @@ package struct RoleSurvey: Sendable {
             // The ports without a sample have about as much traffic as those with one (Good-Turing).
             if role == .unknown || verdicts.packets <= Double(point.scale) { unknown += verdicts.packets }
         }
-        isSufficient = unknown <= Self.negligibleShare * edge && collected.lostShare <= Self.negligibleShare
+        isSufficient = unknown <= Self.negligibleShare * edge && lostShare <= Self.negligibleShare
     }
 
     /// Adds its roles to others.
@@ -59,6 +59,41 @@ package struct RoleSurvey: Sendable {
             port[keyPath: direction] = point.role
             roles.byAgent[point.id.agent, default: [:]][.numbered(point.id.source)] = port
         }
+    }
+}
+
+extension RoleSurvey: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(points)
+        writer.write(isSufficient)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        points = try reader.value()
+        isSufficient = try reader.value()
+    }
+}
+
+extension RoleSurvey.Point: WireCodable {
+    /// An index is decoded faster than a name.
+    private static let roles = PortRole.allCases
+
+    package func encode(into writer: inout WireWriter) {
+        writer.write(id)
+        writer.write(quantities: Self.roles.firstIndex(of: role) ?? 0)
+        writer.write(number: packets)
+        writer.write(hasLink)
+        writer.write(hasTransit)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        id = try reader.value()
+        let index = try reader.quantity()
+        guard index < Self.roles.count else { throw reader.fault(.badValue) }
+        role = Self.roles[index]
+        packets = try reader.finiteNumber()
+        hasLink = try reader.value()
+        hasTransit = try reader.value()
     }
 }
 

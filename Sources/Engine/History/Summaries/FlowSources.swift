@@ -92,6 +92,13 @@ extension HistoryFlows {
     /// The same, or they may not have been recorded.
     package var isTotalUnknown: Bool { isInconclusive || isEmpty && lacksAgents }
 
+    /// The total below which summaries may have left out a flow; nil if no such flow would be listed.
+    package func omittedTotalMax(for query: HistoryFlowsQuery) -> Double? {
+        guard summaryThreshold > 0, !query.definition.keys.isEmpty, let smallest = flows.last else { return nil }
+        let bound = (Self.missedSamplesMax * summaryThreshold).rounded(.up)
+        return flows.count < query.count || smallest.total < bound ? bound : nil
+    }
+
     private var isEmpty: Bool { flows.isEmpty && other?.samples ?? 0 == 0 && !matchesOnlyRepeats }
     private var lacksAgents: Bool {
         seconds == 0 || !unsampledAgents.isEmpty || unsampledPort != nil || !coverage.gaps.isEmpty

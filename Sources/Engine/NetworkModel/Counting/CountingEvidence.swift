@@ -22,6 +22,18 @@ package struct ObservationPoint: Hashable, Comparable, Sendable {
     }
 }
 
+extension ObservationPoint: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(agent)
+        writer.write(source)
+        writer.write(isIngress)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        self.init(agent: try reader.value(), source: try reader.value(), isIngress: try reader.value())
+    }
+}
+
 /// A flow at an observation point.
 package struct FlowObservation: Hashable, Sendable, BitwiseCopyable {
     /// Index into the evidence's `points`.
@@ -65,7 +77,7 @@ package struct CountingEvidence: Sendable {
     package private(set) var points: [Point] = []
     /// In no particular order.
     private(set) var observations: [(observation: FlowObservation, amount: Amount)] = []
-    /// Only while samples are added. A coordinator that hashed all evidence again would take longer than the scan.
+    /// Only while samples are added. Hashing all evidence again to merge it would take longer than the scan.
     private var indexOfPoint: [ObservationPoint: Int] = [:]
     private var indexOfObservation: [FlowObservation: Int] = [:]
     /// The agents whose samples have AS numbers.
@@ -73,7 +85,7 @@ package struct CountingEvidence: Sendable {
     /// Whether a part is from release 0.3, and so lacks networks and output ports.
     package private(set) var hasReleasedWorkers = false
 
-    /// Whether a part is from summaries that left rows out. Set by the coordinator, and not sent.
+    /// Whether a part is from summaries that left rows out. Not part of the encoding.
     package var hasDrawnRows = false
     /// Set for the slots in which a switch may have stopped or resumed sampling.
     var isNearInterruption = false
@@ -110,19 +122,15 @@ package struct CountingEvidence: Sendable {
         observations[index].amount.packets &+= packets
     }
 
-    /// The part of `known.neighbor` that an inference reads. A port may be listed more than once.
-    package func neighbors(in known: KnownPorts) -> [(port: SwitchPort, neighbor: IPAddress)] {
-        var found: [(port: SwitchPort, neighbor: IPAddress)] = []
-        var lastInlets = [UInt32?](repeating: nil, count: points.count)
+    /// The ifIndexes whose neighbors an inference reads, in ascending order.
+    package var inputPorts: [IPAddress: [UInt32]] {
+        var found: [IPAddress: Set<UInt32>] = [:]
         for (observation, _) in observations {
             let point = points[Int(observation.point)].id
             let inlet = Inlet(source: point.source, isIngress: point.isIngress, input: observation.input)
-            guard let ifIndex = inlet.ifIndex, ifIndex != lastInlets[Int(observation.point)] else { continue }
-            lastInlets[Int(observation.point)] = ifIndex
-            guard let neighbor = known.neighbor(point.agent, ifIndex) else { continue }
-            found.append((SwitchPort(point.agent, ifIndex), neighbor))
+            if let ifIndex = inlet.ifIndex { found[point.agent, default: []].insert(ifIndex) }
         }
-        return found
+        return found.mapValues { $0.ordered() }
     }
 
     /// Frees the memory that only adding samples needs. None may be added afterwards, or after merging or decoding.
@@ -201,6 +209,7 @@ extension CountingEvidence: WireCodable {
     /// What release 0.3 does not know about an observation.
     private struct Details: WireCodable {
         let networks: UInt64
+        let sourceSubnet: UInt32
         let destinationMAC: UInt32
         let output: UInt32
         /// The bits in which it differs from the source, which are usually none.
@@ -209,6 +218,7 @@ extension CountingEvidence: WireCodable {
 
         init(_ observation: FlowObservation, _ amount: Amount) {
             networks = UInt64(observation.packet.sourceNetwork) << 32 | UInt64(observation.packet.destinationNetwork)
+            sourceSubnet = observation.packet.sourceSubnet
             destinationMAC = observation.packet.destinationMAC
             output = observation.output
             sender = observation.packet.sender ^ observation.packet.source
@@ -217,6 +227,7 @@ extension CountingEvidence: WireCodable {
 
         func encode(into writer: inout WireWriter) {
             writer.write(word: networks)
+            writer.write(sourceSubnet)
             writer.write(destinationMAC)
             writer.write(output)
             writer.write(sender)
@@ -225,6 +236,7 @@ extension CountingEvidence: WireCodable {
 
         init(from reader: inout WireReader) throws(WireError) {
             networks = try reader.word()
+            sourceSubnet = try reader.word32()
             destinationMAC = try reader.word32()
             output = try reader.word32()
             sender = try reader.word32()
@@ -235,9 +247,7 @@ extension CountingEvidence: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(unsigned: UInt64(points.count))
         for point in points {
-            writer.write(point.id.agent)
-            writer.write(point.id.source)
-            writer.write(point.id.isIngress)
+            writer.write(point.id)
             writer.write(name: point.node)
             writer.write(name: point.peer)
             writer.write(point.scale)
@@ -258,8 +268,7 @@ extension CountingEvidence: WireCodable {
         let pointCount = try reader.count(minimumBytes: 6)
         points.reserveCapacity(min(pointCount, Self.observationsMax))
         for _ in 0..<pointCount {
-            var point = Point(
-                ObservationPoint(agent: try reader.value(), source: try reader.value(), isIngress: try reader.value()))
+            var point = Point(try reader.value())
             point.node = try reader.name()
             point.peer = try reader.name()
             point.scale = max(1, try reader.value())
@@ -288,6 +297,7 @@ extension CountingEvidence: WireCodable {
             throw reader.fault(.badValue)
         }
         (one.packet.sourceNetwork, one.packet.destinationNetwork) = halves(details?.networks ?? 0)
+        one.packet.sourceSubnet = details?.sourceSubnet ?? 0
         one.packet.destinationMAC = details?.destinationMAC ?? 0
         one.output = details?.output ?? 0
         one.packet.sender = one.packet.source ^ (details?.sender ?? 0)

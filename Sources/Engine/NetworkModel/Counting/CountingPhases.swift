@@ -2,7 +2,6 @@
 // uncertainty would spread to the whole window.
 
 internal import Bytes
-package import Wire
 
 /// The time slots of the evidence. Unit: nanoseconds since the Unix epoch.
 package struct TimeSlots: Sendable {
@@ -89,17 +88,5 @@ package struct CountingPhases: Sendable {
             if isInterrupted[index] { return .interrupted }
             return isInterrupted[(index - 1..<index + 2).clamped(to: all.indices)].contains(true) ? .changing : .steady
         }
-    }
-}
-
-extension CountingPhases: WireCodable {
-    package func encode(into writer: inout WireWriter) {
-        writer.write(periods)
-        writer.write(overall)
-    }
-
-    package init(from reader: inout WireReader) throws(WireError) {
-        periods = try reader.value()
-        overall = try reader.value()
     }
 }

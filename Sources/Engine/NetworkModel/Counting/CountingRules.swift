@@ -38,14 +38,15 @@ package struct CountingRules: Equatable, Sendable {
     }
 
     var localNetworks: Set<UInt32> = []
+    /// Those of their subnets that are not local.
+    var foreignSubnets: Set<UInt32> = []
     var byClass = TrafficClass.all.map(\.presumedVerdict)
     var byAgent: [IPAddress: [Selector: CountingVerdict]] = [:]
     /// The ports that sample in both directions, and return packets to where they came from.
     var doubledHairpins: [IPAddress: [UInt64]] = [:]
 
-    /// These bound the encoded rules at about 700 kB.
+    /// These bound the encoded rules at about 700 kB, and a few bytes for each port with hairpins.
     static let exceptionsMax = 30_000
-    static let hairpinPortsMax = 30_000
     static let localNetworksMax = 8_192
     /// A smaller share of uncertain packets gets no rule of its own.
     package static let resolution = 0.015
@@ -79,10 +80,14 @@ package struct CountingRules: Equatable, Sendable {
         return verdict.isCounted && packet.isMulticast && inlet.sampling == .forwarded ? .probablyFirst : verdict
     }
 
+    private func trafficClass(of packet: PacketIdentity, _ sampling: Inlet.Sampling) -> TrafficClass {
+        TrafficClass(of: packet, sampling, localNetworks: localNetworks, foreignSubnets: foreignSubnets)
+    }
+
     private func mostSpecificRule(for packet: PacketIdentity, at inlet: Inlet, _ exceptions: Exceptions)
         -> CountingVerdict
     {
-        let number = TrafficClass(of: packet, inlet.sampling, localNetworks: localNetworks).number
+        let number = trafficClass(of: packet, inlet.sampling).number
         guard !exceptions.verdicts.isEmpty else { return byClass[number] }
         return exceptions.verdicts[Selector(classNumber: number, port: inlet.port, source: packet.source)]
             ?? exceptions.verdicts[Selector(classNumber: number, port: inlet.port)]
@@ -109,7 +114,7 @@ extension CountingRules {
     package func transitPackets(at evidence: CountingEvidence) -> [Double] {
         var packets = Array(repeating: 0.0, count: evidence.points.count)
         for (observation, amount) in evidence.observations {
-            let origin = TrafficClass(of: observation.packet, .ingress, localNetworks: localNetworks).origin
+            let origin = trafficClass(of: observation.packet, .ingress).origin
             guard origin == .local, !verdict(for: observation, in: evidence).isCounted else { continue }
             packets[Int(observation.point)] += Double(amount.packets)
         }
@@ -167,6 +172,7 @@ extension CountingRules: WireCodable {
         writer.write(byClass)
         writer.write(byAgent)
         writer.write(doubledHairpins)
+        writer.write(foreignSubnets.ordered())
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -174,6 +180,7 @@ extension CountingRules: WireCodable {
         byClass = try reader.value()
         byAgent = try reader.value()
         doubledHairpins = try reader.value()
+        foreignSubnets = Set(try reader.value([UInt32].self))
         guard byClass.count == TrafficClass.all.count else { throw reader.fault(.badValue) }
     }
 }

@@ -48,6 +48,8 @@ package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
     /// Of the /16 or /48 prefix.
     var sourceNetwork: UInt32 = 0
     var destinationNetwork: UInt32 = 0
+    /// Of the /24 or /64 prefix.
+    var sourceSubnet: UInt32 = 0
     /// Of the addresses and ports.
     var flow: UInt32 = 0
     /// Of the outermost Ethernet header.
@@ -69,8 +71,8 @@ package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
 
     /// Whether both agree in all that counting rules read.
     package func hasSameRule(as other: PacketIdentity) -> Bool {
-        (source, sourceNetwork, position, isMulticast) == (
-            other.source, other.sourceNetwork, other.position, other.isMulticast
+        (source, sourceNetwork, sourceSubnet, position, isMulticast) == (
+            other.source, other.sourceNetwork, other.sourceSubnet, other.position, other.isMulticast
         )
     }
 
@@ -117,6 +119,7 @@ package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
         sender = ttl <= 64 ? source : digest(from.stableHash)
         destination = digest(to.stableHash)
         sourceNetwork = network(of: from)
+        sourceSubnet = from.isIPv6 ? digest(from.high, 6) : digest(from.low >> 8, 4)
         destinationNetwork = network(of: to)
     }
 

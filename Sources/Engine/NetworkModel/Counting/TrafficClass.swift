@@ -74,14 +74,15 @@ struct TrafficClass: Hashable, Sendable, BitwiseCopyable {
 
 extension TrafficClass {
     /// `PacketIdentity.hasSameRule` must compare all that this reads.
-    init(of packet: PacketIdentity, _ sampling: Inlet.Sampling, localNetworks: Set<UInt32>) {
+    init(of packet: PacketIdentity, _ sampling: Inlet.Sampling, localNetworks: Set<UInt32>, foreignSubnets: Set<UInt32>)
+    {
         let position = packet.position
         self.sampling = sampling
         tunnel = position.tunnelTTL.map { InitialTTL.contains($0) ? .beforeRouter : .afterRouter } ?? .none
         if position.isInitial {
             origin = .attached
         } else if position.routersPassed <= Self.localRoutersMax, localNetworks.contains(packet.sourceNetwork) {
-            origin = .local
+            origin = foreignSubnets.contains(packet.sourceSubnet) ? .remote : .local
         } else {
             origin = .remote
         }

@@ -4,6 +4,7 @@
 package import Bytes
 internal import SFlow
 internal import ShardEngine
+package import Wire
 
 package struct UplinkEvidence: Sendable {
     /// The sampled packets that leave through a port.
@@ -98,6 +99,26 @@ package struct UplinkEvidence: Sendable {
     func isSampledOnEgress(_ port: SwitchPort, isAlone: Bool) -> Bool {
         guard let samples = forwarded[port], samples.all >= SampledTraffic.conclusiveSamples else { return false }
         return isAlone || Double(samples.outbound) >= Self.outboundShareMin * Double(samples.all)
+    }
+}
+
+extension UplinkEvidence: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(verdicts)
+        writer.write(packets)
+        writer.write(forwarded.mapValues(\.all))
+        writer.write(forwarded.mapValues(\.outbound))
+        writer.write(scales)
+        writer.write(number: seconds)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        verdicts = try reader.value()
+        packets = try reader.value()
+        forwarded = try reader.value([SwitchPort: Int].self).mapValues { ($0, 0) }
+        for (port, count) in try reader.value([SwitchPort: Int].self) { forwarded[port]?.outbound = count }
+        scales = try reader.value()
+        seconds = try reader.finiteNumber()
     }
 }
 

@@ -2,6 +2,7 @@
 
 package import Bytes
 package import JSON
+package import Wire
 
 package struct SwitchPort: Hashable, Comparable, Sendable {
     package let agent: IPAddress
@@ -10,6 +11,15 @@ package struct SwitchPort: Hashable, Comparable, Sendable {
     package init(_ agent: IPAddress, _ ifIndex: UInt32) { (self.agent, self.ifIndex) = (agent, ifIndex) }
 
     package static func < (a: SwitchPort, b: SwitchPort) -> Bool { (a.agent, a.ifIndex) < (b.agent, b.ifIndex) }
+}
+
+extension SwitchPort: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(agent)
+        writer.write(ifIndex)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) { self.init(try reader.value(), try reader.value()) }
 }
 
 /// A port, or a whole device.

@@ -36,7 +36,7 @@ struct CountingInference {
     private static let excessDeviations = 4.0
 
     init(_ evidence: CountingEvidence, _ known: KnownPorts) {
-        traffic = SampledTraffic(evidence)
+        traffic = SampledTraffic(evidence, isSubset: known.isSubset)
         traits = PortTraits(traffic, evidence, known)
         verdicts = Array(repeating: .repeated, count: traffic.sightings.count)
         isFrequent = Array(repeating: false, count: traffic.sightings.count)

@@ -9,6 +9,8 @@ package struct KnownPorts: Sendable {
     /// The switch at the other end of a port's link.
     package var neighbor: @Sendable (IPAddress, UInt32) -> IPAddress? = { _, _ in nil }
     package var statedKinds: [IPAddress: [UInt32: PortKind]] = [:]
+    /// Whether a query has selected them from a larger network.
+    package var isSubset = false
 
     package init() {}
 }

@@ -22,7 +22,8 @@ struct RuleCompiler {
     init(_ traffic: SampledTraffic, verdicts: [CountingVerdict], isFrequent: [Bool]) {
         self.traffic = traffic
         rules.localNetworks = traffic.localNetworks
-        for port in traffic.doubledHairpins.ordered().prefix(CountingRules.hairpinPortsMax).map({ traffic.ports[$0] }) {
+        rules.foreignSubnets = traffic.foreignSubnets
+        for port in traffic.doubledHairpins.ordered().map({ traffic.ports[$0] }) {
             rules.doubledHairpins[traffic.agents[port.agent], default: []].append(port.inlet.port)
         }
         let byStream = streamVerdicts(verdicts, isFrequent: isFrequent)

@@ -93,6 +93,7 @@ struct SampledTraffic {
     let agents: [IPAddress]
     let indexOfAgent: [IPAddress: Int]
     let localNetworks: Set<UInt32>
+    let foreignSubnets: Set<UInt32>
     /// By agent, interface and sampling.
     private(set) var ports: [Port] = []
     private(set) var streams: [Stream] = []
@@ -111,10 +112,11 @@ struct SampledTraffic {
     /// A packet of a local network is sampled at most this often after its first hop.
     private static let repetitionsMax = 32.0
 
-    init(_ evidence: CountingEvidence) {
+    init(_ evidence: CountingEvidence, isSubset: Bool) {
         agents = Set(evidence.points.map(\.id.agent)).ordered()
         indexOfAgent = Dictionary(uniqueKeysWithValues: zip(agents, agents.indices))
         localNetworks = Self.localNetworks(in: evidence)
+        foreignSubnets = isSubset ? evidence.foreignSubnets(of: localNetworks) : []
         findStreams(in: evidence)
         removeSecondSamples()
         findSightings()
@@ -181,7 +183,8 @@ struct SampledTraffic {
         for (one, amount) in evidence.observations {
             let point = evidence.points[Int(one.point)].id
             let inlet = Inlet(source: point.source, isIngress: point.isIngress, input: one.input)
-            let trafficClass = TrafficClass(of: one.packet, inlet.sampling, localNetworks: localNetworks)
+            let trafficClass = TrafficClass(
+                of: one.packet, inlet.sampling, localNetworks: localNetworks, foreignSubnets: foreignSubnets)
             keys.append((Port(agent: agentOfPoint[Int(one.point)], inlet: inlet), trafficClass, rows.count))
             rows.append(Row(packet: one.packet, output: one.output, slot: one.slot, amount: amount, stream: 0))
         }
