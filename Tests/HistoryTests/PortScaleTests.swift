@@ -247,10 +247,19 @@ private func moved(slots: Int, ports: UInt32, rate: (UInt32, Int) -> Float = noi
         #expect(year > 0 && year <= bytes[Layer.usage] - segment)
     }
 
-    @Test(arguments: [10, 20_000]) func theSamplingCheckReachesAllAgents(count: UInt32) {
+    @Test(arguments: [10, 47, 500, 1_400, 20_000], [false, true])
+    func theSamplingCheckReachesAllAgents(count: UInt32, isBusy: Bool) {
         let agents = (0..<count).map { (address: IPAddress(v4: $0), portCount: 64) }
         var rotation = SamplingRotation()
-        let batches = (0..<SamplingRotation.runsPerRound).flatMap { _ in rotation.next(among: agents) }
-        #expect(Set(batches.joined()).count == count && batches.allSatisfy { $0.count < 50 })
+        var batches: [SamplingRotation.Batch] = []
+        for _ in 0..<SamplingRotation.runsPerRound {
+            for batch in rotation.next(among: agents) {
+                batches.append(batch)
+                rotation.charge(isBusy ? Double(batch.costMax) : 0)
+            }
+        }
+        #expect(Set(batches.flatMap(\.agents)).count == count)
+        #expect(batches.allSatisfy { $0.portCount <= 16_064 && $0.costMax / $0.portCount >= 256 << 10 })
+        #expect((batches.count < SamplingRotation.runsPerRound) == (isBusy && count <= 500))
     }
 }

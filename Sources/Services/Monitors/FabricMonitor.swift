@@ -263,13 +263,18 @@ package actor FabricMonitor: PersistentService {
     }
 
     private func compareSamples(at now: Int64) async throws {
+        guard !isCatchingUp else { return }
         var rotation = samplingRotation
         let batches = rotation.next(among: report.survey.inventory.devices.map { ($0.agent, $0.ports.count) })
         var verdicts: [SamplingVerdict] = []
         // Earlier verdicts expire also while there are no new ones.
         defer { tracker.note(verdicts, at: now) }
         do {
-            for agents in batches { verdicts += try await queries.history.samplingVerdicts(of: agents, at: now) }
+            for batch in batches {
+                let result = try await queries.history.samplingVerdicts(of: batch, at: now)
+                verdicts += result.verdicts
+                rotation.charge(result.cost)
+            }
             // After a failure, the same agents have the next turn.
             samplingRotation = rotation
         } catch HistoryError.disabled, HistoryError.unsupported {

@@ -2,6 +2,8 @@
 
 import collections.abc
 import dataclasses
+import heapq
+import itertools
 import random
 import struct
 
@@ -146,3 +148,26 @@ def test_only_lasting_agreement_resolves(directory):
         sorted((one["location"]["agent"], one["state"]) for one in incidents),
         [("10.9.0.1", "resolved"), ("10.9.0.2", "failing")],
     )
+
+
+def busy_switch(address, declared):
+    """64 ports with three samples per second each."""
+    header = framed(1, struct.pack(">III", 1, 1400, 4) + opaque(frame(1, 2).ljust(128, b"\0")))
+    numbers = itertools.count(1)
+    for second in range(SECONDS + 1):
+        samples = [
+            framed(1, struct.pack(">8I", 3 * second + turn, port, declared, 0, 0, port, 99, 1) + header)
+            for turn, port in itertools.product(range(3), range(1, 65))
+        ]
+        samples += [counters(second, port) for port in range(1, 65) if second % 10 == 0]
+        for first in range(0, len(samples), 7):
+            uptime = 10**6 + 1000 * second
+            yield second, address, datagram(address, next(numbers), *samples[first : first + 7], uptime=uptime)
+
+
+def test_one_wrong_switch_among_thousands_of_busy_ports(directory):
+    rates = {f"10.9.0.{number}": 83 if number == 7 else 167 for number in range(1, 41)}
+    sent = heapq.merge(*itertools.starmap(busy_switch, rates.items()))
+    with replayed(capture(directory / "busy.pcap", sent)) as server:
+        found = [one["location"]["agent"] for one in problems(server) if one["kind"] == "sampling_mismatch"]
+    equal("all its ports, and no others", found, ["10.9.0.7"] * 64)

@@ -44,7 +44,8 @@ struct ScanPlan: Sendable {
     /// are read.
     private(set) var outages = Intervals()
     private let shardCount: Int
-    /// The work of each level that is finer than the one that is read.
+    /// The work of the level that is read, and of each finer one.
+    private(set) var plannedCost = 0.0
     private var finerCosts: [Double] = []
 
     /// The work of one scan, as a number of bytes in memory. A query should take less than a second.
@@ -103,6 +104,7 @@ struct ScanPlan: Sendable {
         }
         let levels = 0..<min(max(1, surveys.map(\.survey.costs.count).max() ?? 1), Layer.ranks.count)
         let level = costMax.map { limit in levels.first { cost($0) <= Double(limit) } ?? levels.upperBound - 1 } ?? 0
+        plannedCost = cost(level)
         finerCosts = (0..<level).map(cost)
         for (index, one) in surveys.enumerated() where shares[index].read > 0 {
             var selection = Selection(
@@ -161,6 +163,7 @@ struct ScanPlan: Sendable {
         let affordable = finerCosts.indices.suffix(levels).first { finerCosts[$0] <= Double(costMax) }
         guard let level = affordable else { return nil }
         var plan = self
+        plan.plannedCost = finerCosts[level]
         plan.finerCosts.removeSubrange(level...)
         for index in parts.indices { plan.parts[index].selection.level = level }
         return plan

@@ -1,6 +1,6 @@
 // The scan that compares the samples of ports with their counters. It reads the history, so it costs ingest nothing.
 
-package import Bytes
+internal import Bytes
 internal import NetworkModel
 internal import Queries
 internal import SFlow
@@ -13,19 +13,22 @@ extension HistoryCoordinator {
 
     /// Compares the last minutes of some agents. The cost is bounded: more datagrams are downsampled.
     /// - Throws: ``HistoryError``, or `HostUnavailable`.
-    package func samplingVerdicts(of agents: Set<IPAddress>, at now: Int64) async throws -> [SamplingVerdict] {
+    package func samplingVerdicts(of batch: SamplingRotation.Batch, at now: Int64) async throws -> (
+        verdicts: [SamplingVerdict], cost: Double
+    ) {
         let end = max(0, min(now, historyTimeMax - 1)) + 1
         let request = SurveyRequest(
-            agents: .listed(addresses: agents, names: []),
+            agents: .listed(addresses: batch.agents, names: []),
             interval: max(0, end - HistoryCoordinator.comparedLength)..<end,
             reading: .datagrams)
         var verdicts: [SamplingVerdict] = []
-        _ = try await plan(request, isExact: false, costMax: ScanPlan.costMax / 2).scan {
+        let plan = try await plan(request, isExact: false, costMax: batch.costMax)
+        _ = try await plan.scan {
             SamplingRequest(selection: $0)
         } merge: {
             verdicts += $0
         }
-        return verdicts
+        return (verdicts, plan.plannedCost)
     }
 }
 
