@@ -26,4 +26,14 @@ struct SuspectMemoryTests {
         memory.update([], at: 351, lastData: 351, pause: 2, recovery: 150)
         #expect(memory.problems(besides: []).isEmpty)
     }
+
+    @Test func chronicProblemsDoNotDisplaceAnOutage() {
+        let older = (1...500).map {
+            FabricProblem(.linkDown, .critical, at: .job("\($0)"), variant: "\($0)", start: -1, "", evidence: [:])
+        }
+        var memory = SuspectMemory()
+        memory.update(older + [flap], at: 30, lastData: 0, pause: 30, recovery: 150)
+        memory.update(older, at: 60, lastData: 0, pause: 60, recovery: 150)
+        #expect(memory.problems(besides: older).map(\.id) == [flap.id])
+    }
 }

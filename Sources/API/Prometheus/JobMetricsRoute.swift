@@ -36,6 +36,12 @@ package enum JobMetricsRoute {
         for status in GPUJob.Status.allCases {
             text += "sflow_jobs{status=\"\(status.rawValue)\"} \(report.jobs.count { $0.status == status })\n"
         }
+        text += PrometheusText.family(
+            "sflow_jobs_truncated", help: "1 if jobs or their samples are missing because of a limit.", type: "gauge")
+        text += "sflow_jobs_truncated \(report.isTruncated ? 1 : 0)\n"
+        text += PrometheusText.family(
+            "sflow_jobs_downsampling", help: "The analysis reads 1 in this many samples.", type: "gauge")
+        text += "sflow_jobs_downsampling \(report.oneIn)\n"
         text += PrometheusText.family("sflow_job_status", help: "1 for the status of each job.", type: "gauge")
         for job in jobs {
             let source = job.isWorkload ? "workload" : "inferred"

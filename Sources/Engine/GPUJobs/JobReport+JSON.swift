@@ -171,10 +171,13 @@ extension JobReport {
         let traffic = job.traffic
         let gpus = gpus(of: job)
         var problems: [String] = []
+        var problemCount = 0
         if isCurrent, job.status != .ended {
+            let onPaths = suspects.problems(on: job)
+            problemCount = onPaths.count
             problems =
                 suspects.problem(of: job).map { [$0.id] + ($0.job?.suspects ?? []) }
-                ?? suspects.problems(on: job).map(\.id)
+                ?? onPaths.prefix(Suspects.listedMax).map(\.id)
         }
         return JSONValue.members([
             "id": .string(job.id), "name": .string(job.id), "source": .string(job.isWorkload ? "workload" : "inferred"),
@@ -185,6 +188,7 @@ extension JobReport {
             "stepSeconds": .rounded(job.stepSeconds), "ecnPercent": .rounded(traffic.ecnPercent),
             "status": .string(job.status.rawValue),
             "problems": .array(problems.map(JSONValue.string)), "reason": job.reason.map(JSONValue.string),
+            "problemCount": problemCount > Suspects.listedMax ? .count(problemCount) : nil,
             "baselineSeconds": .rounded(job.baselineSeconds),
             "storageBitsPerSecond": .rounded(traffic.storageBitsPerSecond),
             "cnpPerSecond": .rounded(traffic.cnpPerSecond), "nakSamples": .count(traffic.nakSamples),

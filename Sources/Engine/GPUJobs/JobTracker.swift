@@ -13,6 +13,7 @@ package struct JobTracker: Sendable {
     /// The default interval of reports, and the samples before it that they need.
     package static let reportLength = 300 * second, lookback = 300 * second
     private static let silentRetention = 24 * 3_600 * second
+    private static let jobsMax = 2 * JobAnalysis.jobsMax
 
     package init() {}
 
@@ -33,6 +34,8 @@ package struct JobTracker: Sendable {
         let previous = jobs
         lost.update(analysis)
         jobs = merging(analysis.jobs, gaps: analysis.gaps, interval)
+        let hasExcessJobs = jobs.count > Self.jobsMax
+        if hasExcessJobs { evictExcessJobs() }
         // The latest job of each NIC.
         var latest: [IPAddress: Range<Int64>] = [:]
         var ids: Set<String> = []
@@ -74,7 +77,7 @@ package struct JobTracker: Sendable {
         }
         return JobReport(
             interval: interval, jobs: listed, gaps: analysis.gaps.clamped(to: interval), oneIn: analysis.oneIn,
-            isTruncated: analysis.isTruncated, findings: findings, isCurrent: isCurrent,
+            isTruncated: analysis.isTruncated || hasExcessJobs, findings: findings, isCurrent: isCurrent,
             cpuSeconds: analysis.cpuSeconds, environment: environment)
     }
 
@@ -149,9 +152,17 @@ package struct JobTracker: Sendable {
             if lost.affect(job), job.stallReason == nil { job.traffic = JobTraffic() }
             merged.append(job)
         }
-        return Array(
-            merged.ordered { ($1.active.upperBound, $0.id) < ($0.active.upperBound, $1.id) }.prefix(
-                2 * JobAnalysis.jobsMax))
+        return merged.ordered { ($1.active.upperBound, $0.id) < ($0.active.upperBound, $1.id) }
+    }
+
+    /// Ended jobs go first and those with an incident last. Among equals, the one with the oldest traffic goes.
+    private mutating func evictExcessJobs() {
+        func rank(_ job: GPUJob) -> Int {
+            if job.status == .ended { return 2 }
+            return job.stallReason == nil && job.slowedSince == nil ? 1 : 0
+        }
+        let retained = jobs.indices.ordered { (rank(jobs[$0]), $0) < (rank(jobs[$1]), $1) }.prefix(Self.jobsMax)
+        jobs = retained.ordered().map { jobs[$0] }
     }
 
     private static func checkStep(of job: inout GPUJob) {

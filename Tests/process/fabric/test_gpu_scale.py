@@ -95,6 +95,7 @@ def test_full_tables_spare_running_jobs(forged, directory):
         [job] = [job for job in response.json["jobs"] if job["addressCount"] == len(RING)]
         equal("it has all its samples", job["samples"], 600)
         check("the result is partial", response.json["truncated"] and "partial" in response.headers["Warning"])
+        check("also for Prometheus", "sflow_jobs_truncated 1\n" in server.get("/prometheus/jobs/txt").text)
 
 
 def test_thousands_of_jobs(directory):
@@ -127,6 +128,20 @@ def test_small_jobs_and_storage_beside_a_large_all_to_all_job(directory):
         report = server.json("/jobs/json")
         found = [(job["addressCount"], job["samples"]) for job in report["jobs"]]
         equal("all jobs with all their samples", sorted(found), [(2, 14), (16, 2400), (800, 100_000)])
+
+
+@pytest.mark.parametrize("size", [20, 240])
+def test_storage_that_differs_only_in_direction(size, directory):
+    """It has as many peers as a rank. The larger jobs have too many pairs to list."""
+    traffic = Traffic(lambda a, b: [Hop(1, 1 + a, 1 + b)])
+    for first in (0, size):
+        for number, ends in enumerate(itertools.permutations(range(first, first + size), 2)):
+            traffic.send(number % 20, *ends)
+    for client, second in itertools.product(range(0, 2 * size, 2), (5, 15)):
+        traffic.send(second, STORAGE, client)
+    traffic.send(60, 9000, 9001)
+    with replayed(traffic.write(directory)) as server:
+        equal("the jobs are separate", sizes(server.json("/jobs/json")), {size: 2})
 
 
 @pytest.mark.parametrize("rate", [800_000, 2_000_000])

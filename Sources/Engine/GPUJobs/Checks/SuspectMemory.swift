@@ -2,6 +2,7 @@
 // errors while the job leaves it idle, a shorter step takes time to show, and a job remains stalled after a link has
 // flapped.
 
+internal import Bytes
 internal import FabricHealth
 
 struct SuspectMemory: Sendable {
@@ -15,7 +16,11 @@ struct SuspectMemory: Sendable {
         // Polls reveal a pause storm port by port, and the latest trace replaces the earlier ones.
         if current.contains(where: { $0.kind == .pfcPause }) { entries.removeAll { $0.problem.kind == .pfcPause } }
         entries.removeAll { ids.contains($0.problem.id) || lastData - $0.observed > recovery + $0.pause }
-        entries = Array((current.map { ($0, time, 0) } + entries).prefix(Suspects.listedMax))
+        entries = current.map { ($0, time, 0) } + entries
+        // Chronic problems must not displace the outage that explains a stall.
+        let outages = entries.dropFirst(Suspects.listedMax).filter(\.problem.canStallJobs)
+        let latest = outages.ordered { $0.problem.start > $1.problem.start }
+        entries = Array(entries.prefix(Suspects.listedMax) + latest.prefix(Suspects.listedMax))
     }
 
     func problems(besides current: [FabricProblem]) -> [FabricProblem] {

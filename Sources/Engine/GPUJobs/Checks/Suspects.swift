@@ -37,17 +37,15 @@ struct Suspects {
             (problems[index].origin.map { $0.location == problems[index].location ? 0 : 1 } ?? 0, index)
         }
         var origins: Set<FabricProblem.Origin> = []
-        let distinct = indices.ordered { rank($0) < rank($1) }.map { problems[$0] }.filter { problem in
+        return indices.ordered { rank($0) < rank($1) }.map { problems[$0] }.filter { problem in
             problem.origin.map { origins.insert($0).inserted } ?? true
         }
-        return Array(distinct.prefix(Suspects.listedMax))
     }
 
     /// Whether a fault that can stop all traffic of a connection began at about this time.
     func hasOutage(on job: GPUJob, beginningIn times: ClosedRange<Int64>, includingEnded: Bool) -> Bool {
         (problems(on: job) + (includingEnded ? job.suspectMemory.problems(besides: []) : [])).contains { problem in
-            times.contains(problem.start) && problem.severity > .info
-                && (problem.severity == .critical || [.linkDown, .linkFlapping].contains(problem.kind))
+            times.contains(problem.start) && problem.canStallJobs
         }
     }
 
@@ -71,13 +69,21 @@ struct Suspects {
         problem.start > job.active.upperBound + Suspects.detectionTime
     }
 
+    /// An outage that began with a stall comes before chronic problems.
+    private func ranked(_ suspects: [FabricProblem], for job: GPUJob) -> [FabricProblem] {
+        func rank(_ problem: FabricProblem) -> Int {
+            if isLate(problem, for: job) { return 2 }
+            let isRecent = problem.start >= job.active.upperBound - Suspects.detectionTime
+            return job.status == .stalled && isRecent && problem.canStallJobs ? 0 : 1
+        }
+        return suspects.ordered { rank($0) < rank($1) }
+    }
+
     func problem(of job: GPUJob) -> FabricProblem? {
         guard job.status == .stalled || job.status == .slowed else { return nil }
         let current = problems(on: job)
         let ended = job.suspectMemory.problems(besides: current)
-        let suspects = (current.filter { !isLate($0, for: job) } + ended + current.filter { isLate($0, for: job) })
-            .prefix(
-                Suspects.listedMax)
+        let suspects = ranked(current + ended, for: job)
         let isStalled = job.status == .stalled
         let start = isStalled ? job.active.upperBound : job.slowedSince ?? report.time
         let isEarly = !isStalled && suspects.isEmpty && report.time - start < Suspects.detectionTime
@@ -93,7 +99,8 @@ struct Suspects {
         // A collision slows a job down, but does not stall it.
         let lacksSamples = wasIdle || isEarly || !isStalled && job.collisionSampling != .sufficient
         let details = FabricProblem.JobDetails(
-            suspects: suspects.map(\.id), switches: Set(checked.map(\.agent)).count, ports: checked.count,
+            suspects: suspects.prefix(Suspects.listedMax).map(\.id), switches: Set(checked.map(\.agent)).count,
+            ports: checked.count,
             uncheckedPorts: ports.count - checked.count,
             isComplete: report.isComplete && hasAllRails && hasAllPorts && !lacksSamples)
         var cause =
@@ -105,7 +112,7 @@ struct Suspects {
             let title = suspects.count > 1 ? "First of \(suspects.count) suspects" : "Suspect"
             let mayBeHidden = first.kind == .hashCollision && job.mayHideCollisions
             let absence = mayBeHidden ? ", which downsampling may now hide" : ", no longer observed"
-            cause = "\(title)\(first.id == ended.first?.id ? absence : ""): \(first.summary)"
+            cause = "\(title)\(ended.contains { $0.id == first.id } ? absence : ""): \(first.summary)"
         }
         // Until a recovery is confirmed, the problem describes the slow step.
         let baseline = job.baselineSeconds ?? .nan
@@ -126,4 +133,8 @@ struct Suspects {
         problem.isSymptom = isEarly
         return problem
     }
+}
+
+extension FabricProblem {
+    var canStallJobs: Bool { severity == .critical || severity > .info && [.linkDown, .linkFlapping].contains(kind) }
 }

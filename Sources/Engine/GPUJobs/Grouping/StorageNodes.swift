@@ -12,6 +12,7 @@ struct StorageNodes {
         /// By its list, which may be a sample, and at one switch, which may carry only some of its traffic.
         let peerCount: Double, peersAtOneSwitch: Double
         let largestBytes: Double
+        let total: Peers.Exchange
     }
 
     private(set) var addresses: Set<IPAddress> = []
@@ -19,6 +20,10 @@ struct StorageNodes {
 
     /// All-to-all traffic has more pairs. Only addresses without GPUs are then listed, with a sample of their peers.
     private static let peersMax = 100_000, sampledPeersMin = 16
+    /// With the listed peers, and with all if the list is a sample. Fewer can be one-way by chance.
+    private static let oneWaySamplesMin = (listed: 12, all: 40)
+    /// A rank of a ring only sends to one of them, and only receives from the other.
+    private static let ringPeerCount = 2
 
     /// - Parameter gpuNICs: those of the hosts with GPU counters.
     init(_ scan: RDMAScan, _ roles: HopRoles, gpuNICs: Set<IPAddress>) async throws {
@@ -35,7 +40,7 @@ struct StorageNodes {
                 hasGPUs: gpuNICs.contains(nic), peers: peers.listed, listsAllPeers: levels[nic] == 0,
                 peerCount: Double(levels[nic].map { peers.listed.count << $0 } ?? summary.peerCount),
                 peersAtOneSwitch: Double(summary.peerCount),
-                largestBytes: peers.listed.values.reduce(peers.largestBytes) { max($0, $1.bytes) })
+                largestBytes: peers.listed.values.reduce(peers.largestBytes) { max($0, $1.bytes) }, total: peers.total)
         }
         addresses = Set(candidates.keys.filter(differsFromPeers))
         // A rank is not one-way because of its checkpoints, so this comes after the other tests.
@@ -73,11 +78,17 @@ struct StorageNodes {
     }
 
     private func isOneWay(_ nic: IPAddress) -> Bool {
-        guard let node = nodes[nic], node.listsAllPeers else { return false }
+        guard let node = nodes[nic] else { return false }
         let others = node.peers.filter { !addresses.contains($0.key) }
         let total = others.values.reduce(into: Peers.Exchange()) { $0.merge($1) }
         let isBandwidthTest = others.keys.allSatisfy { nodes[$0]?.peerCount ?? 0 <= 1 }
-        let isLopsided = 10 * min(total.sent, total.received) < max(total.sent, total.received)
-        return total.samples >= 12 && isLopsided && !isBandwidthTest
+        guard total.samples >= Self.oneWaySamplesMin.listed, total.isLopsided, !isBandwidthTest else { return false }
+        if node.listsAllPeers { return true }
+        guard others.count > Self.ringPeerCount else { return false }
+        return node.total.isLopsided && node.total.samples >= Self.oneWaySamplesMin.all
     }
+}
+
+extension Peers.Exchange {
+    fileprivate var isLopsided: Bool { 10 * min(sent, received) < max(sent, received) }
 }

@@ -66,6 +66,7 @@ package struct RDMAScan: Sendable {
     package var isTruncated: Bool { census.isTruncated || census.coverage.omittedUntil > bins.interval.lowerBound }
     /// The samples of the busiest host.
     package var largestWindow: Int { census.largestWindow }
+    fileprivate var lacksSparseAddresses: Bool { census.isTruncated && !hasFetchedSamples }
     fileprivate var unreadable: Intervals { census.coverage.unreadable }
     fileprivate var hasFetchedSamples: Bool { parts.contains { $0.fetched != nil } }
 
@@ -137,11 +138,13 @@ extension HistoryCoordinator {
         }
     }
 
-    /// nil unless mainly other traffic has caused the downsampling.
+    /// nil unless mainly other traffic has caused the downsampling, or it has left too few samples per address.
     private func refined(_ plan: ScanPlan, after scan: RDMAScan) -> ScanPlan? {
+        let costMax = Self.otherTrafficFactor * ScanPlan.costMax
+        if scan.lacksSparseAddresses { return plan.refined(by: Layer.ranks.count, costMax: costMax) }
         let samples = scan.addresses.values.reduce(0) { $0 + $1.sentSamples }
         let samplesMax = ScanPlan.costMax / RDMAScan.bytesPerSample
         let levels = Layer.ranks.dropFirst().count { samples <= samplesMax / Layer.oneIn(level: $0, rarity: 0) }
-        return samples > 0 ? plan.refined(by: levels, costMax: Self.otherTrafficFactor * ScanPlan.costMax) : nil
+        return samples > 0 ? plan.refined(by: levels, costMax: costMax) : nil
     }
 }

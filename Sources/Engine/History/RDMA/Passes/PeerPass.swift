@@ -25,6 +25,7 @@ struct PeerPass: RDMAPass {
         var found = [Peers](repeating: Peers(), count: levels.count)
         func add(_ exchange: Peers.Exchange, of address: Int, with peer: Int) {
             found[address].largestBytes = max(found[address].largestBytes, exchange.bytes)
+            found[address].total.merge(exchange)
             guard ranks[peer] >= levels[address] else { return }
             found[address].listed[window.addresses[peer], default: Peers.Exchange()].merge(exchange)
         }
@@ -99,20 +100,25 @@ package struct Peers: PassResult {
     package fileprivate(set) var listed: [IPAddress: Exchange] = [:]
     /// The most that one switch has counted for any peer, listed or not.
     package fileprivate(set) var largestBytes = 0.0
+    /// With all peers, listed or not.
+    package fileprivate(set) var total = Exchange()
 
     package init() {}
 
     package mutating func merge(_ other: Peers) {
         listed.merge(other.listed)
+        total.merge(other.total)
         largestBytes = max(largestBytes, other.largestBytes)
     }
 
     package func encode(into writer: inout WireWriter) {
         writer.write(listed)
         writer.write(number: largestBytes)
+        writer.write(total)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         (listed, largestBytes) = try (reader.value(), reader.finiteNumber())
+        total = try reader.value()
     }
 }
