@@ -71,6 +71,8 @@ package actor SNMPPoller {
     private let clock: JobClock
     private let logger: Logger
     private var agents: [IPAddress: Agent] = [:]
+    /// Those beyond `agentsMax`.
+    private var rejected: Set<IPAddress> = []
     private var directory: DeviceDirectory = [:], nameCount = 0
     /// Whether the names that the workers have from earlier leaders were taken over.
     private var hasAdopted = false
@@ -127,6 +129,7 @@ package actor SNMPPoller {
 
     private func reset() {
         agents = [:]
+        rejected = []
         directory = [:]
         nameCount = 0
         queue = []
@@ -142,6 +145,9 @@ package actor SNMPPoller {
             var status = Status(state: .pending, address: configuration.addresses[address], names: directory[address])
             if !allowed.contains(target(address)) {
                 status.state = .notAllowed
+            } else if rejected.contains(address) {
+                status.state = .failed
+                status.error = "only the \(SNMPPoller.agentsMax) agents with the most interfaces are polled"
             } else if let agent = agents[address], let last = agent.schedule.lastPoll {
                 status.state = agent.error == nil ? .ok : agent.schedule.failureCount == 0 ? .partial : .failed
                 status.error = agent.error
@@ -174,12 +180,8 @@ package actor SNMPPoller {
                 NamingQuery(agents: .all, includesNames: !hasAdopted))
         else { return }
         let portUps = await portUps()
-        let allowed = allowed
         let now = clock.elapsed()
-        for summary in found
-        where agents[summary.agent] != nil
-            || agents.count < SNMPPoller.agentsMax && allowed.contains(target(summary.agent))
-        {
+        for summary in admit(found) {
             // Otherwise the agent would first be sent credentials that are meant for others.
             guard configuration.labeledClients.isEmpty || labels?.device(summary.agent) != nil else { continue }
             var agent = agents[summary.agent] ?? Agent(schedule: PollSchedule(summary, now: now), lastSeen: now)
@@ -197,9 +199,23 @@ package actor SNMPPoller {
         }
         hasAdopted = hasAdopted || isComplete
         for (address, agent) in agents where isComplete && now - agent.lastSeen > SNMPPoller.absenceMax {
-            agents[address] = nil
-            set(nil, of: address)
+            remove(address)
         }
+    }
+
+    private func admit(_ found: [NamingSummary]) -> [NamingSummary] {
+        let allowed = allowed
+        let eligible = found.filter { agents[$0.agent] != nil || allowed.contains(target($0.agent)) }
+        let absentCount = agents.count - eligible.count { agents[$0.agent] != nil }
+        let choice = eligible.admitting(max(0, SNMPPoller.agentsMax - absentCount)) { agents[$0] != nil }
+        rejected = choice.rejected
+        for address in rejected where agents[address] != nil { remove(address) }
+        return choice.admitted
+    }
+
+    private func remove(_ address: IPAddress) {
+        agents[address] = nil
+        set(nil, of: address)
     }
 
     /// The last time that a port of each agent came up, if that was recently. It may have another cable now.

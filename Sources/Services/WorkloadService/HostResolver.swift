@@ -40,6 +40,9 @@ package actor HostResolver {
     fileprivate static let movesMax = 8
     /// An adapter with more addresses is that of a router.
     private static let addressesPerMAC = 64
+    /// The addresses of hosts without a workload take at most about a fifth of the table. Further ones are learned when
+    /// their hosts get one.
+    private static let memoryPerOptionalAddress = 4_096
 
     package init(_ service: WorkloadService, directory: HostMonitor, queries: QueryCoordinator) {
         self.service = service
@@ -133,8 +136,13 @@ package actor HostResolver {
         let previouslySeen = lastSeen
         for sighting in found { lastSeen[sighting.address] = max(sighting.time, lastSeen[sighting.address] ?? 0) }
         let byAddress = Dictionary(grouping: found, by: \.address)
+        let optionalCountMax = await service.status.bytesMax / Self.memoryPerOptionalAddress
         try await service.update { table in
             for (address, sightings) in byAddress {
+                let isKnown = table.timeline(ofAdapter: address).latest() != nil
+                let isNeeded = isKnown || sightings.contains { table.isAssigned(host: $0.host) }
+                let hasRoom = table.adapterCount < optionalCountMax
+                guard isNeeded || hasRoom else { continue }
                 let certain = Set(sightings.filter(\.isCertain).map(\.host))
                 var times: [String: Int64] = [:]
                 var from = interval.lowerBound
@@ -151,6 +159,11 @@ package actor HostResolver {
                     }
                     table.bind(address, to: host, from: from, seen: time)
                     from = time + Workload.millisecond
+                }
+                // It has since been seen at a host that this search does not cover, and for which there was no room.
+                let hasMovedOn = !isKnown && !hasRoom && previouslySeen[address] ?? .min > from + Self.overlap
+                if hasMovedOn, let last = table.timeline(ofAdapter: address).latest() {
+                    table.insert(last.ending(at: from))
                 }
             }
         }

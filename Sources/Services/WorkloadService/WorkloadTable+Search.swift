@@ -14,11 +14,15 @@ extension WorkloadTable {
     /// value.
     package func matcher(for search: String) -> (Workload) -> Bool {
         if let address = IPAddress(search) {
-            let adapters = timeline(ofAdapter: address).starting(in: 0..<Int64.max).suffix(100)
+            let adapters = timeline(ofAdapter: address).starting(in: 0..<Int64.max)
+            let owners = Set(adapters.compactMap { owner(of: address, at: $0.start).map(ObjectIdentifier.init) })
             return { workload in
-                workload.addresses.contains { AddressPrefix(address, length: $0.length) == $0 }
-                    || !workload.hosts.isEmpty
-                        && adapters.contains { owner(of: address, at: max($0.start, workload.start)) === workload }
+                if workload.addresses.contains(where: { AddressPrefix(address, length: $0.length) == $0 }) {
+                    return true
+                }
+                guard !workload.hosts.isEmpty else { return false }
+                return owners.contains(ObjectIdentifier(workload))
+                    || owner(of: address, at: workload.start) === workload
             }
         }
         let wanted = Array(search.lowercased().utf8)

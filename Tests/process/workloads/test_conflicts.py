@@ -1,5 +1,6 @@
 """Owners stay correct when addresses move, requests come late, and nodes or the store fail."""
 
+import itertools
 import re
 
 from history.test_flows import START
@@ -39,6 +40,32 @@ def test_shared_address_has_no_owner(directory):
         put(server, "web", hosts=hosts, start=START)
         wait_equal("the first host is learned", lambda: owner(server, "10.1.0.1", START + 500), "web", 40)
         equal("but not the last", owner(server, "10.1.0.1"), None)
+
+
+def test_idle_hosts_do_not_fill_the_table(directory):
+    network = Network()
+    for number in range(300):
+        network.describe(1, f"gpu{number}", {2: number})
+    with replayed(network.write(directory / "hosts.pcap"), "--workloads-memory", "64K") as server:
+        for host in ("gpu7", "gpu299"):
+            put(server, host, hosts=[host], start=START)
+            wait_equal("the host is resolved", lambda host=host: owner(server, network.agent(host)), host, 40)
+            equal("and found", [one["name"] for one in listed(server, f"search={network.agent(host)}")], [host])
+
+
+def test_move_between_idle_hosts_beyond_the_limit(directory):
+    network = Network()
+    for number, seconds in itertools.product(range(100), range(0, 121, 20)):
+        network.describe(seconds, f"gpu{number}", {2: number})
+    moved = [f"10.1.0.{number}" for number in range(1, 21)]
+    for address, (host, times) in itertools.product(moved, [(1, range(10, 30)), (2, range(40, 60))]):
+        network.receive("leaf", host, frame(host, 200, ttl=64, addresses=(address, "10.2.0.1")), times=times)
+    with replayed(network.write(directory / "hosts.pcap"), "--workloads-memory", "64K") as server:
+        for host in ("gpu7", "gpu1"):
+            put(server, host, hosts=[host], start=START)
+            wait_equal("the host is resolved", lambda host=host: owner(server, network.agent(host)), host, 40)
+        wait_equal("before", lambda: {owner(server, address, START + 20_000) for address in moved}, {"gpu1"}, 40)
+        equal("after", {owner(server, address, START + 50_000) for address in moved}, {None})
 
 
 def test_two_spellings_of_a_host(directory):

@@ -184,17 +184,13 @@ package struct WorkloadRoutes: Sendable {
             let found = table.listed(isSorted: limit > 0) {
                 $0.overlaps(from..<to) && name ?? $0.name == $0.name && matches?($0) ?? true
             }
+            let listed = Self.fitting(found.dropFirst(offset).prefix(limit), in: request)
             let status = await status(table)
             return .json(indent: context.indent) { json in
                 json.object { json in
                     json.member("workloads") { json in
                         json.array { json in
-                            var byteCount = 0
-                            for workload in found.dropFirst(offset).prefix(limit) where byteCount < Self.listedBytesMax
-                            {
-                                byteCount += workload.byteCount
-                                json.element { $0.value(.object(workload.json)) }
-                            }
+                            for workload in listed { json.element { $0.value(.object(workload.json)) } }
                         }
                     }
                     json.member("total", found.count)
@@ -202,6 +198,18 @@ package struct WorkloadRoutes: Sendable {
                 }
             }
         }
+    }
+
+    private static func fitting(_ page: ArraySlice<Workload>, in request: RouteRequest) -> ArraySlice<Workload> {
+        var byteCount = 0
+        for index in page.indices {
+            guard byteCount < listedBytesMax else {
+                request.warnings.add("the page is too large and was truncated; continue with offset=\(index)")
+                return page[..<index]
+            }
+            byteCount += page[index].byteCount
+        }
+        return page
     }
 
     private func status(_ table: WorkloadTable) async -> JSONObject {
