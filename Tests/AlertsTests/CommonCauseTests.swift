@@ -35,6 +35,27 @@ extension Bench {
         #expect(bench.sent.map(\.status) == [.firing, .resolved])
     }
 
+    @Test(arguments: [3, 40]) func aReopenedIncidentRetainsItsFormerEffects(count: Int) throws {
+        var bench = Bench(kind: "link_down")
+        let effects = (1...count).map { number in
+            var effect = condition(100 + number, 1)
+            effect.subjects = cable(1, 1).subjects
+            effect.isSecondary = true
+            return effect
+        }
+        bench.run([cable(1, 1)], seconds: 5)
+        bench.run([cable(1, 1)] + effects, seconds: 5)
+        bench.run([], seconds: 600, step: 10)
+        let states = bench.incidents[0].allSymptoms.filter(\.condition.isSecondary).map(\.state)
+        for conditions in [[cable(1, 1)], []] {
+            bench.run(conditions, seconds: conditions.isEmpty ? 3_000 : 10, step: 5)
+            try bench.failOver()
+            let former = bench.incidents[0].allSymptoms.filter(\.condition.isSecondary)
+            #expect(bench.incidents.map(\.count) == [count + 2] && former.map(\.state) == states)
+            #expect(former.count { $0.end != nil } == count && !bench.incidents[0].lacksSymptoms)
+        }
+    }
+
     @Test func aSlowlyRecurringOutageReopensItsIncidentOnce() throws {
         var bench = Bench(kind: "link_down")
         for _ in 0..<8 {

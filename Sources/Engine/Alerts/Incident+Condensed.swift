@@ -1,6 +1,7 @@
 // A resolved incident retains its first symptoms in full. Of the others it retains where and when they occurred, so
 // that it is still found by each of its switches and ports.
 
+internal import Bytes
 internal import Definitions
 internal import JSON
 
@@ -13,13 +14,31 @@ extension Incident {
     /// Whether it may also have been at locations that are no longer known.
     package var lacksSymptoms: Bool {
         let retained = symptoms.count + condensed.count
-        return end != nil && retained >= Incident.symptomsListedMax && retained < count
+        let wasCondensed = reopened != nil || end != nil && retained >= Incident.symptomsListedMax
+        return wasCondensed && retained < count
     }
 
     mutating func condenseSymptoms() {
-        let rows = Incident.rows(of: symptoms.dropFirst(Incident.symptomsListedMax))
-        condensed = rows.compactMap { Symptom(row: $0, source: rule.source) }
+        condense(Array(symptoms.dropFirst(Incident.symptomsListedMax)))
         symptoms = Array(symptoms.prefix(Incident.symptomsListedMax))
+    }
+
+    /// Before it is reopened, since the new occurrence must be among the listed symptoms.
+    mutating func condenseFormerSymptoms() {
+        let recovered = symptoms.indices.filter { symptoms[$0].state == .resolved }
+        let causes = recovered.filter { !symptoms[$0].condition.isSecondary }.prefix(Incident.symptomsListedMax / 2)
+        // From half of the list on, the new occurrence would replace the former one.
+        let room = max(0, Incident.symptomsListedMax / 2 - 1 - causes.count)
+        let effects = recovered.filter { symptoms[$0].condition.isSecondary }.prefix(room)
+        let retained = (Array(causes) + effects).ordered()
+        condense(symptoms.indices.filter { !retained.contains($0) }.map { symptoms[$0] })
+        symptoms = retained.map { symptoms[$0] }
+        // Effects have no evidence of recovery, but one that outlasts its cause gets an incident of its own.
+        for index in condensed.indices where condensed[index].end == nil { condensed[index].end = end }
+    }
+
+    private mutating func condense(_ further: [Symptom]) {
+        condensed = Incident.rows(of: further + condensed).compactMap { Symptom(row: $0, source: rule.source) }
     }
 
     /// Those of the first symptoms that fit into a record.
@@ -52,7 +71,8 @@ extension Symptom {
         let kind = [rule.name, condition.severity.rawValue, condition.labels["direction"], role]
         let times = [condition.since, end].map { $0.map { String($0 / 1_000_000) } }
         let ends = [condition.location, condition.peer].flatMap { [$0?.agent, $0?.node, $0?.ifIndex, $0?.port] }
-        return .array((kind + times + ends).map { .string($0 ?? "") })
+        let unconfirmed: [String?] = end != nil && state != .resolved ? ["unconfirmed"] : []
+        return .array((kind + times + ends + unconfirmed).map { .string($0 ?? "") })
     }
 
     mutating func restoreDetails(from row: JSONValue) {
@@ -81,10 +101,11 @@ extension Symptom {
         condition.isSecondary = text() != nil
         condition.since = time()
         end = time()
-        if end != nil { state = .resolved }
         condition.location = location()
         let peer = location()
         if peer != AlertLocation() { condition.peer = peer }
+        let isUnconfirmed = text() != nil
+        if end != nil, !isUnconfirmed { state = .resolved }
     }
 }
 

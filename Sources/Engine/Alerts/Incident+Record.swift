@@ -19,6 +19,8 @@ extension Incident {
         // Only problems have names and peers. Earlier releases reject further words in `unlisted`.
         let unlistedBytes = unlisted.reduce(0) { $0 + $1.utf8.count }
         let details = rule.source == .problem ? Incident.rows(of: causes, besideBytes: unlistedBytes) : []
+        let usedBytes = condensed.isEmpty ? 0 : details.reduce(unlistedBytes) { $0 + $1.bytes(indent: 0).count + 1 }
+        let condensed = Incident.rows(of: condensed, besideBytes: usedBytes)
         let recipients = recipients.mapValues {
             ($0.severity?.rawValue ?? "") + ($0.isAcknowledged ? " acknowledged" : "")
                 + ($0.isOutdated ? " outdated" : "")
@@ -33,7 +35,7 @@ extension Incident {
                 "symptoms": .array(symptoms.prefix(Incident.symptomsListedMax).map(\.record)),
                 "unlisted": unlisted.isEmpty ? nil : .array(unlisted.map(JSONValue.string)), "topFlows": topFlowsJSON,
                 "unlistedDetails": details.isEmpty ? nil : .array(details),
-                "condensed": condensed.isEmpty ? nil : .array(condensed.map(\.row)), "url": .string(url),
+                "condensed": condensed.isEmpty ? nil : .array(condensed), "url": .string(url),
                 "reason": reason.map(JSONValue.string), "acknowledgement": acknowledgement?.json,
                 "muted": isMuted ? .bool(true) : nil,
                 "recipients": .object(JSONObject(recipients)), "lastConfirmed": .milliseconds(lastConfirmed),

@@ -110,7 +110,7 @@ package struct Incident: Equatable, Sendable {
     package internal(set) var count: Int
     /// Never empty.
     package var symptoms: [Symptom]
-    /// Once it is resolved, those beyond the listed ones, with little more than their locations and times.
+    /// The unlisted ones of resolved occurrences, with little more than their locations and times.
     var condensed: [Symptom] = []
     /// The largest flows on the port of the first symptom.
     package var topFlows: [Flow] = []

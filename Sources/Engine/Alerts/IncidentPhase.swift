@@ -79,18 +79,14 @@ extension Incident {
     mutating func reopen(with condition: AlertCondition, at now: Int64) {
         handle(.recurred)
         reopened = condition.since.flatMap { $0 > end ?? start ? $0 : nil } ?? now
+        condenseFormerSymptoms()
         end = nil
         recovery = nil
         acknowledgement = nil
         newsSince = nil
         lastConfirmed = now
         revision += 1
-        // The new occurrence must be among the listed symptoms. Former effects have no evidence of recovery.
-        symptoms = Array(symptoms.filter { $0.state == .resolved }.prefix(Incident.symptomsListedMax / 2))
         for index in symptoms.indices { symptoms[index].hold = nil }
-        // Effects count again when they return, and must not look like lost symptoms then.
-        if !condensed.isEmpty { count = symptoms.count }
-        condensed = []
         if condition.severity != severity { change(to: condition.severity, at: now) }
     }
 }

@@ -71,6 +71,7 @@ enum IncidentRoutes {
             // After the end of a capture, incidents and changes are later than its time.
             let period = request.text("to") == nil ? interval.lowerBound..<Int64.max : interval
             let found = await service.incidents(in: period)
+            if !found.isComplete { request.warnings.add("stored incidents are missing: they are loading or damaged") }
             let page = try request.page(size: request.count("maxIncidents", default: 1_000_000, max: 1_000_000))
             let scope = try await context.labelScope(of: request)
             let matching = try select(found.incidents, request).filter { page.matches([$0.summary]) }

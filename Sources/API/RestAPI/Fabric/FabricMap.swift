@@ -108,7 +108,7 @@ extension Incident {
     fileprivate func agents(in scope: LabelScope) -> Set<IPAddress> {
         let symptoms = allSymptoms
         let causes = symptoms.filter { $0.rule == rule }
-        let unresolved = causes.filter { $0.state != .resolved }
+        let unresolved = causes.filter { $0.state != .resolved && $0.end == nil }
         let relevant = end == nil && !unresolved.isEmpty ? unresolved : causes
         let locations = (relevant.isEmpty ? symptoms : relevant).flatMap { [$0.condition.location, $0.condition.peer] }
         let agents = locations.compactMap { location -> IPAddress? in

@@ -68,7 +68,9 @@ function ticketText() {
     `Start: ${utc(start)}`,
     ...end ? [`End: ${utc(end)} (${lengthText(end - start)})`] : [],
     ...list(
-      incident.count > symptomsMax.ticket ? `First of ${count(incident.count)} symptoms` : 'Cause and symptoms',
+      incident.count > symptomsMax.ticket
+        ? `Symptoms (partial list of ${count(incident.count)})`
+        : 'Cause and symptoms',
       incident.symptoms.slice(0, symptomsMax.ticket).map((symptom) =>
         `${symptom.summary} (${roleOf(symptom)}, ${symptom.state})`
       ),
