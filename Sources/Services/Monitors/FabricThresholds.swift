@@ -14,17 +14,8 @@ package import Supervision
 internal import Synchronization
 
 package actor FabricThresholds {
-    package struct Value: Sendable {
-        let number: Double
-        var flowKey: String?
-        /// Those of the flow's `values`.
-        var others: [Double] = []
-
-        package init(_ number: Double) { self.number = number }
-    }
-
-    /// Returns the largest value first, or nil if the metric is unknown.
-    package typealias Aggregator = @Sendable (ThresholdDefinition, Instant) async throws -> [Value]?
+    /// Returns nil if the metric is unknown.
+    package typealias Aggregator = @Sendable (ThresholdDefinition, Instant) async throws -> ThresholdReading?
 
     /// The triggered states of one threshold. A change of either definition resets them.
     private struct ThresholdState {
@@ -105,9 +96,9 @@ package actor FabricThresholds {
         for (name, watch) in aggregates.ordered(by: { $0.key < $1.key }) {
             let instant = Instant(nanoseconds: clock.dataTime())
             let completeness = Completeness()
-            var values: [Value]?
+            var reading: ThresholdReading?
             do {
-                values = try await Completeness.$current.withValue(completeness) {
+                reading = try await Completeness.$current.withValue(completeness) {
                     try await aggregator(watch.threshold, instant)
                 }
             } catch {
@@ -115,9 +106,9 @@ package actor FabricThresholds {
             }
             guard watches[name]?.threshold == watch.threshold, watches[name]?.flow == watch.flow else { continue }
             let isComplete = completeness.share?.isComplete ?? true
-            watches[name]?.isMeasured = isComplete && values?.hasAllFlows(above: watch.threshold) == true
-            guard let values, isComplete || watch.threshold.aggregation?.growsWithSources == true else { continue }
-            update(name, values, isComplete: isComplete, at: instant.nanoseconds)
+            watches[name]?.isMeasured = isComplete && reading?.canRearm(watch.threshold) == true
+            guard let reading, isComplete || watch.threshold.aggregation?.growsWithSources == true else { continue }
+            update(name, reading, isComplete: isComplete, at: instant.nanoseconds)
         }
         await report()
         if let failure { throw failure }
@@ -138,7 +129,7 @@ package actor FabricThresholds {
             let found = try? await Completeness.$current.withValue(completeness) {
                 try await queries.activeFlows(query, at: instant)
             }
-            guard let found = found?.thresholdValues else { continue }
+            guard let found = found.map(ThresholdReading.init) else { continue }
             for (name, threshold) in watching where watches[name]?.threshold == threshold {
                 update(name, found, isComplete: completeness.share?.isComplete ?? true, at: instant.nanoseconds)
             }
@@ -176,13 +167,13 @@ package actor FabricThresholds {
     }
 
     /// - Parameter isComplete: a partial sum is a lower bound, so it can trigger a threshold but not re-arm it.
-    private func update(_ name: String, _ values: [Value], isComplete: Bool, at now: Int64) {
+    private func update(_ name: String, _ reading: ThresholdReading, isComplete: Bool, at now: Int64) {
         guard var watch = watches.removeValue(forKey: name) else { return }
         defer { watches[name] = watch }
         let threshold = watch.threshold
         let timeout = Int64((threshold.timeout ?? 0) * 1e9)
         var above: Set<String?> = []
-        for value in values.prefix(threshold.byFlow ? .max : 1) where value.number > threshold.value {
+        for value in reading.values.prefix(threshold.byFlow ? .max : 1) where value.number > threshold.value {
             let key = threshold.byFlow ? value.flowKey : nil
             above.insert(key)
             let event = ThresholdEvent(
@@ -192,7 +183,7 @@ package actor FabricThresholds {
             watch.states[key, default: State(pending: event)].belowSince = nil
         }
         let isFull = watch.states.count > FabricThresholds.statesMax
-        guard isComplete && values.hasAllFlows(above: threshold) || isFull else { return }
+        guard isComplete && reading.canRearm(threshold) || isFull else { return }
         for (key, state) in watch.states where !above.contains(key) {
             let since = state.belowSince ?? now
             watch.states[key] =
@@ -219,23 +210,5 @@ package actor FabricThresholds {
             }
         }
         await logEvents(due.ordered { ($0.threshold, $0.flowKey ?? "") < ($1.threshold, $1.flowKey ?? "") })
-    }
-}
-
-extension [FabricThresholds.Value] {
-    /// Otherwise a flow that is not listed may still exceed the threshold.
-    fileprivate func hasAllFlows(above threshold: ThresholdDefinition) -> Bool {
-        count < ActiveFlowsQuery.maxFlowsMax || self[count - 1].number <= threshold.value
-    }
-}
-
-extension ActiveFlows {
-    package var thresholdValues: [FabricThresholds.Value] {
-        flows.map { flow in
-            var value = FabricThresholds.Value(flow.value)
-            value.flowKey = keyText(flow)
-            value.others = flow.tally.best?.values ?? []
-            return value
-        }
     }
 }

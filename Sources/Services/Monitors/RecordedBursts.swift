@@ -28,14 +28,14 @@ package struct RecordedBursts {
         self.interval = interval
     }
 
-    /// Reads the first ``portsMax``.
-    package func read(at ports: [SwitchPort], _ survey: FabricSurvey) async throws -> [SwitchPort: PortBurst] {
+    /// Reads the first ``portsMax``; nil without the history.
+    package func read(at ports: [SwitchPort], _ survey: FabricSurvey) async throws -> [SwitchPort: PortBurst]? {
         var remaining = Set(ports.prefix(Self.portsMax)).ordered()[...]
         var batchSize = Self.portsPerQuery
         var found: [SwitchPort: PortBurst] = [:]
         while !remaining.isEmpty {
             let batch = remaining.prefix(batchSize)
-            let series = try await series(to: batch)
+            guard let series = try await series(to: batch) else { return nil }
             if series.count == Self.seriesMax, batch.count > 1 {
                 batchSize = batch.count / 2
                 continue
@@ -46,7 +46,7 @@ package struct RecordedBursts {
         return found
     }
 
-    private func series(to outputs: ArraySlice<SwitchPort>) async throws -> [HistoryFlow] {
+    private func series(to outputs: ArraySlice<SwitchPort>) async throws -> [HistoryFlow]? {
         let filter = outputs.map { "(outputifindex=\($0.ifIndex)&agent=\($0.agent))" }.joined(separator: "|")
         var query = HistoryFlowsQuery(
             FlowDefinition(
@@ -56,7 +56,7 @@ package struct RecordedBursts {
         query.mode = .ports
         query.count = Self.seriesMax
         query.step = step
-        do { return try await history.flows(query).flows } catch HistoryError.disabled { return [] }
+        do { return try await history.flows(query).flows } catch HistoryError.disabled { return nil }
     }
 
     private func burst(at port: SwitchPort, in series: [HistoryFlow], _ survey: FabricSurvey) -> PortBurst? {

@@ -146,7 +146,7 @@ package struct QueryCoordinator: Sendable {
 package struct ActiveFlows: Sendable {
     package var flows: [ActiveFlowAnswer]
     /// Whether smaller flows may be missing because of `ActiveFlowsQuery.maxFlowsMax`.
-    package let isTruncated: Bool
+    package var isTruncated: Bool
     fileprivate let keySeparator: String
 
     package func keyText(_ flow: ActiveFlowAnswer) -> String { ActiveFlow.keyText(flow.key, separator: keySeparator) }

@@ -1,7 +1,10 @@
 """Alerts of thresholds with `aggMode` belong to their scope, and end only when all its switches say so."""
 
+import json
+
 import pytest
-from weirtest import equal
+from weirtest import equal, running, wait_until
+from weirtest.clusters import clustered
 from weirtest.switches import Network, frame
 
 from .test_causes import notifying
@@ -29,3 +32,27 @@ def test_sum_that_falls(directory, name, value, is_silent):
         sent = [message for message in messages if message["name"] == "total"]
     equal("the messages", [one["status"] for one in sent], ["firing"] if is_silent else ["firing", "resolved"])
     equal("the scope", sent[0]["summary"].split(" for ")[-1], f"{name}={value}")
+
+
+def test_an_ingest_outage_does_not_rearm():
+    with clustered(workers=1) as cluster:
+        server, ingest = cluster.front, cluster.add_ingest("ingest-1", "--sflow-port", 0)
+
+        def rate():
+            return sum(flow["value"] for flow in server.json("/activeflows/ALL/all/json?aggMode=sum"))
+
+        def evaluations():
+            return server.json("/analyzer/json")["jobs"]["aggregate-thresholds"]["runs"]
+
+        server.ask("/flow/all/json", "PUT", body=json.dumps({"value": "frames", "t": 4}))
+        with running("simulate", "--target", f"127.0.0.1:{ingest.ready['sflow']}"):
+            wait_until("the ports are known", lambda: server.json("/fabric/problems/json")["coverage"]["ports"], 60)
+            level = wait_until("traffic", rate, 30) / 20
+            threshold = {"metric": "all", "aggMode": "sum", "value": level}
+            server.ask("/threshold/total/json", "PUT", body=json.dumps(threshold))
+            wait_until("it triggers", lambda: server.json("/triggered/ALL/json"), 30)
+            ingest.kill()
+        wait_until("the rate has decayed", lambda: rate() < level, 60)
+        runs = evaluations()
+        wait_until("it is evaluated", lambda: evaluations() > runs + 1, 60)
+        equal("triggered", [one["thresholdID"] for one in server.json("/triggered/ALL/json")], ["total"])

@@ -99,6 +99,39 @@ def test_threshold_on_the_sum_of_many_flows(directory, mode):
     check("the limit is reported", "10000 largest" in response.headers["Warning"], response.headers)
 
 
+@pytest.mark.parametrize(("start", "is_rearmed"), [(0, True), (150, False)])
+def test_only_a_complete_sum_rearms(directory, start, is_rearmed):
+    """The sum falls below the threshold. The history needs five times the smoothing time to confirm that."""
+    network, count = Network(), 12_000
+    for number in range(count):
+        packet = frame(1, 2, ttl=64, addresses=(f"10.1.{number // 250}.{number % 250}", "10.2.0.1"))
+        network.receive(number % 40, 1 + number // 400, packet, times=[500])
+    for switch, seconds in itertools.product(range(40), range(start, 551, 5)):
+        network.poll(seconds, switch, 1)
+    thresholds = {"total": {"metric": "sources", "aggMode": "sum", "value": 7.5 * count}}
+    flows = {"sources": {"keys": "ipsource", "value": "frames", "n": 20, "t": 100}}
+    with run(network, directory, {"flows": flows, "thresholds": thresholds}) as server:
+        [event] = server.json("/events/json")
+        check("the event has all flows", event["value"] > 9 * count, event)
+        equal("re-armed", not server.json("/triggered/ALL/json?thresholdID=total"), is_rearmed)
+
+
+def test_a_reroute_does_not_rearm(directory):
+    """24,000 flows of 200 frames/s move to other ports. Their largest rates fall to about half for a while."""
+    network, count = Network(), 24_000
+    for number in range(count):
+        packet = frame(1, 2, ttl=64, addresses=(f"10.1.{number // 250}.{number % 250}", "10.2.0.1"))
+        for port, start, end in [(1, 0, 50), (101, 50, 80)]:
+            times = range(start + number % 5, end, 5)
+            network.receive(number % 40, port + number // 400, packet, times=times)
+    for switch, seconds in itertools.product(range(40), range(0, 80, 5)):
+        network.poll(seconds, switch, 1)
+    thresholds = {"total": {"metric": "sources", "aggMode": "max", "value": 80 * count}}
+    flows = {"sources": {"keys": "ipsource", "value": "frames", "n": 20, "t": 10}}
+    with run(network, directory, {"flows": flows, "thresholds": thresholds}) as server:
+        equal("events", len(server.json("/events/json")), 1)
+
+
 def test_pages_of_drops(directory):
     network = Network()
     for port, seconds in itertools.product(range(1, 1201), (0, 20, 40)):
@@ -127,6 +160,9 @@ def test_skipped_burst_checks_are_reported(directory):
         network.poll(seconds, "leaf", port, sent=50_000_000 * (seconds // 20))
     with run(network, directory, {}) as server:
         equal("ports beyond the 16 that are read", server.json("/fabric/problems/json")["skippedBurstChecks"], 4)
+    with replayed(directory / "network.pcap", "--history-memory", "0") as server:
+        equal("all without the history", server.json("/fabric/problems/json")["skippedBurstChecks"], 20)
+        equal("dropped flows are unknown too", server.json("/fabric/drops/json")["flowCount"], None)
 
 
 def test_pages_of_names(directory):
@@ -137,3 +173,24 @@ def test_pages_of_names(directory):
         pages = [server.json(f"/fabric/names/json?search=web&offset={offset}") for offset in (0, 20)]
     equal("sizes", [(len(page["hosts"]), page["count"]) for page in pages], [(20, 30), (10, 30)])
     equal("hosts", {address for page in pages for address in page["hosts"]}, set(network.agents.values()))
+
+
+@pytest.mark.parametrize(("memory", "has_all"), [("256M", False), ("512M", True)])
+def test_servers_do_not_displace_the_names_of_switches(directory, memory, has_all):
+    network, count = Network(), 50_000
+    network.agents.update({f"web{number}": f"10.50.{number // 250}.{number % 250}" for number in range(count)})
+    network.agents.update({f"leaf{number}": f"10.51.0.{number}" for number in range(20)})
+    for leaf, port in itertools.product(range(20), range(1, 17)):
+        network.poll(0, f"leaf{leaf}", port)
+        network.receive(f"leaf{leaf}", port, frame(1, 2), times=[1])
+    for number in range(count):
+        network.describe(2, f"web{number}")
+        network.receive(f"web{number}", 1, frame(1, 2), times=[3])
+    with run(network, directory, {}, "--history-memory", memory) as server:
+
+        def samples(key):
+            body = server.json(f"/history/flows/ALL/json?keys={key}&aggMode=sum&exact=true")
+            return sum(flow["samples"] for flow in [*body["flows"], body["other"]])
+
+        equal("named ports", samples("ifname:inputifindex"), 20 * 16)
+        equal("all servers are named", samples("host:agent:host_name") == count, has_all)

@@ -19,7 +19,7 @@ extension APIContext {
     /// nil if no data source has the metric.
     @Sendable package func aggregates(
         of threshold: ThresholdDefinition, at instant: Instant
-    ) async throws -> [FabricThresholds.Value]? {
+    ) async throws -> ThresholdReading? {
         do {
             return try await values(of: threshold, at: instant)
         } catch let problem as HTTPProblem {
@@ -29,7 +29,7 @@ extension APIContext {
 
     private func values(
         of threshold: ThresholdDefinition, at instant: Instant
-    ) async throws -> [FabricThresholds.Value]? {
+    ) async throws -> ThresholdReading? {
         guard let aggregation = threshold.aggregation else { return nil }
         let isFlow = definitions().flows[threshold.metric] != nil
         if let error = threshold.aggregationError(isFlow: isFlow) { throw error }
@@ -40,32 +40,55 @@ extension APIContext {
                 agents: agents, flow: threshold.metric, maxFlows: ActiveFlowsQuery.maxFlowsMax,
                 minValue: threshold.byFlow ? threshold.value : 0, mode: mode)
             guard let found = try await activeFlows(query, at: instant) else { return nil }
-            if threshold.byFlow { return found.thresholdValues }
-            let listed = found.flows.reduce(0) { $0 + $1.value }
-            let isDecided = !found.isTruncated || listed > threshold.value
-            return [.init(isDecided ? listed : try await recordedTotal(of: query, at: instant))]
+            let reading =
+                threshold.byFlow
+                ? ThresholdReading(found) : try await total(of: found, query, level: threshold.value, at: instant)
+            return await followsOutage(flow: query.flow, at: instant) ? reading.asLowerBound : reading
         }
         let pairs = threshold.metricTerms.flatMap { term in term.patterns.map { (name: term.name, pattern: $0) } }
         let term = try MetricTerm("\(aggregation.rawValue):\(threshold.metric)", in: names)
         let requested = MetricQuery(agents: agents, terms: [term], filter: RowFilter(grouping: pairs, in: names))
         let query = countingLAGsOnce(requested, selectedBy: Definition(threshold).labelSelector)
         guard case .number(let number)? = try await queries.metrics(query, at: instant).first?.value else { return nil }
-        return [.init(number)]
+        return ThresholdReading(number)
+    }
+
+    private func total(
+        of found: ActiveFlows, _ query: ActiveFlowsQuery, level: Double, at instant: Instant
+    ) async throws -> ThresholdReading {
+        let listed = found.flows.reduce(0) { $0 + $1.value }
+        guard found.isTruncated else { return ThresholdReading(listed) }
+        var total = listed
+        var hasGaps = false
+        for window in query.mode.isAdditive ? [Smoothing.fullWindow] : [Smoothing.rerouteWindow, Smoothing.fullWindow] {
+            // An event must not wait for an exact scan.
+            if total > level, !query.mode.isAdditive { return ThresholdReading(total).asLowerBound }
+            do {
+                let recorded = try await recordedTotal(of: query, timeConstants: window, at: instant)
+                total = max(total, recorded.rate)
+                hasGaps = hasGaps || recorded.hasGaps
+            } catch _ where total > level {
+                return ThresholdReading(total).asLowerBound
+            }
+        }
+        return hasGaps ? ThresholdReading(total).asLowerBound : ThresholdReading(total)
     }
 
     /// For more flows than a live query lists.
-    private func recordedTotal(of query: ActiveFlowsQuery, at instant: Instant) async throws -> Double {
+    private func recordedTotal(
+        of query: ActiveFlowsQuery, timeConstants: Double, at instant: Instant
+    ) async throws -> (rate: Double, hasGaps: Bool) {
         func failure(_ cause: String) -> JobError {
             JobError("failed to read the sum of more than \(query.maxFlows) flows from the history: \(cause)")
         }
         guard let definition = definitions().flows[query.flow] else { throw failure("the flow was deleted") }
-        let smoothing = Smoothing(seconds: max(1, definition.t))
+        let smoothing = Smoothing(seconds: max(1, definition.t), timeConstants: timeConstants)
         var recent = HistoryFlowsQuery(definition, agents: query.agents, last: smoothing.length, at: instant)
         recent.step = smoothing.step
         recent.mode = HistoryFlowsQuery.Mode(rawValue: query.mode.rawValue) ?? .max
         recent.count = 1
         // Downsampling biases the total of the other modes.
-        recent.isExact = query.mode != .sum && query.mode != .dedup
+        recent.isExact = !query.mode.isAdditive
         let result: HistoryFlows
         do {
             result = try await readingHistory { try await queries.history.flows(withCountingRules(recent)) }
@@ -73,10 +96,18 @@ extension APIContext {
             throw failure(problem.message)
         }
         let isBiased = recent.isExact && (result.oneIn > 1 || result.isTruncated)
-        guard !isBiased, let largest = result.flows.first, let others = result.other else {
+        guard !isBiased, let others = result.other else {
             throw failure("it does not have their rates")
         }
-        return smoothing.rate(of: largest.points) + smoothing.rate(of: others.points)
+        let rate = smoothing.rate(of: result.flows.first?.points ?? []) + smoothing.rate(of: others.points)
+        return (rate, !result.gaps.isEmpty || result.isTotalUnknown)
+    }
+
+    /// Rates decay while Weir receives no datagrams, and take a while to recover.
+    private func followsOutage(flow: String, at instant: Instant) async -> Bool {
+        guard let since = await fabricMonitor?.report.liveness.listeningSince else { return false }
+        let seconds = Smoothing.recoveryWindow * max(1, definitions().flows[flow]?.t ?? 0)
+        return since > instant.nanoseconds - Int64(1e9 * seconds)
     }
 
     /// Then their flows are unknown, not zero.
@@ -98,20 +129,31 @@ extension APIContext {
     }
 }
 
+extension ActiveFlowsQuery.Mode {
+    fileprivate var isAdditive: Bool { self == .sum || self == .dedup }
+}
+
 /// The exponential smoothing of live flows, applied to recorded rates.
 private struct Smoothing {
     let seconds: Double
+    /// The length of the window.
+    let timeConstants: Double
 
     /// Older traffic has less than 1 % of the weight.
-    private static let timeConstants = 5.0
+    static let fullWindow = 5.0
+    /// A rate then has 95 % of its value again.
+    static let recoveryWindow = 3.0
+    /// With `max`, the history has the port that was the busiest over the window. In a window of 2 ln 2, a flow's new
+    /// port overtakes its old one when it does so in the live tables.
+    static let rerouteWindow = 1.4
     private static let stepsPerTimeConstant = 20.0
 
     private var stepSeconds: Double { (seconds / Self.stepsPerTimeConstant).rounded(.up) }
     /// Unit of both: nanoseconds.
     var step: Int64 { Int64(1e9 * stepSeconds) }
-    var length: Int64 { step * Int64((Self.timeConstants * seconds / stepSeconds).rounded(.up)) }
+    var length: Int64 { step * Int64((timeConstants * seconds / stepSeconds).rounded(.up)) }
 
-    /// Like a live rate, it has nothing from times without datagrams.
+    /// A lower bound if any point is unknown.
     func rate(of points: [Double?]) -> Double {
         let decay = exp(-stepSeconds / seconds)
         return points.reduce(0) { decay * $0 + (1 - decay) * ($1 ?? 0) }

@@ -110,7 +110,7 @@ extension FabricRoutes {
             let ports = drops.portsJSON(inventory, counters: counters ?? [], seconds: traffic.seconds, page)
             let flows = drops.flowsJSON(inventory, page)
             let lacksPorts = !others.isEmpty || counters?.mayLackPorts(limit: traffic.discardingPortsMax) == true
-            let lacksFlows = (drops + others).contains { $0.flow == .unknown }
+            let lacksFlows = traffic.isDisabled || (drops + others).contains { $0.flow == .unknown }
             return response(
                 .members([
                     "history": traffic.status, "reasons": (drops + others).reasonsJSON,

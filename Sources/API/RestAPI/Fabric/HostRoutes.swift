@@ -299,7 +299,7 @@ package struct HostRoutes: Sendable {
         let outputs = verdict.ports.compactMap(\.output)
         let bursts = try await readingHistory { try await recorded.read(at: outputs, survey) }
         for port in verdict.ports {
-            if let burst = port.output.flatMap({ bursts[$0] }) { verdict.add(burst, at: port) }
+            if let burst = port.output.flatMap({ bursts?[$0] }) { verdict.add(burst, at: port) }
         }
         verdict.rank()
         verdict.unchecked += unchecked + direction.from.unchecked + direction.to.unchecked
@@ -313,7 +313,7 @@ package struct HostRoutes: Sendable {
                 continue
             }
             // The flows that fill a port for a moment need not have the largest means.
-            var busiest = RecordedTraffic(context, port.output.flatMap { bursts[$0] }?.period ?? interval)
+            var busiest = RecordedTraffic(context, port.output.flatMap { bursts?[$0] }?.period ?? interval)
             verdict.findings[index].flows = try await busiest.largeFlows(
                 at: port.agent, ifIndexes, isOutput: port.isOutput, count: 5)
             guard verdict.findings[index].lacksReason else { continue }

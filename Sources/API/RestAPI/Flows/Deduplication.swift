@@ -100,6 +100,10 @@ extension APIContext {
         let mayLackMatches = query.keyFilter != nil && counted.flows.count == recent.count
         let others = mayLackMatches ? live.estimates(ofFlowsBelow: counted.flows) : []
         live.flows = Array((flows + others.filter { $0.value >= query.minValue }).prefix(query.maxFlows))
+        // The candidates were not limited to `minValue`.
+        let largeCount = counted.flows.count { $0.rate ?? 0 >= query.minValue }
+        let mayLackFlows = largeCount > flows.count || largeCount == recent.count || mayLackMatches
+        live.isTruncated = live.isTruncated && mayLackFlows
         return live
     }
 }

@@ -40,8 +40,8 @@ extension [Drop] {
     /// Whether notifications come from a port whose counter was left out.
     /// - Parameter limit: the number of counters that were read for each direction.
     package func needs(moreThan counters: [DiscardRates], limit: Int) -> Bool {
-        let inputs = Set(counters.filter { $0.input ?? 0 > 0 }.map(\.dropPort))
-        let outputs = Set(counters.filter { $0.output ?? 0 > 0 }.map(\.dropPort))
+        let inputs = counters.ports(with: \.input)
+        let outputs = counters.ports(with: \.output)
         return contains { drop in
             let listed = drop.isEgress ? outputs : inputs
             return drop.notifications > 0 && listed.count >= limit && !listed.contains(drop.dropPort)

@@ -169,9 +169,11 @@ extension [Drop] {
 extension [DiscardRates] {
     /// - Parameter limit: the number of ports that were read for each direction.
     package func mayLackPorts(limit: Int) -> Bool {
-        let inputs = Set(filter { $0.input ?? 0 > 0 }.map(\.dropPort))
-        let outputs = Set(filter { $0.output ?? 0 > 0 }.map(\.dropPort))
-        return Swift.max(inputs.count, outputs.count) >= limit
+        Swift.max(ports(with: \.input).count, ports(with: \.output).count) >= limit
+    }
+
+    func ports(with rate: (DiscardRates) -> Double?) -> Set<DropPort> {
+        Set(filter { rate($0) ?? 0 > 0 }.map(\.dropPort))
     }
 }
 
