@@ -5,9 +5,10 @@ struct FlowRecurrence {
     private var flowCount = 0
     private var matchCount = 0
     /// The evidence, in bits, against an earlier port having had the unmatched flows without sampling them.
-    private var surprise = 0.0
-    /// The part of it from flows to destinations that an earlier port has.
+    /// It is separate for destinations that an earlier port has, and for new ones.
     private var flowSurprise = 0.0
+    private var destinationSurprise = 0.0
+    private var knownDestinationCount = 0
     private var packets = 0.0
     private var newDestinationPackets = 0.0
     /// Of the flows that are conclusive on their own.
@@ -23,6 +24,14 @@ struct FlowRecurrence {
     /// Short flows have the same ports now and then.
     private static let flowsPerChanceMatch = 32
     private static let newShareMin = 0.9
+    /// For ports in a row, chance yields less than one bit on average.
+    private static let chanceSurprisePerKnownDestination = 4.0
+
+    /// Of a host's many peers, some are sampled twice at one port by chance. Others are then sampled at both ports.
+    private var surprise: Double {
+        let byChance = Self.chanceSurprisePerKnownDestination * Double(knownDestinationCount)
+        return flowSurprise + max(0, destinationSurprise - byChance)
+    }
 
     var isMatched: Bool {
         matchCount > 0 && (matchCount * Self.flowsPerChanceMatch >= flowCount || newPackets < longPackets)
@@ -41,7 +50,8 @@ struct FlowRecurrence {
     static func += (a: inout FlowRecurrence, b: FlowRecurrence) {
         a.flowCount += b.flowCount
         a.matchCount += b.matchCount
-        a.surprise += b.surprise
+        a.destinationSurprise += b.destinationSurprise
+        a.knownDestinationCount += b.knownDestinationCount
         a.flowSurprise += b.flowSurprise
         a.packets += b.packets
         a.newDestinationPackets += b.newDestinationPackets
@@ -111,8 +121,10 @@ struct FlowRecurrence {
                 guard index + 1 == rows.endIndex || rows[index + 1].packet.destination != packet.destination else {
                     continue
                 }
-                // Short flows to one destination are as good as a long one.
-                if destinations.insert(packet.destination).inserted, scale > 0 {
+                if !destinations.insert(packet.destination).inserted {
+                    result.knownDestinationCount += 1
+                } else if scale > 0 {
+                    // Short flows to one destination are as good as a long one.
                     result.add(toNewDestination, isMatched: false, isNewDestination: true, earlierScale: scale)
                 }
                 toNewDestination = Volume()
@@ -129,8 +141,14 @@ struct FlowRecurrence {
         let evidence = Double(flow.samples - 1) * (Double(odds.exponent) + odds.significand - 1)
         flowCount += 1
         packets += flow.packets
-        if isNewDestination { newDestinationPackets += flow.packets } else if !isMatched { flowSurprise += evidence }
-        if isMatched { matchCount += 1 } else { surprise += evidence }
+        if isMatched {
+            matchCount += 1
+        } else if isNewDestination {
+            newDestinationPackets += flow.packets
+            destinationSurprise += evidence
+        } else {
+            flowSurprise += evidence
+        }
         guard evidence >= Self.conclusiveSurprise else { return }
         longPackets += flow.packets
         guard !isMatched else { return }
