@@ -38,16 +38,16 @@ package struct CountingRules: Equatable, Sendable {
     }
 
     var localNetworks: Set<UInt32> = []
-    /// Those of their subnets that are not local.
+    /// Those of their subnets that are not local. The size of the evidence bounds their number.
     var foreignSubnets: Set<UInt32> = []
     var byClass = TrafficClass.all.map(\.presumedVerdict)
     var byAgent: [IPAddress: [Selector: CountingVerdict]] = [:]
     /// The ports that sample in both directions, and return packets to where they came from.
     var doubledHairpins: [IPAddress: [UInt64]] = [:]
 
-    /// These bound the encoded rules at about 700 kB, and a few bytes for each port with hairpins.
+    /// These bound the encoded rules at about 800 kB, and a few bytes for each port with hairpins and foreign subnet.
     static let exceptionsMax = 30_000
-    static let localNetworksMax = 8_192
+    static let localNetworksMax = 32_768
     /// A smaller share of uncertain packets gets no rule of its own.
     package static let resolution = 0.015
 

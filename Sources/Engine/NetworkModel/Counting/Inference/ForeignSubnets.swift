@@ -10,9 +10,7 @@ extension CountingEvidence {
         var subnets: [UInt32: (nearby: Volume, distant: Volume)] = [:]
         for (observation, amount) in observations where localNetworks.contains(observation.packet.sourceNetwork) {
             var own = subnets[observation.packet.sourceSubnet] ?? (Volume(), Volume())
-            // Some switches report the TTL after routing.
-            let isNearby = observation.packet.position.routersPassed <= 1
-            if isNearby { own.nearby += Volume(amount) } else { own.distant += Volume(amount) }
+            if isNearSource(observation) { own.nearby += Volume(amount) } else { own.distant += Volume(amount) }
             subnets[observation.packet.sourceSubnet] = own
         }
         let attached = subnets.values.filter { $0.nearby.samples > 0 }
@@ -25,7 +23,14 @@ extension CountingEvidence {
         let foreign = subnets.filter { _, own in
             own.nearby.samples == 0 && own.distant.samples >= dueSamplesMin && own.distant.packets >= packetsMin
         }
-        let largest = foreign.ordered { ($1.value.distant.packets, $0.key) < ($0.value.distant.packets, $1.key) }
-        return Set(largest.prefix(CountingRules.localNetworksMax).map(\.key))
+        return Set(foreign.keys)
+    }
+
+    private func isNearSource(_ observation: FlowObservation) -> Bool {
+        let position = observation.packet.position
+        // Across an overlay, only the outer TTL shows the distance.
+        let tunnelRoutersMax = points[Int(observation.point)].id.isIngress ? 0 : 1
+        // Some switches report the TTL after routing.
+        return position.routersPassed <= 1 && position.tunnelRoutersPassed <= tunnelRoutersMax
     }
 }
