@@ -55,7 +55,7 @@ package actor FabricMonitor: PersistentService {
     package var persistence: Persistence
     /// Whether the next write includes the collector's record, however recent the last one is.
     private var isCollectorRecordDue = false
-    private var samplingRotation = SamplingRotation()
+    var samplingRotation = SamplingRotation()
 
     static let intervalSeconds = 2
     /// Up to this number of ports, requests get a new survey.
@@ -250,40 +250,7 @@ package actor FabricMonitor: PersistentService {
 
     func note(_ findings: JobFindings) { tracker.note(findings) }
 
-    // MARK: Samples and counters
-
-    /// Takes the agents in turn, so that a run stays short.
-    package nonisolated var samplingJob: Job {
-        var job = Job("sampling-check", every: .zero, [.leaderOnly, .followsData]) {
-            try await self.compareSamples(at: $0.dataTime())
-        }
-        // A new installation is the most likely to be misconfigured, so the first results come sooner.
-        job.pause = { .seconds($0.runs < 4 ? 20 : 60) }
-        return job
-    }
-
-    private func compareSamples(at now: Int64) async throws {
-        guard !isCatchingUp else { return }
-        var rotation = samplingRotation
-        let batches = rotation.next(among: report.survey.inventory.devices.map { ($0.agent, $0.ports.count) })
-        var verdicts: [SamplingVerdict] = []
-        // Earlier verdicts expire also while there are no new ones.
-        defer { tracker.note(verdicts, at: now) }
-        do {
-            for batch in batches {
-                let result = try await queries.history.samplingVerdicts(of: batch, at: now)
-                verdicts += result.verdicts
-                rotation.charge(result.cost)
-            }
-            // After a failure, the same agents have the next turn.
-            samplingRotation = rotation
-        } catch HistoryError.disabled, HistoryError.unsupported {
-            // Without the history, or while a worker runs an earlier release, nothing is known.
-        } catch {
-            try Task.checkCancellation()
-            throw JobError("failed to read the history: \(error)")
-        }
-    }
+    // MARK: Drops
 
     package nonisolated var dropReasonsJob: Job {
         Job("drop-reasons", every: .seconds(4), [.leaderOnly, .followsData]) { _ in await self.readDropReasons() }

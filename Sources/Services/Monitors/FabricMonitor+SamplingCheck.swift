@@ -1,0 +1,45 @@
+// Compares the packet samples of each port with its counters, which reveals wrong sampling rates.
+
+internal import Bytes
+internal import Clocks
+internal import FabricHealth
+internal import History
+internal import Queries
+internal import QueryDistribution
+internal import ShardEngine
+package import Supervision
+
+extension FabricMonitor {
+    /// Takes the agents in turn, so that a run stays short.
+    package nonisolated var samplingJob: Job {
+        var job = Job("sampling-check", every: .zero, [.leaderOnly, .followsData]) {
+            try await self.compareSamples(at: $0.dataTime())
+        }
+        // A new installation is the most likely to be misconfigured, so the first results come sooner.
+        job.pause = { .seconds($0.runs < 4 ? 20 : 60) }
+        return job
+    }
+
+    private func compareSamples(at now: Int64) async throws {
+        var verdicts: [SamplingVerdict] = []
+        // Earlier verdicts expire also while there are no new ones.
+        defer { tracker.note(verdicts, at: now) }
+        guard !isCatchingUp else { return }
+        var rotation = samplingRotation
+        let batches = rotation.next(among: report.survey.inventory.devices.map { ($0.agent, $0.ports.count) })
+        do {
+            for batch in batches {
+                let result = try await queries.history.samplingVerdicts(of: batch, at: now)
+                verdicts += result.verdicts
+                rotation.charge(result.cost)
+            }
+            // After a failure, the same agents have the next turn.
+            samplingRotation = rotation
+        } catch HistoryError.disabled, HistoryError.unsupported {
+            // Without the history, or while a worker runs an earlier release, nothing is known.
+        } catch {
+            try Task.checkCancellation()
+            throw JobError("failed to read the history: \(error)")
+        }
+    }
+}
