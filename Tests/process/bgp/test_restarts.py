@@ -47,9 +47,10 @@ def started(stack, directory, port, **options):
     return routers
 
 
-def define(server, routers):
+def define(server, routers, connect_to=()):
     for router in routers:
-        put(server, f"/bgp/neighbor/{router.name}/json", router.definition())
+        options = {"port": router.port} if router in connect_to else {}
+        put(server, f"/bgp/neighbor/{router.name}/json", router.definition(**options))
     put(server, "/bgp/flow/udp/json", RULE)
     put(server, "/bgp/route/victim/json", ROUTE)
 
@@ -87,15 +88,19 @@ def one_process():
         with contextlib.ExitStack() as stack:
             server = stack.enter_context(serving(*arguments))
             routers = started(stack, directory, port)
-            define(server, routers)
+            # During a graceful restart, FRR connects only once.
+            frr = [router for router in routers if isinstance(router, FRR)]
+            define(server, routers, connect_to=frr)
             established(server)
             know_both(routers)
             for what, end in [("killed", server.kill), ("ended", lambda: server.terminate())]:
                 # FRR keeps routes alone.
                 watches = [Watch(router, 1 if router.name == "frr" else 2) for router in routers]
                 end()
+                wait_until("FRR's attempt has failed", lambda: all(router.awaits_connection() for router in frr), 30)
                 server = stack.enter_context(serving(*arguments))
                 established(server)
+                know_both(routers)
                 for watch in watches:
                     watch.check(f"Weir is {what} and started again")
 

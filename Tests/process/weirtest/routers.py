@@ -295,6 +295,9 @@ router bgp {self.system}
                     answer += terminal.recv(65536)
         return answer[:-4].decode()
 
+    def awaits_connection(self):
+        return json.loads(self.ask("show bgp neighbors json"))["127.0.0.1"]["bgpState"] == "Active"
+
     def rules(self):
         blocks = self.ask("show bgp ipv4 flowspec detail").split("BGP flowspec entry")[1:]
         return {re.search(r"Destination Address ([^/]*)", rule)[1]: rule for rule in blocks}
