@@ -2,6 +2,7 @@
 // the map and the definitions that it writes to the store, answer queries with them, and forward everything else to it.
 
 package import ActiveDefinitions
+internal import Bytes
 internal import Clocks
 package import ClusterRPC
 package import ClusterStore
@@ -151,6 +152,8 @@ package actor CoordinatorNode {
     }
 
     var definitionsVersion: UInt64 { get async { await definitions.current.version } }
+
+    var hasAggregateThresholds: Bool { definitions.active.thresholds.values.contains { $0.aggregation != nil } }
 
     /// Waits for a moment until this version of the definitions has arrived, so that clients see their own changes.
     func catchUp(with version: UInt64) async {

@@ -33,7 +33,9 @@ package struct LeaderForwarding: Sendable {
         // The leader has the stored counting rules and the names of hosts. Without it, they are inferred here.
         let query = request.query?.lowercased() ?? ""
         let usesMatch = query.split(separator: "&").contains { $0.hasPrefix("match=") }
-        let isLeaderPreferred = query.contains("aggmode=dedup") || usesMatch
+        // The states of aggregate thresholds also depend on labels and ingest outages.
+        let listsAggregates = route.hasPrefix("/triggered/") ? await node?.hasAggregateThresholds == true : false
+        let isLeaderPreferred = query.contains("aggmode=dedup") || usesMatch || listsAggregates
         guard isLeaderRequired || isLeaderPreferred, await node?.leader == nil else { return nil }
         guard let client = await node?.leaderClient else {
             guard isLeaderRequired else { return nil }

@@ -23,6 +23,8 @@ package actor FabricThresholds {
         let flow: FlowDefinition?
         /// Whether the latest aggregate was computed from all shards.
         var isMeasured = false
+        /// The keys that were above the level in the latest evaluation.
+        var confirmedKeys: Set<String?> = []
         /// By flow key; the only key is nil without `byFlow`.
         var states: [String?: State] = [:]
     }
@@ -88,6 +90,15 @@ package actor FabricThresholds {
     /// The thresholds with `aggMode` whose value is known. Nothing shows that the others have recovered.
     package var measured: Set<String> { Set(watches.filter(\.value.isMeasured).keys) }
 
+    /// The flow keys that are known to exceed each threshold. A lower bound is enough for that.
+    package var confirmedKeys: [String: Set<String?>] { watches.mapValues(\.confirmedKeys) }
+
+    /// The thresholds with `aggMode` that may be exceeded although they are not triggered.
+    package var unknown: [String] {
+        let aggregates = queries.definitions().thresholds.filter { $0.value.aggregation != nil }.map(\.key)
+        return aggregates.filter { name in watches[name].map { !$0.isMeasured && $0.states.isEmpty } ?? true }
+    }
+
     private func evaluateAggregates(on clock: JobClock) async throws {
         follow(queries.definitions())
         guard let aggregator = aggregator.withLock({ $0 }) else { return }
@@ -106,9 +117,10 @@ package actor FabricThresholds {
             }
             guard watches[name]?.threshold == watch.threshold, watches[name]?.flow == watch.flow else { continue }
             let isComplete = completeness.share?.isComplete ?? true
-            watches[name]?.isMeasured = isComplete && reading?.canRearm(watch.threshold) == true
+            watches[name]?.isMeasured = completeness.hasAllState && reading?.canRearm(watch.threshold) == true
+            watches[name]?.confirmedKeys = []
             guard let reading, isComplete || watch.threshold.aggregation?.growsWithSources == true else { continue }
-            update(name, reading, isComplete: isComplete, at: instant.nanoseconds)
+            update(name, reading, isComplete: completeness.hasAllState, at: instant.nanoseconds)
         }
         await report()
         if let failure { throw failure }
@@ -131,7 +143,7 @@ package actor FabricThresholds {
             }
             guard let found = found.map(ThresholdReading.init) else { continue }
             for (name, threshold) in watching where watches[name]?.threshold == threshold {
-                update(name, found, isComplete: completeness.share?.isComplete ?? true, at: instant.nanoseconds)
+                update(name, found, isComplete: completeness.hasAllState, at: instant.nanoseconds)
             }
         }
         await report()
@@ -182,6 +194,7 @@ package actor FabricThresholds {
                 source: Place.fabric.source, flowKey: value.flowKey, values: value.others)
             watch.states[key, default: State(pending: event)].belowSince = nil
         }
+        watch.confirmedKeys = above
         let isFull = watch.states.count > FabricThresholds.statesMax
         guard isComplete && reading.canRearm(threshold) || isFull else { return }
         for (key, state) in watch.states where !above.contains(key) {
@@ -211,4 +224,9 @@ package actor FabricThresholds {
         }
         await logEvents(due.ordered { ($0.threshold, $0.flowKey ?? "") < ($1.threshold, $1.flowKey ?? "") })
     }
+}
+
+extension Completeness {
+    /// A shard that has lost its state responds, but its agents have no rates yet.
+    fileprivate var hasAllState: Bool { share.map { $0.isComplete && $0.warming == 0 } ?? true }
 }

@@ -1,9 +1,10 @@
 """Alerts of thresholds with `aggMode` belong to their scope, and end only when all its switches say so."""
 
+import itertools
 import json
 
 import pytest
-from weirtest import equal, running, wait_until
+from weirtest import check, equal, running, wait_until
 from weirtest.clusters import clustered
 from weirtest.switches import Network, frame
 
@@ -34,15 +35,38 @@ def test_sum_that_falls(directory, name, value, is_silent):
     equal("the scope", sent[0]["summary"].split(" for ")[-1], f"{name}={value}")
 
 
+@pytest.mark.parametrize(("count", "by_flow"), [(12_000, False), (40, False), (1, True)])
+def test_a_lower_bound_counts_towards_the_duration(directory, count, by_flow):
+    """Rates are lower bounds for three times `t` after a start, and so is the total of over 10,000 flows."""
+    network, start = Network(), 320 if count > 10_000 else 10
+    for number in range(count):
+        packet = frame(1, 2, ttl=64, addresses=(f"10.1.{number // 250}.{number % 250}", "10.2.0.1"))
+        network.receive(number % 40, 1 + number // 400, packet, times=[start])
+    for switch, seconds in itertools.product(range(40), range(0, start + 60, 5)):
+        network.poll(seconds, switch, 1)
+    threshold = {"metric": "sources", "aggMode": "max", "byFlow": by_flow, "value": count, "notify": ["noc"]}
+    definitions = {
+        "flows": {"sources": {"keys": "ipsource", "value": "frames", "n": 20, "t": 100}},
+        "thresholds": {"short": threshold | {"duration": 30}, "long": threshold | {"duration": 90}},
+    }
+    with notifying(network.write(directory / "flows.pcap"), directory, definitions) as (_, messages):
+        equal("messages", [(one["name"], one["status"]) for one in messages], [("short", "firing")])
+
+
+def wait_evaluated(server):
+    def evaluations():
+        return server.json("/analyzer/json")["jobs"]["aggregate-thresholds"]["runs"]
+
+    runs = evaluations()
+    wait_until("it is evaluated", lambda: evaluations() > runs + 1, 60)
+
+
 def test_an_ingest_outage_does_not_rearm():
-    with clustered(workers=1) as cluster:
+    with clustered(workers=1, coordinators=2) as cluster:
         server, ingest = cluster.front, cluster.add_ingest("ingest-1", "--sflow-port", 0)
 
         def rate():
             return sum(flow["value"] for flow in server.json("/activeflows/ALL/all/json?aggMode=sum"))
-
-        def evaluations():
-            return server.json("/analyzer/json")["jobs"]["aggregate-thresholds"]["runs"]
 
         server.ask("/flow/all/json", "PUT", body=json.dumps({"value": "frames", "t": 4}))
         with running("simulate", "--target", f"127.0.0.1:{ingest.ready['sflow']}"):
@@ -53,6 +77,31 @@ def test_an_ingest_outage_does_not_rearm():
             wait_until("it triggers", lambda: server.json("/triggered/ALL/json"), 30)
             ingest.kill()
         wait_until("the rate has decayed", lambda: rate() < level, 60)
-        runs = evaluations()
-        wait_until("it is evaluated", lambda: evaluations() > runs + 1, 60)
-        equal("triggered", [one["thresholdID"] for one in server.json("/triggered/ALL/json")], ["total"])
+        wait_evaluated(server)
+        for node in cluster.coordinators:
+            equal("triggered", [one["thresholdID"] for one in node.json("/triggered/ALL/json")], ["total"])
+
+
+def test_a_lost_worker_makes_totals_lower_bounds():
+    with clustered(workers=2) as cluster:
+        server, ingest = cluster.front, cluster.add_ingest("ingest-1", "--sflow-port", 0)
+        target = f"127.0.0.1:{ingest.ready['sflow']}"
+        with running("simulate", "--leaves", 30, "--polling", 1, "--target", target):
+            wait_until("all switches report", lambda: len(server.json("/agents/json")) >= 32, 60)
+            wait_evaluated(server)
+        [speed] = server.json("/metric/ALL/sum:ifspeed/json")
+        for name, share in {"low": 0.99, "high": 2}.items():
+            threshold = {"metric": "ifspeed", "aggMode": "sum", "value": share * speed["metricValue"]}
+            server.ask(f"/threshold/{name}/json", "PUT", body=json.dumps(threshold))
+        wait_evaluated(server)
+        equal("both values are known", server.ask("/triggered/ALL/json").headers["Warning"], None)
+
+        cluster.workers[0].kill()
+        cluster.wait_map(1)
+        wait_evaluated(server)
+        triggered = server.ask("/triggered/ALL/json")
+        equal("triggered", [one["thresholdID"] for one in triggered.json], ["low"])
+        check("the other is unknown", "such as high" in triggered.headers["Warning"], triggered.headers)
+        total = server.ask("/history/flows/ALL/json?aggMode=dedup")
+        equal("upper bounds", [total.json["range"][1], total.json["flows"][0]["range"][1]], [None, None])
+        check("the cause", "some shards is missing" in str(total.headers), total.headers)

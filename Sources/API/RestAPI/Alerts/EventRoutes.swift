@@ -99,6 +99,10 @@ enum EventRoutes {
             let metric = try request.text("metric").map { text in try understanding { try MetricReference(text, in: context.names) } }
             let page = try request.page()
             let query = TriggeredQuery(agents: try await context.agents(of: request), thresholds: names)
+            let unknown = await context.fabricThresholds?.unknown.filter { names.isEmpty || names.contains($0) }
+            if let name = unknown?.min(), query.agents.mayInclude(Place.fabric.agent) {
+                request.warnings.add("thresholds with aggMode, such as \(name), have no complete value yet, and may be exceeded")
+            }
             let inShards = try await context.queries.gather(query, at: context.queries.now)
             let found = query.sorted(inShards + (await context.fabricThresholds?.triggered(query) ?? [])).filter { one in
                 (metric.map { [nil, one.place.source].contains($0.source) && $0.metric == MetricName(one.metric, in: context.names) }

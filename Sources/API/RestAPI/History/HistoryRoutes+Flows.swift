@@ -111,6 +111,10 @@ extension HistoryRoutes {
         var result = try await readingHistory { try await context.queries.history.flows(query) }
         result.markUnknown(context.silence(of: query.agents), query)
         if let warning = result.coverage.warning { request.warnings.add(warning) }
+        if result.range != nil, result.lacksShards {
+            result.removeUpperBounds()
+            request.warnings.add("values may be too low: the history of some shards is missing; see gaps")
+        }
         if let agent = result.unsampledAgents.first {
             let others = result.unsampledAgents.count > 1 ? " and others" : ""
             request.warnings.add(
