@@ -17,7 +17,7 @@ import statistics
 import subprocess
 import time
 import urllib.parse
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from weirtest import ROOT, Answer, Late, Program, Rest, probes, temporary_directory, wait_until
@@ -338,11 +338,12 @@ class Trial:
 
 
 @contextlib.contextmanager
-def trial(options: Options) -> Iterator[Trial]:
+def trial(options: Options, coordinator_arguments: Sequence[str] = ()) -> Iterator[Trial]:
     with contextlib.ExitStack() as stack:
         directory = stack.enter_context(temporary_directory())
         store = stack.enter_context(Etcd(directory)).store if shutil.which("etcd") else None
-        cluster = stack.enter_context(contextlib.closing(Cluster(workers=options.workers, coordinators=2, store=store)))
+        cluster = Cluster(workers=options.workers, coordinators=2, options=coordinator_arguments, store=store)
+        stack.callback(cluster.close)
         cluster.coordinators.sort(key=lambda node: not node.leads)
         ingest = cluster.add_ingest("ingest-1", "--sflow-port", 0, "--sflow-address", "127.0.0.1")
         simulator = Program(

@@ -61,10 +61,16 @@ def is_blocked(node):
     return False
 
 
-def exchange_keepalives(node, count):
-    """A hold time of 3 seconds gives one keepalive per second."""
+def add_neighbor(leader):
+    neighbor = json.dumps({"address": "127.0.0.1", "as": 65001, "localAs": 65000, "id": "192.0.2.2"})
+    response = leader.ask("/bgp/neighbor/edge/json", "PUT", body=neighbor)
+    assert response.status == 204, response.text
+
+
+def exchange_keepalives(node, count, hold_time=3):
+    """There are three keepalives per hold time."""
     with socket.create_connection(("127.0.0.1", int(node.ready["bgp"])), timeout=10) as session:
-        session.sendall(message(OPEN, struct.pack(">BHH4sB", 4, 65001, 3, socket.inet_aton("192.0.2.1"), 0)))
+        session.sendall(message(OPEN, struct.pack(">BHH4sB", 4, 65001, hold_time, socket.inet_aton("192.0.2.1"), 0)))
         stream = session.makefile("rb")
         received = []
         while received.count(KEEPALIVE) <= count:
@@ -107,9 +113,7 @@ def test_no_failover(directory, monkeypatch, store, busy):
         cluster.add_worker("worker-2")
         cluster.wait_map(2)
         wait_until("all are ready", lambda: all(node.probe("/readyz") == 200 for node in others))
-        neighbor = json.dumps({"address": "127.0.0.1", "as": 65001, "localAs": 65000, "id": "192.0.2.2"})
-        response = leader.ask("/bgp/neighbor/edge/json", "PUT", body=neighbor)
-        assert response.status == 204, response.text
+        add_neighbor(leader)
         before = changes(cluster)
 
         blocked = [leader] if busy == "leader" else others

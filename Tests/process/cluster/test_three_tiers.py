@@ -10,6 +10,8 @@ import pytest
 from weirtest import *
 from weirtest.browser import CHROMIUM, MISSING, browsing
 
+from cluster.test_blocked_pool import BGP, add_neighbor, exchange_keepalives
+
 LOAD_SECONDS = 120
 
 
@@ -39,6 +41,8 @@ def throttled(node, cores):
 def check_lease_at_the_cpu_request(trial, has_loaded):
     if not CHROMIUM:
         return skip("the lease with four Overviews", MISSING)
+    add_neighbor(trial.leader)
+    epoch = trial.leader.status()["epoch"]
     with browsing() as browser, throttled(trial.leader, cores=0.25):
         pages = [browser.page() for _ in range(4)]
         for page in pages:
@@ -46,16 +50,18 @@ def check_lease_at_the_cpu_request(trial, has_loaded):
             page.command("Emulation.setFocusEmulationEnabled", {"enabled": True})
             # The tabs share six connections, so this one's files wait for the queries of the others.
             page.go(f"http://127.0.0.1:{trial.leader.http}/html/index.html", LOAD_SECONDS)
+        exchange_keepalives(trial.leader, 5, hold_time=10)
         for page in pages:
             page.wait("it has been open for several leases", "performance.now() > 20000", 60)
             page.wait("it has loaded", has_loaded, LOAD_SECONDS)
+    equal("no worker was considered failed", trial.leader.status()["epoch"], epoch)
     return equal("leader terms", trial.cluster.log().count("Elected leader"), 1)
 
 
 @pytest.mark.timeout(300)
 def test_results_are_correct():
     scale = runpy.run_path(str(ROOT / "cluster/scale_trial.py"))
-    with scale["trial"](scale["Options"](pods=16, rate=100_000, polling=10, seconds=30)) as trial:
+    with scale["trial"](scale["Options"](pods=16, rate=100_000, polling=10, seconds=30), BGP) as trial:
         equal("switches", trial.fabric["switches"], 1088)
 
         def missed():
