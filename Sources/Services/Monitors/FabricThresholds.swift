@@ -1,6 +1,6 @@
 // Thresholds with `aggMode`, and those on fabric-wide flows. No shard knows their value, so coordinators poll it.
-// Followers do so too, without generating events: they serve `/triggered`, and after a failover they know which events
-// the former leader has generated.
+// Followers do so too, without generating events: they can serve `/triggered` without a leader, and after a failover
+// they know which events the former leader has generated.
 
 internal import Bytes
 internal import Clocks
@@ -27,6 +27,8 @@ package actor FabricThresholds {
         var confirmedKeys: Set<String?> = []
         /// By flow key; the only key is nil without `byFlow`.
         var states: [String?: State] = [:]
+
+        var mayLackStates: Bool { !isMeasured && (threshold.byFlow || states.isEmpty) }
     }
 
     private struct State {
@@ -93,10 +95,10 @@ package actor FabricThresholds {
     /// The flow keys that are known to exceed each threshold. A lower bound is enough for that.
     package var confirmedKeys: [String: Set<String?>] { watches.mapValues(\.confirmedKeys) }
 
-    /// The thresholds with `aggMode` that may be exceeded although they are not triggered.
+    /// The thresholds with `aggMode` that may be exceeded where they are not triggered.
     package var unknown: [String] {
         let aggregates = queries.definitions().thresholds.filter { $0.value.aggregation != nil }.map(\.key)
-        return aggregates.filter { name in watches[name].map { !$0.isMeasured && $0.states.isEmpty } ?? true }
+        return aggregates.filter { name in watches[name]?.mayLackStates ?? true }
     }
 
     private func evaluateAggregates(on clock: JobClock) async throws {
@@ -116,11 +118,11 @@ package actor FabricThresholds {
                 failure = JobError("cannot evaluate the threshold \(name): \(error)")
             }
             guard watches[name]?.threshold == watch.threshold, watches[name]?.flow == watch.flow else { continue }
-            let isComplete = completeness.share?.isComplete ?? true
-            watches[name]?.isMeasured = completeness.hasAllState && reading?.canRearm(watch.threshold) == true
+            let isComplete = completeness.hasAllState
+            watches[name]?.isMeasured = isComplete && reading?.canRearm(watch.threshold) == true
             watches[name]?.confirmedKeys = []
             guard let reading, isComplete || watch.threshold.aggregation?.growsWithSources == true else { continue }
-            update(name, reading, isComplete: completeness.hasAllState, at: instant.nanoseconds)
+            update(name, reading, isComplete: isComplete, at: instant.nanoseconds)
         }
         await report()
         if let failure { throw failure }

@@ -98,10 +98,12 @@ def test_a_lost_worker_makes_totals_lower_bounds():
 
         cluster.workers[0].kill()
         cluster.wait_map(1)
+        # The mean of some agents is no bound of the true one.
+        server.ask("/threshold/mean/json", "PUT", body=json.dumps({"metric": "ifspeed", "aggMode": "avg", "value": 1}))
         wait_evaluated(server)
         triggered = server.ask("/triggered/ALL/json")
         equal("triggered", [one["thresholdID"] for one in triggered.json], ["low"])
-        check("the other is unknown", "such as high" in triggered.headers["Warning"], triggered.headers)
+        check("the others are unknown", "such as high" in triggered.headers["Warning"], triggered.headers)
         total = server.ask("/history/flows/ALL/json?aggMode=dedup")
         equal("upper bounds", [total.json["range"][1], total.json["flows"][0]["range"][1]], [None, None])
         check("the cause", "some shards is missing" in str(total.headers), total.headers)

@@ -99,9 +99,12 @@ enum EventRoutes {
             let metric = try request.text("metric").map { text in try understanding { try MetricReference(text, in: context.names) } }
             let page = try request.page()
             let query = TriggeredQuery(agents: try await context.agents(of: request), thresholds: names)
-            let unknown = await context.fabricThresholds?.unknown.filter { names.isEmpty || names.contains($0) }
+            let unknown = await context.fabricThresholds?.unknown.filter { name in
+                let own = context.definitions().thresholds[name].map { MetricName($0.metric, in: context.names) }
+                return (names.isEmpty || names.contains(name)) && (metric == nil || metric?.metric == own)
+            }
             if let name = unknown?.min(), query.agents.mayInclude(Place.fabric.agent) {
-                request.warnings.add("thresholds with aggMode, such as \(name), have no complete value yet, and may be exceeded")
+                request.warnings.add("thresholds with aggMode, such as \(name), have partial data or none, so their state is unknown")
             }
             let inShards = try await context.queries.gather(query, at: context.queries.now)
             let found = query.sorted(inShards + (await context.fabricThresholds?.triggered(query) ?? [])).filter { one in

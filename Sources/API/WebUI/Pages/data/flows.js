@@ -190,11 +190,12 @@ async function aggregated(query, mode, signal, fallback) {
     };
   };
   const other = isRate(query) && response.other ? scaled(response.other.points) : null;
-  const meanRange = rangeIfTooHigh(response)?.map((bound) => scale * bound / response.recordedSeconds);
-  const isUncounted = response.range?.[1] === null || fallback
-    ? fallback !== 'keys'
-    : response.unknownShare >= unknownShareMin;
-  const isLowerBound = isRate(query) && !meanRange && (isUncounted || response.lostShare >= unknownShareMin);
+  const wideRange = rangeIfTooHigh(response);
+  const hasUpperBound = response.range?.[1] !== null;
+  const meanRange = hasUpperBound ? wideRange?.map((bound) => scale * bound / response.recordedSeconds) : undefined;
+  const isUncounted = !hasUpperBound || fallback ? fallback !== 'keys' : response.unknownShare >= unknownShareMin;
+  const mayBeTooLow = isUncounted || response.lostShare >= unknownShareMin;
+  const isLowerBound = isRate(query) && mayBeTooLow && !wideRange;
   const flows = response.flows.map(converted);
   const hasSilentAgent = response.agentGaps?.some((/** @type {{to: number}} */ gap) =>
     gap.to >= response.to - latestLength
@@ -241,7 +242,7 @@ export const totalPoints = ({ flows, other }) =>
 
 /** @param {any} response @returns {number[] | undefined} */
 function rangeIfTooHigh({ range, flows, other }) {
-  if (!range || range[1] === null) return undefined;
+  if (!range) return undefined;
   const total = [...flows, other].reduce((sum, flow) => sum + flow.total, 0);
   return range[0] < (1 - unknownShareMin) * total ? range : undefined;
 }
