@@ -47,6 +47,10 @@ def memory_directory():
         yield pathlib.Path(name)
 
 
+def pytest_addoption(parser):
+    parser.addoption("--exhaustive", action="store_true", help="also run the tests with the marker `exhaustive`")
+
+
 def pytest_configure():
     # The workers of xdist inherit the seed.
     os.environ["SEED"] = str(weirtest.SEED)
@@ -64,7 +68,10 @@ def pytest_report_header():
 
 
 def pytest_collection_modifyitems(config, items):
-    """In a parallel run, tests with long deadlines start first, so that none of them runs alone at the end."""
+    if not config.getoption("exhaustive"):
+        config.hook.pytest_deselected(items=[item for item in items if item.get_closest_marker("exhaustive")])
+        items[:] = [item for item in items if not item.get_closest_marker("exhaustive")]
+    # In a parallel run, tests with long deadlines start first, so that none of them runs alone at the end.
     if hasattr(config, "workerinput"):
         items.sort(key=lambda item: -marker.args[0] if (marker := item.get_closest_marker("timeout")) else 0)
 
