@@ -31,6 +31,12 @@ package struct ListedObject: Equatable, Sendable {
 
 package struct ObjectStoreError: Error, CustomStringConvertible {
     package let description: String
+    /// Whether the server responded and refused one object, so that requests for other objects may still succeed.
+    /// Failures of the connection, the credentials, the region or a listing, and throttling, concern the entire store.
+    package let concernsOneObject: Bool
 
-    package init(_ description: String) { self.description = description }
+    package init(_ description: String, concernsOneObject: Bool = false) {
+        self.description = description
+        self.concernsOneObject = concernsOneObject
+    }
 }
