@@ -34,4 +34,10 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case summaryThreshold = 83
     case summaryTiers = 84
     case unwrittenTimes = 155
+    case recordedRuns = 156
+    case outages = 157
+    case archivedElsewhere = 158
+    case bucketFailure = 159
+    case installation = 160
+    case isBucketShared = 161
 }
