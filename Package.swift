@@ -120,7 +120,7 @@ let package = Package(
         module("Protocols/BGP", ["Bytes"], pure + busy),
         module("Protocols/Capture", ["Bytes", "DataFiles"], pure),
         module("Protocols/OutboundHTTP", ["CCurl", "COpenSSL", "DataFiles", "Datagrams"], common + requests),
-        module("Protocols/ObjectStorage", ["COpenSSL", "OutboundHTTP", "Timestamps"], common + requests),
+        module("Protocols/ObjectStorage", ["Bytes", "COpenSSL", "DataFiles", "JSON", "OutboundHTTP", "Timestamps"], common + requests),
         module("Protocols/Packets", ["Bytes"], pure + busy),
         module("Protocols/SFlow", ["Bytes"], pure + busy),
         module("Protocols/SNMP", ["Bytes", "Clocks", "CSNMP"], common + requests),
