@@ -10,7 +10,7 @@ import pytest
 from alerts.support import hooks
 from security.accounts import BGP, PASSWORD, add_token, add_user, bearer, certificate
 from weirtest.clusters import *
-from weirtest.releases import each_of, needs_releases, release_of, releases_since
+from weirtest.releases import each_of, mixed_with, release_of, releases_since
 
 CLONE_NEWNS = 0x20000
 SECRET = {
@@ -62,10 +62,10 @@ def decompressed(value):
     return decompressed(gzip.decompress(value)) if value.startswith(b"\x1f\x8b") else value
 
 
-@needs_releases
-def test_upgrade_and_downgrade(directory, monkeypatch):
-    # The newest release that stores secrets in clear text.
-    program = release_of((0, 2)).unpack(directory)
+# The newest release that stores secrets in clear text.
+@mixed_with([release_of((0, 2))])
+def test_upgrade_and_downgrade(directory, monkeypatch, release):
+    program = release.unpack(directory)
     users = directory / "users"
     admin = bearer(add_token(users, "admin", "admin"))
     add_user(users, "alice", "admin")

@@ -5,7 +5,7 @@ import json
 import pytest
 from weirtest import Program, equal, wait_equal, wait_until
 from weirtest.clusters import clustered
-from weirtest.releases import each_of, release_of
+from weirtest.releases import mixed_with, release_of
 
 TIMEOUT = 180
 
@@ -49,7 +49,7 @@ def test_topology_survives_other_changes_and_failover():
         assert "Failed to apply definitions" not in cluster.log()
 
 
-@each_of([release_of((0, 3))])
+@mixed_with([release_of((0, 3))])
 def test_workers_of_an_earlier_release(directory, monkeypatch, release):
     document = topology(1) | {"padding": "x" * (70 << 20)}
     program = release.unpack(directory)

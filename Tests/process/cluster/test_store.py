@@ -10,7 +10,7 @@ import shutil
 
 import pytest
 from weirtest.clusters import *
-from weirtest.releases import each_release
+from weirtest.releases import RELEASES, mixed_with
 
 needs_etcd = pytest.mark.skipif(not shutil.which("etcd"), reason="etcd is not installed")
 RULE = {"match": {"destination": "192.0.2.1/32"}, "then": {"traffic-rate": "0"}}
@@ -196,7 +196,7 @@ def test_a_shared_etcd_retains_its_history_and_room_for_mitigations(directory, b
         equal("etcd has raised no alarm", etcd.call("/v3/maintenance/alarm", {"action": "GET"}).get("alarms"), None)
 
 
-@each_release
+@mixed_with(RELEASES)
 def test_upgrade_and_downgrade(directory, monkeypatch, release):
     program = release.unpack(directory)
     reads_chunks = release.version >= (0, 2)

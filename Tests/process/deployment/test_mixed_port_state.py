@@ -7,10 +7,9 @@ import struct
 import pytest
 from weirtest import counters_sample, datagram, equal, framed, wait_equal, wait_until, weir
 from weirtest.clusters import clustered
-from weirtest.releases import needs, release_of
+from weirtest.releases import mixed_with, releases_since
 from weirtest.switches import interface, mac, problems
 
-RELEASE = release_of((0, 3))
 AGENT = "10.0.0.1"
 EXPECTED = {"distributing": [True, False], "optics": ["at least 400 µW", "900 µW"]}
 
@@ -41,10 +40,10 @@ def port_state(server):
     }
 
 
-@needs(RELEASE)
+@mixed_with(releases_since((0, 3)))
 @pytest.mark.parametrize("coordinator", ["released", "current"])
-def test_mixed_port_state(directory, monkeypatch, coordinator):
-    programs = {"current": weir(), "released": str(RELEASE.unpack(directory))}
+def test_mixed_port_state(directory, monkeypatch, coordinator, release):
+    programs = {"current": weir(), "released": str(release.unpack(directory))}
     sequence = itertools.count(1)
     new_ports = itertools.count(10)
 

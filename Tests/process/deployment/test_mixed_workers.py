@@ -9,7 +9,7 @@ import time
 
 from weirtest import datagram, equal, framed, opaque, wait_until, weir
 from weirtest.clusters import clustered
-from weirtest.releases import each_release
+from weirtest.releases import RELEASES, mixed_with
 from weirtest.traffic import Client, packet_sample
 
 BRIDGE = 2 << 24 | 1000
@@ -32,7 +32,7 @@ class Bridge(Client):
         time.sleep(0.0005)
 
 
-@each_release
+@mixed_with(RELEASES)
 def test_mixed_workers(directory, release):
     current = weir()
     released = release.unpack(directory)

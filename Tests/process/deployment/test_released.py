@@ -11,7 +11,7 @@ from weirtest.compatibility.live import replay_differences, rolling_upgrade_fail
 from weirtest.compatibility.observations import observe_release
 from weirtest.compatibility.stored import StoredData
 from weirtest.inputs import input_file
-from weirtest.releases import RELEASES, each_of, each_release
+from weirtest.releases import RELEASES, each_of, each_release, mixed_with
 
 pytestmark = pytest.mark.timeout(300)
 
@@ -48,6 +48,6 @@ def test_public_capture(release, directory):
     equal("differences", uncorrected(replay_differences(release, fabric(directory), directory)), [])
 
 
-@each_release
+@mixed_with(RELEASES)
 def test_rolling_upgrade(release, directory):
     equal("failures", list(rolling_upgrade_failures(release, directory)), [])

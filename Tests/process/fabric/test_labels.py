@@ -11,7 +11,7 @@ from alerts.test_causes import notifying
 from weirtest import CAPTURE_START, check, equal, framed, serving, wait_equal, weir
 from weirtest.captures import replay
 from weirtest.clusters import Node, clustered
-from weirtest.releases import each_of, releases_since
+from weirtest.releases import mixed_with, release_of
 from weirtest.switches import Network, frame, replayed
 
 RULES = {
@@ -239,7 +239,7 @@ def test_cluster(directory):
         wait_equal("workers follow", lambda: packets(follower, "keys=label:inputifindex:tenant", "sum"), {"blue": 300})
 
 
-@each_of(releases_since((0, 3))[:1])
+@mixed_with([release_of((0, 3))])
 def test_beside_a_worker_without_labels(directory, release):
     with clustered(workers=1) as cluster:
         cluster.workers.append(

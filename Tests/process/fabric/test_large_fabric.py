@@ -12,7 +12,7 @@ from weirtest.browser import CHROMIUM, MISSING, browsing
 from weirtest.captures import replay, simulated
 from weirtest.clusters import Node, clustered
 from weirtest.leaves import Leaves
-from weirtest.releases import each_of, releases_since
+from weirtest.releases import mixed_with, release_of
 from weirtest.switches import replayed
 
 DOWNLOADED = """[...new Map(performance.getEntriesByType('resource').map(r => [r.name, r.decodedBodySize])).values()]
@@ -70,7 +70,7 @@ def test_lists_that_workers_page(fabric, path):
     equal("a search", listed(fabric, f"{path}/json?search=SWP17&offset=3&limit=5"), (matching[3:8], len(matching)))
 
 
-@each_of(releases_since((0, 3))[:1])
+@mixed_with([release_of((0, 3))])
 def test_lists_beside_a_released_worker(directory, release):
     path = write_capture(directory / "leaves.pcap", Leaves().datagrams(5))
     with clustered(coordinators=2, workers=1) as cluster:

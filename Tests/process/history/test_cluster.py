@@ -4,7 +4,7 @@ import pytest
 from weirtest import *
 from weirtest.captures import replay, simulated
 from weirtest.clusters import Node, clustered
-from weirtest.releases import RELEASES, each_of, needs_releases, releases_since
+from weirtest.releases import RELEASES, mixed_with, releases_since
 from weirtest.traffic import Agent, Client
 from weirtest.wrong_clock import WrongClock
 
@@ -194,10 +194,10 @@ def test_changed_number_of_shards(directory):
                 worker.wait_exit(60)
 
 
-@needs_releases
-def test_upgrade_from_a_release_without_history(directory):
+@mixed_with(RELEASES[:1])
+def test_upgrade_from_a_release_without_history(directory, release):
     current = weir()
-    released = RELEASES[0].unpack(directory)
+    released = release.unpack(directory)
     with serving("--sflow-port", "0") as single, clustered(workers=0, options=["--shards", 16]) as cluster:
         os.environ["WEIR"] = str(released)
         cluster.add_worker("worker-1")
@@ -229,7 +229,7 @@ def test_upgrade_from_a_release_without_history(directory):
         check("nothing is counted twice", max(totals(cluster.front, COUNTS).values()) < 1000 * (before + 10))
 
 
-@each_of(releases_since((0, 2)))
+@mixed_with(releases_since((0, 2)))
 def test_history_spans_released_workers(directory, release):
     with clustered(workers=0, options=["--shards", 16]) as cluster:
         with pytest.MonkeyPatch.context() as patch:

@@ -10,7 +10,7 @@ import pytest
 from weirtest import *
 from weirtest.captures import replay
 from weirtest.clusters import clustered
-from weirtest.releases import each_of, releases_since
+from weirtest.releases import mixed_with, releases_since
 
 from history.test_flows import replayed, totals
 
@@ -198,7 +198,7 @@ def test_percentiles(directory):
         equal("a cluster equals one server", results(cluster.front), results(server))
 
 
-@each_of(releases_since((0, 2)))
+@mixed_with(releases_since((0, 2)))
 def test_worker_of_an_earlier_release(directory, release):
     with clustered(workers=1, options=["--shards", 16]) as cluster:
         frame = sample(1, ipv6(17, acknowledgement()))

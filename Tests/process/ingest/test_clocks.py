@@ -3,7 +3,7 @@ wrong."""
 
 import pytest
 from weirtest.clusters import *
-from weirtest.releases import RELEASES, SKIP_REASON
+from weirtest.releases import RELEASES, mixed_with
 from weirtest.traffic import *
 from weirtest.wrong_clock import *
 
@@ -76,10 +76,12 @@ def a_cluster(folder):
                 check_values(f"{what}, and set right", cluster.front, sender)
 
 
-def an_older_ingest_node(folder):
+@pytest.mark.skipif(not WrongClock.is_possible(), reason="no C compiler")
+@mixed_with(RELEASES[:1])
+def test_older_ingest_node(directory, release):
     """Earlier versions stamp datagrams by their own clock: that cannot be mended from outside, and so it is told."""
-    program = RELEASES[0].unpack(folder)
-    clock = WrongClock(folder, 70)
+    program = release.unpack(directory)
+    clock = WrongClock(directory, 70)
     with clustered(workers=1) as cluster:
         cluster.ingests.append(
             Node(
@@ -114,7 +116,3 @@ def test_clocks():
     with temporary_directory() as folder:
         one_process(folder)
         a_cluster(folder)
-        if RELEASES[0].archive.exists():
-            an_older_ingest_node(folder)
-        else:
-            skip("an older ingest node's clock", SKIP_REASON)

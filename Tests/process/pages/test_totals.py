@@ -9,7 +9,7 @@ from weirtest import check, equal, weir
 from weirtest.captures import replay
 from weirtest.clusters import clustered
 from weirtest.console import Console
-from weirtest.releases import needs_releases, release_of
+from weirtest.releases import mixed_with, release_of
 from weirtest.switches import Network, frame, replayed
 
 pytestmark = pytest.mark.timeout(240)
@@ -58,9 +58,8 @@ def test_totals(browser, directory):
         equal("no errors in the browser", console.page.console, [])
 
 
-@needs_releases
-def test_a_worker_of_release_0_2(browser, directory):
-    release = release_of((0, 2))
+@mixed_with([release_of((0, 2))])
+def test_a_worker_of_release_0_2(browser, directory, release):
     net = Network()
     net.receive("leaf1", 1, frame(1, 2))
     with clustered(workers=0) as cluster:

@@ -144,9 +144,13 @@ def _attempts(seconds: float) -> Iterator[None]:
     began, deadline = time.monotonic(), fairtime.now() + seconds
     while fairtime.now() < deadline:
         yield
-        # What takes long is asked less often: asking costs both sides processor time.
-        time.sleep(min(0.1, 0.02 + (time.monotonic() - began) / 50))
+        time.sleep(polling_interval(began))
     yield
+
+
+def polling_interval(began: float) -> float:
+    """The seconds until the next attempt of a wait. A long wait polls less often, because polling costs both sides CPU time."""
+    return min(0.1, 0.02 + (time.monotonic() - began) / 50)
 
 
 # --- The program ----------------------------------------------------------------------------------------------------
@@ -191,7 +195,7 @@ class Program:
                     raise Late(f"no line '{start}…'; output {self.output}, errors {self.errors}")
                 self._changed.wait(0.1)
 
-    def wait_exit(self, seconds=10.0):
+    def wait_exit(self, seconds: float = 10.0) -> int:
         """The exit status, after all output has been read; negative for a signal."""
         deadline = fairtime.now() + seconds
         while self.process.poll() is None:

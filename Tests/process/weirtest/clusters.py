@@ -181,7 +181,7 @@ class Cluster:
         """The coordinator that the tests query."""
         return next(node for node in self.coordinators if node.is_running)
 
-    def wait_map(self, workers, seconds=20.0):
+    def wait_map(self, workers: int, seconds: float = 20.0) -> Any:
         """Waits until `workers` workers have shards and know it, and every shard has an owner, so that queries reach them."""
         def whole():
             answer = self.front.ask("/cluster/json")

@@ -18,6 +18,17 @@ def each_of(releases):
     return pytest.mark.parametrize("release", cases)
 
 
+def mixed_with(releases):
+    """Like `each_of`, for clusters of two versions. They are slow, so all but the latest release need --exhaustive."""
+    cases = []
+    for release in releases:
+        marks = [needs(release)]
+        if release != RELEASES[-1]:
+            marks.append(pytest.mark.exhaustive)
+        cases.append(pytest.param(release, id=release.name, marks=marks))
+    return pytest.mark.parametrize("release", cases)
+
+
 def release_of(version):
     [release] = [release for release in RELEASES if release.version == version]
     return release
@@ -27,5 +38,4 @@ def releases_since(version):
     return [release for release in RELEASES if release.version >= version]
 
 
-needs_releases = needs(*RELEASES)
 each_release = each_of(RELEASES)
