@@ -416,7 +416,7 @@ def pcap(path, packets, link_type=101):
 CAPTURE_START = 1_700_000_000
 
 
-def capture(path, datagrams, protocol=17):
+def capture(path: pathlib.Path, datagrams: list[tuple[Any, str, bytes]], protocol: int = 17) -> pathlib.Path:
     """Writes a capture of (seconds, sender, datagram); with another protocol than UDP, the packets are not UDP."""
     return pcap(path, [(seconds, udp_packet(sender, data, protocol=protocol)) for seconds, sender, data in datagrams])
 

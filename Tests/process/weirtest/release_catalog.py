@@ -43,6 +43,7 @@ RELEASES = [
     Release("r2-71cfaae", (0, 1), "71cfaae7e47290eeccc6f928a2d225c59d09223e"),
     Release("r3-fbdcd78", (0, 2), "fbdcd78b3688a4184c5d6500491eb2dea8f2acb1"),
     Release("r4-65261cb", (0, 3), "65261cb269db7a36d41685437d05f20b9a89c500"),
+    Release("r5-1c280fe", (0, 4), "1c280fe9327178556a407a038581ff4852049211"),
 ]
 SHALLOW_CLONE = "a shallow clone cannot build the released programs: run git fetch --unshallow"
 

@@ -9,12 +9,34 @@ from typing import Any, TypedDict
 from weirtest import ROOT, Answer
 
 CORRECTIONS = ROOT / "Tests/process/deployment/corrected-answers.txt"
-# Members that describe the process instead of the data. They must be present, but may have any value.
-VOLATILE = re.compile(
-    r"^seconds$|uptime|cpu|heap|rss|memory|(?<!hold)(?<!restart)time(?!out)"
-    r"|http|connections|threads|fds|version|build|host(name)?$",
-    re.I,
-)
+# The members of /analyzer/json that describe the process instead of the data.
+PROCESS_MEMBERS = [
+    "availableProcessors",
+    "cpuLoadProcess",
+    "cpuLoadSystem",
+    "cpuTime",
+    "heapMax",
+    "heapUsed",
+    "httpBytesReceived",
+    "httpBytesSent",
+    "httpConnectionsCurrent",
+    "httpConnectionsTotal",
+    "httpMessagesReceived",
+    "httpMessagesSent",
+    "jobs",
+    "memFree",
+    "memTotal",
+    "threadCount",
+    "threadTotalStartedCount",
+    "uptime",
+    "version",
+]
+PROCESS_METRICS = ["heap_used_bytes", *(re.sub("([A-Z])", r"_\1", name).lower() for name in PROCESS_MEMBERS)]
+# The paths that must be present, but may have any value. The same name in another response is compared.
+PROCESS_FIGURES = {
+    *(f"/analyzer/json /{name}" for name in PROCESS_MEMBERS),
+    *(f"/prometheus/analyzer/txt sflow_analyzer_{name}" for name in PROCESS_METRICS),
+}
 # Allows for another order of summation.
 RELATIVE_TOLERANCE = 1e-9
 
@@ -38,11 +60,13 @@ def uncorrected(found: Iterable[str]) -> list[str]:
 
 
 def differences(old: object, new: object, path: str) -> Iterator[str]:
+    if path in PROCESS_FIGURES:
+        return
     if isinstance(old, dict) and isinstance(new, dict):
         for key, value in old.items():
             if key not in new:
                 yield f"{path}/{key} is gone"
-            elif isinstance(value, dict | list) or not VOLATILE.search(key):
+            else:
                 yield from differences(value, new[key], f"{path}/{key}")
     elif isinstance(old, list) and isinstance(new, list):
         if len(old) != len(new):
@@ -77,8 +101,6 @@ def prometheus_series(text: str) -> dict[str, float | None]:
 
 
 def response_differences(path: str, old: Response, new: Response) -> Iterator[str]:
-    # The analyzer's statistics depend on the process, so only their names are compared.
-    is_analyzer = "/analyzer/" in path
     if old["status"] != new["status"]:
         yield f"{path}: status {old['status']}, now {new['status']}"
     elif path.startswith("/prometheus/"):
@@ -86,9 +108,7 @@ def response_differences(path: str, old: Response, new: Response) -> Iterator[st
         for name, value in prometheus_series(old["body"]).items():
             if name not in series:
                 yield f"{path} {name} is gone"
-            elif not is_analyzer:
+            else:
                 yield from differences(value, series[name], f"{path} {name}")
-    elif is_analyzer:
-        yield from (f"{path} {name} is gone" for name in old["body"].keys() - new["body"].keys())
     elif not isinstance(old["body"], str):
         yield from differences(old["body"], new["body"], f"{path} ")

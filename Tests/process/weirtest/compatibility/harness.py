@@ -55,8 +55,10 @@ class Receiver(http.server.ThreadingHTTPServer):
     def __init__(self, udp_port: int) -> None:
         super().__init__(("127.0.0.1", 0), WebHook)
         self.messages: list[str] = []
+        # Web hooks to this path fail, so that they remain pending.
+        self.failing_path: str | None = None
         # By the pattern that precedes the port in a definition.
-        self.ports = {r"http://127\.0\.0\.1:": self.server_port, r'udp://127\.0\.0\.1:|[pP]ort": ?': udp_port}
+        self.ports = {r"(?:http|smtp)://127\.0\.0\.1:": self.server_port, r'udp://127\.0\.0\.1:|[pP]ort": ?': udp_port}
 
     def redirected(self, text: str) -> str:
         for prefix, port in self.ports.items():
@@ -85,7 +87,7 @@ class WebHook(http.server.BaseHTTPRequestHandler):
         if isinstance(body, dict):
             identity = " ".join(str(body[name]) for name in IDENTIFYING_MEMBERS if name in body)
             self.server.messages.append(f"{self.path} {self.headers['Authorization']} {identity}")
-        self.send_response(204)
+        self.send_response(503 if self.path == self.server.failing_path else 204)
         self.end_headers()
 
     def log_message(self, format: str, *arguments: object) -> None:

@@ -69,7 +69,7 @@ def replay_differences(release: Release, fabric: Fabric, work: pathlib.Path, hos
         old = responses(str(release.unpack(work)))
         new = responses(weir())
     for path in QUERIES:
-        yield from response_differences(path, old[path], new[path])
+        yield from (f"{found} ({release.name})" for found in response_differences(path, old[path], new[path]))
 
 
 class MixedCluster(Rest):

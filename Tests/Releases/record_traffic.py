@@ -1,0 +1,231 @@
+"""Replays a simulated fabric with faults into a released server and cluster. Writes what they have stored, and the
+release's responses when it is started on those files."""
+
+import argparse
+import json
+import os
+import pathlib
+import shutil
+import signal
+import struct
+import subprocess
+import sys
+import tempfile
+import time
+from typing import Any
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "process"))
+from weirtest import CAPTURE_START, Rest, capture, datagram, wait_until, weir
+from weirtest.captures import replay
+from weirtest.clusters import Cluster
+from weirtest.compatibility.harness import data_directory, server_of
+from weirtest.compatibility.stored_cluster import REMAINING_WORKERS, SUCCESSORS, cluster_in, replay_into
+from weirtest.release_catalog import RELEASES, Release
+
+HOUR = 3600
+DAY = 24 * HOUR
+# The times of the scenario, in seconds of the simulation.
+MIDNIGHT = -CAPTURE_START % DAY
+START = MIDNIGHT - HOUR - 100
+LINK_DOWN = MIDNIGHT - 3000
+# Weir records during this outage but receives nothing, so only the incident makes it a gap.
+OUTAGE = range(MIDNIGHT - 1800, MIDNIGHT - 1400)
+# The worker leaves after the day has been summarized.
+DEPARTURE = MIDNIGHT + 900
+ERRORS = MIDNIGHT + 1200
+END = MIDNIGHT + 1500
+# Longer than the intervals at which Weir loads, evaluates and stores its records.
+SETTLING_SECONDS = 15
+# A cluster gets the outage in stages of this simulated length, with a real pause after each.
+STAGE_SECONDS = 100
+STAGE_PAUSE_SECONDS = 5
+# Long enough for the leader to notice that it was suspended.
+INTERRUPTION_SECONDS = 8
+
+
+def between(start: int, end: int) -> str:
+    return f"from={1000 * (CAPTURE_START + start)}&to={1000 * (CAPTURE_START + end)}"
+
+
+ALWAYS = between(MIDNIGHT - HOUR, END - 300)
+LAST_HOUR = between(MIDNIGHT - HOUR, MIDNIGHT)
+LAST_DAY = between(MIDNIGHT - DAY, MIDNIGHT)
+FLOWS = "/history/flows/ALL/json"
+BY_AGENT = f"{FLOWS}?keys=agent&aggMode=sum&exact=true&basedOn=samples&step=20m&{ALWAYS}"
+DAILY = f"{FLOWS}?keys=agent&aggMode=sum&basedOn=summaries&step=1d&{LAST_DAY}"
+DURING_OUTAGE = f"{FLOWS}?aggMode=sum&step=1m&{between(OUTAGE.start - 60, OUTAGE.stop + 60)}"
+DEDUPLICATED = f"{FLOWS}?keys=ipsource&n=3&aggMode=dedup&step=20m&{ALWAYS}"
+INCIDENTS = f"/incidents/json?{between(START, END - 1)}"
+HISTORY_QUERIES = [
+    BY_AGENT,
+    DAILY,
+    DURING_OUTAGE,
+    f"{FLOWS}?keys=ipsource,ipdestination&n=3&basedOn=summaries&step=1d&{LAST_DAY}",
+    f"{FLOWS}?keys=agent&aggMode=sum&basedOn=summaries&step=1h&{LAST_HOUR}",
+    f"{FLOWS}?keys=ifname:inputifindex&aggMode=sum&step=1m&{between(DEPARTURE - 120, DEPARTURE + 120)}",
+    f"/history/metric/ALL/sum:ifinoctets,ifoutoctets/json?n=2&step=20m&{ALWAYS}",
+    f"/history/usage/ALL/json?sum=true&{LAST_HOUR}",
+]
+# These queries also need the records in the data directory or the cluster's store.
+RECORD_QUERIES = [
+    INCIDENTS,
+    "/inventory/json",
+    "/labels/ALL/json",
+    DEDUPLICATED,
+    f"{FLOWS}?aggMode=dedup&basedOn=summaries&step=1d&{LAST_DAY}",
+    f"{FLOWS}?keys=label:agent:site,label:ipsource:zone&aggMode=sum&step=1h&{LAST_HOUR}",
+    f"/history/usage/ALL/json?groupBy=label.site&{LAST_HOUR}",
+]
+SERVER_QUERIES = [
+    "/views/json",
+    "/audit/json",
+    f"/workloads/json?{ALWAYS}",
+    f"{FLOWS}?keys=workload:ipsource:team&aggMode=sum&step=20m&{ALWAYS}",
+]
+
+
+class Simulation:
+    def __init__(self, work: pathlib.Path) -> None:
+        self.path = work / "simulation.pcap"
+        options = f"--duration {END + 2} --leaves 3 --hosts 2 --mice 1 --rate 200000 --polling 30 --no-drops"
+        faults = f"link-down:start={LINK_DOWN}:duration=300,errors:start={ERRORS}"
+        subprocess.run([weir(), "simulate", "--write", self.path, "--fault", faults, *options.split()], check=True)
+
+    def capture(self, start: int, end: int) -> pathlib.Path:
+        """A part of the simulation, without the datagrams of the outage."""
+        path = self.path.with_name(f"{start}-{end}.pcap")
+        with self.path.open("rb") as source, path.open("wb") as part:
+            part.write(source.read(24))
+            while header := source.read(16):
+                timestamp, _, length, _ = struct.unpack(">4I", header)
+                packet = source.read(length)
+                second = timestamp - CAPTURE_START
+                if start <= second < end and second not in OUTAGE:
+                    part.write(header + packet)
+        return path
+
+
+def pack(archive: pathlib.Path, directory: pathlib.Path, *patterns: str) -> None:
+    names = sorted(path.name for pattern in patterns for path in directory.glob(pattern))
+    subprocess.run(["tar", "-C", directory, "--owner=0", "--group=0", "-cJf", archive, *names], check=True)
+
+
+def write_json(path: pathlib.Path, value: object) -> None:
+    path.write_text(json.dumps(value, indent=1, ensure_ascii=False) + "\n")
+
+
+def put(server: Rest, path: str, body: object) -> None:
+    response = server.ask(path, "PUT", body=json.dumps(body))
+    assert response.status == 204, response.text
+
+
+def store_counting_rules(server: Rest) -> None:
+    """In a replay, only a query stores rules. They come from a topology that the fixture will not have, so that a
+    version that infers them again gets other totals."""
+    ports = {f"swp{index}": {"ifindex": str(index), "kind": "external"} for index in (1, 2, 3)}
+    put(server, "/topology/json", {"nodes": {"spine1": {"agent": "10.0.0.1", "ports": ports}}, "links": {}})
+    time.sleep(SETTLING_SECONDS)
+    server.get(DEDUPLICATED)
+
+
+def wait_stored(server: Rest) -> None:
+    wait_until("the day is summarized", lambda: server.json(DAILY)["resolution"] == 1000 * DAY, 60)
+    time.sleep(SETTLING_SECONDS)
+
+
+def responses(server: Rest, queries: list[str]) -> dict[str, Any]:
+    time.sleep(SETTLING_SECONDS)
+    found = {path: server.json(path) for path in queries}
+    assert "summaries" in found[DAILY]["basedOn"], "the daily summary is missing"
+    if INCIDENTS in found:
+        assert found[DURING_OUTAGE]["gaps"], "the outage is not a gap"
+    return found
+
+
+def record_server(release: Release, simulation: Simulation) -> None:
+    archive = release.folder / "records.tar.xz"
+    with data_directory(release, "outages.json", "silences.json") as (data, receiver):
+        receiver.failing_path = "/late/FAKE-SECRET"
+        with server_of(weir(), "--data-dir", data, *replay(simulation.capture(START, END))) as server:
+            server.wait_line("replayed ", 100)
+            store_counting_rules(server)
+            wait_stored(server)
+        pack(archive, data, "history", "*-*.json", "outages.json", "silences.json")
+
+    expected: dict[str, object] = {}
+    with data_directory(release) as (data, receiver):
+        shutil.unpack_archive(archive, data)
+        options = replay(release.folder / "next.pcap", "--data-dir", data)
+        with server_of(weir(), *options) as server:
+            expected["answers"] = responses(server, HISTORY_QUERIES + RECORD_QUERIES + SERVER_QUERIES)
+            expected["sent at the start"] = receiver.take(1)
+        with server_of(weir(), *options) as server:
+            server.wait_line("replayed ", 60)
+            expected["sent after a restart"] = receiver.take(0)
+            server.ask("/threshold/errors/json", "DELETE")
+            expected["sent when the threshold is deleted"] = receiver.take(1)
+    write_json(release.folder / "data-answers.json", expected)
+
+
+def replay_stage(cluster: Cluster, path: pathlib.Path) -> None:
+    """A fast replay does not wait for the leader, which would miss the outage without pauses."""
+    ingest = replay_into(cluster, path)
+    time.sleep(STAGE_PAUSE_SECONDS)
+    ingest.terminate(60)
+
+
+def record_cluster(release: Release, simulation: Simulation, work: pathlib.Path) -> None:
+    labels = json.loads((release.folder / "data/labels.json").read_text())["labels"]
+    with cluster_in(work, "store", [*REMAINING_WORKERS, "departed"]) as cluster:
+        leader = cluster.coordinators[0]
+        put(leader, "/label/json", labels)
+        replay_stage(cluster, simulation.capture(START, OUTAGE.start - STAGE_SECONDS))
+        # The leader counts a silence from its last interruption, which must be one in the capture's time.
+        leader.signal(signal.SIGSTOP)
+        time.sleep(INTERRUPTION_SECONDS)
+        leader.signal(signal.SIGCONT)
+        time.sleep(STAGE_PAUSE_SECONDS)
+        cluster.wait_map(len(cluster.workers))
+        replay_stage(cluster, simulation.capture(OUTAGE.start - STAGE_SECONDS, OUTAGE.start))
+        for second in OUTAGE[STAGE_SECONDS - 1 :: STAGE_SECONDS]:
+            # A truncated datagram advances the clock, but belongs to no switch.
+            truncated = datagram("10.0.0.1", 1)[:10]
+            replay_stage(cluster, capture(work / "outage.pcap", [(second, "10.0.0.1", truncated)]))
+        wait_until("the outage is a gap", lambda: leader.json(DURING_OUTAGE)["gaps"])
+        replay_stage(cluster, simulation.capture(OUTAGE.stop, OUTAGE.stop + STAGE_SECONDS))
+        store_counting_rules(leader)
+        ingest = replay_into(cluster, simulation.capture(OUTAGE.stop + STAGE_SECONDS, DEPARTURE))
+        put(leader, "/topology/json", {"links": {}})
+        wait_stored(leader)
+        cluster.workers[-1].terminate(60)
+        cluster.wait_map(len(REMAINING_WORKERS))
+        ingest.terminate(60)
+        replay_into(cluster, simulation.capture(DEPARTURE, END))
+        wait_stored(leader)
+    archive = release.folder / "cluster.tar.xz"
+    pack(archive, work, "bucket", "store", *REMAINING_WORKERS)
+
+    expected = {}
+    for name, successor in SUCCESSORS.items():
+        shutil.unpack_archive(archive, work / name)
+        queries = HISTORY_QUERIES + (RECORD_QUERIES if name == "same-cluster" else [])
+        with successor(work / name, release.folder / "next.pcap") as server:
+            expected[name] = responses(server, queries)
+    write_json(release.folder / "cluster-answers.json", expected)
+
+
+def main() -> None:
+    releases = {release.name: release for release in RELEASES if release.version >= (0, 4)}
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("release", choices=releases)
+    release = releases[parser.parse_args().release]
+    with tempfile.TemporaryDirectory() as work:
+        os.environ["WEIR"] = str(release.unpack(work))
+        simulation = Simulation(pathlib.Path(work))
+        shutil.copy(simulation.capture(END, END + 2), release.folder / "next.pcap")
+        record_server(release, simulation)
+        record_cluster(release, simulation, pathlib.Path(work))
+
+
+if __name__ == "__main__":
+    main()
