@@ -58,6 +58,11 @@ bucket:
   region: ""
   # An existing Secret whose key `credentials` is an AWS credentials file. Or pass the AWS variables in the role's `env`.
   secret: ""
+  # Instead of a Secret: a service account for an IAM role, named weir-worker, or weir-server for a single server.
+  serviceAccount:
+    enabled: false
+    # For example eks.amazonaws.com/role-arn. Annotations also enable the account.
+    annotations: {}
 
 # A NetBox that supplies labels and cables. Further `netbox.*` options go into `settings`.
 netbox:

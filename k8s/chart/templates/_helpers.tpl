@@ -87,3 +87,9 @@ sflow.external.address: { valueFrom: { fieldRef: { fieldPath: status.hostIP } } 
 {{- end }}
 {{- end }}
 {{- end }}
+
+{{/* The name of the service account with access to the bucket, or nothing. */}}
+{{- define "weir.bucketAccount" -}}
+{{- $account := (.Values.bucket).serviceAccount | default dict }}
+{{- if or $account.enabled $account.annotations }}weir-{{ ternary "server" "worker" (eq .Values.mode "single") }}{{ end }}
+{{- end }}

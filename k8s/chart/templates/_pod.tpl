@@ -49,6 +49,11 @@ clusterPort.
     {{- $mounts = append $mounts (dict "name" "bucket" "mountPath" "/etc/weir/bucket" "readOnly" true) }}
   {{- end }}
 {{- end }}
+{{- $bucketAccount := and (has .role (list "server" "worker")) (include "weir.bucketAccount" .root) }}
+{{- /* A pod receives its IAM role when it is created, so another role needs new pods. */}}
+{{- if $bucketAccount }}
+  {{- $_ := set $annotations "checksum/service-account" (toJson $values.bucket.serviceAccount | sha256sum) }}
+{{- end }}
 {{- if and $hasAPI ($values.netbox).url }}
   {{- $_ := set $settings "netbox" $values.netbox.url }}
   {{- with $values.netbox.secret }}
@@ -117,7 +122,9 @@ template:
     annotations: {{ toJson . }}
     {{- end }}
   spec:
-    {{- if or (not $isServer) $watchesPods }}
+    {{- if $bucketAccount }}
+    serviceAccountName: {{ $bucketAccount }}
+    {{- else if or (not $isServer) $watchesPods }}
     serviceAccountName: weir-{{ ternary .role "member" $hasAPI }}
     {{- end }}
     automountServiceAccountToken: {{ or (eq .role "coordinator") $watchesPods }}

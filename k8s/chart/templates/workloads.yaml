@@ -18,7 +18,7 @@ metadata:
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $name }} }
 subjects:
   - { kind: ServiceAccount, name: {{ $account }}, namespace: {{ quote .Release.Namespace }} }
-{{- if eq .Values.mode "single" }}
+{{- if and (eq .Values.mode "single") (not (include "weir.bucketAccount" .)) }}
 ---
 apiVersion: v1
 kind: ServiceAccount
