@@ -1,8 +1,18 @@
-// The path-style URL of a bucket. libcurl signs a URL as it is written, and the server checks its canonical form, so
-// all URLs are built in that form: parameters are sorted, and everything but unreserved characters is percent-encoded.
+// The path-style URLs of a bucket.
+
+/// A URL in the form that is signed: parameters are sorted, and all but unreserved characters are percent-encoded.
+struct CanonicalURL {
+    let scheme: String
+    /// The value of the Host header, which includes any port but the default.
+    let host: String
+    var path: String
+    var query = ""
+
+    var text: String { "\(scheme)://\(host)\(path)" + (query.isEmpty ? "" : "?" + query) }
+}
 
 package struct BucketAddress: Sendable {
-    private let bucketURL: String
+    private let bucketURL: CanonicalURL
     /// Empty, or ends with a slash.
     let prefix: String
 
@@ -18,16 +28,41 @@ package struct BucketAddress: Sendable {
             }
             return name
         }
-        bucketURL = "\(parts[0])//\(parts[1])/\(encoded(path[0]))"
+        let scheme = String(parts[0].dropLast())
+        let defaultPort = scheme == "https" ? ":443" : ":80"
+        let host = parts[1].hasSuffix(defaultPort) ? String(parts[1].dropLast(defaultPort.count)) : parts[1]
+        bucketURL = CanonicalURL(scheme: scheme, host: host, path: "/" + encoded(path[0]))
         prefix = path.dropFirst().map { $0 + "/" }.joined()
     }
 
-    func url(of key: String) -> String { bucketURL + "/" + encoded(prefix + key, except: "/") }
-
-    func url(listing keyPrefix: String, after token: String?) -> String {
-        let continuation = token.map { "continuation-token=\(encoded($0))&" } ?? ""
-        return "\(bucketURL)?\(continuation)list-type=2&prefix=\(encoded(prefix + keyPrefix))"
+    func url(of key: String) -> CanonicalURL {
+        var url = bucketURL
+        url.path += "/" + encoded(prefix + key, except: "/")
+        return url
     }
+
+    func url(listing keyPrefix: String, from cursor: ListingCursor?) -> CanonicalURL {
+        var parameters = ["list-type": "2", "prefix": prefix + keyPrefix]
+        switch cursor {
+        case .startAfter(let key): parameters["start-after"] = key
+        case .continuation(let token): parameters["continuation-token"] = token
+        case nil: break
+        }
+        var url = bucketURL
+        url.query = canonicalQuery(parameters)
+        return url
+    }
+}
+
+/// Whether a region is safe to use in a host name, a header and a log line.
+func isRegionName(_ text: String) -> Bool {
+    let dnsLabelLengths = 1...63
+    guard dnsLabelLengths.contains(text.utf8.count) else { return false }
+    return text.allSatisfy { $0.isLetter || $0.isNumber || "-_".contains($0) }
+}
+
+func canonicalQuery(_ parameters: [String: String]) -> String {
+    parameters.sorted { $0.key < $1.key }.map { "\($0.key)=\(encoded($0.value))" }.joined(separator: "&")
 }
 
 private func encoded(_ text: String, except literal: String = "") -> String {
@@ -35,7 +70,7 @@ private func encoded(_ text: String, except literal: String = "") -> String {
         let character = Character(Unicode.Scalar(byte))
         let isAlphanumeric = character.isASCII && (character.isLetter || character.isNumber)
         let isLiteral = isAlphanumeric || "-._~".contains(character) || literal.contains(character)
-        return isLiteral ? String(character) : "%" + byte.hexadecimal.uppercased()
+        return isLiteral ? String(character) : "%" + hexadecimal([byte]).uppercased()
     }.joined()
 }
 
@@ -49,8 +84,4 @@ private func decoded(_ text: String) -> String? {
         bytes += [byte] + part.dropFirst(2)
     }
     return String(validating: bytes, as: UTF8.self)
-}
-
-extension UInt8 {
-    var hexadecimal: String { (self < 16 ? "0" : "") + String(self, radix: 16) }
 }

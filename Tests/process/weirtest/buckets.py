@@ -16,11 +16,13 @@ class Bucket:
     def __init__(self, port: int) -> None:
         self.port = port
 
-    def request(self, method: str, path: str = "", body: str = "") -> set[int]:
+    def request(self, method: str, path: str = "", body: str = "", header: str = "") -> set[int]:
         """Returns the statuses. The path may have a range of curl, such as [1-10]."""
         command = ["curl", "--silent", "--noproxy", "*", "--max-time", "20", "--request", method]
         command += ["--aws-sigv4", "aws:amz:us-east-1:s3", "--user", f"{ACCESS_KEY}:{SECRET_KEY}"]
         command += ["--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "--write-out", "%{stderr}%{http_code} "]
+        if header:
+            command += ["--header", header]
         if method == "PUT":
             command += ["--header", "content-type: text/plain", "--data-raw", body]
         done = subprocess.run(
@@ -31,11 +33,12 @@ class Bucket:
         return {int(status) for status in done.stderr.split()}
 
 
-def created_bucket(port: int, log: pathlib.Path) -> Bucket:
+def created_bucket(port: int, log: pathlib.Path, object_lock: bool) -> Bucket:
     bucket = Bucket(port)
+    header = "x-amz-bucket-object-lock-enabled: true" if object_lock else ""
     try:
         # A request that has failed during the start may still have created it.
-        wait_until("SeaweedFS creates the bucket", lambda: bucket.request("PUT") in ({200}, {409}), 60)
+        wait_until("SeaweedFS creates the bucket", lambda: bucket.request("PUT", header=header) in ({200}, {409}), 60)
         wait_until("it has volumes", lambda: bucket.request("PUT", "/ready", "ready") == {200}, 60)
     except Late as error:
         error.add_note(log.read_text(errors="replace")[-3000:])
@@ -44,7 +47,7 @@ def created_bucket(port: int, log: pathlib.Path) -> Bucket:
 
 
 @contextlib.contextmanager
-def seaweedfs(program: str, directory: pathlib.Path) -> Iterator[Bucket]:
+def seaweedfs(program: str, directory: pathlib.Path, object_lock: bool = False) -> Iterator[Bucket]:
     directory.mkdir()
     identity = {
         "name": "weir",
@@ -62,6 +65,6 @@ def seaweedfs(program: str, directory: pathlib.Path) -> Iterator[Bucket]:
         subprocess.Popen(command, cwd=directory, stdout=log, stderr=log) as process,
     ):
         try:
-            yield created_bucket(ports["s3.port"], directory / "log")
+            yield created_bucket(ports["s3.port"], directory / "log", object_lock)
         finally:
             process.kill()

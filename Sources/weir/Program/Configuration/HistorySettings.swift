@@ -50,26 +50,27 @@ private func historyDirectory(_ settings: Settings) -> String? {
 private func writesPayload(_ settings: Settings) -> Bool { settings.historyPayload ?? (settings.historyDir != nil) }
 
 /// nil without a bucket. It sends no request.
-private func historyBucket(_ settings: Settings, onReload: @escaping @Sendable (UnusableFile?) -> Void) throws
+private func historyBucket(_ settings: Settings, onReload: @escaping @Sendable ((any Error)?) -> Void) throws
     -> HistoryBucket.Configuration?
 {
     guard let url = settings.historyBucket else { return nil }
     let variables = Weir.environment().filter { !$0.value.isEmpty }
-    let region = settings.historyBucketRegion ?? variables["AWS_REGION"] ?? variables["AWS_DEFAULT_REGION"]
+    let region =
+        settings.historyBucketRegion ?? variables["AWS_REGION"] ?? variables["AWS_DEFAULT_REGION"] ?? "us-east-1"
     do {
         let address = try BucketAddress(url)
-        let credentials: @Sendable () -> S3Credentials
+        let credentials: CredentialProvider
         if let path = settings.historyBucketCredentialsFile {
             let file = try WatchedFile(
                 path: path, sizeMax: 64 << 10, parse: S3Credentials.init(file:), onReload: onReload)
             credentials = { file.value }
         } else {
-            let fixed = try S3Credentials(variables: variables)
-            credentials = { fixed }
+            credentials = try credentialProvider(variables: variables, region: region, onRefresh: onReload)
         }
         var bucket = HistoryBucket.Configuration(
-            try S3Bucket(address, region: region ?? "us-east-1", credentials: credentials))
+            try S3Bucket(address, region: region, credentials: credentials))
         bucket.uploadsPayload = settings.historyBucketPayload
+        bucket.retentionOverride = settings.historyBucketRetention
         bucket.cacheBytes = settings.historyBucketCache
         bucket.uploadInterval = .seconds(settings.historyBucketInterval)
         return bucket
