@@ -17,7 +17,7 @@ packages_test=(
 # What the extended tests require beyond that. tshark decodes IPFIX, chromium shows the pages, and apache2-utils has htpasswd; the
 # libraries are those of nfacctd, bgpd, rsyslogd and Open vSwitch, which are only unpacked.
 packages_extended=(
-    apache2-utils zsh fish groff-base jq tshark chromium libjansson4 libmariadb3 libnetfilter-log1 libpcap0.8 libpq5
+    apache2-utils zsh fish groff-base jq tshark chromium-headless-shell libjansson4 libmariadb3 libnetfilter-log1 libpcap0.8 libpq5
     librabbitmq4 librdkafka1 libsqlite3-0 libzmq5 libyang2 python3-exabgp iproute2 libbpf1 libcap-ng0 libnuma1 libunbound8 libxdp1
     libestr0 libfastjson4 liblognorm5 python3-pysnmp4 python3-yaml iputils-ping netcat-openbsd patchelf)
 

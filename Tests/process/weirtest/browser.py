@@ -19,10 +19,13 @@ import subprocess
 import tempfile
 import time
 
-from . import Late, Unmet, fairtime, wait_until
+from . import Late, Unmet, fairtime, polling_interval, wait_until
 
-CHROMIUM = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
-MISSING = "chromium is not installed (Debian package chromium)"
+# The headless shell is Chromium without the browser's own interface, which takes several CPU seconds to start. Debian's wrapper
+# script for it would not pass on a signal.
+PROGRAMS = ["/usr/lib/chromium/chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"]
+CHROMIUM = next(filter(None, map(shutil.which, PROGRAMS)), None)
+MISSING = "chromium is not installed (Debian package chromium-headless-shell)"
 
 # Returns the middle of an element, and intercepts the mouse events that miss it until `aimed.finish`, which says if any did.
 AIM = """target => {
@@ -189,7 +192,7 @@ class Page:
 
     def wait(self, what, expression, seconds=10.0):
         """The first true value of an expression, which is evaluated repeatedly."""
-        deadline = fairtime.now() + seconds
+        began, deadline = time.monotonic(), fairtime.now() + seconds
         while True:
             try:
                 if value := self.value(f"(() => {{ try {{ return {expression} }} catch {{ return null }} }})()"):
@@ -198,7 +201,7 @@ class Page:
                 pass  # between two pages there is nothing to evaluate in
             if fairtime.now() > deadline:
                 raise Unmet(f"not within {seconds} s: {what}; console {self.console}; the page says {self.text()[:1500]!r}")
-            self._browser.pump(0.02)
+            self._browser.pump(polling_interval(began))
 
     def text(self):
         return self.value("document.body ? document.body.innerText : ''")

@@ -16,13 +16,16 @@ def processes(session: int) -> dict[int, str]:
     """The command lines of a session's processes by PID. Zombies are excluded: in a container they may never be
     reaped."""
     found = {}
-    for path in pathlib.Path("/proc").glob("[0-9]*/stat"):
+    for process in map(int, filter(str.isdigit, os.listdir("/proc"))):
         try:
-            # PID (NAME) STATE PARENT GROUP SESSION …; the name may contain spaces and parentheses.
-            state, _, _, member_of = path.read_text().rpartition(")")[2].split()[:4]
-            if int(member_of) == session and state not in "ZX":
-                words = path.with_name("cmdline").read_text().replace("\0", " ").strip()
-                found[int(path.parent.name)] = f"{path.parent.name} {words}"
+            if os.getsid(process) != session:
+                continue
+            folder = pathlib.Path(f"/proc/{process}")
+            # PID (NAME) STATE …; the name may contain spaces and parentheses.
+            state, *_ = (folder / "stat").read_text().rpartition(")")[2].split()
+            if state not in "ZX":
+                words = (folder / "cmdline").read_text().replace("\0", " ").strip()
+                found[process] = f"{process} {words}"
         except (OSError, ValueError):
             continue
     return found
