@@ -15,6 +15,7 @@ class ProcessTest:
 
     id: str
     seconds: float
+    cpu_seconds: float | None
     has_failed: bool
     # A deadline expired, and there was no failed check, crash or leftover process (weirtest/isolation.py).
     is_timeout: bool
@@ -65,10 +66,12 @@ def _read_case(case: ElementTree.Element) -> ProcessTest:
     # A test whose checks were all skipped has their messages as its reason.
     if skip_reason is not None and not (skip_messages and skip_reason == "; ".join(skip_messages)):
         skip_messages.append(skip_reason)
+    cpu_seconds = dict(properties).get("cpu seconds")
     return ProcessTest(
         # A file that cannot be imported is reported as a test without properties.
         id=dict(properties).get("id", case.attrib["name"]),
         seconds=float(case.get("time", "0")),
+        cpu_seconds=None if cpu_seconds is None else float(cpu_seconds),
         has_failed=bool(failures),
         is_timeout=("failure", "timeout") in properties,
         skip_reason=skip_reason,

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Schedules and runs the tests. Tests/run.sh calls it after installing their dependencies.
 
-The core run needs one debug build. The extended run builds the release program, the incident bench and the fuzzer.
+The core run needs one debug build. The extended run builds the release program and the incident bench, and the
+exhaustive run also the fuzzer.
 
-Both are CPU-bound, so their parts start at once. The process tests and their build have priority, because they mostly
+All are CPU-bound, so their parts start at once. The process tests and their build have priority, because they mostly
 wait; the other builds and the compute-bound tests use the remaining CPU time. Deadlines are in fair time
 (weirtest/fairtime.py), so that load from other tests does not make them expire.
 """
@@ -28,6 +29,7 @@ from process_tests import ProcessTest, core_tests, pytest_command, read_report
 from skips import ALLOWED_SKIPS, AllowedSkip, Skip, read_allowed_skips
 from steps import SKIPPED, Outcome, Results, Sessions, SwiftTests
 from weirtest import SEED, sessions
+from weirtest.admission import TESTS_AT_ONCE_MAX
 
 TOP = pathlib.Path(__file__).resolve().parent.parent
 SCRATCH = pathlib.Path(os.environ.get("SWIFT_SCRATCH", pathlib.Path.home() / ".cache/weir/build"))
@@ -62,7 +64,7 @@ SWIFT_TESTS = [str(SCRATCH / "test/debug/weirPackageTests.xctest"), "--testing-l
 INCIDENT_BENCH = SCRATCH / "release/release/incident-bench"
 FUZZER = SCRATCH / "fuzz/release/weir-fuzz"
 CORES = len(os.sched_getaffinity(0))
-# With more, a cluster would not get enough CPU time for its traffic.
+# For runs that do not admit tests by load. With more, a cluster would not get enough CPU time for its traffic.
 PROCESS_TESTS_AT_ONCE = 3
 # Within a group of Swift tests that wait. If hundreds start together, a task waits longer for a thread than the
 # timeouts under test.
@@ -71,10 +73,12 @@ WAITING_TESTS_AT_ONCE = 8
 RETRIES_MAX = 5
 PYTEST_SECONDS = 3600.0
 PARTS = ["lint", "swift", "process", "fuzz"]
-EXTENDED_PARTS = ["process", "sweeps", "fuzz"]
-BUILD_SECONDS = 1800.0
+EXTENDED_PARTS = ["process", "sweeps"]
+EXHAUSTIVE_PARTS = [*EXTENDED_PARTS, "fuzz"]
+# Two builds that share two slow cores take half an hour.
+BUILD_SECONDS = 3600.0
 # Without the shared folder, each release is built once.
-RELEASES_SECONDS = 4 * BUILD_SECONDS
+RELEASES_SECONDS = 3 * BUILD_SECONDS
 FUZZ_SECONDS = int(os.environ.get("FUZZ_SECONDS", "30"))
 
 # Whole modules for the dependencies too (see Package.swift). The package manager needs an index, but only of our code.
@@ -106,6 +110,22 @@ SWEEPS = (
 # Started first, or they would be left to run alone at the end.
 LONGEST = ["HistoryTests", "ShardEngineTests", "WorkerTests"]
 
+# The options of each run of the incident bench.
+BENCH_RUNS = [
+    "--seeds 0..<100",
+    "--properties 0..<10",
+    # Rare cases: Linux routers that a new shard takes for servers, and a single damaged frame.
+    "--seed 9100367",
+    "--seed 9100565",
+    "--seed 9100599",
+    # GPU scenarios are expensive, so these are few: a failed NIC link, errors that a checkpoint interrupts, and a
+    # successor job.
+    "--gpu-seeds 3..<4",
+    "--gpu-seeds 11..<12",
+    "--gpu-seeds 58..<59",
+]
+EXHAUSTIVE_BENCH_RUNS = ["--seeds 100..<300", "--properties 10..<30"]
+
 
 def in_parallel(jobs: Iterable[Callable[[], object]], at_once: int) -> None:
     """Starts the jobs in order, and waits for all. An exception in one of them is raised here."""
@@ -125,6 +145,7 @@ class Run:
         self.slot = reports / "slot.lock"
         self.timed_out: list[tuple[str, Callable[[], None]]] = []
         self.has_fuzzer = False
+        self.is_exhaustive = False
         # None unless the run is strict.
         self.allowed_skips: list[AllowedSkip] | None = None
 
@@ -207,9 +228,13 @@ class Run:
         self.timed_out.append((name, test))
         self.results.report(name, outcome, note="timed out, will be retried once", details=log, mark="RETRY")
 
-    def swift_tests(self, name: str, *options: str, computes: bool = False, may_retry: bool = False) -> None:
+    def swift_tests(
+        self, name: str, *options: str, computes: bool = False, may_retry: bool = False, few_seeds: bool = False
+    ) -> None:
         """Runs the Swift tests that the options of `swift test` select. Counts single tests, not the run."""
         environment = {"NO_COLOR": "1"}
+        if few_seeds:
+            environment["FEW_SEEDS"] = "1"
         if computes:
             command = [*SWIFT_TESTS, "--no-parallel", *options]
             # At their priority, they may have to wait for all process tests.
@@ -286,17 +311,20 @@ class Run:
 
     def sweeps(self) -> None:
         if self.build_tests():
-            self.swift_tests("swift test (sweeps)", "--filter", SWEEPS, computes=True)
+            self.swift_tests("swift test (sweeps)", "--filter", SWEEPS, computes=True, few_seeds=not self.is_exhaustive)
 
-    def build_program(self) -> bool:
+    def build_program(self, low_priority: bool = False) -> bool:
         """Builds the program in the same way as deploy/run.sh, for the process tests."""
-        return self.step("swift build (release)", "bash", "deploy/build.sh", limit=BUILD_SECONDS)
+        outcome = self.sessions.run(["bash", "deploy/build.sh"], BUILD_SECONDS, low_priority=low_priority)
+        return self.report("swift build (release)", outcome)
 
-    def process_tests(self, program: pathlib.Path, selection: list[str], is_retry: bool = False) -> None:
+    def process_tests(
+        self, program: pathlib.Path, selection: list[str], is_retry: bool = False, workers: int = PROCESS_TESTS_AT_ONCE
+    ) -> None:
         """Runs pytest with the arguments in `selection`, and reports each test."""
         # The scheduler `loadgroup` hands out tests one by one; `load` would give a batch of the longest ones to one
         # worker.
-        parallel = [] if is_retry else ["-n", str(PROCESS_TESTS_AT_ONCE), "--dist", "loadgroup"]
+        parallel = [] if is_retry else ["-n", str(workers), "--dist", "loadgroup"]
         report = self.reports / (f"process-retry-{self.results.retries}.xml" if is_retry else "process.xml")
         report.unlink(missing_ok=True)
         outcome = self.outcome(
@@ -325,7 +353,7 @@ class Run:
     def report_process_test(self, test: ProcessTest, program: pathlib.Path, is_retry: bool) -> None:
         name, outcome = (
             test.id + (" (retry)" if is_retry else ""),
-            Outcome(int(test.has_failed), test.log, test.seconds),
+            Outcome(int(test.has_failed), test.log, test.seconds, test.cpu_seconds),
         )
         self.results.time(name, test.seconds)
         if test.is_timeout and not is_retry:
@@ -333,7 +361,7 @@ class Run:
                 name,
                 outcome,
                 test.log,
-                partial(self.process_tests, program, [f"{self.process_folder}/{test.id}"], True),
+                partial(self.process_tests, program, [f"{self.process_folder}/{test.id}", "--exhaustive"], True),
             )
             return
         if test.has_failed or (is_retry and test.skip_reason is not None):
@@ -344,40 +372,33 @@ class Run:
             self.results.report(name, outcome, passed=1, details="\n".join(test.notes))
         self.check_skips(Skip(test.id, message) for message in test.skip_messages)
 
-    def process(self, keyword: str = "", program: pathlib.Path | None = None) -> None:
-        if not keyword and not program:
-            self.step("released programs", "python3", "Tests/Releases/prepare.py", limit=RELEASES_SECONDS)
+    def process(self, keyword: str, program: pathlib.Path | None = None) -> None:
+        """Runs the process tests that match, including exhaustive ones."""
         if program or self.build_program():
-            tests = partial(self.process_tests, program or PROGRAM, [str(self.process_folder), "-k", keyword])
-            in_parallel([tests] if keyword or program else [tests, self.incident_bench], 2)
+            self.process_tests(program or PROGRAM, [str(self.process_folder), "--exhaustive", "-k", keyword])
+
+    def process_and_bench(self) -> None:
+        self.step("released programs", "python3", "Tests/Releases/prepare.py", limit=RELEASES_SECONDS)
+        if self.build_program():
+            in_parallel([partial(self.process_by_load, PROGRAM), self.incident_bench], 2)
+
+    def process_by_load(self, program: pathlib.Path) -> None:
+        """Runs the process tests of an extended or exhaustive run, as many at a time as the CPUs allow."""
+        with tempfile.TemporaryDirectory() as folder:
+            selection = [str(self.process_folder), f"--admission-folder={folder}"]
+            if self.is_exhaustive:
+                selection += ["--exhaustive", "-m", "exhaustive"]
+            self.process_tests(program, selection, workers=TESTS_AT_ONCE_MAX)
 
     def incident_bench(self) -> None:
-        """It reuses the optimized modules of the program."""
-        if self.build(
-            "incident bench",
-            "release",
-            ["-c", "release", "--static-swift-stdlib", "--product", INCIDENT_BENCH.name],
-            [],
-        ):
-            self.report(
-                "incident bench",
-                self.sessions.run([str(INCIDENT_BENCH), "--seeds", "0..<300"], 600, {}, low_priority=True),
-            )
-            self.report(
-                "incident bench, properties",
-                self.sessions.run([str(INCIDENT_BENCH), "--properties", "0..<30"], 600, {}, low_priority=True),
-            )
-            # Rare cases: Linux routers that a new shard takes for servers, and a single damaged frame.
-            for seed in ("9100367", "9100565", "9100599"):
-                command = [str(INCIDENT_BENCH), "--seed", seed]
-                self.report(f"incident bench, seed {seed}", self.sessions.run(command, 600, {}, low_priority=True))
-            # GPU scenarios are expensive, so these are few: a failed NIC link, errors that a checkpoint interrupts, and
-            # a successor job.
-            for seeds in ("3..<4", "11..<12", "58..<59"):
-                command = [str(INCIDENT_BENCH), "--gpu-seeds", seeds]
-                self.report(
-                    f"incident bench, GPU seeds {seeds}", self.sessions.run(command, 600, {}, low_priority=True)
-                )
+        """Builds the bench from the optimized modules of the program, and runs it."""
+        build_options = ["-c", "release", "--static-swift-stdlib", "--product", INCIDENT_BENCH.name]
+        if not self.build("incident bench", "release", build_options, []):
+            return
+        for options in EXHAUSTIVE_BENCH_RUNS if self.is_exhaustive else BENCH_RUNS:
+            # At its priority, the bench may have to wait for all process tests.
+            outcome = self.sessions.run([str(INCIDENT_BENCH), *options.split()], PYTEST_SECONDS, low_priority=True)
+            self.report(f"incident bench {options}", outcome)
 
     def retry_timeouts(self) -> None:
         """Reruns each test that timed out: once, alone, and with the same seed."""
@@ -450,7 +471,7 @@ def run_parts(run: Run, parts: list[str]) -> None:
         "lint": run.lint,
         "swift": run.swift,
         "sweeps": run.sweeps,
-        "process": run.process,
+        "process": run.process_and_bench,
         "fuzz": run.build_fuzzer,
     }
     in_parallel((jobs[part] for part in parts), len(parts))
@@ -480,7 +501,9 @@ def main() -> int:
         prog="bash Tests/run.sh", description="Runs the core tests, or others.", allow_abbrev=False
     )
     choice = parser.add_mutually_exclusive_group()
-    choice.add_argument("--extended", action="store_true", help="run all process tests, the benches and the fuzzer")
+    choice.add_argument("--extended", action="store_true", help="run the process tests, the sweeps and the benches")
+    choice.add_argument("--exhaustive", action="store_true", help="run more seeds, old releases and the fuzzer")
+    choice.add_argument("--prebuild", action="store_true", help="only build the release program, at low priority")
     choice.add_argument(
         "--only", type=lambda part: "lint" if part == "house" else part, choices=PARTS, help="run one part"
     )
@@ -511,11 +534,16 @@ def main() -> int:
     if arguments.program and not arguments.keyword:
         parser.error("--program requires -k")
 
-    run = Run(SCRATCH / "reports" / ("extended" if arguments.extended else "core"))
+    kind = next((name for name in ("extended", "exhaustive") if getattr(arguments, name)), "core")
+    run = Run(SCRATCH / "reports" / kind)
+    run.is_exhaustive = arguments.exhaustive
     if arguments.strict or arguments.allow_skips:
         run.allowed_skips = read_allowed_skips([ALLOWED_SKIPS, *arguments.allow_skips])
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, lambda *_: run.sessions.end_all())
+    if arguments.prebuild:
+        # No totals are printed, which a reader of the log would take for those of the tests.
+        return 0 if run.build_program(low_priority=True) else 1
     if arguments.quick:
         quick(run)
     elif arguments.keyword:
@@ -528,6 +556,8 @@ def main() -> int:
         run_parts(run, [arguments.only])
     elif arguments.extended:
         run_parts(run, EXTENDED_PARTS)
+    elif arguments.exhaustive:
+        run_parts(run, EXHAUSTIVE_PARTS)
     else:
         core(run)
     return run.results.close()

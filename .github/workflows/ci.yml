@@ -31,7 +31,7 @@ jobs:
       - name: Trust the checkout, which belongs to the runner's user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # The list says what this container cannot run, and why. Any other skip fails the job.
-      - name: Lint, build, test and fuzz
+      - name: Lint, build and test
         run: .ci/run --allow-skips .github/allowed-skips.toml
       - name: Upload the JUnit reports
         if: ${{ !cancelled() }}

@@ -1,11 +1,13 @@
 """Fixtures and pytest settings of the process tests. weirtest/isolation.py runs each test in its own process."""
 
+import contextlib
 import os
 import pathlib
 import tempfile
 
 import pytest
 import weirtest
+from weirtest.admission import admitted
 from weirtest.browser import CHROMIUM, MISSING, browsing
 
 pytest_plugins = ["weirtest.isolation"]
@@ -49,6 +51,7 @@ def memory_directory():
 
 def pytest_addoption(parser):
     parser.addoption("--exhaustive", action="store_true", help="also run the tests with the marker `exhaustive`")
+    parser.addoption("--admission-folder", help="start tests by CPU load; the workers coordinate in this empty folder")
 
 
 def pytest_configure():
@@ -74,6 +77,19 @@ def pytest_collection_modifyitems(config, items):
     # In a parallel run, tests with long deadlines start first, so that none of them runs alone at the end.
     if hasattr(config, "workerinput"):
         items.sort(key=lambda item: -marker.args[0] if (marker := item.get_closest_marker("timeout")) else 0)
+        # Later in the run, each of these would leave CPUs idle while it waits for other tests to end.
+        items.sort(key=is_load_sensitive, reverse=True)
+
+
+def is_load_sensitive(item):
+    return item.get_closest_marker("load_sensitive") is not None
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_protocol(item):
+    folder = item.config.getoption("admission_folder")
+    with admitted(pathlib.Path(folder), is_load_sensitive(item)) if folder else contextlib.nullcontext():
+        yield
 
 
 def pytest_terminal_summary(terminalreporter):

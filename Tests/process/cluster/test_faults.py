@@ -100,6 +100,7 @@ def member(front, name):
 
 # --- Two copies of each shard ------------------------------------------------------------------------------------------
 
+@pytest.mark.load_sensitive
 def test_two_replicas():
     with clustered(workers=3, replicas=2, options=OPTIONS) as cluster, under_load(cluster, 20_000) as load:
         front = cluster.front
@@ -159,6 +160,7 @@ def ingest_replaced(cluster, before):
     equal("the new ingest node's books balance", (counts["datagrams"], counts["dropped"]), (after.sent, 0))
 
 
+@pytest.mark.load_sensitive
 def test_paused_owner():
     """The pause is so long that the worker's shards move to their replicas: when it continues, its state is obsolete."""
     with clustered(workers=3, replicas=2, options=OPTIONS) as cluster, under_load(cluster, 10_000) as load:

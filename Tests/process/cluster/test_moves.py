@@ -74,6 +74,7 @@ def moved(define, capture, one, replicas):
         compare(f"2 to 4 to 3 workers, {replicas} replicas", one, everything(cluster.front))
 
 
+@pytest.mark.load_sensitive
 @pytest.mark.parametrize("replicas", [1, 2])
 def test_under_traffic(replicas):
     what = f"moves under load, {replicas} replicas"
@@ -198,6 +199,7 @@ def has_replicas(cluster, without):
     return status["handovers"] == [] and all(len(set(owners) - {without}) == 2 for owners in status["shardMap"])
 
 
+@pytest.mark.load_sensitive
 def test_moves():
     with temporary_directory() as directory:
         define, capture = pathlib.Path(directory) / "definitions.json", pathlib.Path(directory) / "fabric.pcap"

@@ -59,6 +59,7 @@ def check_lease_at_the_cpu_request(trial, has_loaded):
 
 
 @pytest.mark.timeout(300)
+@pytest.mark.load_sensitive
 def test_results_are_correct():
     scale = runpy.run_path(str(ROOT / "cluster/scale_trial.py"))
     with scale["trial"](scale["Options"](pods=16, rate=100_000, polling=10, seconds=30), BGP) as trial:

@@ -191,6 +191,7 @@ def test_single_server(directory):
         monitored.check_green("without Weir", set(), **{"health: Scrapes": "Failing", "health: Results": "Partial"})
 
 
+@pytest.mark.load_sensitive
 def test_cluster(directory):
     """Prometheus scrapes the coordinator that is not the leader. There are no address databases."""
     with (

@@ -28,10 +28,14 @@ def runner(directory, statement):
     return done.returncode, done.stdout
 
 
-def run_examples(directory, keyword, text=None, setup="pass"):
+def write_examples(directory, text):
     for name in ("conftest.py", "pytest.ini"):
         shutil.copy(ROOT / "Tests/process" / name, directory)
-    (directory / "test_examples.py").write_text(text or EXAMPLES.read_text())
+    (directory / "test_examples.py").write_text(text)
+
+
+def run_examples(directory, keyword, text=None, setup="pass"):
+    write_examples(directory, text or EXAMPLES.read_text())
     return runner(directory, f"{setup}; tests.process({keyword!r}, pathlib.Path('/bin/sh'))")
 
 

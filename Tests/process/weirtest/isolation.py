@@ -4,14 +4,16 @@ failure.
 Tests start threads, change the environment and start servers. In a separate process none of that can affect the next
 test, and the session shows which processes a test has left running.
 
-The reports get these properties, which Tests/run.py reads from the JUnit report: `id`, `figure`, `skipped check`, and
-`failure`, which is `timeout` only if a deadline expired and nothing else went wrong.
+The reports get these properties, which Tests/run.py reads from the JUnit report: `id`, `cpu seconds`, `figure`,
+`skipped check`, and `failure`, which is `timeout` only if a deadline expired and nothing else went wrong.
 """
 
 import contextlib
+import gc
 import os
 import pickle
 import random
+import select
 import signal
 import subprocess
 import sys
@@ -29,6 +31,7 @@ from weirtest import fairtime, sessions
 DEADLINE = pytest.StashKey[float]()
 # Time for a test to clean up after its deadline, before its session is killed.
 GRACE_SECONDS = float(os.environ.get("TEST_GRACE_SECONDS", "30"))
+DEADLINE_CHECK_SECONDS = 1
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -69,6 +72,7 @@ def is_timeout(error):
 def run_isolated(item):
     """Returns the reports of the test's setup, call and teardown."""
     seconds, started = item.stash.get(DEADLINE, float("inf")), time.monotonic()
+    cpu_before = children_cpu_seconds()
     lifeline, parent_end = os.pipe()
     sys.stdout.flush()
     sys.stderr.flush()
@@ -95,21 +99,28 @@ def run_isolated(item):
     if leftovers:
         add_failure(main, "Processes were left running:\n" + "\n".join(leftovers))
     teardown.user_properties = [*teardown.user_properties, ("id", item.nodeid)]
+    teardown.user_properties.append(("cpu seconds", f"{children_cpu_seconds() - cpu_before:.2f}"))
     if main.failed:
         teardown.user_properties.append(("failure", "timeout" if main.is_timeout else "error"))
     return reports
 
 
+def children_cpu_seconds():
+    """The CPU time of all descendants that have ended and that their parents have waited for."""
+    used = os.times()
+    return used.children_user + used.children_system
+
+
 def wait_for(child, seconds):
     """Returns None if the child has written its reports, or else the reason why it has not."""
     deadline = fairtime.now() + seconds
-    while not (status := os.waitpid(child, os.WNOHANG))[0]:
-        if fairtime.now() > deadline:
-            sessions.kill(child)
-            os.waitpid(child, 0)
-            return f"The test ignored its deadline and was killed after {seconds:.0f} s."
-        time.sleep(0.02)
-    code = os.waitstatus_to_exitcode(status[1])
+    with open(os.pidfd_open(child), "rb", buffering=0) as exit_event:
+        while not select.select([exit_event], [], [], DEADLINE_CHECK_SECONDS)[0]:
+            if fairtime.now() > deadline:
+                sessions.kill(child)
+                os.waitpid(child, 0)
+                return f"The test ignored its deadline and was killed after {seconds:.0f} s."
+    code = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
     return f"The test's own process exited with status {code}." if code else None
 
 
@@ -130,6 +141,8 @@ def child_main(item, seconds, lifeline, result):
     status = 1
     try:
         os.setsid()
+        # Otherwise a garbage collection would visit all objects of pytest, and copy their pages from the parent.
+        gc.freeze()
         threading.Thread(target=exit_with_parent, args=(lifeline,), daemon=True).start()
         random.seed(weirtest.SEED)
         set_deadline(seconds)
@@ -164,7 +177,7 @@ def set_deadline(seconds):
             raise weirtest.Late(f"the test took longer than {seconds:g} s")
 
     signal.signal(signal.SIGALRM, check_deadline)
-    signal.setitimer(signal.ITIMER_REAL, 1, 1)
+    signal.setitimer(signal.ITIMER_REAL, DEADLINE_CHECK_SECONDS, DEADLINE_CHECK_SECONDS)
 
 
 def add_checks(item, main, teardown):

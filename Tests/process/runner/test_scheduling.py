@@ -1,0 +1,56 @@
+"""Which process tests a run selects, and when they start."""
+
+import contextlib
+from unittest.mock import Mock
+
+import pytest
+from weirtest import admission
+
+from runner.test_retries import runner, write_examples
+
+TESTS = """
+import pathlib, pytest
+
+def test_regular(pytestconfig):
+    assert list(pathlib.Path(pytestconfig.getoption("admission_folder")).glob("*.running"))
+
+@pytest.mark.exhaustive
+def test_marked():
+    attempted = pathlib.Path(__file__).with_name("attempted")
+    if not attempted.exists():
+        attempted.touch()
+        raise TimeoutError
+"""
+
+
+@pytest.mark.parametrize(("is_exhaustive", "expected"), [(False, "test_regular"), (True, "test_marked (retry)")])
+def test_each_test_belongs_to_one_run(directory, is_exhaustive, expected):
+    write_examples(directory, TESTS)
+    setup = f"run.TESTS_AT_ONCE_MAX = 1; tests.is_exhaustive = {is_exhaustive}"
+    status, output = runner(directory, f"{setup}; tests.process_by_load(pathlib.Path('/bin/sh'))")
+    assert (status, output.splitlines()[-1]) == (0, "1 passed, 0 failed, 0 skipped")
+    [passed] = [line for line in output.splitlines() if line.startswith("ok")]
+    assert passed.endswith(expected)
+    assert " CPU " in passed
+
+
+@pytest.mark.parametrize(
+    ("spare_cpus", "sensitive", "waits"),
+    [(1.0, None, False), (0.1, None, True), (1.0, "running", True), (1.0, "new", True)],
+)
+def test_admission(directory, monkeypatch, spare_cpus, sensitive, waits):
+    """The running tests end during the second measurement, after which any test may start."""
+
+    def measure_and_end_tests():
+        if measure.call_count == 2:
+            running.close()
+        return spare_cpus
+
+    measure = Mock(side_effect=measure_and_end_tests)
+    monkeypatch.setattr(admission, "measure_spare_cpus", measure)
+    with contextlib.ExitStack() as running:
+        for _ in range(admission.TESTS_AT_ONCE_MIN):
+            running.enter_context(admission.admitted(directory, sensitive == "running"))
+        assert not measure.called
+        with admission.admitted(directory, sensitive == "new"):
+            assert measure.call_count == (2 if waits else 1)
