@@ -1,18 +1,24 @@
 """Starts any version on the store, the workers' directories and the bucket of a stopped cluster."""
 
 import contextlib
+import os
 import pathlib
 import signal
+import struct
+import time
 from collections.abc import Callable, Iterator
+from unittest import mock
 
 from weirtest import Rest, weir
 from weirtest.captures import replay
 from weirtest.clusters import Cluster, Node
+from weirtest.wrong_clock import WrongClock
 
 from .directory_bucket import serving_bucket
 from .harness import server_of
 
 REMAINING_WORKERS = ["worker-1", "worker-2"]
+PCAP_HEADER_BYTES = 24
 
 
 @contextlib.contextmanager
@@ -43,7 +49,10 @@ def replay_into(cluster: Cluster, capture: pathlib.Path) -> Node:
 
 @contextlib.contextmanager
 def same_cluster(work: pathlib.Path, capture: pathlib.Path) -> Iterator[Rest]:
-    with cluster_in(work, "store", REMAINING_WORKERS) as cluster:
+    # Until the replay begins, the leader has the machine's date, at which it would expire the stored records.
+    [first_timestamp] = struct.unpack_from(">I", capture.read_bytes(), PCAP_HEADER_BYTES)
+    clock = WrongClock(work, first_timestamp - int(time.time()))
+    with mock.patch.dict(os.environ, clock.environment), cluster_in(work, "store", REMAINING_WORKERS) as cluster:
         replay_into(cluster, capture)
         yield cluster.coordinators[0]
 
