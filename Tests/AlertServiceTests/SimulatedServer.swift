@@ -37,6 +37,7 @@ final class Environment: Sendable {
         var receiverError: DeliveryError?
         /// "firing NAME" or "resolved NAME", with the alert's ID.
         var received: [(text: String, id: String)] = []
+        var mail = SimulatedMailServer()
         var attacks: AlertSources.Attacks = ([], true)
         /// Of the only port, in percent.
         var utilization: UInt64 = 10
@@ -77,7 +78,8 @@ final class Environment: Sendable {
         try with { if $0.isStoreDown { throw JobError("no route to host") } else { body(&$0) } }
     }
 
-    @Sendable func receive(_ message: AlertMessage, at _: NotificationAddress) async -> DeliveryError? {
+    @Sendable func receive(_ message: AlertMessage, at address: NotificationAddress) async -> DeliveryError? {
+        if case .mail(let destination) = address { return with { $0.mail.receive(message, for: destination) } }
         let body = try? RelaxedJSON.parse(Array(message.text.utf8), sizeMax: 1 << 20).object
         func text(_ name: String) -> String { if case .string(let text)? = body?[name] { text } else { "?" } }
         return with { state in

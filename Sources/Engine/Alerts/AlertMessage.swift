@@ -15,6 +15,8 @@ package struct AlertMessage: Equatable, Sendable {
     package let severity: Int, identifier: String
     /// For webhooks: a bearer token, and the path to use if the URL has none. For e-mail: the password.
     package private(set) var token: String?, defaultPath: String?
+    /// The recipients for which an e-mail is retried; nil for all recipients of the destination.
+    package var mailboxes: [String]?
 
     /// Firing alerts are repeated, because Alertmanager forgets them when it restarts. Unit: nanoseconds.
     package static let refreshInterval: Int64 = 60_000_000_000

@@ -41,7 +41,7 @@ extension Incident {
     /// The response of `/incidents/{id}/json`.
     package func detailsJSON(listing symptoms: [Symptom]) -> JSONValue {
         var object = json(listing: symptoms).object ?? JSONObject()
-        let pending = recipients.keys.filter { due(to: $0, acceptsAcknowledgement: false) != nil }
+        let pending = destinations.filter(isPending)
         object.set("source", .string(rule.source.rawValue))
         object.set("notifications", deliveriesJSON)
         object.set("pending", .array(pending.ordered().map(JSONValue.string)))

@@ -25,6 +25,8 @@ extension Incident {
             ($0.severity?.rawValue ?? "") + ($0.isAcknowledged ? " acknowledged" : "")
                 + ($0.isOutdated ? " outdated" : "")
         }
+        let mailboxes: [String: String] = deferredMailboxes.mapValues { $0.ordered().joined(separator: " ") }
+        let deferred: JSONValue? = mailboxes.isEmpty ? nil : .object(JSONObject(mailboxes))
         return .object(
             JSONObject([
                 "id": .string(id), "source": .string(rule.source.rawValue), "name": .string(rule.name),
@@ -39,6 +41,7 @@ extension Incident {
                 "reason": reason.map(JSONValue.string), "acknowledgement": acknowledgement?.json,
                 "muted": isMuted ? .bool(true) : nil,
                 "recipients": .object(JSONObject(recipients)), "lastConfirmed": .milliseconds(lastConfirmed),
+                "deferredMailboxes": deferred,
                 "deliveries": deliveries.isEmpty ? nil : deliveriesJSON,
                 "revision": revision > 0 ? .number(Double(revision)) : nil,
                 "newsSince": newsSince.map(JSONValue.milliseconds),
@@ -77,6 +80,9 @@ extension Incident {
         newsSince = stored.time("newsSince")
         reopened = stored.time("reopened")
         cause = stored.text("cause")
+        deferredMailboxes = stored.texts("deferredMailboxes").mapValues { text in
+            Set(text.split(separator: " ").map { String($0) })
+        }
         deliveries = stored.objects("deliveries").compactMap { one in
             guard let destination = one.text("destination"), let status = one.text("status").flatMap(AlertStatus.init),
                 let severity = one.severity, let time = one.time("time")

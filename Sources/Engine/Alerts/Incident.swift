@@ -122,6 +122,8 @@ package struct Incident: Equatable, Sendable {
     package internal(set) var isMuted = false
     /// The destinations that must follow it. Each is removed when it has confirmed the resolution.
     package internal(set) var recipients: [String: Recipient] = [:]
+    /// The e-mail addresses that lack the latest message which their destination has confirmed, by destination.
+    package internal(set) var deferredMailboxes: [String: Set<String>] = [:]
     /// The first and the latest few.
     var deliveries: [Delivery] = []
 
@@ -236,6 +238,22 @@ package struct Incident: Equatable, Sendable {
         return acceptsAcknowledgement && recipient.severity != nil && acknowledgement != nil
             && !recipient.isAcknowledged
             ? .acknowledged : nil
+    }
+
+    /// The message that brings a destination's deferred mailboxes up to date; nil while one is due for all mailboxes.
+    package func dueToDeferredMailboxes(of destination: String) -> AlertStatus? {
+        guard deferredMailboxes[destination] != nil else { return nil }
+        guard due(to: destination, acceptsAcknowledgement: false) == nil else { return nil }
+        guard end == nil else { return .resolved }
+        return recipients[destination] != nil && !isMuted ? .firing : nil
+    }
+
+    /// The destinations that follow the incident, or still have deferred mailboxes.
+    package var destinations: Set<String> { Set(recipients.keys).union(deferredMailboxes.keys) }
+
+    /// Whether a destination or one of its mailboxes lacks the current state.
+    package func isPending(at destination: String) -> Bool {
+        due(to: destination, acceptsAcknowledgement: false) != nil || dueToDeferredMailboxes(of: destination) != nil
     }
 }
 

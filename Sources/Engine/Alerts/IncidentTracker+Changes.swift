@@ -113,6 +113,11 @@ extension IncidentTracker {
         }
     }
 
+    /// Replaces the addresses of a destination that lack the latest message about an incident.
+    package mutating func setDeferredMailboxes(_ mailboxes: Set<String>, of id: String, at destination: String) {
+        amend(id) { $0.deferredMailboxes[destination] = mailboxes.isEmpty ? nil : mailboxes }
+    }
+
     /// For a destination that now leads to another receiver, which knows nothing.
     package mutating func repeatOpenIncidents(to destination: String) {
         for position in active.indices
@@ -124,7 +129,8 @@ extension IncidentTracker {
 
     /// A destination that is defined again under the same name starts afresh.
     package mutating func forgetDestinations(where isRemoved: (String) -> Bool) {
-        for position in active.indices where active[position].recipients.keys.contains(where: isRemoved) {
+        for position in active.indices where active[position].destinations.contains(where: isRemoved) {
+            active[position].deferredMailboxes = active[position].deferredMailboxes.filter { !isRemoved($0.key) }
             active[position].recipients = active[position].recipients.filter { !isRemoved($0.key) }
             changed.insert(active[position].id)
         }
@@ -146,7 +152,8 @@ extension IncidentTracker {
             else {
                 continue
             }
-            destinations += active[position].recipients.keys
+            destinations += active[position].destinations
+            active[position].deferredMailboxes = [:]
             active[position].recipients = [:]
             changed.insert(active[position].id)
         }
@@ -205,7 +212,7 @@ extension Incident {
     /// Marks an outage in which all datagrams were received, so that it is no gap in the history.
     package static let dataLabel = "data"
 
-    fileprivate var isFinished: Bool { end != nil && recipients.isEmpty }
+    fileprivate var isFinished: Bool { end != nil && recipients.isEmpty && deferredMailboxes.isEmpty }
     var outage: Range<Int64>? {
         rule.kind == Incident.outageKind && symptoms.first?.condition.labels[Incident.dataLabel] == nil
             ? start..<max(start, end ?? .max) : nil

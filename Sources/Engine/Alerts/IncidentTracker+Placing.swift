@@ -149,16 +149,22 @@ extension IncidentTracker {
     ) -> Bool {
         let first = conditions[0]
         guard first.pollingCycle > 0, first.severity > .info else { return false }
-        guard let former = archive.incidents.lastIndex(where: { $0.recurs(as: first, of: rule.key, at: now) }) else {
-            return false
-        }
-        var incident = archive.remove(at: former)
-        incident.reopen(with: first, at: now)
-        incident.isMuted = isMuted
-        index.add(incident, at: active.count)
-        active.append(incident)
-        for condition in conditions { add(condition, of: rule, to: active.count - 1, &index, at: now) }
-        changed.insert(incident.id)
+        guard let position = activate(where: { $0.recurs(as: first, of: rule.key, at: now) }) else { return false }
+        active[position].reopen(with: first, at: now)
+        active[position].isMuted = isMuted
+        index.add(active[position], at: position)
+        for condition in conditions { add(condition, of: rule, to: position, &index, at: now) }
+        changed.insert(active[position].id)
         return true
+    }
+
+    /// Finds the latest matching incident whose resolution was delivered, and returns its position in `active`.
+    private mutating func activate(where matches: (Incident) -> Bool) -> Int? {
+        // A full mailbox delays the archiving, which must not turn each recurrence into a new alert for the others.
+        let waiting = active.lastIndex { !$0.deferredMailboxes.isEmpty && $0.recipients.isEmpty && matches($0) }
+        if let waiting { return waiting }
+        guard let former = archive.incidents.lastIndex(where: matches) else { return nil }
+        active.append(archive.remove(at: former))
+        return active.count - 1
     }
 }

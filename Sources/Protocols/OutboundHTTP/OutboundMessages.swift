@@ -39,8 +39,8 @@ package struct OutboundRequest: Sendable {
     }
 
     /// - Parameter message: with its header, and CRLF after each line.
-    package init(_ url: String, envelope: MailEnvelope, message: [UInt8], timeout: Double) {
-        self.init(url, method: "MAIL", timeout: timeout, responseBytesMax: nil)
+    package init(_ url: String, envelope: MailEnvelope, message: [UInt8]) {
+        self.init(url, method: "MAIL", timeout: Double(SMTPDialogue.totalSeconds), responseBytesMax: nil)
         self.envelope = envelope
         body = message
     }
@@ -76,8 +76,8 @@ package struct OutboundResponse: Sendable {
     package var status = 0
     package var headers: [(name: String, value: String)] = []
     package var body: [UInt8] = []
-    /// For an e-mail: nil if the server has accepted it for all recipients.
-    package var mailRefusal: MailRefusal?
+    /// The outcome of an e-mail; nil for HTTP.
+    package var mail: MailOutcome?
 }
 
 /// Names only the origin of the URL.

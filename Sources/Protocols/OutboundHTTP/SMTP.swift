@@ -1,5 +1,7 @@
 // E-mail through libcurl's SMTP client (RFC 5321). Its errors omit the server's reason, so the replies are read here.
 
+private import COpenSSL
+
 /// libcurl sends the addresses as they are: the caller must have validated them.
 package struct MailEnvelope: Sendable {
     let sender: String
@@ -14,6 +16,21 @@ package struct MailEnvelope: Sendable {
         self.password = password
         self.requiresTLS = requiresTLS
     }
+
+    /// The encodings in which a reply may quote the password: Base64 as sent for LOGIN and PLAIN, and hexadecimal.
+    package var encodedPasswords: [[UInt8]] {
+        guard let user, let password else { return [] }
+        let hexadecimal = password.utf8.flatMap { [$0 >> 4, $0 & 0xF] }.flatMap { String($0, radix: 16).utf8 }
+        return [Self.unpaddedBase64(password), Self.unpaddedBase64("\0\(user)\0\(password)"), hexadecimal]
+    }
+
+    private static func unpaddedBase64(_ text: String) -> [UInt8] {
+        let bytes = Array(text.utf8)
+        // OpenSSL appends a zero byte.
+        var encoded = [UInt8](repeating: 0, count: (bytes.count + 2) / 3 * 4 + 1)
+        EVP_EncodeBlock(&encoded, bytes, Int32(bytes.count))
+        return encoded.dropLast().filter { $0 != UInt8(ascii: "=") }
+    }
 }
 
 /// A negative reply of an SMTP server.
@@ -24,69 +41,122 @@ package struct MailRefusal: Sendable {
     }
 
     package let step: Step
-    /// Its first line, which begins with the status.
+    /// The status and the text of the reply, as one line. It may quote the password.
     package let reply: [UInt8]
-    /// Whether the server has accepted the message for other recipients.
-    package internal(set) var isPartial = false
 
     package var isPermanent: Bool { reply.first == UInt8(ascii: "5") }
+    package var recipient: String? { if case .recipient(let address) = step { address } else { nil } }
 }
 
-/// Follows the replies of one connection.
-struct SMTPDialogue {
-    /// The latest one that matters.
-    private(set) var refusal: MailRefusal?
-    private let recipients: [String]
-    /// What the next replies refer to. The last step has any number of them.
-    private var steps: ArraySlice<MailRefusal.Step> = [.connection]
-    private var firstLine: [UInt8]?
-    /// The reply to QUIT does not change the outcome.
-    private var isDecided = false
-    /// libcurl's timeout does not cover its wait for the reply to QUIT. This one is later, so that it ends only that.
-    private let quitDeadline: ContinuousClock.Instant
+/// What an SMTP server has decided about a message.
+package struct MailOutcome: Sendable {
+    /// Whether the server has accepted the message for the recipients that it has not refused.
+    package let isAccepted: Bool
+    /// The negative replies, in the order of their arrival.
+    package let refusals: [MailRefusal]
+}
 
-    init(_ envelope: MailEnvelope, timeout: Double) {
-        recipients = envelope.recipients
-        quitDeadline = .now + .seconds(timeout + 2)
+/// Follows the replies of one connection, and limits the time for each of its phases.
+struct SMTPDialogue {
+    private enum Phase {
+        /// Everything before the message is sent. Giving up here cannot cause a duplicate.
+        case setup
+        case confirmation
+        /// The outcome is known, and the reply to QUIT does not change it.
+        case closing(isAccepted: Bool)
     }
 
-    var mustAbort: Bool { isRecipientDeferred || .now > quitDeadline }
+    /// Longer than the timeout of a webhook, because mail servers delay their greeting.
+    private static let setupSeconds = 20
+    /// A server delivers a message even if the client stops waiting for the confirmation, so each retry would be a
+    /// duplicate. RFC 5321 recommends this limit in section 4.5.3.2.6.
+    private static let confirmationSeconds = 600
+    /// libcurl's own timeout does not cover its wait for the reply to QUIT.
+    private static let closingSeconds = 2
+    static let totalSeconds = setupSeconds + confirmationSeconds + closingSeconds
+    /// Further lines of a reply are ignored. No line is cut, because half a password would escape redaction.
+    private static let replyBytesMax = 512
+    private static let statusLength = 3
 
-    /// libcurl skips every refused recipient. One that is only deferred, as by greylisting, would then never get the
-    /// message, so the attempt must end before anybody gets it.
-    private var isRecipientDeferred: Bool {
-        guard let refusal, case .recipient = refusal.step else { return false }
-        return !refusal.isPermanent
+    private(set) var deadline: ContinuousClock.Instant
+    private let recipients: [String]
+    private var phase = Phase.setup
+    private var refusals: [MailRefusal] = []
+    /// What the next replies refer to. The last step has any number of them.
+    private var steps: ArraySlice<MailRefusal.Step> = [.connection]
+    private var reply: [UInt8] = []
+
+    init(recipients: [String], at now: ContinuousClock.Instant) {
+        self.recipients = recipients
+        deadline = now + .seconds(Self.setupSeconds)
+    }
+
+    /// The server's decision; nil if the connection has ended without one.
+    var outcome: MailOutcome? {
+        if case .closing(let isAccepted) = phase { return MailOutcome(isAccepted: isAccepted, refusals: refusals) }
+        guard let last = refusals.last else { return nil }
+        let explainsDisconnect = last.step == .connection || last.reply.starts(with: "421".utf8)
+        return explainsDisconnect ? MailOutcome(isAccepted: false, refusals: refusals) : nil
+    }
+
+    /// The error for a deadline that has passed without an outcome.
+    var timeoutCause: String {
+        if case .setup = phase { return "the mail server was not ready within \(Self.setupSeconds) seconds" }
+        return "the mail server did not confirm the message within \(Self.confirmationSeconds) seconds"
     }
 
     mutating func beginTransaction() {
         // An old server refuses EHLO, and then accepts HELO.
-        refusal = nil
-        isDecided = false
+        refusals = []
+        phase = .setup
         steps = ArraySlice([.sender] + recipients.map(MailRefusal.Step.recipient) + [.message])
     }
 
-    mutating func receive(line: [UInt8]) {
-        let reply = firstLine ?? line
-        let isContinued = line.dropFirst(3).first == UInt8(ascii: "-")
-        firstLine = isContinued ? reply : nil
-        guard !isContinued, !isDecided, let step = steps.first else { return }
+    mutating func receive(line: [UInt8], at now: ContinuousClock.Instant) {
+        if case .closing = phase { return }
+        if reply.isEmpty { reply += line.prefix(Self.statusLength) }
+        if reply.count < Self.replyBytesMax {
+            reply.append(UInt8(ascii: " "))
+            reply += line.dropFirst(Self.statusLength + 1)
+        }
+        let isContinued = line.dropFirst(Self.statusLength).first == UInt8(ascii: "-")
+        guard !isContinued, let step = steps.first else { return }
         if steps.count > 1 { steps.removeFirst() }
+        handleReply(to: step, at: now)
+        reply = []
+    }
+
+    private mutating func handleReply(to step: MailRefusal.Step, at now: ContinuousClock.Instant) {
+        let isPositive = reply.starts(with: "2".utf8)
         let isNegative = reply.starts(with: "4".utf8) || reply.starts(with: "5".utf8)
-        if isNegative {
-            // The text may quote the encoded password.
-            let codes = reply.prefix { "0123456789.- ".utf8.contains($0) }
-            refusal = MailRefusal(step: step, reply: step == .authentication ? Array(codes) : reply)
-        }
-        switch step {
-        case .connection:
+        let refusal = MailRefusal(step: step, reply: reply)
+        switch (step, phase) {
+        case (.connection, _):
+            if isNegative { refusals = [refusal] }
             if reply.starts(with: "334".utf8) { steps = [.authentication] }
-        case .authentication, .sender:
-            isDecided = isNegative
-        case .recipient:
-            isDecided = isRecipientDeferred
-        case .message:
-            isDecided = !reply.starts(with: "354".utf8)
+        case (.authentication, _), (.sender, _):
+            if isNegative { fail(with: refusal, at: now) }
+        case (.recipient, _):
+            guard !isPositive else { return }
+            refusals.append(refusal)
+            if refusals.count == recipients.count { close(isAccepted: false, at: now) }
+        case (.message, .setup):
+            guard reply.starts(with: "354".utf8) else { return fail(with: refusal, at: now) }
+            phase = .confirmation
+            deadline = now + .seconds(Self.confirmationSeconds)
+        case (.message, _):
+            guard isPositive else { return fail(with: refusal, at: now) }
+            close(isAccepted: true, at: now)
         }
+    }
+
+    private mutating func fail(with refusal: MailRefusal, at now: ContinuousClock.Instant) {
+        refusals.append(refusal)
+        close(isAccepted: false, at: now)
+    }
+
+    private mutating func close(isAccepted: Bool, at now: ContinuousClock.Instant) {
+        phase = .closing(isAccepted: isAccepted)
+        deadline = now + .seconds(Self.closingSeconds)
     }
 }

@@ -31,11 +31,11 @@ final class Transfer: Sendable {
     func perform(on handle: OpaquePointer?) -> Outcome {
         let reader = Reader(self)
         let outcome = ccurl_perform(handle, Reader.receive, Unmanaged.passUnretained(reader).toOpaque())
-        if let failure = reader.failure { return .failure(OutboundError(failure.reason, failure.cause, of: request)) }
-        if var refusal = reader.smtp?.refusal {
-            refusal.isPartial = outcome == ccurl_done
-            return .success(OutboundResponse(mailRefusal: refusal))
+        if let smtp = reader.smtp {
+            if let mail = smtp.outcome { return .success(OutboundResponse(mail: mail)) }
+            if smtp.deadline < .now { return .failure(OutboundError(.timeout, smtp.timeoutCause, of: request)) }
         }
+        if let failure = reader.failure { return .failure(OutboundError(failure.reason, failure.cause, of: request)) }
         guard outcome == ccurl_done || reader.isSufficient else {
             let reason: OutboundError.Reason =
                 outcome == ccurl_timed_out ? .timeout : outcome == ccurl_tls_failed ? .tls : .other
@@ -61,7 +61,7 @@ final class Transfer: Sendable {
 
         init(_ transfer: Transfer) {
             self.transfer = transfer
-            smtp = transfer.request.envelope.map { SMTPDialogue($0, timeout: transfer.request.timeout) }
+            smtp = transfer.request.envelope.map { SMTPDialogue(recipients: $0.recipients, at: .now) }
         }
 
         static let receive: ccurl_receiver = { owner, event, bytes, count in
@@ -74,7 +74,7 @@ final class Transfer: Sendable {
             case ccurl_body_part: reader.append(body: bytes)
             default: break
             }
-            if reader.smtp?.mustAbort == true { return false }
+            if let deadline = reader.smtp?.deadline, deadline < .now { return false }
             return reader.failure == nil && !reader.isSufficient && !reader.transfer.isCancelled
         }
 
@@ -105,7 +105,7 @@ final class Transfer: Sendable {
         private func append(line bytes: UnsafeRawBufferPointer) {
             let line = bytes.prefix { $0 != 0x0D && $0 != 0x0A }
             if smtp != nil {
-                smtp?.receive(line: Array(line))
+                smtp?.receive(line: Array(line), at: .now)
             } else if line.starts(with: "HTTP/".utf8) {
                 // What came before was a redirect.
                 response.headers = []

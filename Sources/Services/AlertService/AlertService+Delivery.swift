@@ -78,8 +78,7 @@ extension AlertService {
     private func reportBacklog(of name: String, givenUp: Int = 0) {
         let outlet = outlets[name]
         let backlog = tracker.active.count { incident in
-            if let outlet { return outlet.due(incident) != nil }
-            return incident.due(to: name, acceptsAcknowledgement: false) != nil
+            outlet?.due(incident) != nil || incident.isPending(at: name)
         }
         notifier.report(backlog: backlog, givenUp: givenUp, of: name)
     }
@@ -87,7 +86,7 @@ extension AlertService {
     /// Also resets the backlog of those that nothing waits for any more.
     func reportMissingDestinations() {
         let previous = missingDestinations
-        missingDestinations = Set(tracker.active.flatMap { $0.recipients.keys }).subtracting(outlets.keys)
+        missingDestinations = Set(tracker.active.flatMap { $0.destinations }).subtracting(outlets.keys)
         for name in missingDestinations.union(previous) { reportBacklog(of: name) }
     }
 
@@ -96,26 +95,10 @@ extension AlertService {
         // A leader that was suspended may have been replaced, and its successor has sent what is due here.
         var isLeader = await leader.isLeader
         while isLeader, !Task.isCancelled, let work = nextWork(for: name), let outlet = outlets[name] {
-            guard let (messages, incident) = messages(for: work, to: outlet) else {
-                outlets[name]?.discardPlan()
-                continue
-            }
-            var error: DeliveryError?
-            for message in messages where error == nil {
-                error = await notifier.attempt(
-                    message, to: Notifier.Destination(name, outlet.definition.address), isFinal: false)
-            }
-            guard !Task.isCancelled else { return }
-            outlets[name]?.finish(work, with: error, at: clock.elapsed())
-            if let error, outlet.failures == 0 {
-                logger.warning(
-                    "Failed to send notification; retrying", metadata: ["destination": "\(name)", "error": "\(error)"])
-            } else if error == nil, outlet.failures > 0 {
-                logger.notice("Notifications are delivered again", metadata: ["destination": "\(name)"])
-            }
-            if error == nil, let incident, case .incident(let id, let status) = work {
-                tracker.confirm(
-                    status, of: id, severity: incident.severity, revision: incident.revision, to: name, at: clock.now())
+            if case .deferredMail(let id) = work {
+                await retryDeferredMail(of: id, to: outlet)
+            } else {
+                await perform(work, for: outlet)
             }
             isLeader = await leader.isLeader
         }
@@ -123,6 +106,70 @@ extension AlertService {
         outlets[name]?.sender = nil
         reportBacklog(of: name)
         if isLeader { writeBehind() }
+    }
+
+    private func perform(_ work: DestinationState.Work, for outlet: DestinationState) async {
+        let name = outlet.name
+        guard let (messages, incident) = messages(for: work, to: outlet) else {
+            outlets[name]?.discardPlan()
+            return
+        }
+        var error: DeliveryError?
+        for message in messages where error == nil { error = await attempt(message, to: outlet) }
+        guard !Task.isCancelled else { return }
+        // Repeating a partly accepted e-mail for the entire destination would send duplicates.
+        let failure = error?.isPartial == true ? nil : error
+        outlets[name]?.finish(work, with: failure, at: clock.elapsed())
+        if let failure, outlet.failures == 0 {
+            logger.warning(
+                "Failed to send notification; retrying", metadata: ["destination": "\(name)", "error": "\(failure)"])
+        } else if failure == nil, outlet.failures > 0 {
+            logger.notice("Notifications are delivered again", metadata: ["destination": "\(name)"])
+        }
+        guard failure == nil, let incident, case .incident(let id, let status) = work else { return }
+        tracker.confirm(
+            status, of: id, severity: incident.severity, revision: incident.revision, to: name, at: clock.now())
+        recordMailboxes(outlet.mailboxes, of: incident, at: outlet, error: error)
+    }
+
+    private func retryDeferredMail(of id: String, to outlet: DestinationState) async {
+        let name = outlet.name
+        let incident = tracker.active.first { $0.id == id }
+        guard let incident, let status = incident.dueToDeferredMailboxes(of: name) else {
+            outlets[name]?.discardPlan()
+            return
+        }
+        // An address may have been removed from the destination meanwhile.
+        let mailboxes = outlet.mailboxes.filter { incident.deferredMailboxes[name]?.contains($0) == true }
+        var message = AlertMessage(incident, status, to: name, outlet.definition, at: clock.now())
+        message.mailboxes = mailboxes
+        let error = mailboxes.isEmpty ? nil : await attempt(message, to: outlet)
+        guard !Task.isCancelled else { return }
+        outlets[name]?.finishMailRetry(of: id, with: error, at: clock.elapsed())
+        recordMailboxes(mailboxes, of: incident, at: outlet, error: error)
+    }
+
+    private func attempt(_ message: AlertMessage, to outlet: DestinationState) async -> DeliveryError? {
+        let destination = Notifier.Destination(outlet.name, outlet.definition.address)
+        return await notifier.attempt(message, to: destination, isFinal: false)
+    }
+
+    /// Records which recipients of an attempt need a retry.
+    private func recordMailboxes(
+        _ attempted: [String], of incident: Incident, at outlet: DestinationState, error: DeliveryError?
+    ) {
+        var deferred: Set<String> = []
+        if let error {
+            deferred = error.isPartial ? error.deferredMailboxes : Set(attempted).subtracting(error.refusedMailboxes)
+        }
+        if let error, !deferred.allSatisfy(outlet.mailboxBackoff.hasFailed) {
+            logger.warning(
+                "Failed to notify some recipients; retrying",
+                metadata: ["destination": "\(outlet.name)", "error": "\(error)"])
+        }
+        outlets[outlet.name]?.mailboxBackoff.record(attempted: attempted, deferred: deferred, at: clock.elapsed())
+        guard deferred != incident.deferredMailboxes[outlet.name, default: []] else { return }
+        tracker.setDeferredMailboxes(deferred, of: incident.id, at: outlet.name)
     }
 
     /// - Returns: also the incident that they describe; nil if the work is no longer due.
@@ -141,6 +188,8 @@ extension AlertService {
             let replaces = status == .firing && incident.hasOutdatedAcknowledgement(at: name)
             let statuses: [AlertStatus] = replaces ? [.resolved, .firing] : [status]
             return (statuses.map { AlertMessage(incident, $0, to: name, definition, at: now) }, incident)
+        case .deferredMail:
+            preconditionFailure("deferred e-mail is sent by retryDeferredMail")
         case .refresh:
             // Proxies limit the size of a request.
             let known = outlet.confirmed(among: tracker.active)

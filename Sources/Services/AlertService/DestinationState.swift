@@ -9,6 +9,8 @@ internal import Notifications
 struct DestinationState {
     enum Work: Hashable {
         case incident(id: String, AlertStatus)
+        /// An e-mail for the recipients that the server has deferred while it accepted others.
+        case deferredMail(id: String)
         /// Alertmanager resolves what is not repeated.
         case refresh
         case heartbeat
@@ -17,6 +19,7 @@ struct DestinationState {
     let name: String
     let definition: NotificationDefinition
     var sender: Task<Void, Never>?
+    var mailboxBackoff = MailboxBackoff()
     /// Number of consecutive failures.
     private(set) var failures = 0
     /// All times are monotonic.
@@ -37,6 +40,9 @@ struct DestinationState {
         self.name = name
         self.definition = definition
     }
+
+    /// The recipients of an e-mail destination; empty for other formats.
+    var mailboxes: [String] { if case .mail(let mail) = definition.address { mail.recipients } else { [] } }
 
     func due(_ incident: Incident) -> AlertStatus? {
         incident.due(to: name, acceptsAcknowledgement: definition.format == .pagerduty)
@@ -78,7 +84,25 @@ struct DestinationState {
         }
         let all = periodicWork(incidents, at: now).filter { rejected[$0] == nil } + messages.map { chains[$0].work }
         if all.allSatisfy(failed.contains) { failed = [] }
-        return all.filter { !failed.contains($0) }
+        return all.filter { !failed.contains($0) } + mailRetry(among: incidents, except: held, at: now)
+    }
+
+    /// At most one retry, because its outcome decides whether the next one is due. Open incidents go first.
+    private func mailRetry(among incidents: [Incident], except held: Set<String>, at now: Duration) -> [Work] {
+        let ready = incidents.lazy.filter { incident in
+            guard incident.dueToDeferredMailboxes(of: name) != nil else { return false }
+            guard !held.contains(incident.id), rejected[.deferredMail(id: incident.id)] == nil else { return false }
+            return incident.deferredMailboxes[name, default: []].contains { !mailboxBackoff.isWaiting($0, at: now) }
+        }
+        guard let incident = ready.first(where: { $0.end == nil }) ?? ready.first else { return [] }
+        return [.deferredMail(id: incident.id)]
+    }
+
+    /// Ends a retry for deferred mailboxes. Its failure must not delay the messages for the other mailboxes.
+    mutating func finishMailRetry(of id: String, with error: DeliveryError?, at now: Duration) {
+        discardPlan()
+        // The delay outlasts the mailbox's backoff, so that another message has its turn.
+        if error?.isRejection == true { rejected[.deferredMail(id: id)] = now + DestinationState.rejectionDelay * 2 }
     }
 
     private mutating func periodicWork(_ incidents: [Incident], at now: Duration) -> [Work] {

@@ -10,8 +10,12 @@ package struct DeliveryError: Error, CustomStringConvertible {
     package let retryAfterSeconds: Int
     /// Whether this message is at fault, so that the receiver may accept others.
     package let isRejection: Bool
-    /// Whether some recipients have the message, and the others were refused permanently.
-    private(set) var isPartial = false
+    /// Whether a mail server has accepted the message for the recipients that it has not deferred or refused.
+    package internal(set) var isPartial = false
+    /// The e-mail recipients with a temporary failure, such as a full mailbox or greylisting.
+    package internal(set) var deferredMailboxes: Set<String> = []
+    /// The e-mail recipients with a permanent failure.
+    package internal(set) var refusedMailboxes: Set<String> = []
 
     package init(description: String, retryAfterSeconds: Int = 0, isRejection: Bool = false) {
         self.description = description
@@ -36,7 +40,11 @@ extension DeliveryError {
             isRejection: [400, 413, 422].contains(response.status))
     }
 
-    init(_ refusal: MailRefusal, url: String, password: String?) {
+    /// Returns nil if the message was accepted for all recipients.
+    init?(_ outcome: MailOutcome, redaction: Redaction) {
+        // A permanent failure of a recipient is reported only now, and a temporary one again with each retry.
+        let permanent = outcome.isAccepted ? outcome.refusals.last(where: \.isPermanent) : nil
+        guard let refusal = permanent ?? outcome.refusals.last else { return nil }
         let subject =
             switch refusal.step {
             case .connection: "the connection"
@@ -45,11 +53,13 @@ extension DeliveryError {
             case .recipient(let address): "the recipient \(address)"
             case .message: "the message"
             }
-        let reason = DeliveryError.excerpt(of: Redaction(url: url, token: password).applied(to: refusal.reply))
+        let reason = DeliveryError.excerpt(of: redaction.applied(to: refusal.reply))
         self.init(
             description: "the mail server refused \(subject): \(reason)",
             isRejection: refusal.step == .message && refusal.isPermanent)
-        isPartial = refusal.isPartial
+        isPartial = outcome.isAccepted
+        deferredMailboxes = Set(outcome.refusals.filter { !$0.isPermanent }.compactMap(\.recipient))
+        refusedMailboxes = Set(outcome.refusals.filter(\.isPermanent).compactMap(\.recipient))
     }
 
     /// RFC 9110, section 10.2.3. A date is compared with the receiver's own clock if possible.

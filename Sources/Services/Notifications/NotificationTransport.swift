@@ -22,8 +22,6 @@ package final class NotificationTransport: Sendable {
     private let senders = Mutex<[NotificationAddress: (sender: MessageSender, files: [FileIdentity?])]>([:])
 
     private static let sendersMax = 256
-    /// Longer than for a webhook: mail servers delay their greeting, and scan a message before they accept it.
-    private static let mailTimeoutSeconds = 20.0
 
     /// - Parameters:
     ///   - authoritiesFile: certificates that are trusted in addition to those of the system.
@@ -96,13 +94,13 @@ package final class NotificationTransport: Sendable {
 
     private func mail(_ message: AlertMessage, to destination: MailDestination) async throws -> DeliveryError? {
         let envelope = MailEnvelope(
-            sender: destination.sender, recipients: destination.recipients, user: destination.user,
+            sender: destination.sender, recipients: message.mailboxes ?? destination.recipients, user: destination.user,
             password: message.token, requiresTLS: destination.requiresTLS)
         let request = OutboundRequest(
-            destination.url, envelope: envelope, message: Array(message.text.utf8),
-            timeout: NotificationTransport.mailTimeoutSeconds)
-        let refusal = try await httpClient().send(request).mailRefusal
-        return refusal.map { DeliveryError($0, url: destination.url, password: message.token) }
+            destination.url(greetingAs: hostName), envelope: envelope, message: Array(message.text.utf8))
+        guard let outcome = try await httpClient().send(request).mail else { return nil }
+        let redaction = Redaction(url: destination.url, token: message.token, encodedTokens: envelope.encodedPasswords)
+        return DeliveryError(outcome, redaction: redaction)
     }
 
     private func redacted(_ error: any Error, url: String) -> DeliveryError {

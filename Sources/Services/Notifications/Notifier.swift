@@ -111,27 +111,26 @@ package final class Notifier: Sendable {
 
     /// One attempt that does not wait behind the queue.
     /// - Parameter isFinal: whether a failure counts as such, or as a retry.
-    /// - Returns: unless `isFinal`, only an error after which the message should be sent again.
     package func attempt(_ message: AlertMessage, to destination: Destination, isFinal: Bool = true) async
         -> DeliveryError?
     {
         let error = await transport(message, destination.address)
         let now = clock.now()
-        let isPartial = error?.isPartial ?? false
+        // A message that nobody has is retried for all recipients.
+        let othersHaveIt = error?.isPartial == true || message.mailboxes != nil
+        let givesUpRecipients = othersHaveIt && error?.refusedMailboxes.isEmpty == false
         change(destination.name) { queue in
             queue.statistics.lastError = error.map { ($0.description, now) }
-            switch (error, isFinal || isPartial) {
+            switch (error, isFinal || givesUpRecipients) {
             case (nil, _): queue.statistics.sent += 1
             case (_, true): queue.statistics.failed += 1
             case (_, false): queue.statistics.retries += 1
             }
         }
-        if let error, isPartial, !isFinal {
-            // A retry would only repeat the message to those who have it.
+        if let error, givesUpRecipients, !isFinal {
             logger.warning(
                 "Failed to notify some recipients",
                 metadata: ["destination": "\(destination.name)", "error": "\(error)"])
-            return nil
         }
         return error
     }

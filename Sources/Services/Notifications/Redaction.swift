@@ -7,7 +7,8 @@ struct Redaction {
     /// Shorter parts, such as `api`, are redacted only as complete words.
     private static let distinctiveLength = 8
 
-    init(url: String, token: String?) {
+    /// - Parameter encodedTokens: other encodings of the token. They are also recognized when they are cut off.
+    init(url: String, token: String?, encodedTokens: [[UInt8]] = []) {
         let address = Array(url.utf8.drop { $0 != UInt8(ascii: ":") })
         let key = Array((token ?? "").utf8)
         let texts = [address, Redaction.percentDecoded(address), key].map { $0.map(Redaction.lowercased) }
@@ -16,7 +17,8 @@ struct Redaction {
         let words = texts.flatMap { $0.split { !Redaction.isAlphanumeric($0) } }.filter {
             $0.count >= Redaction.distinctiveLength
         }
-        secrets = Set((parts + words).map(Array.init))
+        let fragments = encodedTokens.flatMap { Redaction.fragments(of: $0.map(Redaction.lowercased)) }
+        secrets = Set((parts + words).map(Array.init)).union(fragments)
     }
 
     func applied(to body: [UInt8]) -> [UInt8] {
@@ -38,6 +40,12 @@ struct Redaction {
             if !isWord { for index in encoded.indices { isSecret[index] = true } }
         }
         return body.indices.flatMap { !isSecret[$0] ? [body[$0]] : $0 > 0 && isSecret[$0 - 1] ? [] : Array("***".utf8) }
+    }
+
+    private static func fragments(of text: [UInt8]) -> [[UInt8]] {
+        text.indices.dropLast(max(0, min(text.count, distinctiveLength) - 1)).map {
+            Array(text[$0...].prefix(distinctiveLength))
+        }
     }
 
     private static func percentDecoded(_ text: [UInt8]) -> [UInt8] {

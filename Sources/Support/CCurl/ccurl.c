@@ -64,6 +64,8 @@ void ccurl_begin(ccurl_session *session, const char *url, long timeout_milliseco
     clear_request(session);
     easy_setopt(handle, CURLOPT_URL, url);
     easy_setopt(handle, CURLOPT_TIMEOUT_MS, timeout_milliseconds);
+    // Otherwise libcurl waits at most two minutes for an SMTP reply, whatever the timeout.
+    easy_setopt(handle, CURLOPT_SERVER_RESPONSE_TIMEOUT, timeout_milliseconds / 1000 + 1);
     easy_setopt(handle, CURLOPT_NOPROXY, no_proxy);
     easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
     easy_setopt(handle, CURLOPT_USERAGENT, "weir");

@@ -18,7 +18,7 @@ RECIPIENTS = ["noc@example.com", "oncall+weir@example.org"]
 class Mailbox:
     def __init__(self, url):
         self.definition = {"url": url, "from": "weir@example.com", "to": RECIPIENTS}
-        # By recipient, or for "DATA".
+        # By recipient, or for "DATA" or "AUTH".
         self.refusals = {}
         self.envelopes = []
         self.refused = []
@@ -28,7 +28,8 @@ class Mailbox:
         self.users.append(credentials.login.decode())
         if credentials.password.decode() == PASSWORD:
             return AuthResult(success=True)
-        return AuthResult(success=False, handled=False, message=f"535 5.7.8 not {credentials.password.hex()}")
+        refusal = self.refusals.get("AUTH", f"535 5.7.8 not {credentials.password.hex()}")
+        return AuthResult(success=False, handled=False, message=refusal)
 
     async def handle_RCPT(self, _server, _session, envelope, address, _options):
         if refusal := self.refusals.get(address):
@@ -36,12 +37,13 @@ class Mailbox:
         envelope.rcpt_tos.append(address)
         return "250-Recipient\r\n250 OK"
 
-    async def handle_DATA(self, _server, _session, envelope):
+    async def handle_DATA(self, _server, session, envelope):
         message = email.message_from_bytes(envelope.content, policy=email.policy.default)
         if refusal := self.refusals.get("DATA"):
             self.refused.append(message)
             return refusal
         envelope.message = message
+        envelope.client_name = session.host_name
         self.envelopes.append(envelope)
         return "250 OK"
 

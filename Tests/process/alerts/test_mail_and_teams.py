@@ -1,6 +1,8 @@
 """E-mail against aiosmtpd, and Adaptive Cards against a mock of a Teams workflow."""
 
+import base64
 import json
+import socket
 import time
 
 import pytest
@@ -16,7 +18,7 @@ from weirtest import (
 )
 from weirtest.clusters import clustered
 from weirtest.outbound import issue
-from weirtest.releases import needs_releases, release_of
+from weirtest.releases import mixed_with, release_of
 from weirtest.scripts import LOOPBACK
 
 from .mail_server import CREDENTIALS, PASSWORD, RECIPIENTS, mail_server
@@ -76,7 +78,12 @@ def test_tls_and_authentication(directory):
             with mail_server(trusted, scheme, auth_exclude_mechanism=[excluded]) as mailbox:
                 assert failure(server, mailbox, **CREDENTIALS) == ""
                 assert mailbox.users == [CREDENTIALS["user"]]
-                assert failure(server, mailbox, user="a", password="wrong").endswith("user or password: 535 5.7.8")
+                error = failure(server, mailbox, user="a", password="wrong")
+                assert error.endswith("user or password: 535 5.7.8 not ***")
+                login, plain = (base64.b64encode(text).decode() for text in (b"incorrect", b"\0a\0incorrect"))
+                mailbox.refusals["AUTH"] = f"534-Got incorrect, {login}, {plain[:-3]}.\r\n534 Use an app password"
+                error = failure(server, mailbox, user="a", password="incorrect")
+                assert error.endswith("534 Got ***, ***, ***. Use an app password")
             with mail_server(unknown, scheme) as mailbox:
                 assert "certificate" in failure(server, mailbox, **CREDENTIALS)
                 assert not mailbox.users
@@ -98,6 +105,7 @@ def test_refused_recipients():
         for recipient in RECIPIENTS:
             mailbox.refusals = {recipient: "450 Greylisted"}
             assert f"{recipient}: 450 Greylisted" in failure(server, mailbox, tls=False)
+            assert mailbox.envelopes.pop().rcpt_tos == [other for other in RECIPIENTS if other != recipient]
         mailbox.refusals = dict.fromkeys(RECIPIENTS, "550 No such user")
         threshold(server, "noc")
         switch.fast = {1}
@@ -113,6 +121,38 @@ def test_refused_recipients():
         assert state["failed"] == failed + 1
         assert f"{RECIPIENTS[0]}: 550 No such user" in state["lastError"]
         assert "550" in failure(server, mailbox, tls=False)
+
+
+def test_full_mailbox_across_a_restart(directory):
+    full, other = RECIPIENTS
+    options = [*LOOPBACK, "--data-dir", directory]
+    with mail_server() as mailbox:
+        mailbox.refusals[full] = "452 4.2.2 Mailbox full"
+        with serving(*options, **QUIET) as server, Switch(server.sflow) as switch:
+            put(server, NOC, **mailbox.definition, tls=False)
+            threshold(server, "noc")
+            switch.fast = {1}
+            wait_until("a retry", lambda: server.json(NOC)["state"]["retries"] > 1, 40)
+            assert [envelope.rcpt_tos for envelope in mailbox.envelopes] == [[other]]
+            state = server.json(NOC)["state"]
+            assert (state["queued"], state["failed"]) == (1, 0)
+            assert f"{full}: 452 4.2.2 Mailbox full" in state["lastError"]
+            server.terminate()
+        mailbox.refusals.clear()
+        with serving(*options, **QUIET) as server:
+            first, retried = mailbox.wait(2)
+            wait_idle(server, 1)
+    assert [envelope.rcpt_tos for envelope in mailbox.envelopes] == [[other], [full]]
+    assert (retried["Message-ID"], retried["To"]) == (first["Message-ID"], first["To"])
+
+
+def test_ehlo_name():
+    with mail_server() as mailbox, serving(*LOOPBACK, **QUIET) as server:
+        for path in "", "/", "/weir.example.net":
+            assert failure(server, mailbox, tls=False, url=mailbox.definition["url"] + path) == ""
+    host = socket.gethostname().replace("_", "")
+    default = host if "." in host else f"{host}.example.com"
+    assert [envelope.client_name for envelope in mailbox.envelopes] == [default, default, "weir.example.net"]
 
 
 @pytest.mark.parametrize(
@@ -176,13 +216,13 @@ def test_invalid_definitions():
             assert "s3cr3t" not in response.text
 
 
-@needs_releases
-def test_all_coordinators_must_know_the_format(directory, monkeypatch):
+@mixed_with([release_of((0, 3))])
+def test_all_coordinators_must_know_the_format(directory, monkeypatch, release):
     with mail_server() as mailbox, hooks() as hook, clustered(workers=0) as cluster:
         leader = cluster.front
         put(leader, NOC, url=hook.url("slack"), format="slack")
         with monkeypatch.context() as patch:
-            patch.setenv("WEIR", str(release_of((0, 3)).unpack(directory)))
+            patch.setenv("WEIR", str(release.unpack(directory)))
             old = cluster.add_coordinator("old")
         wait_equal("it follows", lambda: old.ask(NOC).status, 200, 30)
         for path, definition in [
