@@ -3,6 +3,7 @@
 // - Only cables between two switches become links, because only ports without a link are edge ports.
 // - An imported link has the IDs of its devices in the member `netbox`. So it stays while its switches are silent, and
 //   needs no storage of its own.
+// - The cables of a virtual chassis belong to the member that identifies its agent.
 // - All other links belong to users. They are never changed, and a cable at one of their ports is left out.
 
 internal import Bytes
@@ -24,6 +25,7 @@ struct CableImport {
 
     private let topology: Topology
     private var nodeOfDevice: [Int: String] = [:]
+    private var reportingDevices: Set<Int> = []
     /// For nodes that no host name identifies.
     private var agentOfNewNode: [String: IPAddress] = [:]
 
@@ -55,7 +57,7 @@ struct CableImport {
         }
         identify(agents, in: inventory)
 
-        let cables = inventory.cables.map { (cable: $0, ends: ends(of: $0)) }.filter { $0.ends.count == 2 }
+        let cables = externalCables(of: inventory).map { (cable: $0, ends: ends(of: $0)) }.filter { $0.ends.count == 2 }
         var occupied = Self.ends(among: cables.flatMap(\.ends), named: usersPorts)
         for (cable, ends) in cables {
             let name = Self.name(ends)
@@ -79,7 +81,8 @@ struct CableImport {
         for (id, device) in inventory.devices {
             for address in device.addresses { byAddress[address, default: []].insert(id) }
         }
-        let byName = HostNameIndex(inventory.devices.map { (name: $0.value.name, element: $0.key) })
+        let byName = HostNameIndex(
+            inventory.devices.map { (name: $0.value.name, element: $0.key) } + inventory.chassisNames)
         let namesakes = Dictionary(grouping: agents, by: \.hostName)
         var claims: [Int: [(agent: KnownAgent, node: String?, hasAddress: Bool)]] = [:]
         for agent in agents {
@@ -96,6 +99,7 @@ struct CableImport {
                 nodeOfDevice[id] = nil
                 continue
             }
+            reportingDevices.insert(id)
             if let node = claim.node {
                 nodeOfDevice[id] = node
                 continue
@@ -135,6 +139,28 @@ struct CableImport {
     }
 
     // MARK: Links
+
+    /// The cables with the members of each virtual chassis as one device, and without those inside a chassis.
+    private func externalCables(of inventory: NetBoxInventory) -> [NetBoxInventory.Cable] {
+        var owners: [Int: Int] = [:]
+        for chassis in inventory.chassis.values {
+            // A member that has an agent now takes precedence over one that only a stored link names.
+            let known = chassis.members.filter { nodeOfDevice[$0] != nil }
+            guard let owner = known.first(where: reportingDevices.contains) ?? known.first else { continue }
+            let isOneNode = known.allSatisfy { nodeOfDevice[$0] == nodeOfDevice[owner] }
+            guard isOneNode else { continue }
+            for member in chassis.members { owners[member] = owner }
+        }
+        func merged(_ interface: NetBoxInventory.Interface) -> NetBoxInventory.Interface {
+            NetBoxInventory.Interface(device: owners[interface.device] ?? interface.device, name: interface.name)
+        }
+        return inventory.cables.compactMap { cable -> NetBoxInventory.Cable? in
+            let first = merged(cable.first)
+            let second = merged(cable.second)
+            let isStackingCable = first.device == second.device && cable.first.device != cable.second.device
+            return isStackingCable ? nil : NetBoxInventory.Cable(first: first, second: second)
+        }
+    }
 
     /// Those at switches.
     private func ends(of cable: NetBoxInventory.Cable) -> [Topology.LinkEnd] {

@@ -4,12 +4,25 @@
 // object. The URL in `next` is never used and redirects are not followed, so the token goes only to the configured
 // origin, and a reverse proxy needs no special configuration.
 
+internal import Clocks
 internal import DataFiles
 internal import JSON
 internal import OutboundHTTP
 internal import Supervision
 
 package struct NetBoxClient: Sendable {
+    /// How a read waits before it requests a failed page again.
+    struct Backoff: Sendable {
+        let clock: JobClock
+        let delayMax: Duration
+    }
+
+    /// A failure that may be over at the next attempt, as when NetBox restarts behind its proxy.
+    private struct TransientError: Error, CustomStringConvertible {
+        let description: String
+        var retryAfter = Duration.zero
+    }
+
     private let apiURL: String
     private let token: @Sendable () throws -> String?
     private let http: OutboundHTTPClient
@@ -19,6 +32,11 @@ package struct NetBoxClient: Sendable {
     private static let pageBytesMax = 32 << 20
     private static let pageSeconds = 120.0
     private static let objectsMax = 2_000_000
+    private static let transientStatuses: Set = [408, 429, 500, 502, 503, 504]
+    private static let retryDelaySeconds = [1, 2, 4, 8, 16]
+    private static let retryAfterSecondsMax = 60
+    /// No retry of a page begins later, so that an unresponsive NetBox is reported after its second timeout.
+    private static let retryPeriod = Duration.seconds(pageSeconds * 1.5)
 
     /// - Parameters:
     ///   - url: without a final slash.
@@ -33,13 +51,16 @@ package struct NetBoxClient: Sendable {
     var origin: String { OutboundRequest.origin(of: apiURL) }
 
     /// Visits all objects of a list, or throws.
-    func read(_ list: String, query: String, visit: (_ id: Int, JSONValue) throws -> Void) async throws {
+    func read(_ list: String, query: String, _ backoff: Backoff, visit: (_ id: Int, JSONValue) throws -> Void)
+        async throws
+    {
         let token = try await onFileThread(token)
         var lastID = 0
         var count = 0
         do {
             while count <= Self.objectsMax {
-                let page = try await get("\(list)/?\(query)&ordering=id&limit=\(Self.pageSize)&id__gt=\(lastID)", token)
+                let target = "\(list)/?\(query)&ordering=id&limit=\(Self.pageSize)&id__gt=\(lastID)"
+                let page = try await get(target, token, retryingWith: backoff)
                 guard case .array(let objects)? = page["results"], let remaining = page["count"]?.integer else {
                     throw JobError("the response is not a list of NetBox; check the URL")
                 }
@@ -60,6 +81,21 @@ package struct NetBoxClient: Sendable {
         }
     }
 
+    private func get(_ target: String, _ token: String?, retryingWith backoff: Backoff) async throws -> JSONValue {
+        let deadline = backoff.clock.elapsed() + Self.retryPeriod
+        for seconds in Self.retryDelaySeconds {
+            do {
+                return try await get(target, token)
+            } catch let error as TransientError {
+                let delay = max(min(.seconds(seconds), backoff.delayMax), error.retryAfter)
+                guard backoff.clock.elapsed() + delay < deadline else { throw error }
+                await backoff.clock.sleep(delay)
+                try Task.checkCancellation()
+            }
+        }
+        return try await get(target, token)
+    }
+
     private func get(_ target: String, _ token: String?) async throws -> JSONValue {
         var request = OutboundRequest(
             "\(apiURL)/\(target)", method: "GET", timeout: Self.pageSeconds, responseBytesMax: Self.pageBytesMax)
@@ -67,13 +103,28 @@ package struct NetBoxClient: Sendable {
         request.headers = [("Accept", "application/json")]
         // Both versions of NetBox's tokens work with this scheme.
         if let token { request.headers.append(("Authorization", "Token \(token)")) }
-        let response = try await http.send(request)
+        let response: OutboundResponse
+        do throws(OutboundError) {
+            response = try await http.send(request)
+        } catch {
+            guard error.reason == .timeout || error.reason == .other else { throw error }
+            throw TransientError(description: error.description)
+        }
+        if Self.transientStatuses.contains(response.status) {
+            throw TransientError(description: "status \(response.status)", retryAfter: Self.retryAfter(in: response))
+        }
         guard response.status == 200 else { throw Self.error(status: response.status) }
         // A syntax error would cite the body, which may repeat the request's headers.
         guard let json = try? RelaxedJSON.parse(response.body, sizeMax: Self.pageBytesMax) else {
             throw JobError("the response is not valid JSON")
         }
         return json
+    }
+
+    private static func retryAfter(in response: OutboundResponse) -> Duration {
+        let field = response.headers.first { $0.name.lowercased() == "retry-after" }
+        let seconds = field.flatMap { Int($0.value) } ?? 0
+        return .seconds(min(max(0, seconds), retryAfterSecondsMax))
     }
 
     private static func error(status: Int) -> JobError {

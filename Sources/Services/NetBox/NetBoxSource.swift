@@ -1,5 +1,5 @@
-// Reads NetBox periodically on the leader, and applies each complete read to the labels and the topology. Both are
-// stored by their owners, so a new leader has them without NetBox.
+// Reads NetBox periodically on the leader, and applies it to the labels and then to the topology. Both are stored by
+// their owners, so a new leader has them without NetBox.
 
 package import ActiveDefinitions
 internal import Bytes
@@ -33,7 +33,10 @@ package actor NetBoxSource {
 
     /// Of one leader term.
     private struct State {
+        /// The last complete read.
         var inventory: NetBoxInventory?
+        /// The source of the current labels. It is newer than `inventory` until the interfaces have been read.
+        var labeled: NetBoxInventory?
         /// Unit: nanoseconds since the Unix epoch.
         var lastSuccess: Int64?
         /// In the elapsed time of the job's clock.
@@ -115,10 +118,15 @@ package actor NetBoxSource {
 
     private func read(on clock: JobClock) async {
         do {
-            let inventory = try await NetBoxInventory(reading: client, withCables: schedule.includesCables)
-            try inventory.checkIsPlausible(after: state.inventory)
+            let backoff = NetBoxClient.Backoff(clock: clock, delayMax: schedule.pause)
+            var inventory = try await NetBoxInventory(reading: client, backoff, after: state.labeled)
+            if schedule.includesCables {
+                // The interfaces are most of a read, and the labels of devices and prefixes do not depend on them.
+                try await applyLabels(of: inventory, completedAt: state.lastSuccess)
+                try await inventory.readInterfaces(client, backoff)
+            }
             let time = clock.now()
-            await labels.setImported(inventory.labels, readAt: time)
+            try await applyLabels(of: inventory, completedAt: time)
             state.inventory = inventory
             state.linkInputs = nil
             state.readError = nil
@@ -130,6 +138,13 @@ package actor NetBoxSource {
             state.readError = JobError("\(error)")
             state.nextRead = clock.elapsed() + min(schedule.pause, pause)
         }
+    }
+
+    /// - Parameter time: the end of the last complete read.
+    private func applyLabels(of inventory: NetBoxInventory, completedAt time: Int64?) async throws {
+        try inventory.checkIsPlausible(after: state.labeled)
+        state.labeled = inventory
+        await labels.setImported(inventory.labels, readAt: time)
     }
 
     private func mergeCables(of inventory: NetBoxInventory, on clock: JobClock) async {

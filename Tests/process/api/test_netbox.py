@@ -101,10 +101,10 @@ def test_switch_without_a_name(netbox, options, directory):
 
 
 def test_failed_reads_change_nothing(netbox, options, fabric, directory):
-    def fail_late(damage):
+    def fail_late(damage, failing="/devices/", changed='"ams1"'):
         def alter(path, status, text):
-            is_late = "/interfaces/" in path and not path.endswith("id__gt=0")
-            return damage(text) if is_late else (status, text.replace('"ams1"', '"partial"'))
+            is_late = failing in path and not path.endswith("id__gt=0")
+            return damage(text) if is_late else (status, text.replace(changed, '"partial"'))
 
         netbox.alter = alter
 
@@ -112,6 +112,10 @@ def test_failed_reads_change_nothing(netbox, options, fabric, directory):
         netbox.public_url = elsewhere.url
         wait_imported(server)
         before = server.json("/topology/json")
+        fail_late(lambda _: (400, ""), "/interfaces/", '"swp49"')
+        wait_error(server, "interfaces/: status 400")
+        fail_late(lambda _: (400, ""), "/prefixes/")
+        wait_error(server, "prefixes/: status 400")
         for message, damage in {
             "status 502": lambda _: (502, ""),
             "redirects are not followed": lambda _: (307, ""),

@@ -13,6 +13,8 @@ RECORDING = pathlib.Path(__file__).resolve().parents[2] / "NetBox/responses.json
 REAL_URL = os.environ.get("REAL_NETBOX")
 TOKEN = os.environ.get("REAL_NETBOX_TOKEN", "nbt_recorded.0123456789abcdef")
 RECORDED_URL = "http://netbox.example.com"
+# Weir requests these fields, but the recording was made without them. Remove this after the next recording.
+UNRECORDED_FIELDS = [",virtual_chassis&", ",site&"]
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -20,6 +22,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.server.requests.append(self.path)
         status, text = self.server.respond(self.path, self.headers.get("Authorization", ""))
         status, text = self.server.alter(self.path, status, text.replace(RECORDED_URL, self.server.public_url))
+        if status is None:
+            # Closes the connection without a response.
+            return
         with contextlib.suppress(ConnectionError):
             self.send_response(status)
             self.send_header("Location", self.server.public_url + self.path)
@@ -47,6 +52,9 @@ class NetBox(http.server.ThreadingHTTPServer):
 
     def respond(self, path, authorization):
         is_authorized = authorization == f"Token {TOKEN}"
+        if not REAL_URL and path not in self.pages:
+            for field in UNRECORDED_FIELDS:
+                path = path.replace(field, "&")
         if is_authorized and path in self.pages:
             return 200, json.dumps(self.pages[path])
         if not REAL_URL:
