@@ -1,5 +1,7 @@
 """`--check` reads every file that a start reads, but opens no port and changes nothing."""
 
+import pathlib
+import re
 import subprocess
 
 import pytest
@@ -21,6 +23,7 @@ NODE = ["--cluster-hostname", "127.0.0.1", "--cluster-port", "0"]
 COORDINATOR = ["coordinator", *NODE, "--http-hostname", "127.0.0.1", "--http-port", "0"]
 JOIN = [*NODE, "--coordinator", "127.0.0.1:1"]
 CLUSTER_TLS = ["--cluster-tls-cert", "bad", "--cluster-tls-key", "bad", "--cluster-tls-ca", "bad"]
+PODS = ["--workloads-kubernetes", "--workloads-kubernetes-url", "https://127.0.0.1:1"]
 # The file `bad` is invalid for every purpose, and `missing` does not exist.
 INVALID = {
     "malformed definitions": [*SERVE, "--define", "bad"],
@@ -37,6 +40,8 @@ INVALID = {
     "capture of an ingest node": ["ingest", *JOIN, "--replay", "missing"],
     "simulated attack": [*SERVE, "--demo", "--attack", "smoke"],
     "data directory": [*SERVE, "--data-dir", "bad/data"],
+    "history directory": [*SERVE, "--history-dir", "bad/history"],
+    "Kubernetes CA": [*SERVE, *PODS, "--workloads-kubernetes-ca-file", "bad"],
     "coordinator TLS": [*COORDINATOR, *CLUSTER_TLS],
     "worker TLS": ["worker", *JOIN, *CLUSTER_TLS],
     "cluster secret": ["ingest", *JOIN, "--demo", "--cluster-secret-file", "missing"],
@@ -73,6 +78,29 @@ def test_fails_where_a_start_fails(case, directory):
     # A start names the first directory that it cannot create, a check the one that was asked for.
     cause = (lambda text: text.rpartition(": ")[2]) if case.endswith("directory") else str
     equal("with the same error", cause(checked.stderr.splitlines()[-1]), cause(started.stderr.splitlines()[-1]))
+
+
+def test_fails_for_unusable_credentials(directory):
+    """A server starts with them, and reports the error when it needs them."""
+    (directory / "bad").write_text("{ not valid\n")
+    (directory / "snmp").write_text("- {filter: {label.site: ams1}, community: s3cr3t}\n")
+    (directory / "token").write_text("s3cr3t\n")
+    for options, valid in [
+        ([*SERVE, "--snmp-ifname", "--snmp-credentials"], "snmp"),
+        ([*COORDINATOR, "--snmp-credentials"], "snmp"),
+        ([*SERVE, *PODS, "--workloads-kubernetes-token-file"], "token"),
+    ]:
+        statuses = [run(directory, *options, name, "--check").returncode for name in ("missing", "bad", valid)]
+        equal(f"{options[0]} {options[-1]}", statuses, [1, 1, 0])
+
+
+def test_no_file_setting_is_ignored(directory):
+    reference = (pathlib.Path(__file__).resolve().parents[3] / "deploy/docs/settings.md").read_text()
+    names = re.findall(r"^\| `(\S+)` .*Accepts a file name.*\| serve", reference, re.MULTILINE)
+    assert "snmp.credentials" in names
+    for name in names:
+        done = run(directory, *SERVE, f"-D{name}=missing", "--check")
+        check(f"{name} is reported", done.returncode != 0 or "missing" in done.stderr, done.stderr)
 
 
 def test_warns_where_a_start_warns(directory):

@@ -39,8 +39,17 @@ func snmpClient(_ settings: Settings) throws(SNMPError) -> SNMPClient {
     return try SNMPClient(credentials, port: settings.snmpPort, timeoutSeconds: settings.snmpTimeout)
 }
 
-/// The entries of the file `snmp.credentials`.
+/// A client for each entry of the file `snmp.credentials`.
 func labeledSNMPClients(_ settings: Settings) throws(SNMPError) -> [(selector: LabelSelector, client: SNMPClient)] {
+    try readSNMPCredentials(settings) { selector, credentials in
+        (selector, try SNMPClient(credentials, port: settings.snmpPort, timeoutSeconds: settings.snmpTimeout))
+    }
+}
+
+/// Parses the file `snmp.credentials`, which needs no SNMP library. An error names the entry that caused it.
+func readSNMPCredentials<Entry>(
+    _ settings: Settings, makeEntry: (LabelSelector, SNMPClient.Credentials) throws -> Entry
+) throws(SNMPError) -> [Entry] {
     guard let path = settings.snmpCredentials else { return [] }
     var context = "snmp.credentials"
     do {
@@ -52,9 +61,7 @@ func labeledSNMPClients(_ settings: Settings) throws(SNMPError) -> [(selector: L
             let selector = try LabelSelector(filterOf: entry)
             guard !selector.isEmpty else { throw SNMPError("expected a filter such as {label.site: ams1}") }
             let credentials = try SNMPClient.Credentials(entry.object?.without("filter") ?? JSONObject())
-            return (
-                selector, try SNMPClient(credentials, port: settings.snmpPort, timeoutSeconds: settings.snmpTimeout)
-            )
+            return try makeEntry(selector, credentials)
         }
     } catch {
         throw SNMPError("\(context): \(error)")

@@ -7,18 +7,20 @@ internal import Supervision
 internal import WorkloadService
 
 /// nil if pods are not watched.
-func podClient(_ settings: Settings) throws -> PodClient? {
+func podClient(_ settings: Settings) throws -> PodClient? { try podAccess(settings).map { try PodClient($0) } }
+
+/// The Kubernetes API and its credentials; nil if pods are not watched.
+func podAccess(_ settings: Settings) throws -> KubernetesAccess? {
     guard settings.workloadsKubernetes else { return nil }
     if let url = settings.workloadsKubernetesURL {
-        return try PodClient(
-            KubernetesAccess(
-                server: url, namespace: "", tokenFile: settings.workloadsKubernetesTokenFile ?? "",
-                authoritiesFile: settings.workloadsKubernetesCAFile))
+        return KubernetesAccess(
+            server: url, namespace: "", tokenFile: settings.workloadsKubernetesTokenFile ?? "",
+            authoritiesFile: settings.workloadsKubernetesCAFile)
     }
     guard Weir.environment()["KUBERNETES_SERVICE_HOST"] != nil else {
         throw StoreFault(.rejected, "outside a pod, --workloads-kubernetes needs --workloads-kubernetes-url")
     }
-    return try PodClient(KubernetesAccess(environment: Weir.environment()))
+    return try KubernetesAccess(environment: Weir.environment())
 }
 
 func workloadRetentionJob(_ settings: Settings, _ service: WorkloadService, history: HistoryCoordinator) -> Job {

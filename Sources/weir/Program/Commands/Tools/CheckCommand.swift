@@ -1,5 +1,6 @@
-// `--check`: reads every file that a start would read, with the same code, but opens no port, contacts no server and
-// changes nothing. It fails where a start would fail, and prints the warnings that a start would log.
+// `--check`: reads every file that the settings name, with the same code as a start, but opens no port, contacts no
+// server and changes nothing. It fails where a start would fail, and prints the warnings that a start would log. It
+// also fails for unusable credentials, which a running server would report only when it needs them.
 
 internal import Access
 internal import ActiveDefinitions
@@ -23,20 +24,20 @@ struct CheckCommand {
     func run() async throws {
         switch settings.command {
         case .serve:
-            try checkPublicServer()
+            try await checkPublicServer()
             try await checkDefinitions(
                 store: settings.dataDir.map(DefinitionStore.Preview.init), define: settings.define)
             try checkDatagramSource()
-            try checkHistory(settings)
+            try checkHistoryStorage()
         case .coordinator:
             try checkClusterPort()
-            try checkPublicServer()
+            try await checkPublicServer()
             try await checkDefinitions(store: nil, define: settings.define)
             try await checkClusterStore()
         case .worker:
             try checkClusterPort()
             try await checkDefinitions(store: nil, define: nil)
-            try checkHistory(settings)
+            try checkHistoryStorage()
         case .ingest:
             try checkClusterPort()
             try checkDatagramSource()
@@ -51,18 +52,52 @@ struct CheckCommand {
         }
     }
 
-    private func checkPublicServer() throws {
+    private func checkPublicServer() async throws {
         warnAboutOpenPorts(
             settings, try accessPolicy(settings, store: nil, logger: logger).configuration, logger: logger)
         try publicTLS(settings)?.validate()
         _ = try NotificationSettings(settings)
         _ = try netBoxClient(settings)
+        try await checkPodAccess()
+        try checkReadable(settings.notifyTemplate, "notify.template")
+        try checkReadable(settings.netboxTokenFile, "netbox.token.file")
+        try checkReadable(settings.netboxCAFile, "netbox.ca.file")
+        _ = try readSNMPCredentials(settings) { selector, _ in selector }
         if settings.snmpIfname {
             do {
                 _ = try snmpClient(settings)
                 _ = try labeledSNMPClients(settings)
             } catch { warn("SNMP polling is unavailable: \(error)") }
         }
+        checkScripts()
+    }
+
+    private func checkPodAccess() async throws {
+        try checkReadable(settings.workloadsKubernetesTokenFile, "workloads.kubernetes.token.file")
+        try checkReadable(settings.workloadsKubernetesCAFile, "workloads.kubernetes.ca.file")
+        // Without a URL the files are those of a service account, which exist only in the pod.
+        guard settings.workloadsKubernetesURL != nil, let access = try podAccess(settings) else { return }
+        _ = try podClient(settings)
+        if !access.tokenFile.isEmpty { _ = try await access.token() }
+    }
+
+    private func checkHistoryStorage() throws {
+        try checkHistory(settings)
+        try checkReadable(settings.historyBucketCredentialsFile, "history.bucket.credentials.file")
+        if let path = settings.historyDir, settings.historyDiskMax > 0 { _ = try DataDirectory.existing(path: path) }
+    }
+
+    /// Checks a file that a start ignores while its feature is disabled.
+    private func checkReadable(_ path: String?, _ setting: String) throws {
+        guard let path else { return }
+        do throws(SystemError) {
+            _ = try Descriptor.file(path: path, waits: false).readAll(sizeMax: 0)
+        } catch {
+            throw CommandError("\(setting): cannot read \(path): \(error.text)")
+        }
+    }
+
+    private func checkScripts() {
         for path in settings.scriptFile {
             do throws(SystemError) {
                 _ = try Descriptor.file(path: path, waits: false)
