@@ -204,6 +204,9 @@ def test_temporary_credentials(mock, directory, monkeypatch, source):
 def test_locked_bucket_with_plus_signs(key_file, directory):
     """SeaweedFS verifies the signatures and checksums."""
     with seaweedfs(tool("weed"), directory / "seaweedfs", object_lock=True) as bucket:
+        # SeaweedFS may stall uploads until it adds further volumes, 15 seconds after its start.
+        log = directory / "seaweedfs/log"
+        wait_until("SeaweedFS has more volumes", lambda: b"Registered Volume 2 " in log.read_bytes(), 60)
         origin = f"http://127.0.0.1:{bucket.port}"
         with serving(*options(origin, directory / "first", "a+b"), *key_file) as server:
             send(server, 1, 100)
