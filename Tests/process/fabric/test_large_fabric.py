@@ -19,9 +19,8 @@ DOWNLOADED = """[...new Map(performance.getEntriesByType('resource').map(r => [r
     .reduce((a, b) => a + b)"""
 
 
-@pytest.fixture(scope="module")
-def capture(tmp_path_factory):
-    directory = tmp_path_factory.mktemp("clos")
+@pytest.fixture
+def capture(directory):
     subprocess.check_call(["clang", "-O1", "-o", directory / "clos", ROOT / "Tests/Load/clos.c", "-lm"])
     subprocess.check_output(
         [directory / "clos", "4", "200000", directory / "clos.pcap", "200", "1:loss 9", "150:cut 5"]
@@ -29,10 +28,15 @@ def capture(tmp_path_factory):
     return directory / "clos.pcap"
 
 
-@pytest.fixture(scope="module")
-def fabric(capture):
-    with replayed(capture) as server:
-        yield server
+@pytest.mark.timeout(240)
+def test_discovered_fabric(capture):
+    """The replay takes far longer than these checks, which only read, so they share a server."""
+    with replayed(capture) as fabric:
+        check_equal_requests_each_get_the_complete_response(fabric)
+        check_silent_loss_between_switches_with_different_turns(fabric)
+        check_lists(fabric)
+        check_pages(fabric)
+        check_the_path_of_all_traffic(fabric)
 
 
 def listed(server, path):
@@ -40,7 +44,7 @@ def listed(server, path):
     return list(json.loads(response.text)), int(response.headers["weir-count"])
 
 
-def test_lists(fabric):
+def check_lists(fabric):
     for path in ("/fabric/links/json?brief=true", "/agents/json?sort=-name"):
         names, count = listed(fabric, path)
         equal("the count", count, len(names))
@@ -58,16 +62,15 @@ def test_lists(fabric):
     equal("the link's page", [end["status"] for end in link["ends"]], ["down", "down"])
 
 
-@pytest.mark.parametrize("path", ["/datasources/ALL", "/topology/ports/ALL", "/topology/ports/EDGE"])
-def test_lists_that_workers_page(fabric, path):
-    fabric.ask("/topology/discovered/json", "POST")
+def check_list_that_workers_page(fabric, path):
     rows, count = listed(fabric, f"{path}/json")
-    check("the count", count == len(rows) > 1000, (count, len(rows)))
+    check(f"{path}: the count", count == len(rows) > 1000, (count, len(rows)))
     for offset, limit in [(0, 1), (7, 150), (count - 2, 10), (count, 10)]:
         page = listed(fabric, f"{path}/json?offset={offset}&limit={limit}")
-        equal(f"{limit} from {offset}", page, (rows[offset : offset + limit], count))
+        equal(f"{path}: {limit} from {offset}", page, (rows[offset : offset + limit], count))
     matching = [row for row in rows if "swp17" in row["ifname"] + row.get("link", "")]
-    equal("a search", listed(fabric, f"{path}/json?search=SWP17&offset=3&limit=5"), (matching[3:8], len(matching)))
+    found = listed(fabric, f"{path}/json?search=SWP17&offset=3&limit=5")
+    equal(f"{path}: a search", found, (matching[3:8], len(matching)))
 
 
 @mixed_with([release_of((0, 3))])
@@ -85,18 +88,18 @@ def test_lists_beside_a_released_worker(directory, release):
             equal("a search for hosts", node.ask("/topology/hosts/ALL/json?search=a").status, 503)
 
 
-def test_silent_loss_between_switches_with_different_turns(fabric):
+def check_silent_loss_between_switches_with_different_turns(fabric):
     problems = fabric.json("/fabric/problems/json?kind=silent_loss")["problems"]
     equal("links with loss", {problem["link"].split("-")[0] for problem in problems}, {"leaf9:swp49"})
 
 
-def test_equal_requests_each_get_the_complete_response(fabric):
+def check_equal_requests_each_get_the_complete_response(fabric):
     with concurrent.futures.ThreadPoolExecutor(6) as pool:
         counts = list(pool.map(lambda _: len(fabric.json("/fabric/links/json?limit=1000")), range(6)))
     equal("links", counts, [1000] * 6)
 
 
-def test_pages(fabric):
+def check_pages(fabric):
     if not CHROMIUM:
         return skip("paged lists", MISSING)
     with browsing() as browser:
@@ -115,19 +118,21 @@ def test_pages(fabric):
 
 
 def test_lists_of_the_topology(capture):
-    def check_pages(path, search):
+    def check_paging(path, search):
         items, count = listed(server, path)
         equal(f"{path}: a page", listed(server, f"{path}?offset=7&limit=3"), (items[7:10], len(items)))
         check(f"{path}: a search", 0 < listed(server, f"{path}?search={search}")[1] < count)
 
     with replayed(capture) as server:
         for path in ("/topology/unknown/json", "/labels/ALL/json"):
-            check_pages(path, "LEAF9")
+            check_paging(path, "LEAF9")
         check("the links are adopted", server.ask("/topology/discovered/json", "POST").status < 300)
         for name in ("nodes", "links", "tree", "ports/ALL"):
-            check_pages(f"/topology/{name}/json", "LEAF9")
+            check_paging(f"/topology/{name}/json", "LEAF9")
         links = list(server.json("/topology/links/json").items())
         equal("a page has the same ends", list(server.json("/topology/links/json?limit=9").items()), links[:9])
+        for path in ("/datasources/ALL", "/topology/ports/ALL", "/topology/ports/EDGE"):
+            check_list_that_workers_page(server, path)
 
 
 def test_lists_of_flows_and_thresholds(directory):
@@ -156,7 +161,7 @@ def test_a_path_is_followed_hop_by_hop(directory):
     equal("with all their samples", samples, {one["key"]: one["samples"] for one in exact["flows"]})
 
 
-def test_the_path_of_all_traffic(fabric):
+def check_the_path_of_all_traffic(fabric):
     route = "/fabric/path/json?source=0.0.0.0/0"
     check("hop numbers", max(hop["hop"] for hop in fabric.json(route)["hops"]) < 10)
     path = fabric.json(f"{route}&maxBranches=50")
