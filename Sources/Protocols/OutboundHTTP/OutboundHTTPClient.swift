@@ -62,8 +62,6 @@ package final class OutboundHTTPClient: Sendable {
         try perform(Transfer(request, maySendAgain: !isDirect)).get()
     }
 
-    package var signsForS3: Bool { ccurl_signs_for_s3() }
-
     /// Closes the idle connections.
     package func close() { idleSessions.withLock { $0 = [] } }
 
@@ -103,10 +101,6 @@ package final class OutboundHTTPClient: Sendable {
         // For libcurl, `NAME;` is an empty field, and `NAME:` suppresses one of its own.
         for (name, value) in request.sentHeaders {
             ccurl_add_header(handle, value.isEmpty ? "\(name);" : "\(name): \(value)")
-        }
-        if let (region, accessKey, secretKey) = request.s3Signing {
-            // No field is suppressed, because some versions would sign it although they do not send it.
-            return ccurl_set_signing(handle, "aws:amz:\(region):s3", accessKey, secretKey)
         }
         for name in ["content-type", "expect"] where !request.headers.contains(where: { $0.name.lowercased() == name })
         {

@@ -16,8 +16,6 @@ package struct OutboundRequest: Sendable {
     package var responseBytesMax: Int?
     package var followsRedirects = true
     package var roleLimit = RoleLimit.write
-    /// The URL of a signed request must be in canonical form.
-    package var s3Signing: (region: String, accessKey: String, secretKey: String)?
     /// For endless responses: called with the body so far, whenever it has grown. True ends the request successfully.
     package var isSufficient: (@Sendable ([UInt8]) -> Bool)?
     /// Only a request with an envelope may use SMTP, so that the URLs of scripts cannot.

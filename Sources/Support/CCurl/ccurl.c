@@ -9,7 +9,7 @@
 
 #define FUNCTIONS(F) \
     F(global_init) F(easy_init) F(easy_cleanup) F(easy_reset) F(easy_setopt) F(easy_perform) F(easy_getinfo) F(easy_strerror) \
-    F(slist_append) F(slist_free_all) F(version_info)
+    F(slist_append) F(slist_free_all)
 #define DECLARE(name) static __typeof__(curl_##name) *name;
 FUNCTIONS(DECLARE)
 
@@ -105,14 +105,6 @@ void ccurl_set_direct(ccurl_session *session) {
 
 void ccurl_add_header(ccurl_session *session, const char *line) {
     if (!(session->headers = slist_append(session->headers, line))) abort();
-}
-
-bool ccurl_signs_for_s3(void) { return version_info(CURLVERSION_FIRST)->version_num >= CURL_VERSION_BITS(7, 88, 0); }
-
-void ccurl_set_signing(ccurl_session *session, const char *scope, const char *access_key, const char *secret_key) {
-    easy_setopt(session->handle, CURLOPT_AWS_SIGV4, scope);
-    easy_setopt(session->handle, CURLOPT_USERNAME, access_key);
-    easy_setopt(session->handle, CURLOPT_PASSWORD, secret_key);
 }
 
 void ccurl_set_mail(ccurl_session *session, const char *sender, const void *message, size_t count) {

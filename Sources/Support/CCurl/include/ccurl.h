@@ -37,10 +37,6 @@ void ccurl_add_header(ccurl_session *session, const char *line);
 void ccurl_disable_redirects(ccurl_session *session);
 /// No redirects, and HTTP/1.1, in which a request that times out takes its connection with it. Call it after `ccurl_set_method`.
 void ccurl_set_direct(ccurl_session *session);
-/// Old versions do not take the hash of the payload from `x-amz-content-sha256`.
-bool ccurl_signs_for_s3(void);
-/// AWS Signature Version 4. `scope` is as for CURLOPT_AWS_SIGV4.
-void ccurl_set_signing(ccurl_session *session, const char *scope, const char *access_key, const char *secret_key);
 /// Makes the request an e-mail, instead of `ccurl_set_method`. The server's replies are reported as header lines, and `ccurl_sending`
 /// follows the authentication. `user` and `password` may be NULL.
 void ccurl_set_mail(ccurl_session *session, const char *sender, const void *message, size_t count);
