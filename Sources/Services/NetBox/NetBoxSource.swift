@@ -120,9 +120,15 @@ package actor NetBoxSource {
         do {
             let backoff = NetBoxClient.Backoff(clock: clock, delayMax: schedule.pause)
             var inventory = try await NetBoxInventory(reading: client, backoff, after: state.labeled)
+            // The stored labels may not have been loaded when the read began.
+            let storedTime = await labels.appliedImportTime
+            if state.lastSuccess == nil { state.lastSuccess = storedTime }
             if schedule.includesCables {
                 // The interfaces are most of a read, and the labels of devices and prefixes do not depend on them.
-                try await applyLabels(of: inventory, completedAt: state.lastSuccess)
+                // The port labels of a chassis do, so a new leader retains the stored import until it has them.
+                let hasOnlyStoredImport = state.labeled == nil && state.lastSuccess != nil
+                let wouldLosePortLabels = hasOnlyStoredImport && !inventory.chassis.isEmpty
+                if !wouldLosePortLabels { try await applyLabels(of: inventory, completedAt: state.lastSuccess) }
                 try await inventory.readInterfaces(client, backoff)
             }
             let time = clock.now()
