@@ -21,7 +21,7 @@ func fuzzHistoryIndex(_ input: [UInt8]) {
     guard let kind = input.first else { return }
     var files = HistoryFiles.intact
     files.contents[kind.isMultiple(of: 2) ? "index" : "names"] = versioned(
-        Array(input.dropFirst()), format: 1 + kind / 2 % 2)
+        Array(input.dropFirst()), format: 1 + kind / 2 % VersionedFile.version)
     files.use()
 }
 
@@ -135,7 +135,7 @@ private struct HistoryFiles {
         var index = SegmentIndex()
         index.until = recorded.upperBound
         index.metadata.holdings.begin(0, .original)
-        index.metadata.holdings.end(0, seen: recorded)
+        index.metadata.holdings.end([0], seen: recorded)
         for form in DatagramForm.allCases where layer == form.pinned {
             index.metadata[pins: form][agent] = Intervals(recorded)
         }

@@ -368,6 +368,11 @@ def history_indexes() -> Iterator[tuple[str, bytes]]:
             timeline = signed(2) + signed(0, END, 0, 0) + times + signed(END, BEGIN)
             kind, metadata = b"\2", signed(1) + holdings + listed(signed(2) + holdings) + pins + rolled + pins + timeline + signed(0) + b"\2\1"
         yield f"index-{layer}", kind + segments + missing + signed(END) + metadata
+    layers = listed(*(listed(segment) if one == 14 else listed() for one in range(28))) + listed(*[listed()] * 28)
+    ownership = signed(2) + listed(signed(2) + b"\1" + signed(END) + listed(signed(0, BEGIN), signed(1, SECOND)))
+    provenance = listed(signed(0) + b"\0\1\7") + listed(times) + listed(signed(BEGIN, BEGIN + SECOND))
+    metadata = ownership + pins + rolled + pins + timeline + signed(0) + listed() * 6 + signed(0) + provenance
+    yield "index-provenance", b"\x08" + layers + signed(END) + metadata + b"\2\1"
     attributes = listed(string("os_name") + string("linux"))
     profile = b"\1" + string("leaf1") + listed(unsigned(3) + string("swp3")) + listed(listed(b"\x09", b"\3")) + attributes + listed(b"\7" + attributes)
     yield "names", b"\1" + listed(WIRE_AGENT + profile)

@@ -18,20 +18,26 @@ import Wire
 @Suite struct Buckets {
     private let objects = MemoryBucket()
 
-    private func archive(_ seconds: Range<UInt32>) throws {
-        let departed = try BucketProcess(objects)
+    private func archive(_ seconds: Range<UInt32>, by process: BucketProcess? = nil) throws {
+        let departed = try process ?? BucketProcess(objects)
         departed.record(seconds)
         setTime(Int64(seconds.upperBound))
         #expect(departed.upload())
     }
 
+    /// A member of a cluster with one shard.
+    private func worker(_ first: RecordedIntervals.Start) throws -> BucketProcess {
+        try BucketProcess(objects) { store in
+            store.join(cluster: 1)
+            store.beginHolding([0], first)
+        }
+    }
+
     private func setTime(_ seconds: Int64) { objects.state.withLock { $0.now = start + seconds * second } }
 
     @Test func replicasCountOnceAndHaveNoPayload() async throws {
-        try archive(0..<100)
-        let replica = try BucketProcess(objects)
-        replica.history.store.endHolding([0])
-        replica.history.store.beginHolding([0], .at(start + 50 * second))
+        try archive(0..<100, by: worker(.original))
+        let replica = try worker(.at(start + 50 * second))
         replica.record(50..<150)
         replica.upload()
         let reader = try BucketProcess(objects)
@@ -85,10 +91,8 @@ import Wire
     }
 
     @Test func anUnfinishedUploadDoesNotDisplaceACompleteReplica() async throws {
-        try archive(0..<1100)
-        let process = try BucketProcess(objects)
-        process.history.store.endHolding([0])
-        process.history.store.beginHolding([0], .at(start + 10 * second))
+        try archive(0..<1100, by: worker(.original))
+        let process = try worker(.at(start + 10 * second))
         process.record(10..<100)
         process.upload()
         process.record(100..<1100)
@@ -213,7 +217,7 @@ import Wire
     }
 
     @Test func aShortRetentionWaitsUntilAnArchiveIsIdle() throws {
-        try archive(0..<10)
+        try archive(0..<10, by: BucketProcess(objects, retention: 30 * second))
         let written = objects.keys
         let process = try BucketProcess(objects, retention: 30 * second)
         for (time, remaining) in [(Int64(900), written), (920, [])] {
@@ -335,7 +339,7 @@ import Wire
     }
 
     @Test func retentionDeletesOnlyExpiredObjectsOfWeir() async throws {
-        try archive(0..<1000)
+        try archive(0..<1000, by: BucketProcess(objects, retention: 3000 * second))
         let written = objects.keys
         let prefix = ArchiveObject.prefix(of: try #require(try objects.catalog().keys.first))
         let foreign = ["notes", "manifests/notes", prefix + "notes", prefix + "1.segment.0.10.copy"]

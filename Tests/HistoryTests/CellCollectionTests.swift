@@ -39,7 +39,8 @@ private final class CountedHost: HistoryHost {
     @discardableResult
     private func expectExactRanking(of values: [[Int]], count: Int) async throws -> Int {
         let hosts = values.map { CountedHost($0) }
-        let parts: [ScanPlan.Part] = hosts.map { ($0, Selection(agents: .all, times: [Intervals()])) }
+        let selection = Selection(agents: .all, times: [Intervals()])
+        let parts: [ScanPlan.Part] = hosts.map { (PlannedHost($0, reading: selection), selection) }
         let definition = FlowDefinition(keys: [], value: "bytes")
         let scan = FlowScan(definition: definition, grouping: .none, isEdge: false, isCore: false, source: nil)
         let cells = try await CellCollection(scan, .rate, largest: count, from: parts).cells
@@ -78,7 +79,9 @@ private final class CountedHost: HistoryHost {
         let definition = FlowDefinition(keys: [], value: "bytes")
         var scan = FlowScan(definition: definition, grouping: .source, isEdge: false, isCore: false, source: nil)
         scan.keptCell = mode == .max ? .largest : .smallest
-        let best = try await CellCollection(scan, .rate, largest: nil, from: hosts.map { ($0, selection) }).cells
+        let best = try await CellCollection(
+            scan, .rate, largest: nil, from: hosts.map { (PlannedHost($0, reading: selection), selection) }
+        ).cells
         let all = hosts.reduce(into: FlowCells(.rate)) { $0.merge($1.cells) }
         func flows(_ cells: FlowCells) -> [String] {
             FlowRanking(cells, mode: mode, count: keyCount).top.map {

@@ -22,6 +22,9 @@ final class MemoryBucket: ObjectStore {
         var bytesMax = Int.max
         /// Further parts of segments are refused.
         var partsLeft = Int.max
+        /// Keys that cannot be downloaded, as in an archival storage class.
+        var refused: Set<String> = []
+        var partBytes = 4096
 
         var bytes: Int { objects.values.reduce(0) { $0 + $1.bytes.count } }
     }
@@ -36,6 +39,8 @@ final class MemoryBucket: ObjectStore {
             state.failsLate = isLate
         }
     }
+
+    func refuse(_ keys: Set<String>) { state.withLock { $0.refused.formUnion(keys) } }
 
     func recover() {
         fail(after: .max)
@@ -57,7 +62,10 @@ final class MemoryBucket: ObjectStore {
     func delete(_ key: String) throws { try request { $0.objects[key] = nil } }
 
     func get(_ key: String, bytesMax: Int) throws -> [UInt8]? {
-        try request { state in
+        guard !state.withLock({ $0.refused.contains(key) }) else {
+            throw ObjectStoreError("status 403 InvalidObjectState", concernsOneObject: true)
+        }
+        return try request { state in
             state.downloadCount += 1
             return state.objects[key]?.bytes
         }
@@ -85,12 +93,13 @@ final class MemoryBucket: ObjectStore {
     /// - Parameter clockError: of the process, compared with the bucket.
     func attach(
         _ store: HistoryStore, _ writer: SegmentWriter, uploadsPayload: Bool = false, cacheBytes: Int = 0,
-        retention: Int64? = nil, clockError: Int64 = 0
+        retention: Int64? = nil, override: Int? = nil, clockError: Int64 = 0
     ) -> HistoryBucket {
         var configuration = HistoryBucket.Configuration(self)
         configuration.uploadsPayload = uploadsPayload
         configuration.cacheBytes = cacheBytes
-        configuration.partBytes = 4096
+        configuration.retentionOverride = override
+        configuration.partBytes = state.withLock { $0.partBytes }
         configuration.deletionDelay = 0
         configuration.catalogLifetime = 0
         if retention != nil { configuration.auditInterval = 0 }
@@ -112,15 +121,17 @@ final class BucketProcess {
 
     init(
         _ objects: MemoryBucket, files: [String: [UInt8]] = [:], cacheBytes: Int = 0, retention: Int64? = nil,
-        clockError: Int64 = 0
+        override: Int? = nil,
+        clockError: Int64 = 0, begin: (HistoryStore) -> Void = { $0.beginHoldingAll() }
     ) throws {
         let directory = try DataDirectory(path: path, shared: true)
         for (name, bytes) in files { try directory.create(name).writeAll(bytes) }
         writer = try SegmentWriter(
             path: path, bytesMax: 4 << 20, writesPayload: true, store: history.store, logger: silentLogger)
-        history.store.beginHoldingAll()
+        begin(history.store)
         bucket = objects.attach(
-            history.store, writer, cacheBytes: cacheBytes, retention: retention, clockError: clockError)
+            history.store, writer, cacheBytes: cacheBytes, retention: retention, override: override,
+            clockError: clockError)
     }
 
     deinit {

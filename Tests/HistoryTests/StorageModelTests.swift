@@ -46,6 +46,15 @@ import Wire
         #expect(count > 0)
     }
 
+    @Test(arguments: seeds(getenv("SCENARIOS").flatMap { UInt64(String(cString: $0)) } ?? 8))
+    func installationsShareABucket(seed: UInt64) async throws {
+        let simulation = try InstallationSimulation(seed: seed)
+        for _ in 0..<2 {
+            for _ in 0..<7 { try await simulation.step() }
+            try await simulation.verify()
+        }
+    }
+
     @Test func aDatagramBeforeAStepBackIsDetectedClaimsNoTime() async throws {
         let history = RecordedHistory()
         let early = start - 86_400 * second

@@ -21,6 +21,15 @@ package final class HistoryStorageMonitor: Sendable {
         }
     }
 
+    /// Has the hosts store the cluster's ID and its outages with their data.
+    package var provenanceJob: Job {
+        Job("history-provenance", every: .seconds(5), .leaderOnly) { [history] _ in
+            do { try await history.distributeProvenance() } catch HistoryError.busy {
+                // The next run sends the same.
+            }
+        }
+    }
+
     package var dependencies: [Dependency] {
         let healths = healths.withLock { $0 }
         return StorageKind.allCases.compactMap { kind in

@@ -16,7 +16,7 @@ final class DirectoryDamage: Sendable {
     private let lostDetails = Mutex<(files: [DetailFile], found: Int64)>(([], 0))
 
     /// A segment may stay in the index for a year, and an incident that long would hide later failures.
-    private static let reportDuration: Int64 = 86_400_000_000_000
+    static let reportDuration: Int64 = 86_400_000_000_000
 
     init(path: String, logger: Logger) {
         self.path = path

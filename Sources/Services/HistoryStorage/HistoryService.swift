@@ -42,6 +42,8 @@ package final class HistoryService: Sendable {
         var lastFlush = monotonicNow
         var retention: Retention?
         var clockOffset: Int64?
+        var flushedInstallation: Installation?
+        var ownershipDroppedUntil: Int64 = 0
     }
 
     package let store: HistoryStore
@@ -57,6 +59,8 @@ package final class HistoryService: Sendable {
 
     /// Time between two writes, which is what a crash loses; longer while there is nothing to write. Unit: nanoseconds.
     private static let flushInterval: Int64 = 2_000_000_000, idleFlushInterval: Int64 = 30_000_000_000
+    /// Each write replaces the entire index, so a larger one than this is written less often.
+    private static let indexBytesPerFlush = 2 << 20
     /// With the time for draining, these fit into the 60 seconds that a pod or unit has to stop.
     private static let handoverWaitMax = Duration.seconds(15), stopWaitMax = Duration.seconds(10)
 
@@ -90,6 +94,7 @@ package final class HistoryService: Sendable {
         let retention = period.map(Retention.init)
         if var settings = configuration.bucket, let writer {
             settings.openBytesMax = max(settings.openBytesMax, configuration.memoryMax / 8)
+            settings.partBytes = writer.sizes.partBytes
             let bucket = HistoryBucket(
                 settings, directory: writer.directory, claim: writer.claim, retention: period, logger: logger
             ) { configuration.clock.now }
@@ -141,6 +146,7 @@ package final class HistoryService: Sendable {
         maintenance.withLock { maintenance in
             maintenance.tasks.run(isLast: isLast)
             reportClockStep(&maintenance)
+            reportDroppedOwnership(&maintenance)
             let expiry = expire(&maintenance).flatMap {
                 maintenance.retention?.isDeletionDue(at: now) == true ? $0 : nil
             }
@@ -150,10 +156,12 @@ package final class HistoryService: Sendable {
             let unsaved = writer.unsaved
             let waited = monotonicNow - maintenance.lastFlush
             let isUrgent = unsaved.evictableBytes > store.bytesMax / 16 && !writer.hasFailed
-            let interval =
-                unsaved.isEmpty && !writer.hasFailed ? HistoryService.idleFlushInterval : HistoryService.flushInterval
+            let busyInterval = Self.flushInterval * Int64(1 + writer.indexBytes / Self.indexBytesPerFlush)
+            let isIdle = unsaved.isEmpty && !writer.hasFailed && maintenance.flushedInstallation == store.installation
+            let interval = isIdle ? Self.idleFlushInterval : busyInterval
             guard isLast || isUrgent || expiry != nil || waited >= interval else { return }
             maintenance.lastFlush = monotonicNow
+            maintenance.flushedInstallation = store.installation
             writer.flush(isLast: isLast, expiry: expiry)
         }
     }
@@ -163,6 +171,12 @@ package final class HistoryService: Sendable {
     /// - Returns: the time before which files may be deleted; nil without a retention period.
     private func expire(_ maintenance: inout Maintenance) -> Int64? {
         maintenance.retention?.apply(to: store, now: now, monotonic: monotonicNow)
+    }
+
+    private func reportDroppedOwnership(_ maintenance: inout Maintenance) {
+        let until = store.ownershipDroppedUntil
+        guard exchange(&maintenance.ownershipDroppedUntil, with: until) != until else { return }
+        logger.warning("The history has reached its limit of shard moves; its oldest times are no longer readable")
     }
 
     private func reportClockStep(_ maintenance: inout Maintenance) {

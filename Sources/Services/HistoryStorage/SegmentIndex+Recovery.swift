@@ -74,7 +74,7 @@ extension SegmentIndex {
         guard let newest else { return nil }
         logger.warning("The history's index files are damaged or missing; rebuilt the index from the segments")
         // If this fails, so does the first flush, which reports it.
-        try? newest.write(to: directory)
+        _ = try? newest.write(to: directory)
         return newest
     }
 

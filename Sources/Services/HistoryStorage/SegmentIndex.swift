@@ -43,9 +43,12 @@ struct SegmentIndex: Sendable {
 
     var fileBytes: Int { segments.joined().reduce(0) { $0 + $1.fileBytes } }
 
-    func write(to directory: DataDirectory) throws(StoreError) {
+    /// - Returns: the size of the file.
+    @discardableResult
+    func write(to directory: DataDirectory) throws(StoreError) -> Int {
         let bytes = VersionedFile.bytes(wireBytes)
         for name in SegmentIndex.fileNames { try directory.replace(name, with: bytes, isPrivate: true) }
+        return bytes.count
     }
 }
 
@@ -54,7 +57,7 @@ struct VersionedFile {
     let format: Int
     let contents: [UInt8]
 
-    static let version: UInt8 = 4
+    static let version: UInt8 = 5
     static let bytesMax = 256 << 20
 
     static func bytes(_ contents: [UInt8]) -> [UInt8] {
@@ -142,5 +145,8 @@ extension SegmentIndex {
         if count <= Layer.summaries.lowerBound { metadata.beginSummaries(at: until) }
         segments += repeatElement([], count: Layer.count - count)
         missing += repeatElement(Intervals(0..<until), count: Layer.count - count)
+        if file.format < 5 {
+            metadata.inferProvenance(extents: { [segments] in segments[$0].map(\.extent.interval) }, missing: missing)
+        }
     }
 }

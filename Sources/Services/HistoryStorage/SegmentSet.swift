@@ -14,9 +14,12 @@ struct SegmentSet {
     }
 
     let directory: DataDirectory
-    let bytesMax: Int, segmentBytes: Int
+    let bytesMax: Int
+    let sizes: SegmentSizes
     let damage: DirectoryDamage
     var index: SegmentIndex
+    /// The size of the index when it was last written.
+    private(set) var indexBytes = 0
     private var files: SegmentFiles
     private let logger: Logger
     private var budget: DiskBudget
@@ -27,9 +30,8 @@ struct SegmentSet {
     private var hasReportedLowSpace = false
     private var lastAudit = monotonicNow
 
-    /// Limits for the number of segments, which the index lists, and for the batches of one, which a scan walks
-    /// through.
-    static let segmentsMax = 16_384, batchesMax = 4_096
+    /// The limit for the batches of one segment, which a scan walks through.
+    static let batchesMax = 4_096
     static let batchesPerWriteMax = 16
     private static let auditInterval: Int64 = 30_000_000_000
 
@@ -41,7 +43,7 @@ struct SegmentSet {
         files = SegmentFiles(directory, damage: damage)
         index = try SegmentIndex.recover(directory, logger: logger)
         budget = DiskBudget(directory, bytes: index.fileBytes)
-        segmentBytes = min(max(min(bytesMax, budget.totalBytes) / 256, 16 << 10), 64 << 20)
+        sizes = SegmentSizes(capacity: min(bytesMax, budget.totalBytes))
         audit()
     }
 
@@ -117,7 +119,8 @@ struct SegmentSet {
         }
         for batch in batches { index.segments[layer][position].add(batchBytes: batch.bytes.count, batch.extent) }
         let segment = index.segments[layer][position]
-        if segment.fileBytes < segmentBytes, segment.batchCount + SegmentSet.batchesPerWriteMax <= SegmentSet.batchesMax
+        if segment.fileBytes < sizes.segmentBytes,
+            segment.batchCount + SegmentSet.batchesPerWriteMax <= SegmentSet.batchesMax
         {
             open[stream] = (number, file)
         }
@@ -150,7 +153,7 @@ struct SegmentSet {
     mutating func commit(publish: (SegmentSet, StoreError?) -> Void) {
         var failure: StoreError?
         do {
-            try index.write(to: directory)
+            indexBytes = try index.write(to: directory)
             files = files.replacing(replaced.map(Segment.name))
         } catch {
             failure = error
@@ -194,8 +197,7 @@ struct SegmentSet {
 
     private var layerBytes: [Int] { index.segments.map { $0.reduce(0) { $0 + chargedBytes(of: $1) } } }
 
-    /// The minimum limits the number of segments.
-    private func chargedBytes(of segment: Segment) -> Int { max(segment.fileBytes, bytesMax / SegmentSet.segmentsMax) }
+    private func chargedBytes(of segment: Segment) -> Int { max(segment.fileBytes, sizes.chargedBytesMin) }
 
     /// - Parameters:
     ///   - bytes: the size of each layer.

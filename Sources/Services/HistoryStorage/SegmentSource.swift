@@ -32,7 +32,7 @@ final class DamageLog: Sendable {
         }
         guard isNew else { return }
         logger.warning(
-            "Failed to read a part of the history; queries report its times as a gap",
+            "Failed to read a part of the history; queries read a replica, or report its times as a gap",
             metadata: ["file": "\(path)", "error": "\(error)"])
     }
 }

@@ -54,6 +54,8 @@ final class SegmentWriter {
     }
 
     var directory: DataDirectory { segments.directory }
+    var sizes: SegmentSizes { segments.sizes }
+    var indexBytes: Int { segments.indexBytes }
     var hasFailed: Bool { error != nil }
     var unsaved: UnsavedHistory { store.unsaved(withOriginals: writesPayload) }
 
@@ -76,11 +78,13 @@ final class SegmentWriter {
         attempt { () throws(StoreError) in try write(unsaved) }
         if let expiry {
             let time = unsaved.metadata.expiredUntil
+            let bytesBefore = segments.index.fileBytes
             segments.expireSegments(before: time)
             segments.expireRenamed(before: expiry)
             attempt { () throws(StoreError) in
                 try segments.expireBatches(before: time, sparing: Set(journals.flatMap(\.numbers)))
             }
+            reportExpiry(bytes: bytesBefore - segments.index.fileBytes)
         }
         segments.shrink(diskLimit: diskLimit)
         attempt { () throws(StoreError) in try writeCheckpoint(isDue: isLast) }
@@ -90,6 +94,13 @@ final class SegmentWriter {
             report(failure ?? indexFailure)
             store.publish(committed.reader(error: error), including: unsaved.layers.map(\.lost))
         }
+    }
+
+    private func reportExpiry(bytes: Int) {
+        guard bytes > 0 else { return }
+        logger.notice(
+            "Deleting data that is older than history.retention",
+            metadata: ["directory": "\(directory.path)", "bytes": "\(bytes)"])
     }
 
     private func report(_ failure: StoreError?) {
@@ -121,7 +132,7 @@ final class SegmentWriter {
         var slices: [BlockSlice] = []
         var bytes = 0
         let batchBytes = min(
-            2 * segments.segmentBytes, max(1 << 20, store.workingBytes / 8) * encoder.partsMax, 16 << 20)
+            2 * sizes.segmentBytes, max(1 << 20, store.workingBytes / 8) * encoder.partsMax, 16 << 20)
         for (number, unsaved) in blocks.enumerated() {
             if let block = unsaved.content {
                 slices.append(BlockSlice(block, from: block.persistedBytes.load(ordering: .relaxed)))
@@ -156,7 +167,7 @@ final class SegmentWriter {
     }
 
     /// A large server makes more chunks per second than a disk can synchronize one by one.
-    private var groupBytesMax: Int { min(segments.segmentBytes, store.workingBytes) / 4 }
+    private var groupBytesMax: Int { min(sizes.segmentBytes, store.workingBytes) / 4 }
 
     private func write(group: [Chunk], to layer: Int) throws(StoreError) {
         try segments.append(group.map(\.encoded), to: SegmentSet.Stream(layer: layer))

@@ -28,7 +28,14 @@ extension ServerJudgement {
             findings.append(
                 .fault(
                     "The history bucket fails: \(error).",
-                    advice: "Check its address, credentials and quota. Remove no worker until it has recovered."))
+                    advice: "Check its address, credentials, quota and lifecycle rules. "
+                        + "Remove no worker until it has recovered."))
+        }
+        if let warning = message(history?["bucketWarning"]) {
+            findings.append(
+                .hint(
+                    "The history bucket is shared: \(warning).",
+                    advice: "Unless one replaces the other, give each its own prefix in --history-bucket."))
         }
         for destination in destinations?.object?.members ?? [] {
             guard let error = message(destination.value["state"]?["lastError"]) else { continue }

@@ -98,6 +98,10 @@ struct Resolver {
             let better = assignment.origin.spelling(of: setting.name)
             warn(["\(alias.name) from \(assignment.origin) \(warning) \(better)"])
         }
+        if setting.expectsUnit, let number = Int(text) {
+            let advice = "write \(number)s, or \(number)d for days"
+            warn(["\(setting.name) from \(assignment.origin) has no unit, so it means \(number) seconds; \(advice)"])
+        }
         let addsUp = setting.shape == .list && assignment.origin.isCommandLine && previous.origin.isCommandLine
         if addsUp, let earlier = previous.text { canonical = earlier + "," + canonical }
         settings.set(setting, to: GivenValue(text: canonical, origin: assignment.origin))

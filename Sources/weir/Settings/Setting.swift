@@ -12,6 +12,8 @@ package struct Setting: Sendable {
     package let commands: Set<Command>
     package let scope: SettingScope
     let aliases: [SettingAlias]
+    /// Whether a duration without a unit gets a warning, because seconds are rarely meant.
+    let expectsUnit: Bool
     let shape: SettingShape
     let expected: String
     let placeholder: String
@@ -30,13 +32,13 @@ package struct SettingKey<Value: Sendable>: Sendable {
     init(
         _ name: String, _ kind: SettingKind<Value>, default defaultValue: Value, for commands: Set<Command>,
         scope: SettingScope = .everywhere, aliases: [SettingAlias] = [], isSecret: @escaping @Sendable (String) -> Bool = { _ in false },
-        help: String
+        expectsUnit: Bool = false, help: String
     ) {
         self.kind = kind
         self.defaultValue = defaultValue
         setting = Setting(
             name: name, help: help, defaultText: kind.format(defaultValue), commands: commands, scope: scope,
-            aliases: aliases, shape: kind.shape, expected: kind.expected, placeholder: kind.placeholder,
+            aliases: aliases, expectsUnit: expectsUnit, shape: kind.shape, expected: kind.expected, placeholder: kind.placeholder,
             canonical: { kind.parse($0).flatMap(kind.format) },
             isSecret: { isSecret($0) || $0.utf8.contains("://".utf8) && (hasCredentials($0) || $0.utf8.contains(UInt8(ascii: "?"))) })
     }

@@ -20,6 +20,15 @@ extension SettingKind where Value == Int {
             format: { String($0) })
     }
 
+    /// A duration for which a forgotten unit would delete data, so its canonical text has one.
+    static func retention(requiresUnit: Bool) -> SettingKind {
+        let seconds = wholeSeconds(10...315_360_000)
+        return SettingKind(
+            expected: "a duration with a unit, from 10s to 3650d", placeholder: seconds.placeholder,
+            parse: { text in requiresUnit && Int(text) != nil ? nil : seconds.parse(text) },
+            format: { "\($0)s" })
+    }
+
     /// A size in bytes, as a plain number or with a unit.
     static func bytes(_ range: ClosedRange<Int>) -> SettingKind {
         SettingKind(

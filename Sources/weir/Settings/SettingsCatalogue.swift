@@ -256,8 +256,8 @@ package final class SettingKeys: Sendable {
         help: "Also persist the original datagrams, including the payload in sampled headers. Defaults to true only if history.dir is set")
     /// Seconds.
     package let historyRetention = SettingKey<Int?>(
-        "history.retention", .optional(.wholeSeconds(10...315_360_000)), default: nil, for: [.serve, .worker],
-        help: "Age at which the history is deleted, such as 30d. By default only its size is limited")
+        "history.retention", .optional(.retention(requiresUnit: false)), default: nil, for: [.serve, .worker],
+        expectsUnit: true, help: "Age at which the history is deleted, such as 30d. By default only its size is limited")
     package let historyBucket = SettingKey<String?>(
         "history.bucket", .optional(.text), default: nil, for: [.serve, .worker],
         help: "S3-compatible bucket to which the history directory is uploaded, as https://HOST/BUCKET/PREFIX")
@@ -266,7 +266,7 @@ package final class SettingKeys: Sendable {
         help: "Region of the bucket. Defaults to AWS_REGION, AWS_DEFAULT_REGION or us-east-1")
     package let historyBucketCredentialsFile = SettingKey<String?>(
         "history.bucket.credentials.file", .optional(.file), default: nil, for: [.serve, .worker],
-        help: "AWS credentials file for the bucket. Without it, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are used")
+        help: "AWS credentials file for the bucket. Without it, the AWS environment variables are used")
     package let historyBucketPayload = SettingKey<Bool>(
         "history.bucket.payload", .boolean, default: false, for: [.serve, .worker],
         help: "Also upload the original datagrams that history.payload persists")
@@ -278,6 +278,10 @@ package final class SettingKeys: Sendable {
     package let historyBucketCache = SettingKey<Int>(
         "history.bucket.cache", .bytes(0...1 << 36), default: 512 << 20, for: [.serve, .worker],
         help: "Disk space for downloads from the bucket, in addition to history.disk.max")
+    /// Seconds.
+    package let historyBucketRetention = SettingKey<Int?>(
+        "history.bucket.retention", .optional(.retention(requiresUnit: true)), default: nil, for: [.serve, .worker],
+        help: "Age at which the archives of departed servers and workers are deleted, instead of the retention that each has recorded")
     package let historyPrometheus = SettingKey<String?>(
         "history.prometheus", .optional(.serverAddress), default: nil, for: [.serve, .coordinator],
         help: "URL of the Prometheus or VictoriaMetrics server that has port counters older than the history")

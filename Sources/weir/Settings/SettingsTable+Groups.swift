@@ -35,6 +35,7 @@ extension SettingsTable {
                 "History", keys.historyMemory, keys.historyDir, keys.historyDiskMax, keys.historyPayload,
                 keys.historyRetention, keys.historyBucket, keys.historyBucketRegion, keys.historyBucketCredentialsFile,
                 keys.historyBucketPayload, keys.historyBucketInterval, keys.historyBucketCache,
+                keys.historyBucketRetention,
                 keys.historyPrometheus),
             SettingGroup("Fabric health", keys.topologyAdopt, keys.pfcReversed, keys.rdmaMemory),
             SettingGroup("BGP", keys.bgpStart, keys.bgpPort, keys.bgpAddress),

@@ -63,6 +63,7 @@ extension HistoryRoutes {
             problems: problems
         ) { request in
             let (query, result) = try await flows(request, context, hasPoints: true)
+            request.warnAboutUnreadData(in: result.gaps)
             return request.reporting(
                 result.uncertainty,
                 in: .json(indent: context.indent) { json in json.object { $0.members(of: result, query) } })

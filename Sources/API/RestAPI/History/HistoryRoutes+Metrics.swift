@@ -38,6 +38,7 @@ extension HistoryRoutes {
             problems: problems
         ) { request in
             let (query, result) = try await metrics(request, context, parameters)
+            request.warnAboutUnreadData(in: result.gaps)
             return .json(indent: context.indent) { json in json.object { $0.members(of: result, query) } }
         }
         let csv = Route(

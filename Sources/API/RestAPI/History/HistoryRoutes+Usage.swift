@@ -41,6 +41,7 @@ extension HistoryRoutes {
             answer: .json(schema: #"{"type":"object"}"#), problems: problems
         ) { request in
             let (query, result, grouping) = try await usage(request, context)
+            request.warnAboutUnreadData(in: result.gaps)
             return .json(indent: context.indent) { json in json.object { $0.members(of: result, query, grouping) } }
         }
         let csv = Route(

@@ -112,6 +112,11 @@ extension RouteRequest {
         }
     }
 
+    /// Stored data that was not read deserves a warning in every format.
+    func warnAboutUnreadData(in gaps: [HistoryGap]) {
+        if let reason = gaps.compactMap(\.reason).last { warnings.add("a part of the history was not read: \(reason)") }
+    }
+
     /// For formats that cannot say it themselves.
     func warn(gaps: [HistoryGap], oneIn: Int = 1, isTruncated: Bool = false) {
         if let last = gaps.last {
@@ -122,6 +127,7 @@ extension RouteRequest {
                 """
             )
         }
+        warnAboutUnreadData(in: gaps)
         if oneIn > 1 { warnings.add("the result is based on downsampled datagrams, down to 1 in \(oneIn)") }
         if isTruncated {
             warnings.add("there were too many keys or ports to rank them all; use a filter or a shorter interval")
@@ -161,6 +167,7 @@ extension JSONWriter {
             json.members(interval: gap.interval)
             json.member("missingShards", gap.shardCount)
             json.member("shards", gap.neededCount)
+            if let reason = gap.reason { json.member("reason", reason) }
         }
     }
 
@@ -181,6 +188,7 @@ extension JSONWriter {
         if let error = status.diskErrors.first { member("diskError", error) }
         if status.archivedBytes > 0 { member("archivedBytes", status.archivedBytes) }
         if let error = status.bucketError { member("bucketError", error) }
+        if status.isBucketShared { member("bucketWarning", "another installation uploads to the same bucket URL") }
         member("tiers", spans: status.tiers) { $0.member("oneIn", $1) }
         member("payloadTiers", spans: status.payloadTiers) { $0.member("oneIn", $1) }
         member("portTiers", spans: status.portTiers) { $0.member("step", $1 / 1_000_000) }

@@ -2,6 +2,25 @@
 
 internal import Wire
 
+struct BucketResponse<Value: WireCodable & Sendable>: Sendable {
+    /// nil if nothing could be read.
+    let value: Value?
+    /// Why all or a part could not be read.
+    let failure: String?
+}
+
+extension BucketResponse: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        writer.write(value)
+        writer.write(failure, tag: .bucketFailure)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        value = try reader.value(Value?.self)
+        failure = try reader.value(String.self, tag: .bucketFailure)
+    }
+}
+
 struct ArchiveListRequest: HistoryRequest {
     /// The archives of the hosts that respond themselves.
     let present: [UInt64]
@@ -10,7 +29,10 @@ struct ArchiveListRequest: HistoryRequest {
     static let protocolVersion = 6
     static let needsMemory = false
 
-    func respond(_ context: ScanContext) -> [ArchiveVersion]? { context.store.archives?.versions(except: Set(present)) }
+    func respond(_ context: ScanContext) -> BucketResponse<[ArchiveVersion]> {
+        let archives = context.store.archives
+        return BucketResponse(value: archives?.versions(except: Set(present)), failure: archives?.readFailure)
+    }
 }
 
 extension ArchiveListRequest {
@@ -31,19 +53,22 @@ struct ArchiveRequest<Request: HistoryRequest>: HistoryRequest, AddressedToArchi
     static var needsMemory: Bool { Request.needsMemory }
     var contentVersion: Int { request.contentVersion }
 
-    /// nil if the archive cannot be read.
-    func respond(_ context: ScanContext) throws -> Request.Response? {
+    func respond(_ context: ScanContext) throws -> BucketResponse<Request.Response> {
+        BucketResponse(value: try read(context), failure: context.store.archives?.failure(of: version))
+    }
+
+    private func read(_ context: ScanContext) throws -> Request.Response? {
         guard let archives = context.store.archives else { return nil }
         guard let store = archives.open(version, withDetails: needsDetails) else { return nil }
         let failedBefore = archives.failedReadCount
         let response = try request.respond(context.reading(store))
-        // The response would report a failed download as damage, which costs those times of all other hosts too.
+        // If this host has lost the bucket, another one may still reach it.
         return archives.failedReadCount == failedBefore ? response : nil
     }
 
     /// The status of the history takes these requests to every archive.
     private var needsDetails: Bool {
-        let readsOnlyIndex = request is SurveyRequest || request is PayloadTiersRequest || request is ServerRunsRequest
+        let readsOnlyIndex = request is SurveyRequest || request is PayloadTiersRequest
         return !readsOnlyIndex || request.namedAgents != nil
     }
 }

@@ -30,11 +30,18 @@ package protocol HistoryArchives: Sendable {
     var ownArchive: UInt64 { get }
     /// Unknown until the first upload has ended.
     var health: StorageHealth { get }
-    /// False from a failed read until the bucket responds again.
-    var isReadable: Bool { get }
+    /// Why the bucket as a whole cannot be read; nil once it responds again.
+    var readFailure: String? { get }
+    /// Counts the reads that have failed for such a reason.
     var failedReadCount: Int { get }
-    /// The intervals of all other archives, as of the last upload.
-    var otherTimes: Intervals { get }
+    /// The times of this directory at which another installation may have had traffic, as of the last upload; nil
+    /// before the first one.
+    var foreignTraffic: Intervals? { get }
+    /// Whether another installation is uploading to the bucket.
+    var isShared: Bool { get }
+
+    /// Why an archive, or one of its objects, cannot be read.
+    func failure(of version: ArchiveVersion) -> String?
 
     /// The latest version of all other archives; nil if the bucket cannot be read. Blocks.
     func versions(except present: Set<UInt64>) -> [ArchiveVersion]?

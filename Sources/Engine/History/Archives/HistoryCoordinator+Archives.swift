@@ -3,42 +3,59 @@
 
 internal import Bytes
 internal import Queries
+internal import Synchronization
 
 extension HistoryCoordinator {
-    typealias Surveys = [(host: any HistoryHost, survey: Survey)]
-
-    /// The holdings of a moving shard overlap, and only the later one is complete there.
-    private static let handoverMargin = 10 * second
-
-    /// None if the present hosts hold the entire interval and no other server has recorded it, so such a query does
-    /// not depend on the bucket.
-    func archiveHosts(for interval: Range<Int64>, besides surveys: Surveys) async throws -> [any HistoryHost] {
-        let end = min(interval.upperBound, historyTimeMax) + HistoryCoordinator.handoverMargin
-        let wanted = min(interval.lowerBound, end)..<end
+    /// Adds none if the present hosts hold the entire interval and no other installation had traffic in it, so such a
+    /// query does not depend on the bucket.
+    func addingArchives(to present: Surveys, for request: SurveyRequest) async throws -> Surveys {
+        let wanted = request.interval.withHandoverMargin
         let recorded = wanted.clamped(to: past)
-        let plan = ScanPlan(surveys, agents: .all, interval: recorded, outages: [], costMax: nil)
-        let isShared = surveys.contains { !$0.survey.archivedElsewhere.isEmpty }
-        guard isShared || !plan.gaps(in: recorded).isEmpty else { return [] }
+        let plan = ScanPlan(present, agents: .all, interval: recorded, outages: [], costMax: nil)
+        let isShared = present.contains { !$0.survey.archivedElsewhere.isEmpty }
+        guard isShared || !plan.unrecorded(in: recorded, unreadable: Intervals()).isEmpty else { return present }
 
-        let members = try await storageReports(of: surveys.map(\.host)).compactMap { host, report in
-            report.archive.map { Member(host: host, archive: $0, isReadable: report.isBucketReadable) }
+        let listing = try await archives(besides: present)
+        guard let listed = listing.archives?.filter({ $0.version.interval.overlaps(wanted) }) else {
+            return present.noting(unread: [(wanted, listing.failure)])
         }
-        let request = ArchiveListRequest(present: members.map(\.archive))
-        let readers = members.filter { $0.isReadable && !$0.host.isDeparting }.ordered { $0.archive < $1.archive }
-        // Each attempt may wait for a timeout.
-        for (index, lister) in readers.enumerated().prefix(2) {
-            guard let versions = try await lister.host.respondIfAvailable(to: request) ?? nil else { continue }
-            return versions.filter { $0.interval.overlaps(wanted) }.compactMap { version in
-                let reader = readers[index...].max { $0.affinity(to: version) < $1.affinity(to: version) }
-                return reader.map { ArchiveHost(version: version, reader: $0) }
-            }
+        var archived = try await survey(request, of: request.needsPayload ? withPayload(listed) : listed)
+        // Not every scan is repeated on a replica, and missing names would go unnoticed.
+        for index in archived.indices where (archived[index].host as? ArchiveHost)?.failure != nil {
+            archived[index].survey.lastResort = Intervals(wanted)
         }
-        return []
+        let read = Set(archived.compactMap { ($0.host as? ArchiveHost)?.version })
+        let unread = listed.filter { !read.contains($0.version) }.map { ($0.version.interval, $0.failure) }
+        let surveys = present.noting(unread: unread) + archived
+        return archived.isEmpty ? surveys : ConcurrentInstallations.resolve(surveys, in: request.interval)
     }
 
-    /// The others would displace the replicas that have it, and make their times a gap of all shards.
-    func withPayload(_ archives: [any HistoryHost]) async throws -> [any HistoryHost] {
-        var result: [any HistoryHost] = []
+    /// - Returns: no archives if there is no bucket, or it cannot be listed.
+    private func archives(besides present: Surveys) async throws -> (archives: [ArchiveHost]?, failure: String?) {
+        let members = try await storageReports(of: present.map(\.host)).compactMap { Member($0.host, $0.report) }
+        let request = ArchiveListRequest(present: members.map(\.archive))
+        let able = members.filter { $0.report.isBucketReadable && !$0.host.isDeparting }
+        // A worker of an earlier release cannot read the archives of this one.
+        let upgraded = able.filter { $0.report.installation != nil }
+        let readers = (upgraded.isEmpty ? able : upgraded).ordered { $0.archive < $1.archive }
+        var failure = members.compactMap { $0.report.healths[.bucket]?.error }.min()
+        // Each attempt may wait for a timeout.
+        for (index, lister) in readers.enumerated().prefix(2) {
+            let response = try await lister.host.respondIfAvailable(to: request)
+            failure = response?.failure ?? failure
+            guard let versions = response?.value else { continue }
+            let archives = versions.map { version in
+                let reader = readers[index...].max { $0.affinity(to: version) < $1.affinity(to: version) }
+                return ArchiveHost(version: version, reader: reader ?? lister)
+            }
+            return (archives, nil)
+        }
+        return (nil, failure)
+    }
+
+    /// The others would displace the replicas that have it.
+    private func withPayload(_ archives: [ArchiveHost]) async throws -> [ArchiveHost] {
+        var result: [ArchiveHost] = []
         for archive in archives {
             guard var tiers = try await archive.respondIfAvailable(to: PayloadTiersRequest()) else { continue }
             let absent = tiers.removeValue(forKey: PayloadTiersRequest.absent) ?? Intervals()
@@ -48,18 +65,35 @@ extension HistoryCoordinator {
     }
 }
 
+extension Surveys {
+    /// An archive that is not read may have the traffic of a time at which the present hosts were idle.
+    fileprivate func noting(unread: [(interval: Range<Int64>, failure: String?)]) -> Surveys {
+        guard !isEmpty else { return self }
+        let active = Intervals(union: flatMap(\.survey.runs).flatMap(\.active.ranges))
+        let foreign = Intervals(union: flatMap(\.survey.archivedElsewhere.ranges))
+        // The plan combines these properties of all hosts.
+        var result = self
+        result[0].survey.contested = foreign.intersection(Intervals(union: unread.map(\.interval))).subtracting(active)
+        result[0].survey.gapCauses = unread.compactMap { interval, failure in
+            failure.map { GapCause(times: Intervals(interval), reason: $0) }
+        }
+        return result
+    }
+}
+
 /// A host with a bucket, during one query. It reads one archive at a time, because it runs only a few scans.
 private actor Member {
     let host: any HistoryHost
     let archive: UInt64
-    let isReadable: Bool
+    let report: StorageReport
     private var isBusy = false
     private var waiting: [CheckedContinuation<Void, Never>] = []
 
-    init(host: any HistoryHost, archive: UInt64, isReadable: Bool) {
+    init?(_ host: any HistoryHost, _ report: StorageReport) {
+        guard let archive = report.archive else { return nil }
         self.host = host
         self.archive = archive
-        self.isReadable = isReadable
+        self.report = report
     }
 
     /// Rendezvous hashing: an archive stays with the host that has cached it while other hosts come and go.
@@ -76,20 +110,35 @@ private actor Member {
     }
 }
 
-struct ArchiveHost: HistoryHost {
+final class ArchiveHost: HistoryHost {
     let version: ArchiveVersion
-    fileprivate let reader: Member
+    private let reader: Member
+    private let lastFailure = Mutex<String?>(nil)
+
+    fileprivate init(version: ArchiveVersion, reader: Member) {
+        self.version = version
+        self.reader = reader
+    }
+
+    /// Why the archive, or a part of it, cannot be read.
+    var failure: String? { lastFailure.withLock { $0 } }
 
     func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
-        guard let response = try await reader.respond(to: ArchiveRequest(version: version, request: request)) else {
-            throw HostUnavailable(host: "the history bucket", why: "cannot be read")
+        let response = try await reader.respond(to: ArchiveRequest(version: version, request: request))
+        lastFailure.withLock { $0 = response.failure ?? $0 }
+        guard let value = response.value else {
+            throw HostUnavailable(host: "the history bucket", why: response.failure ?? "cannot be read")
         }
-        return response
+        return value
     }
 }
 
-extension Set<ArchiveVersion> {
-    var times: Intervals { reduce(into: Intervals()) { $0.insert($1.interval) } }
+extension Range<Int64> {
+    /// The recorded intervals of a moving shard overlap for some seconds, and only the later one is complete there.
+    var withHandoverMargin: Range<Int64> {
+        let end = Swift.min(upperBound, historyTimeMax) + 10 * second
+        return Swift.min(lowerBound, end)..<end
+    }
 }
 
 extension RecordedInterval {

@@ -19,10 +19,15 @@ package typealias StorageHealths = [StorageKind: StorageHealth]
 package enum StorageKind: String, CaseIterable, Sendable { case disk, bucket }
 
 extension HistoryCoordinator {
+    typealias StorageReports = [(host: any HistoryHost, report: StorageReport)]
+
     /// A storage fails if it does on any host, and works if all hosts confirm that.
     package func storageHealth() async throws -> StorageHealths {
         let hosts = hosts()
-        let reports = try await storageReports(of: hosts)
+        return storageHealth(of: hosts, try await storageReports(of: hosts))
+    }
+
+    func storageHealth(of hosts: [any HistoryHost], _ reports: StorageReports) -> StorageHealths {
         let haveAllResponded = !hosts.isEmpty && reports.count == hosts.count
         var result = StorageHealths()
         for kind in StorageKind.allCases {
@@ -42,8 +47,10 @@ extension HistoryCoordinator {
     }
 
     /// Leaves out the hosts that do not respond.
-    func storageReports(of hosts: [any HistoryHost]) async throws -> [(host: any HistoryHost, report: StorageReport)] {
-        try await withThrowingTaskGroup(of: (host: any HistoryHost, report: StorageReport)?.self) { group in
+    func storageReports(of hosts: [any HistoryHost]) async throws -> StorageReports {
+        let reports: StorageReports = try await withThrowingTaskGroup(
+            of: (host: any HistoryHost, report: StorageReport)?.self
+        ) { group in
             for host in hosts {
                 group.addTask {
                     do {
@@ -55,6 +62,8 @@ extension HistoryCoordinator {
             }
             return try await group.reduce(into: []) { if let one = $1 { $0.append(one) } }
         }
+        if let id = reports.compactMap({ $0.report.installation?.clusterID }).min() { clusterID.withLock { $0 = id } }
+        return reports
     }
 }
 
@@ -69,27 +78,46 @@ struct StorageReport: Sendable {
     /// nil without a bucket.
     var archive: UInt64?
     var isBucketReadable = false
+    var isBucketShared = false
+    /// nil from releases before 0.5.
+    var installation: Installation?
 }
 
 struct StorageRequest: HistoryRequest {
+    /// What the leader wants the host to store; see ``Provenance``.
+    var clusterID: UInt64?
+    var outages: Intervals?
+
     static let number: UInt8 = 92
     static let protocolVersion = 6
     static let needsMemory = false
 
-    init() {}
-    init(from reader: inout WireReader) {}
-    func encode(into writer: inout WireWriter) {}
-
     func respond(_ context: ScanContext) -> StorageReport {
+        if let clusterID { context.store.join(cluster: clusterID) }
+        if let outages { context.store.record(outages: outages) }
         var report = StorageReport()
+        report.installation = context.store.installation
         let (disk, directoryError) = context.store.state.withLock { ($0.disk, $0.directoryError) }
         if let disk { report.healths[.disk] = StorageHealth(error: disk.error) }
         if let directoryError { report.healths[.disk] = .failing(directoryError) }
         guard let archives = context.store.archives else { return report }
         report.healths[.bucket] = archives.health
         report.archive = archives.ownArchive
-        report.isBucketReadable = archives.isReadable
+        report.isBucketReadable = archives.readFailure == nil
+        report.isBucketShared = archives.isShared
         return report
+    }
+}
+
+extension StorageRequest {
+    func encode(into writer: inout WireWriter) {
+        writer.write(outages, tag: .outages)
+        writer.write(clusterID.map(Installation.cluster), tag: .installation)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        outages = try reader.value(Intervals.self, tag: .outages)
+        clusterID = try reader.value(Installation.self, tag: .installation)?.clusterID
     }
 }
 
@@ -103,6 +131,8 @@ extension StorageReport: WireCodable {
         }
         writer.write(archive)
         writer.write(isBucketReadable)
+        writer.write(installation, tag: .installation)
+        writer.write(flag: isBucketShared, tag: .isBucketShared)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -114,5 +144,7 @@ extension StorageReport: WireCodable {
         }
         archive = try reader.value(UInt64?.self)
         isBucketReadable = try reader.value()
+        installation = try reader.value(Installation.self, tag: .installation)
+        isBucketShared = try reader.flag(tag: .isBucketShared)
     }
 }

@@ -135,7 +135,7 @@ package struct HistoryMetrics: Sendable {
         }
         gaps = gaps.flatMap { gap in
             Intervals(gap.interval).subtracting(times).ranges.map {
-                HistoryGap(interval: $0, shardCount: gap.shardCount, neededCount: gap.neededCount)
+                HistoryGap(interval: $0, shardCount: gap.shardCount, neededCount: gap.neededCount, reason: gap.reason)
             }
         }
         externalUntil = until

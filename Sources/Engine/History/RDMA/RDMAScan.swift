@@ -37,12 +37,12 @@ package struct RDMAScan: Sendable {
     fileprivate init(_ plan: ScanPlan, bins: TimeBins, source: Source, isExact: Bool) async throws {
         self.bins = bins
         let analysis = UInt64.random(in: 0...UInt64.max)
-        let archiveCount = plan.parts.count { $0.host is ArchiveHost }
+        let archiveCount = plan.parts.count { $0.host.archive != nil }
         try await withThrowingTaskGroup(of: (Part, AddressCensus).self) { group in
             for (host, planned) in plan.parts {
                 var selection = planned
                 if isExact { selection.level = 0 }
-                let archive = (host as? ArchiveHost)?.version.archive
+                let archive = host.archive?.version.archive
                 let divisor = (source == .live ? 1 : 2) * (archive == nil ? 1 : archiveCount)
                 let scope = PassScope(
                     source: source, archive: archive, analysis: analysis, budgetDivisor: divisor, bins: bins,

@@ -23,7 +23,7 @@ package actor DatagramPages {
     package private(set) var unreadable = Intervals()
     /// The coarsest downsampling so far.
     package private(set) var oneIn = 1
-    private let plan: ScanPlan
+    private var plan: ScanPlan
     private let steps: Steps
     private let admission: HistoryCoordinator.Admission
     private var needsPayload: Bool
@@ -60,7 +60,17 @@ package actor DatagramPages {
         return nil
     }
 
+    /// Reads damaged times from replicas. Where there is none, what is intact of them is better than nothing.
     private func read(_ interval: Range<Int64>) async throws -> (DatagramPage, ScanReport) {
+        var (page, report) = try await read(interval, by: plan)
+        while let other = plan.preferringReplicas(at: report.unreadable) {
+            plan = other
+            (page, report) = try await read(interval, by: plan)
+        }
+        return (page, report)
+    }
+
+    private func read(_ interval: Range<Int64>, by plan: ScanPlan) async throws -> (DatagramPage, ScanReport) {
         if !needsPayload {
             // Workers of earlier releases have only originals.
             do {

@@ -11,6 +11,8 @@ package final class HistoryCoordinator: Sendable {
     private let now: @Sendable () -> Int64
     private let running = Mutex(0)
     private let sources = Mutex(Sources())
+    /// The ID that the workers reported last, which a new worker gets even if all others have just left.
+    let clusterID = Mutex<UInt64?>(nil)
 
     /// A bare closure in a generic container gets another thunk around it with every access.
     private struct Sources {
@@ -66,7 +68,10 @@ package final class HistoryCoordinator: Sendable {
         }
         let statuses = surveys.compactMap { $0.host is ArchiveHost ? $0.survey.status?.archived : $0.survey.status }
         var status = HistoryStatus(statuses, payloadTiers: payloadTiers, plan)
-        status.bucketError = try await storageHealth()[.bucket]?.error
+        let hosts = hosts()
+        let reports = try await storageReports(of: hosts)
+        status.bucketError = storageHealth(of: hosts, reports)[.bucket]?.error
+        status.isBucketShared = reports.contains { $0.report.isBucketShared }
         return status
     }
 
@@ -111,7 +116,8 @@ package final class HistoryCoordinator: Sendable {
         var surveys = try await survey(request)
         // The choice of summaries must depend on who has recorded the interval, or scaling would change results.
         let holderCount = max(1, surveys.count { $0.survey.holdings.contains { $0.interval.overlaps(interval) } })
-        if let assumed = request.summaries?.hostCount, assumed != holderCount {
+        let hasSplitPeriods = request.summaries?.avoidSplitPeriods(in: surveys) ?? false
+        if let assumed = request.summaries?.hostCount, assumed != holderCount || hasSplitPeriods {
             request.summaries?.hostCount = holderCount
             surveys = try await survey(request)
         }
@@ -124,22 +130,11 @@ package final class HistoryCoordinator: Sendable {
         var present = try await survey(request, of: hosts())
         // A worker that was removed for its silence may not know yet that it receives nothing. Its archive does.
         present.removeAll { $0.host.isDeparting && $0.survey.holdings.contains(where: \.isOpen) }
-        let listed = try await archiveHosts(for: request.interval, besides: present)
-        let archives = request.needsPayload ? try await withPayload(listed) : listed
-        let archived = try await survey(request, of: archives)
-        // An archive that cannot be read may have the traffic of a time at which this server was idle.
-        let read = Set(archived.compactMap { ($0.host as? ArchiveHost)?.version })
-        let unread = Set(listed.compactMap { ($0 as? ArchiveHost)?.version }).subtracting(read)
-        let known = read.times.subtracting(unread.times)
-        for index in present.indices {
-            present[index].survey.contested = present[index].survey.archivedElsewhere.subtracting(known)
-        }
-        guard !archived.isEmpty else { return present }
-        return try await resolvingConcurrentServers(present + archived, in: request.interval)
+        return try await addingArchives(to: present, for: request)
     }
 
     /// Hosts that do not respond or do not record are left out; what only they hold becomes a gap.
-    private func survey(_ request: SurveyRequest, of hosts: [any HistoryHost]) async throws -> Surveys {
+    func survey(_ request: SurveyRequest, of hosts: [any HistoryHost]) async throws -> Surveys {
         try await withThrowingTaskGroup(of: (Int, Survey?, isDisabled: Bool).self) { group in
             for (index, host) in hosts.enumerated() {
                 group.addTask {

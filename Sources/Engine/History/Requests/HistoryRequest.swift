@@ -71,8 +71,9 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
 
     /// No request has this number.
     private static let archivePrefix: UInt8 = 90
+    /// Release 0.4 also used the number 200, and treats its refusal as unknown activity.
     private static let types: [any HistoryRequest.Type] = [
-        ArchiveListRequest.self, StorageRequest.self, ServerRunsRequest.self,
+        ArchiveListRequest.self, StorageRequest.self,
         CoverageRequest.self, StreamStatusRequest.self, RetireStreamRequest.self, FilteredPortsRequest.self,
         HostObservationsRequest.self, PrimaryAddressesRequest.self,
         PortDigestRequest.self, UsageRowsRequest.self, UsageTalliesRequest.self, UsageSumRequest.self,
@@ -131,9 +132,13 @@ package enum HistoryReply<Response: WireCodable & Sendable>: WireCodable, Sendab
     }
 }
 
+protocol ScanResponse {
+    var report: ScanReport { get set }
+}
+
 /// The response to a scan.
-struct Scanned<Result: WireCodable & Sendable>: WireCodable, Sendable {
-    let report: ScanReport
+struct Scanned<Result: WireCodable & Sendable>: ScanResponse, WireCodable, Sendable {
+    var report: ScanReport
     let result: Result
 
     init(report: ScanReport, result: Result) { (self.report, self.result) = (report, result) }

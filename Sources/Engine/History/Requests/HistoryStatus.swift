@@ -12,6 +12,8 @@ package struct HistoryStatus: Sendable {
     /// The size of the segments that are read from the bucket. Neither is part of a host's message.
     package private(set) var archivedBytes = 0
     package internal(set) var bucketError: String?
+    /// Whether another installation is uploading to the same bucket URL.
+    package internal(set) var isBucketShared = false
     /// The times at each downsampling of the busiest agent, such as 16 for 1 in 16.
     package private(set) var tiers: [Int: Intervals] = [:]
     /// The same for the datagrams with their payload. Not part of a host's message; see ``PayloadTiersRequest``.

@@ -11,6 +11,13 @@ package struct HistoryGap: Hashable, Sendable {
     package let interval: Range<Int64>
     /// Number of shards that are missing, of those that the query needs.
     package let shardCount: Int, neededCount: Int
+    /// Why stored data of the interval, or of a part of it, was not read; nil if none is known to exist.
+    package var reason: String?
+}
+
+struct GapCause: Sendable {
+    let times: Intervals
+    let reason: String
 }
 
 /// What is known about the interval of a query.
@@ -31,19 +38,26 @@ struct Coverage {
 }
 
 struct ScanPlan: Sendable {
-    typealias Part = (host: any HistoryHost, selection: Selection)
+    typealias Part = (host: PlannedHost, selection: Selection)
 
     private(set) var parts: [Part] = []
     /// The times that any host holds of any needed shard.
     private(set) var held = Intervals()
     /// For each needed shard, the times that no host holds.
     private var missing: [Int: Intervals] = [:]
-    /// The times that are left out because scans could not read them, and the number of such scans.
+    /// The times at which shards are left out because scans could not read them, and the number of such scans.
     private(set) var excluded = Intervals(), exclusionCount = 0
     /// The times at which datagrams of any shard may have been lost before they reached a host. Those that did arrive
     /// are read.
     private(set) var outages = Intervals()
     private let shardCount: Int
+    private var surveys: Surveys
+    /// The hosts of `parts`, by their index in `surveys`.
+    private var plannedHosts: [Int: PlannedHost] = [:]
+    private let agents: AgentSelector
+    private let needed: Set<Int>
+    private let interval: Range<Int64>
+    private let identities: IdentityHistory
     /// The work of the level that is read, and of each finer one.
     private(set) var plannedCost = 0.0
     private var finerCosts: [Double] = []
@@ -54,23 +68,24 @@ struct ScanPlan: Sendable {
     static let selectiveCostMax = 32 * costMax
     /// For other filters, which are evaluated for every sample.
     static let filteredCostMax = 4 * costMax
-    private static let exclusionsMax = 4
+    private static let exclusionsMax = 8
 
     /// - Parameters:
     ///   - interval: ends at the present or earlier.
     ///   - costMax: nil to read the finest level.
     init(
-        _ surveys: [(host: any HistoryHost, survey: Survey)], agents: AgentSelector, interval: Range<Int64>,
+        _ surveys: Surveys, agents: AgentSelector, interval: Range<Int64>,
         outages: [Range<Int64>], identities: IdentityHistory = IdentityHistory(),
         costMax: Int?
     ) {
         // Hosts differ if some have recorded this interval with another number of shards.
         let shardCount = surveys.reduce(1) { RecordedIntervals.commonShardCount($0, $1.survey.shardCount) ?? $0 }
         let surveys = surveys.filter { shardCount.isMultiple(of: $0.survey.shardCount) }
-        let holdings = surveys.map { $0.survey.holdings.divided(from: $0.survey.shardCount, into: shardCount) }
         self.shardCount = shardCount
-        for outage in outages { self.outages.insert(outage.clamped(to: interval)) }
-        for one in surveys { self.outages.formUnion(one.survey.contested.clamped(to: interval)) }
+        self.surveys = surveys
+        self.interval = interval
+        let stored = surveys.flatMap { $0.survey.outages.ranges + $0.survey.contested.ranges }
+        self.outages = Intervals(union: outages + stored).clamped(to: interval)
         var agents = agents
         var needed = Set(0..<shardCount)
         if case .listed = agents.base {
@@ -78,84 +93,70 @@ struct ScanPlan: Sendable {
             agents = AgentSelector.listed(addresses: addresses, names: []).restricted(to: agents.restriction)
         }
         let identities = identities.filter { $0.concerns(agents) }
-        func shard(of agent: IPAddress) -> Int { Selection.shard(of: agent, count: shardCount) }
         if case .listed(let addresses, _) = agents.base, !addresses.isEmpty {
-            needed = Set(identities.recordedAddresses(of: addresses).map(shard))
+            needed = Set(identities.recordedAddresses(of: addresses).map { Selection.shard(of: $0, count: shardCount) })
         }
+        self.agents = agents
+        self.needed = needed
+        self.identities = identities
 
-        var times = Array(repeating: Array(repeating: Intervals(), count: shardCount), count: surveys.count)
-        var left = Array(repeating: Intervals(interval), count: shardCount)
-        // The time that each host is read for and that it holds: a replica's costs are not incurred.
-        var shares = Array(repeating: (read: 0.0, held: 0.0), count: surveys.count)
-        let preferred = ScanPlan.postponing(surveys.map(\.survey.unwritten), in: ScanPlan.byPreference(holdings))
-        for (host, holding) in preferred where needed.contains(holding.shard) {
-            let taken = left[holding.shard].clamped(to: holding.interval)
-            times[host][holding.shard].formUnion(taken)
-            held.formUnion(taken)
-            left[holding.shard] = left[holding.shard].subtracting(taken)
-            shares[host].read += Double(taken.duration)
-            shares[host].held += Double(holding.interval.clamped(to: interval).count)
-        }
-        for shard in needed { missing[shard] = left[shard] }
+        let (times, shares) = assignShards()
         func cost(_ level: Int) -> Double {
-            zip(surveys, shares).reduce(0) {
-                $0 + Double($1.0.survey.costs.prefix(level + 1).last ?? 0) * $1.1.read / max(1, $1.1.held)
-            }
+            zip(surveys, shares).reduce(0) { $0 + Double($1.0.survey.costs.prefix(level + 1).last ?? 0) * $1.1 }
         }
         let levels = 0..<min(max(1, surveys.map(\.survey.costs.count).max() ?? 1), Layer.ranks.count)
         let level = costMax.map { limit in levels.first { cost($0) <= Double(limit) } ?? levels.upperBound - 1 } ?? 0
         plannedCost = cost(level)
         finerCosts = (0..<level).map(cost)
-        for (index, one) in surveys.enumerated() where shares[index].read > 0 {
+        makeParts(times, level: level)
+    }
+
+    /// Sets `held` and `missing`.
+    /// - Returns: for each host, the times of each shard to read there, and their share of what it has recorded.
+    private mutating func assignShards() -> (times: [[Intervals]], shares: [Double]) {
+        held = Intervals()
+        let unread = Intervals(union: surveys.flatMap(\.survey.gapCauses).flatMap(\.times.ranges))
+        var times = Array(repeating: Array(repeating: Intervals(), count: shardCount), count: surveys.count)
+        var left = Array(repeating: Intervals(interval), count: shardCount)
+        // The time that each host is read for and that it holds: a replica's costs are not incurred.
+        var shares = Array(repeating: (read: 0.0, held: 0.0), count: surveys.count)
+        for (host, holding) in ShardPreference.candidates(in: surveys, shardCount: shardCount, needed: needed) {
+            let taken = left[holding.shard].clamped(to: holding.interval).subtracting(surveys[host].survey.withheld)
+            times[host][holding.shard].formUnion(taken)
+            held.formUnion(taken)
+            for range in taken.ranges { left[holding.shard].remove(range) }
+            // A host without traffic is no substitute for an unreadable one that had some.
+            if !unread.isEmpty {
+                outages.formUnion(taken.intersection(surveys[host].survey.bypassed).intersection(unread))
+            }
+            shares[host].read += Double(taken.duration)
+            shares[host].held += Double(holding.interval.clamped(to: interval).count)
+        }
+        for shard in needed { missing[shard] = left[shard] }
+        return (times, shares.map { $0.read / max(1, $0.held) })
+    }
+
+    private mutating func makeParts(_ times: [[Intervals]], level: Int) {
+        parts = []
+        plannedHosts = [:]
+        for (index, one) in surveys.enumerated() where times[index].contains(where: { !$0.isEmpty }) {
             var selection = Selection(
                 agents: agents, times: times[index], level: level, summaries: one.survey.summaries)
             // The current host of an agent has seen its new ifIndexes itself.
-            let current = Set(holdings[index].filter(\.isOpen).map(\.shard))
+            let open = one.survey.holdings.filter(\.isOpen).divided(from: one.survey.shardCount, into: shardCount)
+            let current = Set(open.map(\.shard))
             selection.identities = identities.filter { use in
-                let shard = shard(of: use.address)
+                let shard = Selection.shard(of: use.address, count: shardCount)
                 return !times[index][shard].isEmpty && !(use.isOnlyAddress && current.contains(shard))
             }
-            parts.append((one.host, selection))
+            let host = PlannedHost(one.host, reading: selection)
+            plannedHosts[index] = host
+            parts.append((host, selection))
         }
         let moved = parts.count > 1 ? Set(parts.flatMap(\.selection.shardsOfMovedSwitches)) : []
         let shared = (0..<shardCount).filter { shard in moved.contains(shard) || times.count { !$0[shard].isEmpty } > 1
         }
         for index in parts.indices { parts[index].selection.sharedShards = shared }
-    }
-
-    /// The primary comes first, because a replica may lag. Otherwise the holding that began last does: a worker knows
-    /// exactly from which datagram on it has a shard, but datagrams were still on their way when the previous one gave
-    /// it up.
-    private static func byPreference(_ holdings: [[RecordedInterval]]) -> [(host: Int, holding: RecordedInterval)] {
-        var all = holdings.enumerated().flatMap { host, holdings in holdings.map { (host: host, holding: $0) } }
-        // The sort is stable: of two original holdings of a shard, the earlier one has the beginning.
-        all = all.ordered { $0.holding.interval.lowerBound < $1.holding.interval.lowerBound }
-        let starts = all.reduce(into: Intervals()) { if $1.holding.isOriginal { $0.insert($1.holding.interval) } }
-        for index in all.indices where all[index].holding.isOriginal {
-            let own = all[index].holding.interval
-            if let run = starts.ranges.first(where: { $0.overlaps(own) }) {
-                all[index].holding.interval = run.lowerBound..<own.upperBound
-            }
-        }
-        return all.ordered { a, b in
-            a.holding.isPrimary != b.holding.isPrimary
-                ? a.holding.isPrimary : a.holding.interval.lowerBound > b.holding.interval.lowerBound
-        }
-    }
-
-    /// Moves some times of each host to the end, so that they are read there only if no replica has them.
-    private static func postponing(_ times: [Intervals], in holdings: [(host: Int, holding: RecordedInterval)])
-        -> [(host: Int, holding: RecordedInterval)]
-    {
-        func parts(_ select: (Intervals, Intervals) -> Intervals) -> [(host: Int, holding: RecordedInterval)] {
-            holdings.flatMap { host, holding in
-                select(Intervals(holding.interval), times[host]).ranges.map {
-                    (host, RecordedInterval(shard: holding.shard, interval: $0))
-                }
-            }
-        }
-        guard times.contains(where: { !$0.isEmpty }) else { return holdings }
-        return parts { $0.subtracting($1) } + parts { $0.intersection($1) }
     }
 
     /// The plan that reads up to so many levels more finely; nil if that costs too much or reads no more.
@@ -179,20 +180,37 @@ struct ScanPlan: Sendable {
         return plan
     }
 
-    /// The plan with which to run a query again if a scan could not read some of its times. What is left of them is an
-    /// unknown share of the traffic, so they count as not recorded.
+    /// The plan with which to run a query again if scans could not read some of their times. What is left of them on
+    /// those hosts is an unknown share of the traffic, so they are read from a replica, or count as not recorded.
     /// - Returns: nil if everything was readable.
     func excluding(_ unreadable: Intervals) -> ScanPlan? {
-        var lost = held.intersection(unreadable)
-        guard !lost.isEmpty else { return nil }
+        guard !held.intersection(unreadable).isEmpty else { return nil }
+        var plan = self
         // The query must end even if each attempt finds more damage.
-        if exclusionCount == ScanPlan.exclusionsMax { lost = held }
-        var plan = restricted(to: held.subtracting(lost))
-        plan.held = held.subtracting(lost)
-        for shard in missing.keys { plan.missing[shard]?.formUnion(lost) }
-        plan.excluded.formUnion(lost)
+        for index in surveys.indices where exclusionCount == ScanPlan.exclusionsMax {
+            plan.surveys[index].survey.withheld = Intervals(interval)
+        }
+        plan.reassign(addingUnreadableTimesTo: \.withheld)
+        for (shard, times) in plan.missing { plan.excluded.formUnion(times.subtracting(missing[shard] ?? Intervals())) }
         plan.exclusionCount += 1
         return plan
+    }
+
+    /// The plan that reads damaged times from replicas where there are any; nil if that changes nothing.
+    func preferringReplicas(at unreadable: Intervals) -> ScanPlan? {
+        guard !unreadable.isEmpty, surveys.count > 1 else { return nil }
+        var plan = self
+        plan.reassign(addingUnreadableTimesTo: \.lastResort)
+        return plan.plannedHosts.mapValues(\.selection.times) == plannedHosts.mapValues(\.selection.times) ? nil : plan
+    }
+
+    private mutating func reassign(addingUnreadableTimesTo avoided: WritableKeyPath<Survey, Intervals>) {
+        for (index, host) in plannedHosts {
+            surveys[index].survey[keyPath: avoided].formUnion(host.unreadable)
+            if let cause = host.gapCause { surveys[index].survey.gapCauses.append(cause) }
+        }
+        let times = assignShards().times
+        makeParts(times, level: finerCosts.count)
     }
 
     /// The times at which an agent's shard is held.
@@ -240,19 +258,21 @@ struct ScanPlan: Sendable {
 
     private func gaps(in interval: Range<Int64>, ofAllShards common: Intervals) -> [HistoryGap] {
         var changes: [Int64: Int] = [:]
-        for var times in missing.values {
-            times.formUnion(common)
+        for (times, weight) in missing.values.map({ ($0.subtracting(common), 1) }) + [(common, missing.count)] {
             for range in times.clamped(to: interval).ranges {
-                changes[range.lowerBound, default: 0] += 1
-                changes[range.upperBound, default: 0] -= 1
+                changes[range.lowerBound, default: 0] += weight
+                changes[range.upperBound, default: 0] -= weight
             }
         }
+        let causes = parts.compactMap(\.host.gapCause) + surveys.flatMap(\.survey.gapCauses)
         var gaps: [HistoryGap] = []
         var count = 0
         var start: Int64 = 0
         for (time, change) in changes.ordered(by: { $0.key < $1.key }) where change != 0 {
             if count > 0 {
-                gaps.append(HistoryGap(interval: start..<time, shardCount: count, neededCount: missing.count))
+                let reason = causes.first { $0.times.overlaps(start..<time) }?.reason
+                gaps.append(
+                    HistoryGap(interval: start..<time, shardCount: count, neededCount: missing.count, reason: reason))
             }
             (start, count) = (time, count + change)
         }

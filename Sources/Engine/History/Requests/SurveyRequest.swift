@@ -43,9 +43,13 @@ struct SurveyRequest: HistoryRequest {
         let (shardCount, holdings) = holdings(in: snapshot, since: seen?.lowerBound, summarized: summarized)
         var survey = Survey(shardCount: shardCount, agents: listed?.ordered() ?? [], holdings: holdings)
         survey.summaries = offered
-        survey.archivedElsewhere = context.store.archives?.otherTimes.clamped(to: interval) ?? Intervals()
+        survey.archivedElsewhere = context.store.foreignTraffic.clamped(to: interval)
+        survey.outages = snapshot.metadata.provenance.outages.clamped(to: interval)
+        survey.runs = context.store.runs.filter { $0.times.overlaps(fromStart) }.map {
+            RecordedRun(installation: $0.installation, times: $0.times, active: $0.active.clamped(to: interval))
+        }
         let layers = reading == .ports || reading == .usage ? Layer.ports : DatagramForm.compact.layers
-        survey.unwritten = snapshot.unwrittenTimes(of: layers).clamped(to: interval).subtracting(summarized)
+        survey.lastResort = snapshot.unwrittenTimes(of: layers).clamped(to: interval).subtracting(summarized)
         var costs = ScanCosts(snapshot, agents: recorded)
         switch reading {
         case .status: survey.status = HistoryStatus(snapshot, of: context.store)
@@ -67,6 +71,9 @@ struct SurveyRequest: HistoryRequest {
         return survey
     }
 
+    /// A worker that starts after the interval can be complete in it; see ``RecordedInterval/isOriginal``.
+    private var fromStart: Range<Int64> { interval.lowerBound..<Int64.max }
+
     /// - Parameter start: the first stored time of this process.
     private func holdings(in snapshot: HistorySnapshot, since start: Int64?, summarized: Intervals) -> (
         shardCount: Int, holdings: [RecordedInterval]
@@ -80,9 +87,12 @@ struct SurveyRequest: HistoryRequest {
         var deleted = coarsest.reduce(Intervals(0..<historyTimeMax)) { $0.intersection(snapshot.missing(of: $1)) }
         deleted = deleted.subtracting(summarized).union(snapshot.expired)
         func times(_ stored: Range<Int64>) -> Intervals { snapshot.timeline.clockTimes(Intervals(stored)) }
-        let (shardCount, all) = snapshot.metadata.holdings.survey(seen: (start ?? historyTimeMax - 1)..<historyTimeMax)
-        {
-            times($0).subtracting(deleted).overlaps(interval)
+        let recorded = snapshot.metadata.holdings
+        let (shardCount, all) = recorded.survey(seen: (start ?? historyTimeMax - 1)..<historyTimeMax) { group in
+            let retained = times(group.bounds).subtracting(deleted)
+            // Another number of shards changes the unit in which gaps are counted.
+            guard group.shardCount == recorded.shardCount else { return retained.overlaps(interval) }
+            return retained.overlaps(group.isOriginal ? fromStart : interval.withHandoverMargin)
         }
         let holdings = all.flatMap { holding in
             // A worker that has received nothing yet still holds its original shards.
@@ -113,6 +123,8 @@ extension HistorySnapshot {
     }
 }
 
+typealias Surveys = [(host: any HistoryHost, survey: Survey)]
+
 struct Survey: Sendable {
     let shardCount: Int
     /// The addresses of listed agents, including those that only the host knows by name.
@@ -123,12 +135,22 @@ struct Survey: Sendable {
     var status: HistoryStatus?
     /// The times for which the host reads summaries. The costs are those of the other times.
     var summaries = SummaryTimes()
-    /// The times that it has only in part, because a write or an upload did not finish.
-    var unwritten = Intervals()
-    /// The times of other archives. Not sent, because only a server needs them: those of workers always overlap.
+    /// The times to read from the host only if no other has them, such as those of an unfinished upload.
+    var lastResort = Intervals()
+    var runs: [RecordedRun] = []
+    var outages = Intervals()
+    /// The host's times at which the bucket may have traffic of another installation.
     var archivedElsewhere = Intervals()
-    /// The times at which another server may have received datagrams too. The coordinator sets it.
+
+    // The coordinator sets the remaining properties.
+
+    /// The times that must not be read from the host.
+    var withheld = Intervals()
+    /// The times at which only a cluster had traffic that may or may not be the host's own. They are read last of all.
+    var bypassed = Intervals()
+    /// The times at which another installation may have received datagrams that are not read.
     var contested = Intervals()
+    var gapCauses: [GapCause] = []
 }
 
 extension SurveyRequest {
@@ -158,7 +180,10 @@ extension Survey: WireCodable {
         writer.write(costs)
         writer.write(status)
         writer.write(summaries.all.isEmpty ? nil : summaries, tag: .offeredSummaries)
-        writer.write(unwritten.isEmpty ? nil : unwritten, tag: .unwrittenTimes)
+        writer.write(lastResort.isEmpty ? nil : lastResort, tag: .unwrittenTimes)
+        writer.write(runs, tag: .recordedRuns)
+        writer.write(outages, tag: .outages)
+        writer.write(archivedElsewhere, tag: .archivedElsewhere)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -167,6 +192,9 @@ extension Survey: WireCodable {
             holdings: try reader.value(),
             costs: try reader.value(), status: try reader.value())
         summaries = try reader.value(SummaryTimes.self, tag: .offeredSummaries) ?? SummaryTimes()
-        unwritten = try reader.value(Intervals.self, tag: .unwrittenTimes) ?? Intervals()
+        lastResort = try reader.value(Intervals.self, tag: .unwrittenTimes) ?? Intervals()
+        runs = try reader.value([RecordedRun].self, tag: .recordedRuns) ?? []
+        outages = try reader.value(Intervals.self, tag: .outages) ?? Intervals()
+        archivedElsewhere = try reader.value(Intervals.self, tag: .archivedElsewhere) ?? Intervals()
     }
 }

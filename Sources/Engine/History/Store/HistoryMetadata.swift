@@ -5,6 +5,7 @@ package import Wire
 
 package struct HistoryMetadata: Sendable {
     var holdings = RecordedIntervals()
+    var provenance = Provenance()
     var timeline = Timeline()
     private var originalPins: [IPAddress: Intervals] = [:], compactPins: [IPAddress: Intervals] = [:]
     private var originalPinLevels: [IPAddress: PinLevels] = [:], compactPinLevels: [IPAddress: PinLevels] = [:]
@@ -50,6 +51,7 @@ extension HistoryMetadata {
         writer.write(compactPinLevels)
         writer.write(summaries)
         writer.write(usageUntil)
+        writer.write(provenance)
     }
 
     /// - Parameter format: the version of the history directory.
@@ -67,6 +69,7 @@ extension HistoryMetadata {
             summaries = try reader.value()
             usageUntil = try reader.value()
         }
+        if format > 4 { provenance = try reader.value() }
         guard rolledUntil.count == Layer.ports.count,
             (rolledUntil + [expiredUntil, usageUntil]).allSatisfy((0...historyTimeMax).contains)
         else {

@@ -87,7 +87,8 @@ extension HistoryStore {
         let seen = seen
         // Not during a compaction: its chunk would replace a journal that has later entries too.
         let (state, pending) = encoder.withLock { _ in self.state.withLock { ($0, $0.pendingSlices) } }
-        var metadata = state.metadata
+        let until = max(state.floor, seen?.upperBound ?? 0)
+        var metadata = state.currentMetadata(until: until)
         metadata.holdings = metadata.holdings.ended(seen: seen?.clamped(to: state.floor..<historyTimeMax))
         let layers = state.layers.enumerated().map { layer, contents in
             var unsaved = UnsavedLayer(generation: contents.generation, lost: contents.lost)
@@ -107,7 +108,7 @@ extension HistoryStore {
             }
             return unsaved
         }
-        return UnsavedHistory(layers: layers, metadata: metadata, until: max(state.floor, seen?.upperBound ?? 0))
+        return UnsavedHistory(layers: layers, metadata: metadata, until: until)
     }
 
     /// - Parameter lost: the losses that the snapshot includes in its missing times.

@@ -16,6 +16,8 @@ extension HistoryStore {
             let until = max(state.metadata.expiredUntil, min(timeline.storedTime(before: cutoff), certain))
             state.hiddenUntil = cutoff
             state.metadata.expiredUntil = until
+            state.metadata.holdings.expire(before: until)
+            state.metadata.provenance.expire(before: until, timeline)
             for layer in 0..<Layer.count {
                 let expiry = state.metadata.expiry(of: layer, at: until)
                 while let oldest = state.layers[layer].oldest, oldest.end <= expiry { state.evict(from: layer) }

@@ -36,6 +36,7 @@ package final class HistoryStore: Sendable {
         /// Of all blocks and chunks, and the limit for that.
         var bytes = 0, bytesMax = 0
         var metadata = HistoryMetadata()
+        var run = CurrentRun()
         /// Pins whose datagrams have not been copied yet.
         var pendingPins: [IPAddress: Intervals] = [:]
         var profiles = AgentProfiles()
@@ -137,6 +138,7 @@ package final class HistoryStore: Sendable {
 
     /// For a single server. It has one shard here, however many threads it uses.
     package func beginHoldingAll() {
+        state.withLock { $0.run.installation = .server(.random(in: 0 ... .max)) }
         setShardCount(1)
         beginHolding([0], .original)
     }
@@ -153,8 +155,11 @@ package final class HistoryStore: Sendable {
     }
 
     package func endHolding(_ shards: [Int]) {
-        state.withLock { state in for shard in shards { state.metadata.holdings.end(shard, seen: seen) } }
+        state.withLock { $0.metadata.holdings.end(shards, seen: seen) }
     }
+
+    /// Grows when the oldest times become unreadable because shards have moved too often.
+    package var ownershipDroppedUntil: Int64 { state.withLock { $0.metadata.holdings.droppedUntil } }
 
     package func setPrimaries(_ shards: [Int]) { state.withLock { $0.metadata.holdings.primaries = Set(shards) } }
 

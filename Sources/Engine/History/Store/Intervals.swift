@@ -1,5 +1,6 @@
 // Sets of times. All times in this module are nanoseconds since the Unix epoch, and are not negative.
 
+internal import Bytes
 package import Wire
 
 package struct Intervals: Hashable, Sendable {
@@ -9,6 +10,10 @@ package struct Intervals: Hashable, Sendable {
     package init() {}
 
     package init(_ range: Range<Int64>) { insert(range) }
+
+    package init(union all: [Range<Int64>]) {
+        for range in all.ordered(by: { $0.lowerBound < $1.lowerBound }) { insert(range) }
+    }
 
     /// Empty unless `from` is before `to`.
     package init(from: Int64, to: Int64) { if from < to { ranges = [from..<to] } }
@@ -20,17 +25,34 @@ package struct Intervals: Hashable, Sendable {
 
     package var duration: Int64 { ranges.reduce(0) { $0 + ($1.upperBound - $1.lowerBound) } }
 
-    package func contains(_ time: Int64) -> Bool { ranges.contains { $0.contains(time) } }
+    package func contains(_ time: Int64) -> Bool { range(containing: time) != nil }
 
-    package func overlaps(_ range: Range<Int64>) -> Bool { ranges.contains { $0.overlaps(range) } }
+    func range(containing time: Int64) -> Range<Int64>? {
+        let index = firstIndex(endingAfter: time)
+        return index < ranges.count && ranges[index].lowerBound <= time ? ranges[index] : nil
+    }
+
+    package func overlaps(_ range: Range<Int64>) -> Bool {
+        let index = firstIndex(endingAfter: range.lowerBound)
+        return index < ranges.count && ranges[index].overlaps(range)
+    }
 
     package mutating func insert(_ range: Range<Int64>) {
         guard !range.isEmpty else { return }
-        let first = ranges.firstIndex { $0.upperBound >= range.lowerBound } ?? ranges.count
+        var first = firstIndex(endingAfter: range.lowerBound)
+        if first > 0, ranges[first - 1].upperBound == range.lowerBound { first -= 1 }
         let end = ranges[first...].firstIndex { $0.lowerBound > range.upperBound } ?? ranges.count
         guard first < end else { return ranges.insert(range, at: first) }
         let merged = min(range.lowerBound, ranges[first].lowerBound)..<max(range.upperBound, ranges[end - 1].upperBound)
         ranges.replaceSubrange(first..<end, with: CollectionOfOne(merged))
+    }
+
+    mutating func remove(_ range: Range<Int64>) {
+        let affected = ranges(overlapping: range).indices
+        guard !affected.isEmpty else { return }
+        let before = Intervals(from: ranges[affected.lowerBound].lowerBound, to: range.lowerBound)
+        let after = Intervals(from: range.upperBound, to: ranges[affected.upperBound - 1].upperBound)
+        ranges.replaceSubrange(affected, with: before.ranges + after.ranges)
     }
 
     package mutating func formUnion(_ other: Intervals) { for range in other.ranges { insert(range) } }
@@ -39,15 +61,16 @@ package struct Intervals: Hashable, Sendable {
 
     package func clamped(to limits: Range<Int64>) -> Intervals {
         var result = Intervals()
-        for range in ranges where range.overlaps(limits) { result.ranges.append(range.clamped(to: limits)) }
+        for range in ranges(overlapping: limits) { result.ranges.append(range.clamped(to: limits)) }
         return result
     }
 
     package func subtracting(_ other: Intervals) -> Intervals {
+        guard !other.isEmpty else { return self }
         var result = Intervals()
         for range in ranges {
             var start = range.lowerBound
-            for hole in other.ranges where hole.overlaps(range) {
+            for hole in other.ranges(overlapping: range) {
                 if start < hole.lowerBound { result.ranges.append(start..<hole.lowerBound) }
                 start = hole.upperBound
             }
@@ -57,6 +80,28 @@ package struct Intervals: Hashable, Sendable {
     }
 
     package func intersection(_ other: Intervals) -> Intervals { subtracting(subtracting(other)) }
+
+    /// The smallest superset with at most so many ranges.
+    func joined(to countMax: Int) -> Intervals {
+        guard ranges.count > countMax, let bounds else { return self }
+        let pauses = Intervals(bounds).subtracting(self).ranges.ordered { $0.count < $1.count }
+        return Intervals(union: ranges + pauses.prefix(ranges.count - countMax))
+    }
+
+    private func ranges(overlapping limits: Range<Int64>) -> ArraySlice<Range<Int64>> {
+        ranges[firstIndex(endingAfter: limits.lowerBound)...].prefix { $0.overlaps(limits) }
+    }
+
+    /// A binary search: a year of restarts or outages has thousands of ranges.
+    private func firstIndex(endingAfter time: Int64) -> Int {
+        var low = 0
+        var high = ranges.count
+        while low < high {
+            let middle = (low + high) / 2
+            if ranges[middle].upperBound > time { high = middle } else { low = middle + 1 }
+        }
+        return low
+    }
 }
 
 extension Intervals: WireCodable {

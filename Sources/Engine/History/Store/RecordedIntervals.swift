@@ -29,40 +29,49 @@ package struct RecordedIntervals: Sendable {
     }
 
     package private(set) var shardCount = 1
-    private var closed: [RecordedInterval] = []
-    /// What was recorded with other numbers of shards, by that number.
-    private var earlier: [Int: [RecordedInterval]] = [:]
+    /// Includes what was recorded with other numbers of shards.
+    private var closed: [EndedIntervals] = []
     private var open: [Int: Start] = [:]
     var primaries: Set<Int> = []
 
-    /// Bounds the size of messages and of the index file; the oldest are forgotten.
-    private static let closedMax = 65_536
+    /// The stored time up to which this process has dropped intervals because of `closedMax`.
+    private(set) var droppedUntil: Int64 = 0
+
+    /// Bounds messages and the index of a history without a retention period. With 1,024 shards it suffices for more
+    /// than 1,000 rolling restarts.
+    static let closedMax = 1 << 21
 
     package init() {}
 
     mutating func setShardCount(_ count: Int) {
         guard count != shardCount else { return }
+        let former = closed.filter { $0.shardCount == shardCount }.flatMap(\.intervals)
+        var byShard = Array(repeating: Intervals(), count: shardCount)
+        for one in former { byShard[one.shard].insert(one.interval) }
         // Times with all shards do not depend on their number.
-        let complete = byShard().reduce(Intervals(0..<historyTimeMax)) { $0.intersection($1) }
-        earlier[shardCount] = closed.filter { !Intervals($0.interval).subtracting(complete).isEmpty }
-        earlier[1, default: []] += complete.ranges.map { RecordedInterval(shard: 0, interval: $0) }
-        closed = earlier.removeValue(forKey: count) ?? []
-        earlier = earlier.filter { !$0.value.isEmpty }
+        let complete = byShard.reduce(Intervals(0..<historyTimeMax)) { $0.intersection($1) }
+        let partial = former.filter { !Intervals($0.interval).subtracting(complete).isEmpty }
+        closed = closed.filter { $0.shardCount != shardCount }
+        closed += EndedIntervals.groups(of: partial, shardCount: shardCount)
+        closed += EndedIntervals.groups(
+            of: complete.ranges.map { RecordedInterval(shard: 0, interval: $0) }, shardCount: 1)
         (shardCount, open) = (count, [:])
     }
 
-    /// All holdings, in a number of shards that is a multiple of each number with which the wanted ones were recorded.
-    func survey(seen: Range<Int64>, isWanted: (Range<Int64>) -> Bool) -> (shardCount: Int, holdings: [RecordedInterval])
+    /// The open intervals and the wanted ones, in a number of shards that is a multiple of each number with which they
+    /// were recorded.
+    func survey(seen: Range<Int64>, isWanted: (EndedIntervals) -> Bool)
+        -> (shardCount: Int, holdings: [RecordedInterval])
     {
-        var groups = [(count: shardCount, holdings: all(seen: seen))]
+        var byCount: [Int: [RecordedInterval]] = [:]
         var common = shardCount
-        for (count, holdings) in earlier.ordered(by: { $0.key < $1.key }) {
-            let wanted = holdings.filter { isWanted($0.interval) }
-            guard !wanted.isEmpty, let multiple = RecordedIntervals.commonShardCount(common, count) else { continue }
-            groups.append((count, wanted.suffix(RecordedIntervals.closedMax)))
+        for group in closed where isWanted(group) {
+            guard let multiple = RecordedIntervals.commonShardCount(common, group.shardCount) else { continue }
+            byCount[group.shardCount, default: []] += group.intervals
             common = multiple
         }
-        return (common, groups.flatMap { $0.holdings.divided(from: $0.count, into: common) })
+        byCount[shardCount, default: []] += current(seen: seen)
+        return (common, byCount.flatMap { $0.value.divided(from: $0.key, into: common) })
     }
 
     /// The least common multiple; nil if it exceeds what messages allow.
@@ -75,10 +84,6 @@ package struct RecordedIntervals: Sendable {
         open = open.mapValues { $0.shifted(by: offset, floor: floor) }
     }
 
-    private func byShard() -> [Intervals] {
-        closed.reduce(into: Array(repeating: Intervals(), count: shardCount)) { $0[$1.shard].insert($1.interval) }
-    }
-
     mutating func begin(_ shard: Int, _ start: Start) {
         if open[shard] == nil, shard < shardCount { open[shard] = start }
     }
@@ -87,28 +92,43 @@ package struct RecordedIntervals: Sendable {
     mutating func resolve(_ time: Int64) { open = open.mapValues { $0 == .next ? .at(time) : $0 } }
 
     /// - Parameter seen: the times that the process has seen so far.
-    mutating func end(_ shard: Int, seen: Range<Int64>?) {
-        guard let start = open.removeValue(forKey: shard), let seen, let holding = holding(shard, start, seen) else {
-            return
+    mutating func end(_ shards: [Int], seen: Range<Int64>?) {
+        var ended: [RecordedInterval] = []
+        for shard in shards {
+            guard let start = open.removeValue(forKey: shard), let seen else { continue }
+            if let interval = holding(shard, start, seen) { ended.append(interval) }
         }
-        closed.append(holding)
-        if closed.count > RecordedIntervals.closedMax { closed.removeFirst(RecordedIntervals.closedMax / 4) }
+        closed += EndedIntervals.groups(of: ended, shardCount: shardCount)
+        while closedCount > RecordedIntervals.closedMax, let oldest = closed.map(\.bounds.upperBound).min() {
+            expire(before: oldest)
+            droppedUntil = oldest
+        }
     }
 
-    /// - Parameter seen: the times that open holdings cover.
-    func all(seen: Range<Int64>?) -> [RecordedInterval] {
-        closed + open.compactMap { shard, start in seen.flatMap { holding(shard, start, $0) } }
+    mutating func expire(before time: Int64) { closed.removeAll { $0.bounds.upperBound <= time } }
+
+    var closedCount: Int { closed.reduce(0) { $0 + $1.count } }
+
+    /// - Parameter seen: the times that open intervals cover.
+    private func current(seen: Range<Int64>?) -> [RecordedInterval] {
+        open.compactMap { shard, start in seen.flatMap { holding(shard, start, $0) } }
     }
 
-    /// The times of all ended holdings, whatever their shard.
-    var endedTimes: Intervals {
-        (closed + earlier.values.joined()).reduce(into: Intervals()) { $0.insert($1.interval) }
+    /// The times of all ended intervals, whatever their shard.
+    var endedTimes: Intervals { Intervals(union: closed.map(\.bounds)) }
+
+    /// The times of all intervals, whatever their shard.
+    func times(seen: Range<Int64>?) -> Intervals {
+        current(seen: seen).reduce(into: endedTimes) { $0.insert($1.interval) }
     }
 
-    /// All holdings as ended, for the disk.
+    /// The ended intervals that look like a run of a single server.
+    var singleShardRuns: [Range<Int64>] { closed.filter { $0.shardCount == 1 && $0.isOriginal }.map(\.bounds) }
+
+    /// All intervals as ended, for the disk.
     func ended(seen: Range<Int64>?) -> RecordedIntervals {
         var result = self
-        result.closed = all(seen: seen)
+        result.closed += EndedIntervals.groups(of: current(seen: seen), shardCount: shardCount)
         result.open = [:]
         result.primaries = []
         return result
@@ -133,7 +153,7 @@ extension [RecordedInterval] {
     /// oldest are left out if there would be too many.
     func divided(from count: Int, into multiple: Int) -> [RecordedInterval] {
         guard multiple > count else { return self }
-        return suffix((1 << 18) / (multiple / count)).flatMap { holding in
+        return suffix(RecordedIntervals.closedMax / (multiple / count)).flatMap { holding in
             stride(from: holding.shard, to: multiple, by: count).map {
                 RecordedInterval(
                     shard: $0, interval: holding.interval, isOriginal: holding.isOriginal, isPrimary: holding.isPrimary)
@@ -165,18 +185,22 @@ extension RecordedIntervals {
     package func encode(into writer: inout WireWriter) {
         writer.write(shardCount)
         writer.write(closed)
-        writer.write(earlier)
     }
 
     init(from reader: inout WireReader, format: Int) throws(WireError) {
         let count = try reader.integer(in: 1...RecordedIntervals.shardsMax)
         shardCount = count
-        closed = try reader.value()
-        if format > 1 { earlier = try reader.value() }
-        for (count, holdings) in [(count, closed)] + earlier.map({ ($0.key, $0.value) }) {
+        guard format < 5 else {
+            closed = try reader.value()
+            return
+        }
+        let latest: [RecordedInterval] = try reader.value()
+        let earlier: [Int: [RecordedInterval]] = format > 1 ? try reader.value() : [:]
+        for (count, holdings) in earlier.ordered(by: { $0.key < $1.key }) + [(count, latest)] {
             guard (1...RecordedIntervals.shardsMax).contains(count), holdings.allSatisfy({ $0.shard < count }) else {
                 throw reader.fault(.badValue)
             }
+            closed += EndedIntervals.groups(of: holdings, shardCount: count)
         }
     }
 }

@@ -10,6 +10,7 @@ package final class Recorder: DatagramRecorder {
     package let store: HistoryStore
     package var clock: RecordingClock
     private var open = [Block?](repeating: nil, count: Layer.count)
+    private var active: ActivePeriod?
 
     /// - Parameter writer: the index of the executor.
     package init(_ store: HistoryStore, writer: Int = 0) {
@@ -24,6 +25,7 @@ package final class Recorder: DatagramRecorder {
         _ bytes: RawSpan, _ datagram: AcceptedDatagram, inferred: [InferredSample], ports: [PortReading]
     ) {
         guard let arrival = clock.storedTime(datagram.arrival) else { return }
+        if active?.extend(to: arrival) != true { active = store.beginActivePeriod(at: arrival, after: active) }
         let entry = Entry(
             arrival: arrival, agent: datagram.header.agent, weight: datagram.weight, rarity: Int(datagram.rarity),
             rank: Layer.rank(of: datagram.header, rarity: datagram.rarity),

@@ -1,7 +1,7 @@
 // The objects of an archive. A key always has the same contents, so objects can be cached, and a request that takes
 // effect late does no harm.
 //
-//     manifests/ARCHIVE.GENERATION.WRITER.BYTES.FROM.TO   the index, the list of the detail files, and all ETags
+//     manifests/ARCHIVE.GENERATION.WRITER.BYTES.FROM.TO   the index, detail files, ETags and retention period
 //     archives/ARCHIVE/7.segment.OFFSET.BYTES             a part of a segment; only the last one grows
 //     archives/ARCHIVE/7.segment.headers.BYTES            its batch headers, with which scans skip parts
 //     archives/ARCHIVE/names.CHECKSUM.BYTES               a detail file
@@ -88,6 +88,8 @@ struct ArchiveManifest {
     var details: [ArchiveObject] = []
     /// As uploaded, in the order of `orderedObjects`.
     var tags: [ObjectTag?] = []
+    /// The owner's retention period in nanoseconds; nil if it has none, and before format 5.
+    var retention: Int64?
 
     var bytes: [UInt8] {
         var writer = WireWriter()
@@ -95,6 +97,7 @@ struct ArchiveManifest {
         writer.write(details.map(\.name))
         writer.write(bytes: VersionedFile.bytes(index.wireBytes))
         writer.write(tags.map { $0?.value })
+        writer.write(retention)
         return VersionedFile.bytes(writer.bytes)
     }
 }
@@ -131,12 +134,18 @@ extension ArchiveManifest {
     }
 
     init(_ bytes: [UInt8], key: String) throws {
-        var reader = WireReader(try VersionedFile(bytes, path: key).contents)
+        let file = try VersionedFile(bytes, path: key)
+        var reader = WireReader(file.contents)
         partBytes = try reader.value()
         details = try reader.value([String].self).compactMap(ArchiveObject.init(name:))
         index = try SegmentIndex(VersionedFile(reader.byteArray(), path: key))
         tags = try reader.value([UInt32?].self).map { $0.map { ObjectTag(value: $0) } }
+        if file.format > 4 { retention = try reader.value(Int64?.self) }
+        guard (1..<historyTimeMax).contains(retention ?? 1) else { throw DamagedSegment() }
         guard (1...VersionedFile.bytesMax).contains(partBytes) else { throw DamagedSegment() }
+        // Each part has a tag, so a false size cannot cost more memory than the manifest justifies.
+        let partCount = index.segments.joined().reduce(0.0) { [partBytes] in $0 + Double($1.fileBytes / partBytes) }
+        guard partCount <= Double(tags.count) else { throw DamagedSegment() }
         index.discardIncomplete()
     }
 }
@@ -159,8 +168,19 @@ extension ArchiveVersion {
     }
 }
 
+/// Times are the bucket's, in milliseconds.
+typealias ListedManifest = (version: ArchiveVersion, modified: Int64)
+typealias StoredObject = (object: ArchiveObject, modified: Int64, tag: ObjectTag)
+
 /// The manifests of each archive, oldest first.
-typealias ArchiveCatalog = [UInt64: [(version: ArchiveVersion, modified: Int64)]]
+typealias ArchiveCatalog = [UInt64: [ListedManifest]]
+
+extension ArchiveCatalog {
+    var latest: [ListedManifest] { values.compactMap(\.last) }
+
+    /// The time of the last upload, which the bucket's clock has certainly reached.
+    var bucketTime: Int64 { values.joined().map(\.modified).max() ?? 0 }
+}
 
 extension ObjectStore {
     func catalog() throws -> ArchiveCatalog {
@@ -172,7 +192,7 @@ extension ObjectStore {
         }
     }
 
-    func objects(of archive: UInt64) throws -> [(object: ArchiveObject, modified: Int64, tag: ObjectTag)] {
+    func objects(of archive: UInt64) throws -> [StoredObject] {
         try list(prefix: ArchiveObject.prefix(of: archive)).compactMap { listed in
             ArchiveObject(name: listed.name).map { ($0, listed.modified, ObjectTag(etag: listed.etag)) }
         }

@@ -1,56 +1,33 @@
-// Applies `history.retention` to the archives that no process updates. Data must be expired by the clocks of both the
-// bucket and this process, so that one wrong clock deletes nothing.
+// How long the data of an archive is retained once its process is gone. Each archive records its owner's period, so a
+// mistaken setting of another process deletes nothing. Periods and times are in nanoseconds.
 
 internal import History
-internal import ObjectStorage
 
-/// Times are in milliseconds.
-struct ArchiveRetention {
-    let objects: any ObjectStore
-    let period: Int64
-    let ownArchive: UInt64
+struct ArchiveRetention: Sendable {
+    /// `history.retention` of this process.
+    let own: Int64?
+    /// `history.bucket.retention`, which replaces the periods of all owners.
+    let override: Int64?
+    let now: @Sendable () -> Int64
 
-    /// Far longer than the time between two uploads.
-    private static let idleMin: Int64 = 900_000
-    private static let millisecond: Int64 = 1_000_000
-
-    /// - Parameter isOverdue: ends the deletions early.
-    /// - Returns: whether all have been made.
-    func apply(to catalog: ArchiveCatalog, now localTime: Int64, isOverdue: () -> Bool) throws -> Bool {
-        let bucketTime = catalog.values.joined().map(\.modified).max() ?? 0
-        let now = min(localTime, bucketTime)
-        let cutoff = max(0, now - period)
-        for (archive, manifests) in catalog where archive != ownArchive {
-            guard let latest = manifests.last, now - latest.modified > Self.idleMin else { continue }
-            let start = min(latest.modified, latest.version.interval.lowerBound / Self.millisecond)
-            guard start < cutoff else { continue }
-            let listed = try objects.objects(of: archive)
-            let isAllExpired = latest.modified < cutoff && listed.allSatisfy { $0.modified < cutoff }
-            let expired =
-                isAllExpired ? [] : try segments(of: latest.version, uploaded: latest.modified, before: cutoff)
-            for (object, modified, _) in listed {
-                // A part has only data from before its upload. Detail files are needed until the end.
-                let isExpired = object.segment.map { modified < cutoff || expired.contains($0) } ?? isAllExpired
-                guard isExpired else { continue }
-                try objects.delete(object.key(in: archive))
-                if isOverdue() { return false }
-            }
-            for manifest in manifests where isAllExpired { try objects.delete(manifest.version.key) }
-        }
-        return true
+    /// The age at which this process deletes data of an archive; nil if it does not. With a shorter period than the
+    /// owner's it deletes nothing, because the installation may have raised its period since.
+    /// - Parameter manifest: nil if it cannot be read.
+    func period(of manifest: ArchiveManifest?) -> Int64? {
+        if let override { return override }
+        guard let own, let recorded = manifest?.retention, own >= recorded else { return nil }
+        return own
     }
 
-    /// The segments that end before the cutoff, however late they were uploaded. None if the manifest is damaged.
-    private func segments(of version: ArchiveVersion, uploaded: Int64, before cutoff: Int64) throws -> Set<Int> {
-        let bytes = try objects.get(version.key, bytesMax: Int(version.byteCount))
-        guard let index = try? ArchiveManifest(bytes ?? [], key: version.key).index else { return [] }
-        let hiddenUntil = index.metadata.storedTime(before: cutoff * Self.millisecond)
-        let expired = index.segments.joined().filter { segment in
-            let end = segment.extent.interval.upperBound
-            // The recording clock may have been wrong, but the age at the upload does not depend on it.
-            let age = (index.until - end) / Self.millisecond
-            return end <= hiddenUntil && uploaded - age < cutoff
-        }
-        return Set(expired.map(\.number))
+    /// The time of the clock before which queries of this process see nothing of any archive.
+    var hiddenUntil: Int64 { [own, override].compactMap(\.self).min().map { max(0, now() - $0) } ?? 0 }
+
+    /// The segments whose objects may be absent because of their age, and not because they were lost.
+    func expiringSegments(of manifest: ArchiveManifest) -> Set<Int> {
+        // Until all processes have a raised setting, some still delete by the owner's.
+        let cutoff = max(hiddenUntil, manifest.retention.map { now() - $0 } ?? 0)
+        guard cutoff > 0 else { return [] }
+        let stored = manifest.index.metadata.storedTime(before: cutoff)
+        return Set(manifest.index.segments.joined().filter { $0.extent.interval.lowerBound < stored }.map(\.number))
     }
 }

@@ -22,6 +22,7 @@ struct ArchiveUploader {
     private let objects: any ObjectStore
     private let directory: DataDirectory
     private let configuration: HistoryBucket.Configuration
+    private let retention: Int64?
     private let logger: Logger
     private let writer = UInt64.random(in: 0 ... .max)
     /// Manifests up to this generation are from earlier processes in this directory.
@@ -40,7 +41,11 @@ struct ArchiveUploader {
     /// The finest layers grow fastest and matter least.
     private static let layerOrder = Array(Layer.ports) + (0..<Layer.count).reversed().filter { !(Layer.ports ~= $0) }
 
-    init(_ configuration: HistoryBucket.Configuration, directory: DataDirectory, claim: ArchiveClaim, logger: Logger) {
+    init(
+        _ configuration: HistoryBucket.Configuration, directory: DataDirectory, claim: ArchiveClaim, retention: Int64?,
+        logger: Logger
+    ) {
+        self.retention = retention
         self.configuration = configuration
         self.directory = directory
         self.claim = claim
@@ -56,12 +61,12 @@ struct ArchiveUploader {
     /// - Parameter isOverdue: ends the upload early. The next one continues with what is missing.
     /// - Returns: false if it has ended early.
     mutating func upload(_ reader: SegmentReader, catalog: ArchiveCatalog, isOverdue: () -> Bool) throws -> Bool {
-        var wanted = ArchiveManifest(index: reader.index, partBytes: configuration.partBytes)
+        let versions = try prepare(catalog, for: reader.index)
+        var wanted = ArchiveManifest(index: reader.index, partBytes: published.partBytes)
         for layer in 0..<Layer.count where Layer.isOriginal(layer) && !configuration.uploadsPayload {
             wanted.index.segments[layer] = []
             wanted.index.missing[layer] = Intervals(0..<historyTimeMax)
         }
-        let versions = try prepare(catalog, for: wanted.index)
         var manifest = published.advanced(to: wanted.index)
         // This makes room in a full bucket. Its failure must not stop the uploads.
         let deletion = Result { try sweep(versions, needed: manifest.objects.union(wanted.objects), isOverdue) }
@@ -88,7 +93,7 @@ struct ArchiveUploader {
         var missing = index.missing[layer]
         for segment in index.segments[layer] {
             do {
-                let parts = ArchiveObject.all(of: segment, partBytes: configuration.partBytes)
+                let parts = ArchiveObject.all(of: segment, partBytes: published.partBytes)
                 for part in parts where !isIntact(part) {
                     if isOverdue() { return false }
                     let bytes = try contents(of: part, segment, in: files)
@@ -98,7 +103,7 @@ struct ArchiveUploader {
                         throw DamagedSegment()
                     }
                     try put(part, bytes) { segment.isIntact(of: layer, in: files) }
-                    if bytes.count < configuration.partBytes { checksums[part] = checksum(bytes) }
+                    if bytes.count < published.partBytes { checksums[part] = checksum(bytes) }
                 }
                 segments.append(segment)
             } catch is DamagedSegment {
@@ -144,14 +149,7 @@ struct ArchiveUploader {
     private mutating func prepare(_ catalog: ArchiveCatalog, for index: SegmentIndex) throws -> [ArchiveVersion] {
         var versions = catalog[claim.archive]?.map(\.version) ?? []
         if versions.contains(where: { $0.writer != writer && $0.generation > inheritedGeneration }) {
-            logger.warning(
-                "The bucket has a later state of this history directory; uploading to a new archive",
-                metadata: ["directory": "\(directory.path)", "archive": "\(claim.archive)"])
-            claim = ArchiveClaim()
-            inheritedGeneration = 0
-            obsolete = Obsolete()
-            verified = [:]
-            checksums = [:]
+            beginNewArchive("The bucket has a later state of this history directory; uploading to a new archive")
             versions = []
         }
         if stored == nil || versions.isEmpty {
@@ -175,11 +173,24 @@ struct ArchiveUploader {
         if latest.generation > publishedGeneration {
             let bytes = try objects.get(latest.key, bytesMax: Int(latest.byteCount))
             published = (try? ArchiveManifest(bytes ?? [], key: latest.key)) ?? empty
-            if published.partBytes != configuration.partBytes { published = empty }
+            if published.partBytes < configuration.partBytes {
+                // Replacing all objects in place would leave the history without a replica meanwhile.
+                beginNewArchive("The history directory has outgrown its archive; uploading to a new archive")
+                return try prepare(catalog, for: index)
+            }
             for (object, tag) in zip(published.orderedObjects, published.tags) { verified[object] = tag }
             publishedGeneration = latest.generation
         }
         return versions
+    }
+
+    private mutating func beginNewArchive(_ warning: Logger.Message) {
+        logger.warning(warning, metadata: ["directory": "\(directory.path)", "archive": "\(claim.archive)"])
+        claim = ArchiveClaim()
+        inheritedGeneration = 0
+        obsolete = Obsolete()
+        verified = [:]
+        checksums = [:]
     }
 
     /// - Throws: `DamagedSegment`, whatever the cause.
@@ -231,6 +242,8 @@ struct ArchiveUploader {
 
     @discardableResult
     private func put(_ manifest: ArchiveManifest, generation: UInt64) throws -> ArchiveVersion {
+        var manifest = manifest
+        manifest.retention = retention
         let bytes = manifest.bytes
         let version = ArchiveVersion(
             archive: claim.archive, generation: generation, writer: writer, byteCount: UInt32(bytes.count),

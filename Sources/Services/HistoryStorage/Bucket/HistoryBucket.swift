@@ -13,10 +13,12 @@ package final class HistoryBucket: HistoryArchives {
         let objects: any ObjectStore
         package var uploadsPayload = false
         package var cacheBytes = 0
+        /// Replaces the retention periods of the archives that no process updates. Unit: seconds.
+        package var retentionOverride: Int?
         /// The memory for the indexes, names and coverage of archives, by the size of their objects.
         var openBytesMax = 8 << 20
         package var uploadInterval = Duration.seconds(60)
-        /// The last part of each growing segment is uploaded repeatedly, and larger parts need fewer requests.
+        /// The size of the objects of a new archive.
         var partBytes = 1 << 20
         /// How long queries reuse a listing. Unit: nanoseconds.
         var catalogLifetime: Int64 = 2_000_000_000
@@ -32,10 +34,10 @@ package final class HistoryBucket: HistoryArchives {
     private struct Work {
         var uploader: ArchiveUploader
         var repair: SegmentRepair
+        var maintenance: ArchiveMaintenance
+        var foreign = ForeignArchives()
         var lastComplete = monotonicNow
         var lastAudit = monotonicNow
-        var isRetentionDue = true
-        var hasTriedUpload = false
     }
 
     private struct Listing {
@@ -45,19 +47,18 @@ package final class HistoryBucket: HistoryArchives {
     }
 
     let configuration: Configuration
-    /// Unit: nanoseconds.
-    private let retention: Int64?
-    private let now: @Sendable () -> Int64
     private let logger: Logger
     private let downloads: Downloads
     private let openArchives: OpenArchives
     private let work: Mutex<Work>
     private let status: Mutex<(archive: UInt64, uploads: StorageHealth)>
     private let listing = Mutex<Listing?>(nil)
-    private let intervals = Mutex<[UInt64: Range<Int64>]>([:])
+    private let overlap = Mutex<ForeignArchives.Overlap?>(nil)
 
     /// An upload holds on to the segments that are replaced meanwhile, so a long one continues in another pass.
     private static let passMax: Int64 = 30_000_000_000
+    /// The time per upload for each check of other archives, which the next upload continues.
+    private static let inspectionMax: Int64 = 3_000_000_000
     /// What the loss of a disk may cost.
     private static let lagMax: Int64 = 300_000_000_000
 
@@ -66,32 +67,34 @@ package final class HistoryBucket: HistoryArchives {
         logger: Logger, now: @escaping @Sendable () -> Int64
     ) {
         self.configuration = configuration
-        self.retention = retention
         self.logger = logger
-        self.now = now
+        let override = configuration.retentionOverride.map { Int64($0) * 1_000_000_000 }
+        let periods = ArchiveRetention(own: retention, override: override, now: now)
         let cache = ObjectCache(directory, bytesMax: configuration.cacheBytes)
-        downloads = Downloads(configuration.objects, cache: cache, damage: DamageLog(logger))
-        openArchives = OpenArchives(downloads, bytesMax: configuration.openBytesMax, logger: logger)
-        let uploader = ArchiveUploader(configuration, directory: directory, claim: claim, logger: logger)
+        downloads = Downloads(configuration.objects, cache: cache, log: DamageLog(logger))
+        openArchives = OpenArchives(downloads, retention: periods, bytesMax: configuration.openBytesMax, logger: logger)
+        let uploader = ArchiveUploader(
+            configuration, directory: directory, claim: claim, retention: retention, logger: logger)
         status = Mutex((uploader.claim.archive, .unknown))
         let repair = SegmentRepair(objects: configuration.objects, directory: directory, logger: logger)
-        work = Mutex(Work(uploader: uploader, repair: repair))
+        let maintenance = ArchiveMaintenance(configuration, retention: periods, downloads: downloads, logger: logger)
+        work = Mutex(Work(uploader: uploader, repair: repair, maintenance: maintenance))
     }
 
     // MARK: Reading
 
     package var ownArchive: UInt64 { status.withLock { $0.archive } }
     package var failedReadCount: Int { downloads.failedCount.load(ordering: .relaxed) }
-    package var isReadable: Bool { downloads.failure.withLock { $0 == nil } }
-
-    package var otherTimes: Intervals {
-        let own = ownArchive
-        return intervals.withLock { $0 }.reduce(into: Intervals()) { if $1.key != own { $0.insert($1.value) } }
-    }
+    package var readFailure: String? { downloads.failure.withLock { $0 } }
+    package var foreignTraffic: Intervals? { overlap.withLock { $0?.traffic } }
+    package var isShared: Bool { overlap.withLock { $0?.sharingArchive != nil } }
 
     package var health: StorageHealth {
-        downloads.failure.withLock { $0.map(StorageHealth.failing) } ?? status.withLock { $0.uploads }
+        let uploads = status.withLock { $0.uploads }
+        return (readFailure ?? uploads.error ?? downloads.recentDamage).map(StorageHealth.failing) ?? uploads
     }
+
+    package func failure(of version: ArchiveVersion) -> String? { readFailure ?? downloads.damage(of: version) }
 
     package func versions(except present: Set<UInt64>) -> [ArchiveVersion]? {
         listing.withLock { listing in
@@ -100,7 +103,7 @@ package final class HistoryBucket: HistoryArchives {
                 return listing.versions
             }
             guard let catalog = try? downloads.catalog() else { return nil }
-            let versions = catalog.values.compactMap { $0.last?.version }.filter { !present.contains($0.archive) }
+            let versions = catalog.latest.map(\.version).filter { !present.contains($0.archive) }
             listing = Listing(present: present, versions: versions.ordered { $0.archive < $1.archive })
             return listing?.versions
         }
@@ -108,11 +111,9 @@ package final class HistoryBucket: HistoryArchives {
 
     package func open(_ version: ArchiveVersion, withDetails: Bool) -> HistoryStore? {
         do {
-            let store = try openArchives.store(of: version, withDetails: withDetails)
-            if let retention { store.expire(before: max(0, now() - retention), followedBy: .max) }
-            return store
+            return try openArchives.store(of: version, withDetails: withDetails)
         } catch {
-            downloads.note(error, reading: version.key)
+            downloads.note(error, reading: version.key, of: version)
             return nil
         }
     }
@@ -131,10 +132,11 @@ package final class HistoryBucket: HistoryArchives {
             if !downloads.cache.hasRoom(for: 0) { downloads.cache.removeAll() }
             do {
                 let catalog = try probe()
-                intervals.withLock { $0 = catalog.compactMapValues { $0.last?.version.interval } }
                 // This comes first, because it makes room in a full bucket. Its failure must not stop the uploads.
-                let deletion = Result { try applyRetention(catalog, &work) }
+                let deletion = Result { if !isFinal { try maintainArchives(catalog, &work) } }
                 let transfer = Result { try upload(store, catalog, &work) }
+                // The upload has found out whether the archive is this directory's, or that of a copy.
+                if !isFinal { findOverlap(with: store, in: catalog, &work) }
                 // A full bucket can still be read.
                 if !isFinal { try repair(store, &work) }
                 let isComplete = try transfer.get()
@@ -151,18 +153,18 @@ package final class HistoryBucket: HistoryArchives {
     /// Makes the hourly work due.
     private func audit(_ work: inout Work) {
         work.lastAudit = monotonicNow
-        work.isRetentionDue = true
         work.repair.failed = []
         work.uploader.forgetListing()
-        if retention != nil { downloads.cache.removeAll() }
+        // The cache may have objects that have expired since.
+        downloads.cache.removeAll()
     }
 
     /// Tests reading, so that queries need not, and a missing permission shows before an archive is needed.
     private func probe() throws -> ArchiveCatalog {
         let catalog = Result { try configuration.objects.catalog() }
         do {
-            if let version = try catalog.get().values.joined().map(\.version).min(by: { $0.byteCount < $1.byteCount }) {
-                _ = try configuration.objects.get(version.key, bytesMax: Int(version.byteCount))
+            if let version = try catalog.get().latest.map(\.version).min(by: { $0.byteCount < $1.byteCount }) {
+                _ = try downloads.manifestIfIntact(version)
             }
             downloads.failure.withLock { $0 = nil }
         } catch {
@@ -174,7 +176,6 @@ package final class HistoryBucket: HistoryArchives {
     private func upload(_ store: HistoryStore, _ catalog: ArchiveCatalog, _ work: inout Work) throws -> Bool {
         guard let reader = store.disk as? SegmentReader else { fatalError("BUG: a bucket without a directory") }
         let start = monotonicNow
-        work.hasTriedUpload = true
         if try work.uploader.upload(reader, catalog: catalog, isOverdue: passLimit()) {
             work.lastComplete = start
             return true
@@ -188,16 +189,27 @@ package final class HistoryBucket: HistoryArchives {
         try work.repair.run(store, from: uploader.published, of: uploader.claim.archive, isOverdue: passLimit())
     }
 
-    private func applyRetention(_ catalog: ArchiveCatalog, _ work: inout Work) throws {
-        // The first upload shows the bucket's time.
-        guard let retention, work.isRetentionDue, work.hasTriedUpload else { return }
-        let rule = ArchiveRetention(
-            objects: configuration.objects, period: retention / 1_000_000, ownArchive: work.uploader.claim.archive)
-        work.isRetentionDue = try !rule.apply(to: catalog, now: now() / 1_000_000, isOverdue: passLimit())
+    private func maintainArchives(_ catalog: ArchiveCatalog, _ work: inout Work) throws {
+        downloads.recheck(catalog, isOverdue: passLimit(Self.inspectionMax))
+        let own = work.uploader.claim.archive
+        try work.maintenance.run(catalog, ownArchive: own, isOverdue: passLimit())
     }
 
-    private func passLimit() -> () -> Bool {
-        let deadline = monotonicNow + HistoryBucket.passMax
+    private func findOverlap(with store: HistoryStore, in catalog: ArchiveCatalog, _ work: inout Work) {
+        let isOverdue = passLimit(Self.inspectionMax)
+        let own = work.uploader.claim.archive
+        let found = work.foreign.overlap(with: store.runs, ownArchive: own, in: catalog) {
+            isOverdue() ? nil : try? downloads.manifestIfIntact($0)
+        }
+        let before = overlap.withLock { exchange(&$0, with: found) }
+        guard before?.sharingArchive == nil, let archive = found.sharingArchive else { return }
+        logger.warning(
+            "Another installation uploads to the same bucket URL; unless one replaces the other, give each its own prefix",
+            metadata: ["archive": "\(archive)"])
+    }
+
+    private func passLimit(_ duration: Int64 = HistoryBucket.passMax) -> () -> Bool {
+        let deadline = monotonicNow + duration
         return { monotonicNow > deadline }
     }
 

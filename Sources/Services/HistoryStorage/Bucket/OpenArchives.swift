@@ -14,6 +14,7 @@ final class OpenArchives: Sendable {
     }
 
     private let downloads: Downloads
+    private let retention: ArchiveRetention
     private let logger: Logger
     /// The most recently used is last.
     private let recent = Mutex<[Archive]>([])
@@ -22,7 +23,8 @@ final class OpenArchives: Sendable {
     private let bytesMax: Int
     private static let storeBytes = 16 << 10
 
-    init(_ downloads: Downloads, bytesMax: Int, logger: Logger) {
+    init(_ downloads: Downloads, retention: ArchiveRetention, bytesMax: Int, logger: Logger) {
+        self.retention = retention
         self.bytesMax = bytesMax
         self.downloads = downloads
         self.logger = logger
@@ -37,18 +39,25 @@ final class OpenArchives: Sendable {
             while bytes > bytesMax, !recent.isEmpty { bytes -= recent.removeFirst().byteCount }
             recent.append(archive)
         }
+        archive.store.expire(before: retention.hiddenUntil, followedBy: .max)
         return archive.store
     }
 
     private func load(_ version: ArchiveVersion, withDetails: Bool) throws -> Archive {
         let bytes = try downloads.object(version.key, bytesMax: min(Int(version.byteCount), VersionedFile.bytesMax))
-        let manifest = try ArchiveManifest(bytes ?? [], key: version.key)
+        let manifest = try ArchiveManifest(bytes, key: version.key)
         var details: [DetailFile: [UInt8]] = [:]
+        var hasDetails = withDetails
         for object in manifest.details where withDetails {
             guard case .detail(let file, _, _) = object else { continue }
-            details[file] = try downloads.object(object, of: version.archive) ?? []
+            do {
+                details[file] = try downloads.object(object, of: version.archive)
+            } catch let error as UnreadableObject {
+                downloads.note(error, reading: error.key, of: version)
+                hasDetails = false
+            }
         }
-        let segments = ArchiveSegments(archive: version.archive, partBytes: manifest.partBytes, downloads: downloads)
+        let segments = ArchiveSegments(version: version, manifest: manifest, retention: retention, downloads: downloads)
         let store = HistoryStore(bytesMax: OpenArchives.storeBytes, writers: 1)
         var logger = logger
         logger[metadataKey: "archive"] = "\(version.archive)"
@@ -56,6 +65,6 @@ final class OpenArchives: Sendable {
             try details[$0].map { try VersionedFile($0, path: version.key) }
         }
         let byteCount = details.values.reduce(OpenArchives.storeBytes + Int(version.byteCount)) { $0 + $1.count }
-        return Archive(version: version, store: store, hasDetails: withDetails, byteCount: byteCount)
+        return Archive(version: version, store: store, hasDetails: hasDetails, byteCount: byteCount)
     }
 }

@@ -14,7 +14,7 @@ struct SegmentRepair {
     /// The segments that are still damaged after an attempt.
     var failed: Set<Int> = []
 
-    /// - Throws: `ObjectStoreError`.
+    /// - Throws: `ObjectStoreError` if the bucket fails as a whole.
     mutating func run(_ store: HistoryStore, from manifest: ArchiveManifest, of archive: UInt64, isOverdue: () -> Bool)
         throws
     {
@@ -37,7 +37,7 @@ struct SegmentRepair {
                         try damage.writing.withLock { _ in if listed != nil { try install(&bytes, as: replica.name) } }
                         logger.notice("Restored a segment of the history from the bucket", metadata: metadata)
                     }
-                } catch  where !(error is ObjectStoreError) {
+                } catch  where (error as? ObjectStoreError)?.concernsOneObject ?? true {
                     logger.warning("Failed to restore a segment from the bucket: \(error)", metadata: metadata)
                 }
                 if listed?.isIntact(of: layer, in: files) == true {

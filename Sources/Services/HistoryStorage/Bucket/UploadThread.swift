@@ -20,7 +20,7 @@ final class UploadThread: Sendable {
             while !isStopped.load(ordering: .relaxed) {
                 served += waiters.withLock { exchange(&$0, with: []) }
                 let start = ContinuousClock.now
-                let isNeeded = start >= due || !served.isEmpty || !bucket.isReadable
+                let isNeeded = start >= due || !served.isEmpty || bucket.readFailure != nil
                 if isNeeded, bucket.synchronize(store, isFinal: !served.isEmpty) {
                     due = start + interval
                     for waiter in exchange(&served, with: []) { waiter.signal() }

@@ -158,7 +158,7 @@ struct ControlPlane: Sendable {
             definitions.addressDatabaseJob, definitions.expiryJob { await node.speaker?.connected ?? [] },
             TemporaryFlows.expiryJob(of: [scrapedFlows, consoleFlows]),
             workloads.job, workloadRetentionJob(settings, workloads, history: queries.history), workloadHosts.job,
-            pods.job, storage.job, netBox?.job,
+            pods.job, storage.job, storage.provenanceJob, netBox?.job,
             TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job,
             poller.job { [labels] in labels.definiteTable }, fabricMonitor.job,
             adoption?.job, hosts.job, labels.job, counting.job,

@@ -87,14 +87,16 @@ export function caveats(timeline) {
   );
   /** @param {boolean} isPartial */
   const total = (isPartial) =>
-    past.filter((gap) => gap.missingShards < gap.shards === isPartial).reduce((sum, gap) => sum + gap.length, 0);
+    past.filter((gap) => !gap.reason && gap.missingShards < gap.shards === isPartial).reduce((sum, gap) => sum + gap.length, 0);
   const missing = total(false), partial = total(true);
+  const unread = gaps.find((gap) => gap.reason);
   const stopped = [...new Set(agentGaps.map((gap) => gap.agent))];
   return [
     missing > 0 &&
     (missing >= to - from
       ? 'Nothing was recorded in this range.'
       : `Nothing was recorded for ${duration(missing)} of this range.`),
+    unread && `A part of the history was not read: ${unread.reason}.`,
     partial > 0 && `Partial data: some shards are missing for ${duration(partial)}.`,
     lostShare >= lostShareMin &&
     `Rates are lower bounds: the samples lack about ${Math.round(100 * lostShare)} % of the traffic.`,

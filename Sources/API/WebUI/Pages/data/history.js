@@ -13,7 +13,7 @@ import { range, setServerTime } from './time-range.js';
  * @property {number} to
  * @property {number} step
  * @property {number[]} times the middle of each step
- * @property {{from: number, to: number, missingShards: number, shards: number}[]} gaps
+ * @property {{from: number, to: number, missingShards: number, shards: number, reason?: string}[]} gaps
  * @property {number} [lostShare] the estimated share of the traffic that the samples lack
  * @property {{agent: string, from: number, to: number}[]} [agentGaps]
  * @property {number} [oneIn]

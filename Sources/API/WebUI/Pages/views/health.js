@@ -128,6 +128,7 @@ refresh(byId('history'), async (signal) => {
       status.diskBytesMax && `, ${scaled(status.diskBytes, 'B')} of ${scaled(status.diskBytesMax, 'B')} on disk`,
       status.diskError && element('span', { class: 'bad-text' }, ` Disk error: ${status.diskError}`),
       status.bucketError && element('span', { class: 'bad-text' }, ` Bucket error: ${status.bucketError}`),
+      status.bucketWarning && element('span', { class: 'bad-text' }, ` Warning: ${status.bucketWarning}`),
     ],
   );
 }, { interval: 10_000, isTimed: false });

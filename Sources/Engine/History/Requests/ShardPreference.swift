@@ -1,0 +1,67 @@
+// The order in which the hosts that have recorded a shard at the same time are tried.
+
+internal import Bytes
+
+enum ShardPreference {
+    /// `host` is an index into the surveys.
+    typealias Candidate = (host: Int, recorded: RecordedInterval)
+
+    /// The primary comes first, because a replica may lag. Otherwise the interval that began last does: a worker knows
+    /// exactly from which datagram on it has a shard, but datagrams were still on their way when the previous one gave
+    /// it up.
+    static func candidates(in surveys: Surveys, shardCount: Int, needed: Set<Int>) -> [Candidate] {
+        let all: [Candidate] = surveys.enumerated().flatMap { host, one in
+            one.survey.holdings.divided(from: one.survey.shardCount, into: shardCount).map { (host, $0) }
+        }
+        let originals = extendedToClusterStart(all.filter(\.recorded.isOriginal), surveys)
+        let relevant = (originals + all.filter { !$0.recorded.isOriginal }).filter {
+            needed.contains($0.recorded.shard)
+        }
+        let preferred = relevant.ordered { a, b in
+            guard a.recorded.isPrimary == b.recorded.isPrimary else { return a.recorded.isPrimary }
+            return a.recorded.interval.lowerBound > b.recorded.interval.lowerBound
+        }
+        let intactFirst = postponing(surveys.map(\.survey.lastResort), in: preferred)
+        return postponing(surveys.map(\.survey.bypassed), in: intactFirst)
+    }
+
+    /// Moves some times of each host to the end, so that they are read there only if no other host has them.
+    private static func postponing(_ times: [Intervals], in candidates: [Candidate]) -> [Candidate] {
+        guard times.contains(where: { !$0.isEmpty }) else { return candidates }
+        func parts(_ select: (Intervals, Intervals) -> Intervals) -> [Candidate] {
+            candidates.flatMap { host, recorded in
+                select(Intervals(recorded.interval), times[host]).ranges.map {
+                    (host, RecordedInterval(shard: recorded.shard, interval: $0))
+                }
+            }
+        }
+        return parts { $0.subtracting($1) } + parts { $0.intersection($1) }
+    }
+
+    /// An original interval is complete from the first datagram that any worker of its cluster received. The result is
+    /// in order of the former starts, so that of two replicas the one that has the beginning comes first.
+    private static func extendedToClusterStart(_ originals: [Candidate], _ surveys: Surveys) -> [Candidate] {
+        var originals = originals.ordered { $0.recorded.interval.lowerBound < $1.recorded.interval.lowerBound }
+        let hasArchives = surveys.contains { $0.host is ArchiveHost }
+        // Present hosts are one cluster, whether or not they know its ID.
+        var present = Intervals()
+        var byInstallation: [Installation: Intervals] = [:]
+        var installations: [Installation] = []
+        for (host, recorded) in originals {
+            let runs = hasArchives ? surveys[host].survey.runs : []
+            let installation = runs.last { $0.times.overlaps(recorded.interval) }?.installation ?? .unidentifiedCluster
+            installations.append(installation)
+            byInstallation[installation, default: Intervals()].insert(recorded.interval)
+            if !(surveys[host].host is ArchiveHost) { present.insert(recorded.interval) }
+        }
+        for (index, installation) in installations.enumerated() {
+            let own = originals[index].recorded.interval
+            var start = byInstallation[installation]?.range(containing: own.lowerBound)?.lowerBound ?? own.lowerBound
+            if !(surveys[originals[index].host].host is ArchiveHost) {
+                start = min(start, present.range(containing: own.lowerBound)?.lowerBound ?? start)
+            }
+            originals[index].recorded.interval = start..<own.upperBound
+        }
+        return originals
+    }
+}
