@@ -83,6 +83,28 @@ import Wire
         #expect(try await !own.coordinator(at: 30).status().isBucketShared)
     }
 
+    @Test func aTestDatagramClaimsNoLaterTimes() async throws {
+        let old = try await cluster()
+        let new = try await cluster()
+        for time in Int64(1)...60 { (time == 1 || time > 50 ? new : old).receive(at: time) }
+        old.upload()
+        new.upload()
+        let (counts, gaps) = try await new.coordinator(at: 60).samples(1...60)
+        #expect(counts.count == 60 && gaps == [])
+    }
+
+    @Test func aStandbyWithoutItsBucketReportsNoZeros() async throws {
+        let active = try await cluster()
+        let standby = try await cluster()
+        for time in Int64(1)...10 { active.receive(at: time) }
+        standby.idle(until: 30)
+        active.upload()
+        standby.upload()
+        objects.fail(after: 0)
+        standby.upload()
+        #expect(try await standby.coordinator(at: 30).samples(20...30).gaps.map(\.reason) == ["unreachable"])
+    }
+
     @Test func anIdleClusterHidesNoLostWorker() async throws {
         let own = try await cluster()
         let idle = try await cluster()
@@ -177,6 +199,9 @@ import Wire
         for _ in 0..<2 { process.upload() }
         #expect(process.bucket.health.error?.hasSuffix("missing from the bucket") == true)
         for key in written { try objects.delete(key) }
+        for _ in 0..<2 { process.upload() }
+        #expect(process.bucket.health.error?.hasSuffix("before its expiry") == true)
+        departed.upload()
         process.upload()
         #expect(process.bucket.health == .working)
     }

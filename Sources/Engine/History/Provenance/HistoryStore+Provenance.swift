@@ -7,8 +7,9 @@ final class ActivePeriod: Sendable {
     private let first: Int64
     private let last: Atomic<Int64>
 
-    /// Longer than the usual polling intervals, so that a network without packet samples is continuously active.
-    private static let pauseMax = 300 * second
+    /// Just longer than the usual polling interval. With less, installations that get the same sparse datagrams would
+    /// seem to take turns, and both would count. With more, a test datagram would claim the time until the next one.
+    private static let pauseMax = 35 * second
 
     init(at arrival: Int64) {
         first = arrival

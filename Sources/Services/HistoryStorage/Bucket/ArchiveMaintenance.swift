@@ -26,6 +26,8 @@ struct ArchiveMaintenance {
 
     /// Far longer than the time between two uploads.
     private static let idleMin: Int64 = 900_000
+    /// Unit: nanoseconds.
+    private static let clockSkewMax: Int64 = 60_000_000_000
     private static let millisecond: Int64 = 1_000_000
     /// These limit the requests, which are billed: a listing takes one for each page.
     private static let archivesPerUploadMax = 32, uploadsPerPage = 10, objectsPerPage = 1_000
@@ -48,6 +50,9 @@ struct ArchiveMaintenance {
             let known = previous[version.archive].flatMap { $0.version == version ? $0 : nil }
             schedules[version.archive] = known ?? Schedule(version: version)
             if let known, known.due <= monotonicNow { unchanged.append(known) }
+        }
+        for schedule in previous.values where catalog[schedule.version.archive] == nil {
+            reportDisappearance(of: schedule.version)
         }
         let now = min(retention.now() / Self.millisecond, catalog.bucketTime)
         for schedule in unchanged.ordered(by: { $0.due < $1.due }).prefix(Self.archivesPerUploadMax) where !isOverdue()
@@ -101,6 +106,12 @@ struct ArchiveMaintenance {
         guard let lost else { return }
         let key = lost.key(in: version.archive)
         downloads.note(UnreadableObject(key: key, bytesMax: lost.bytesMax), reading: key, of: version)
+    }
+
+    private func reportDisappearance(of version: ArchiveVersion) {
+        // Another process may have expired it, by a clock that is slightly ahead.
+        let unexpired = retention.hiddenUntil + Self.clockSkewMax..<Int64.max
+        if version.interval.overlaps(unexpired) { downloads.noteDisappearance(of: version) }
     }
 
     /// The segments that end before the cutoff, however late they were uploaded.

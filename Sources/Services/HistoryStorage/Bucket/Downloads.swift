@@ -24,6 +24,10 @@ final class Downloads: Sendable {
         let object: UnreadableObject?
         /// A monotonic time.
         let found: Int64
+        /// Whether the bucket no longer lists the archive at all.
+        var hasDisappeared = false
+
+        var isRecent: Bool { monotonicNow - found < DirectoryDamage.reportDuration }
     }
 
     /// The failed downloads from one archive since the last upload.
@@ -132,22 +136,33 @@ final class Downloads: Sendable {
         }
     }
 
+    func noteDisappearance(of version: ArchiveVersion) {
+        let error = ObjectStoreError("the archive has disappeared from the bucket before its expiry")
+        let prefix = ArchiveObject.prefix(of: version.archive)
+        log.note(error, reading: prefix)
+        let finding = Damage(reason: "\(prefix): \(error)", object: nil, found: monotonicNow, hasDisappeared: true)
+        damage.withLock { $0[version] = finding }
+    }
+
     func damage(of version: ArchiveVersion) -> String? { damage.withLock { $0[version]?.reason } }
 
     /// The damage that was found within the last day; nil if there is none.
     var recentDamage: String? {
-        let recent = damage.withLock { $0.values.filter { monotonicNow - $0.found < DirectoryDamage.reportDuration } }
+        let recent = damage.withLock { $0.values.filter(\.isRecent) }
         return recent.map(\.reason).min().map {
             recent.count > 1 ? "\($0) (\(recent.count) archives are affected)" : $0
         }
     }
 
-    /// Forgets the damage of archives that have been deleted, uploaded again or restored.
+    /// Forgets the damage of archives that have expired, or have been uploaded again or restored.
     func recheck(_ catalog: ArchiveCatalog, isOverdue: () -> Bool) {
         refusals.withLock { $0 = [:] }
         let current = Set(catalog.latest.map(\.version))
         let remaining = damage.withLock { known in
-            known = known.filter { current.contains($0.key) }
+            known = known.filter { version, finding in
+                guard finding.hasDisappeared else { return current.contains(version) }
+                return finding.isRecent && catalog[version.archive] == nil
+            }
             return known
         }
         for (version, finding) in remaining.shuffled() where !isOverdue() {

@@ -7,6 +7,8 @@ struct ForeignArchives {
     struct Overlap: Sendable {
         /// The directory's times at which another installation may have had traffic.
         var traffic = Intervals()
+        /// The times after the last upload of another installation that has had traffic and is still running.
+        var pending = Intervals()
         /// An archive that another installation is still uploading.
         var sharingArchive: UInt64?
     }
@@ -42,6 +44,7 @@ struct ForeignArchives {
             let isConcurrent = !last.times.intersection(current.times).isEmpty
             if isConcurrent, last.installation.isDistinct(from: current.installation) {
                 overlap.sharingArchive = version.archive
+                if !last.active.isEmpty { overlap.pending.insert(version.interval.upperBound..<historyTimeMax) }
             }
         }
         return overlap

@@ -86,8 +86,11 @@ package final class HistoryBucket: HistoryArchives {
     package var ownArchive: UInt64 { status.withLock { $0.archive } }
     package var failedReadCount: Int { downloads.failedCount.load(ordering: .relaxed) }
     package var readFailure: String? { downloads.failure.withLock { $0 } }
-    package var foreignTraffic: Intervals? { overlap.withLock { $0?.traffic } }
     package var isShared: Bool { overlap.withLock { $0?.sharingArchive != nil } }
+
+    package var foreignTraffic: Intervals? {
+        overlap.withLock { $0 }.map { readFailure == nil ? $0.traffic : $0.traffic.union($0.pending) }
+    }
 
     package var health: StorageHealth {
         let uploads = status.withLock { $0.uploads }
