@@ -1,5 +1,5 @@
 // Maintains the archives that no process updates: deletes what has expired, and finds lost objects before a query needs
-// them. Data must be expired by the clocks of both the bucket and this process, so that one wrong clock deletes nothing.
+// them. Data must be expired by the clocks of both the bucket and this process, so one wrong clock deletes nothing.
 
 internal import Bytes
 internal import Clocks

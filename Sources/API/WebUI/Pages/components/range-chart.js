@@ -87,7 +87,10 @@ export function caveats(timeline) {
   );
   /** @param {boolean} isPartial */
   const total = (isPartial) =>
-    past.filter((gap) => !gap.reason && gap.missingShards < gap.shards === isPartial).reduce((sum, gap) => sum + gap.length, 0);
+    past.filter((gap) => !gap.reason && gap.missingShards < gap.shards === isPartial).reduce(
+      (sum, gap) => sum + gap.length,
+      0,
+    );
   const missing = total(false), partial = total(true);
   const unread = gaps.find((gap) => gap.reason);
   const stopped = [...new Set(agentGaps.map((gap) => gap.agent))];
