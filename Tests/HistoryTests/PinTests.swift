@@ -194,8 +194,11 @@ private struct PinnedTraffic {
         func restored(format: Int, droppingLast count: Int = 0) throws -> HistoryMetadata {
             var writer = WireWriter()
             metadata.encode(into: &writer)
-            let addedByFormat4 = metadata.summaries.wireBytes + metadata.usageUntil.wireBytes
-            var reader = WireReader(Array(writer.bytes.dropLast(count + addedByFormat4.count)))
+            let addedLater = metadata.summaries.wireBytes + metadata.usageUntil.wireBytes + Provenance().wireBytes
+            var bytes = Array(writer.bytes.dropLast(count + addedLater.count))
+            // Before format 5, intervals with other numbers of shards had a dictionary of their own.
+            bytes.insert(0, at: 2)
+            var reader = WireReader(bytes)
             let restored = try HistoryMetadata(from: &reader, format: format)
             try reader.finish()
             return restored
