@@ -31,6 +31,11 @@ let pure: [SwiftSetting] = common + [.strictMemorySafety()] + fuzzed
 /// property tests run four times as fast; for other modules, compiling would take longer than the tests save.
 let busy: [SwiftSetting] = [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
 
+/// In addition to `busy`, for a large module whose hot loops are small: no inlining into large functions.
+let quicklyOptimized: [SwiftSetting] = [
+    .unsafeFlags(["-Osize", "-Xllvm", "-sil-inline-overall-caller-block-limit=20"], .when(configuration: .debug))
+]
+
 /// In addition, for modules that deal with requests, not with samples: optimized for size, and without inlining into large
 /// functions, on which the optimizer spends most of its time. Generic code is still specialized.
 let requests: [SwiftSetting] = [
@@ -113,6 +118,7 @@ let package = Package(
         module("Support/Supervision", ["Clocks", logging], common + requests),
         module("Support/Timestamps", [], pure + requests),
         module("Support/YAML", ["CYAML", "JSON"], common + requests),
+        module("Support/Vectors", ["CPrefetch"], pure + busy),
         module("Support/Wire", ["Bytes"], pure + busy),
         module("Support/ExactStatistics", ["Wire"], pure + busy),
 
@@ -156,10 +162,9 @@ let package = Package(
             "Engine/History",
             [
                 "BGP", "Bytes", "CPrefetch", "CZstd", "FlowLanguage", "Labels", "NetworkModel", "NetworkTopology", "Packets", "Queries",
-                "SFlow",
-                "ShardEngine", "Wire", "Workloads",
+                "SFlow", "ShardEngine", "Vectors", "Wire", "Workloads",
             ],
-            pure),
+            pure + busy + quicklyOptimized),
 
         module("Engine/FabricHealth", ["Bytes", "JSON", "Labels", "NetworkModel", "NetworkTopology", "Packets", "ShardEngine"], pure),
         module("Engine/GPUJobs", ["Bytes", "FabricHealth", "History", "JSON", "NetworkModel", "Workloads"], pure),
@@ -370,7 +375,7 @@ let package = Package(
             dependencies: [
                 "Bytes", "Capture", "DataFiles", "DatagramBuilding", "FlowLanguage", "History", "HistoryStorage", "NetworkModel",
                 "Labels", "NetworkTopology", "ObjectStorage",
-                "PacketBuilding", "Packets", "Queries", "SeededRandom", "SFlow", "ShardEngine", "Wire", logging,
+                "PacketBuilding", "Packets", "Queries", "SeededRandom", "SFlow", "ShardEngine", "Vectors", "Wire", "Workloads", logging,
             ], swiftSettings: common),
         .testTarget(
             name: "FabricHealthTests",

@@ -23,11 +23,12 @@ from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "process"))
-from weirtest import CACHE, ROOT, Rest, Server, serving, wait_until, weir
+from weirtest import CACHE, ROOT, SHARED, Rest, Server, serving, wait_until, weir
 from weirtest.clusters import clustered
 
 PAGE = ROOT / "deploy/docs/performance.md"
 TOOLS = ROOT / "Tests/Load"
+SPARSE_GENERATOR = SHARED / "bench/clos.c"
 CLONE_NEWNET = 0x40000000
 # Live runs are in a network namespace of their own, where this port is free and the UDP statistics count nothing else.
 PORT = 6343
@@ -133,6 +134,10 @@ def cpu_seconds(pids: list[int]) -> float:
     ) / os.sysconf("SC_CLK_TCK")
 
 
+def peak_megabytes(pids: list[int]) -> float:
+    return sum(int(re.findall(r"VmHWM:\s*(\d+)", proc(f"{pid}/status"))[0]) for pid in pids) / 1024
+
+
 def thread_seconds(pids: list[int]) -> dict[str, float]:
     seconds: dict[str, float] = collections.defaultdict(float)
     for path in (path for pid in pids for path in pathlib.Path(f"/proc/{pid}/task").iterdir()):
@@ -179,14 +184,13 @@ def median_latency(server: Rest, path: str) -> str:
 
 
 def request_seconds(server: Server, path: str) -> float:
-    """The median CPU time of five requests."""
-    # The CPU clock of another process, as in clock_getcpuclockid(3). /proc counts only in steps of 10 ms.
-    clock = ~server.process.pid << 3 | 2
+    """The median CPU time that five requests report. That of the process would include its background jobs."""
     times = []
     for _ in range(5):
-        start = time.clock_gettime(clock)
-        server.json(path)
-        times.append(time.clock_gettime(clock) - start)
+        response = server.ask(path, headers={"Weir-Timing": "cpu"}, timeout=600)
+        if response.status != 200:
+            sys.exit(f"{path}: {response.text}")
+        times.append(sum(map(int, re.findall(r"(?:cpu|scans);dur=(\d+)", response.headers["Server-Timing"]))) / 1000)
     return statistics.median(times)
 
 
@@ -236,10 +240,9 @@ class Benchmark:
         last = -1
         while last != (last := processed()):
             time.sleep(0.3)
-        peak = sum(int(re.findall(r"VmHWM:\s*(\d+)", proc(f"{pid}/status"))[0]) for pid in pids) / 1024
         rate = sent / (seconds - warm_up if warm_up else load.seconds)
         microseconds = 1e6 * (cpu_seconds(pids) - cpu) / (last - count)
-        return Cost(microseconds, rate, 1 - (last - count) / sent, peak, thread_seconds(pids))
+        return Cost(microseconds, rate, 1 - (last - count) / sent, peak_megabytes(pids), thread_seconds(pids))
 
     def server(self, load: Load, *options: object) -> Cost:
         with serving("--sflow-port", PORT, *options) as server:
@@ -312,6 +315,27 @@ class Benchmark:
         seconds = max(2, int(seconds * self.scale))
         sender = [weir(), "simulate", "--target", f"127.0.0.1:{PORT}", "--duration", seconds, *SITE.split()]
         return Load(sender, seconds, "10.1.0.0/17", warm_up)
+
+    def fabric(self, others: list[str]) -> Table:
+        """All programs run at the same time, because the speed of shared cores changes within minutes."""
+        run("cc", "-O2", "-o", self.work / "clos", TOOLS / "clos.c", "-lm")
+        with contextlib.ExitStack() as stack:
+            pids = []
+            for number, executable in enumerate([weir(), *others]):
+                with unittest.mock.patch.dict(os.environ, WEIR=executable):
+                    server = stack.enter_context(serving("--data-dir", self.work / f"fabric-{number}"))
+                command = [str(self.work / "clos"), "16", "65536", str(server.sflow)]
+                sender = stack.enter_context(
+                    subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL)
+                )
+                stack.callback(sender.kill)
+                pids.append(server.process.pid)
+            time.sleep(180 * self.scale)
+            before = {pid: cpu_seconds([pid]) for pid in pids}
+            time.sleep(seconds := 300 * self.scale)
+            yield ["1,088 switches", "This build", *map(version, others)]
+            yield ["Cores", *(f"{(cpu_seconds([pid]) - before[pid]) / seconds:.3f}" for pid in pids)]
+            yield ["Memory, MB", *(f"{peak_megabytes([pid]):,.0f}" for pid in pids)]
 
     def live_round(self) -> Iterator[tuple[str, Cost, Cost | None]]:
         """Each set-up's name, its cost, and that of FastNetMon under the same load."""
@@ -447,8 +471,17 @@ class Benchmark:
         yield ["Bytes per sample, as received", f"{float(size['original_bytes_per_sample']):.0f}"]
         yield ["Bytes per sample, stored", size["bytes_per_sample"]]
 
-    def history_queries(self, datagrams: int, names: list[str], *options: object) -> Table:
+    def load_queries(self, datagrams: int, names: list[str], *options: object) -> Table:
         capture = self.capture(int(datagrams * self.scale), 10_000)
+        return self.history_queries(capture, datagrams // 600_000 + 1, names, *options)
+
+    def sparse_queries(self) -> Table:
+        capture = self.work / "sparse.pcap"
+        run("cc", "-O2", "-DWITH_TRAITS", "-o", self.work / "sparse", SPARSE_GENERATOR, "-lm")
+        run("env", "TRAITS=churn,pods", self.work / "sparse", 4, int(32_768 / self.scale), capture, 130)
+        return self.history_queries(capture, 3, [name for name in HISTORY_QUERIES if name != HOST_QUERY])
+
+    def history_queries(self, capture: pathlib.Path, minutes: int, names: list[str], *options: object) -> Table:
         peer: dict[str, str] = {}
         if importlib.util.find_spec("chdb"):
             [peer] = run(sys.executable, TOOLS / "clickhouse.py", capture)
@@ -457,7 +490,6 @@ class Benchmark:
         yield ["Top ten, CPU time", "Totals", "With points", "ClickHouse, totals"]
         with serving("--replay", capture, "--replay-pace", "fast", "--replay-end", "hold", *options) as server:
             server.wait_line("replayed ", 600)
-            minutes = datagrams // 600_000 + 1
             steps = f"{2 * minutes}m", f"{minutes}s"
             for name in names:
                 parameters, figure = HISTORY_QUERIES[name]
@@ -528,7 +560,7 @@ def main() -> None:
     live_tables = ["live", "threads", "sizing", "releases"]
     parser.add_argument(
         "--only",
-        choices=[*live_tables, "tunnels", "history", "scans", "search", "month", "queries"],
+        choices=["fabric", *live_tables, "tunnels", "history", "scans", "sparse", "search", "month", "queries"],
         help="measure one table",
     )
     parser.add_argument(
@@ -548,15 +580,17 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as work:
         benchmark = Benchmark(pathlib.Path(work), arguments.captures, 0.02 if arguments.smoke else 1)
         for name, measure in {
+            "fabric": lambda: benchmark.fabric(arguments.beside),
             "live": benchmark.live,
             "sizing": benchmark.sizing,
             "threads": benchmark.threads,
             "tunnels": benchmark.tunnels,
             "releases": lambda: benchmark.releases(arguments.beside),
             "history": benchmark.history,
-            "scans": lambda: benchmark.history_queries(200_000, list(HISTORY_QUERIES)),
+            "scans": lambda: benchmark.load_queries(200_000, list(HISTORY_QUERIES)),
+            "sparse": benchmark.sparse_queries,
             # 17.7 million samples, none of which may be downsampled.
-            "search": lambda: benchmark.history_queries(3_050_000, [HOST_QUERY], "--history-memory", 4 << 30),
+            "search": lambda: benchmark.load_queries(3_050_000, [HOST_QUERY], "--history-memory", 4 << 30),
             "month": benchmark.month,
             "queries": benchmark.queries,
         }.items():
@@ -564,6 +598,8 @@ def main() -> None:
                 continue
             if name in live_tables and not is_isolated:
                 print(f"Skipped the table {name}: no permission to create a network namespace.", file=sys.stderr)
+            elif name == "sparse" and not SPARSE_GENERATOR.exists():
+                print(f"Skipped the table sparse: {SPARSE_GENERATOR} is missing.", file=sys.stderr)
             else:
                 page = replace_table(PAGE.read_text(), name, measure())
                 if not arguments.smoke:

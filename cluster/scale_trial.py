@@ -28,9 +28,9 @@ PAGE_HAS_LOADED = "document.querySelector('.health') && !document.querySelector(
 # The API responses of a page, uncompressed.
 API_BYTES = """performance.getEntriesByType('resource').filter(one => one.initiatorType === 'fetch')
     .reduce((sum, one) => sum + one.decodedBodySize, 0)"""
-# -1 without any timing. A cheap page takes 0 ms.
-API_MILLISECONDS = """performance.getEntriesByType('resource').flatMap(one => one.serverTiming)
-    .filter(one => one.name === 'cpu').reduce((sum, one) => Math.max(0, sum) + one.duration, -1)"""
+# A function of the timing's name; -1 without any. A cheap page takes 0 ms.
+API_MILLISECONDS = """(name => performance.getEntriesByType('resource').flatMap(one => one.serverTiming)
+    .filter(one => one.name === name).reduce((sum, one) => Math.max(0, sum) + one.duration, -1))"""
 PAGES = ROOT / "Sources/API/WebUI/Pages"
 TIMEOUT_SECONDS = 120
 # Scans have a low priority, and all nodes share the machine.
@@ -289,9 +289,12 @@ class Trial:
                 start = time.monotonic()
                 page.go(f"http://127.0.0.1:{self.leader.http}/html/{url}")
                 page.wait(f"{url} has loaded", PAGE_HAS_LOADED, TIMEOUT_SECONDS)
-                elapsed, used = time.monotonic() - start, page.value(API_MILLISECONDS)
+                elapsed = time.monotonic() - start
+                used, scans = (page.value(f"{API_MILLISECONDS}('{timing}')") for timing in ("cpu", "scans"))
                 yield at_most(f"Download for {name}.html, MB", page.value(API_BYTES) / 1e6, 1)
-                yield at_most(f"Leader's CPU for it, in {elapsed:.1f} s, s", None if used < 0 else used / 1e3, 0.5)
+                yield at_most("Leader's CPU for it, s", None if used < 0 else used / 1e3, 0.5)
+                yield Row("CPU of all nodes for it, s", None if used < 0 else (used + max(0, scans)) / 1e3)
+                yield at_most("Wait for it, s", elapsed, 5)
                 page.close()
 
     def new_scope(self) -> Iterator[Row]:

@@ -53,19 +53,43 @@ func fuzzHistoryEntries(_ input: [UInt8]) {
 func fuzzHistoryFrame(_ input: [UInt8]) {
     guard input.count > 24, var chunk = chunk(of: Array(input.dropFirst(25)), layer: Int(input[24]) % Layer.count)
     else { return }
+    let changes = stride(from: 0, to: 24, by: 3).map { (Int(input[$0]) << 8 | Int(input[$0 + 1]), input[$0 + 2]) }
+    let frame = chunk.frames[0].bytes
+    chunk.frames[0].bytes = chunk.encoding == .parts ? changed(part: frame, changes) : changed(frame: frame, changes)
+    HistoryFiles(segment: BatchHeader.batch(of: chunk), layer: Int(input[24]) % Layer.count).use()
+}
+
+private typealias Change = (position: Int, bits: UInt8)
+
+private func changed(bytes: [UInt8], _ changes: [Change]) -> [UInt8] {
+    bytes.isEmpty ? changes.map(\.bits) : changes.reduce(into: bytes) { $0[$1.position % bytes.count] ^= $1.bits }
+}
+
+private func changed(frame: [UInt8], _ changes: [Change]) -> [UInt8] {
     let reader = ColumnReader()
     let writer = ColumnWriter()
-    let frame = chunk.frames[0].bytes
-    check((try? reader.begin(frame.span.bytes)) != nil, "a frame can be read")
-    var head = reader.head.array
-    for at in stride(from: 0, to: 24, by: 3) {
-        head[(Int(input[at]) << 8 | Int(input[at + 1])) % head.count] ^= input[at + 2]
-    }
+    check((try? reader.begin(frame: frame)) != nil, "a frame can be read")
+    let head = changed(bytes: reader.head.array, changes)
     writer.write(bytes: head.span.bytes)
     // The long columns follow the compressed head.
     let headBytes = frame[..<4].reversed().reduce(0) { (size: Int, byte: UInt8) -> Int in size << 8 | Int(byte) }
-    chunk.frames[0].bytes = writer.finish() + Array(frame.dropFirst(8 + headBytes))
-    HistoryFiles(segment: BatchHeader.batch(of: chunk), layer: Int(input[24]) % Layer.count).use()
+    return writer.finish() + Array(frame.dropFirst(8 + headBytes))
+}
+
+/// The high byte of a position selects the section.
+private func changed(part: [UInt8], _ changes: [Change]) -> [UInt8] {
+    let frames = [PartSection.entries, .templates, .records].map(\.index)
+    var rest = SectionReader(part)
+    var result: [UInt8] = []
+    for index in 0..<PartSection.count {
+        let stored = try? rest.take(rest.number()).withBytes { $0.withUnsafeBytes { Array($0) } }
+        check(stored != nil, "a part has all sections")
+        let own = changes.filter { $0.position >> 8 % PartSection.count == index }
+        let section = frames.contains(index) ? changed(frame: stored ?? [], own) : changed(bytes: stored ?? [], own)
+        result.append(leb128: section.count)
+        result += section
+    }
+    return result + part.suffix(8)
 }
 
 /// The first byte is the tier, the rest a summary's frame before its compression. An hourly one is also merged into a
@@ -158,7 +182,7 @@ private struct HistoryFiles {
     func use() {
         open { store in
             let coordinator = HistoryCoordinator(hosts: { [StoreHost(store: store)] }, now: { recorded.upperBound })
-            waitFor { await query(coordinator) }
+            waitFor { await query(coordinator, of: store) }
         }
     }
 
@@ -195,7 +219,7 @@ private struct HistoryFiles {
     }
 }
 
-private func query(_ coordinator: HistoryCoordinator) async {
+private func query(_ coordinator: HistoryCoordinator, of store: HistoryStore) async {
     do {
         _ = try await coordinator.status()
         let keys = ["ipsource", "null:[ifname:inputifindex]:none"]
@@ -208,6 +232,12 @@ private func query(_ coordinator: HistoryCoordinator) async {
         ]
         flows.mode = .sum
         for flow in try await coordinator.flows(flows).flows { check(flow.total.isFinite, "a sum is a number") }
+        flows.mode = .dedup
+        flows.definition.filter = "ipsource=10.0.0.1|vlansource=null"
+        _ = try await HistoryCoordinator(
+            hosts: { [StoreHost(store: store, format: .tagged)] }, now: { recorded.upperBound }
+        )
+        .flows(flows)
         _ = try await coordinator.usage(UsageQuery(agents: .all, interval: recorded))
         let terms = try ["ifinoctets", "sum:ifinoctets"].map { try HistoryMetricsQuery.Term($0) }
         _ = try await coordinator.metrics(

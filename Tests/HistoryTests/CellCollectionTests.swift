@@ -12,21 +12,25 @@ import Wire
 
 /// Has counted these values, by key.
 private final class CountedHost: HistoryHost {
-    let cells: FlowCells
+    private let table = CellTable(.rate, keyCount: 1, hasOrigins: true)
     let sent = Atomic(0)
 
     init(_ values: [Int], at origin: CellOrigin = CellOrigin()) {
-        var cells = FlowCells(.rate)
-        for (key, value) in values.enumerated() where value != 0 {
+        var keys = CellIndex()
+        for key in values.indices {
             let bytes = Array("\(key)".utf8)
-            let cell = cells.insert(bytes.span.bytes, origin)
-            cells.addRates(0..<1, of: CountedDatagram()) { _ in RateTerm(cell: cell, value: Double(value), scale: 1) }
+            _ = keys.insert(bytes.span.bytes, origin)
         }
-        self.cells = cells
+        for (cell, value) in zip(table.cells(keys, inserts: true), values) where value != 0 {
+            let tally = Tally(Double(value), SummaryTerm(relativeVariance: 0, samples: 1), arrival: 0)
+            table.tallies.add(tally, to: Int(cell))
+        }
     }
 
+    var cells: FlowCells { CellExcerpt(of: table, .all).cells }
+
     func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
-        let excerpt = CellExcerpt(of: cells, try CellsRequest(wireBytes: request.wireBytes).choice)
+        let excerpt = CellExcerpt(of: table, try CellsRequest(wireBytes: request.wireBytes).choice)
         sent.add(excerpt.cells.index.count, ordering: .relaxed)
         return try Request.Response(wireBytes: Scanned(report: ScanReport(), result: excerpt).wireBytes)
     }

@@ -113,7 +113,7 @@ extension RecordedHistory {
             return query
         }
         var expected: [HistoryFlows] = []
-        for query in queries { expected.append(try await flows(query)) }
+        for query in queries { expected.append(try await flows(query.readingOriginals)) }
         #expect(store.usage.sampleBytes == 0 && expected.count { !$0.flows.isEmpty } > 15)
         store.compact()
         #expect(store.usage.sampleBytes > 0)
@@ -121,6 +121,22 @@ extension RecordedHistory {
             let isEqual = try await flows(query).isIdentical(to: expected)
             #expect(isEqual, "\(query.definition.keys) \(query.definition.value) \(query.mode)")
         }
+    }
+
+    /// The ifIndex, the times and the bits of some metrics, for each poll and rollup.
+    fileprivate func portPoints(of metrics: Set<Int>) -> [[Int64]] {
+        var found: [[Int64]] = []
+        let parts = Layer.ports.map { HistorySnapshot.Part(layer: $0, interval: 0..<historyTimeMax) }
+        let unreadable = HistorySnapshot(store).readPorts(parts, metrics: metrics, agents: nil, hashRange: nil) {
+            false
+        } _: { columns, _ in
+            columns.forEachPoint { point, _ in
+                let bits = metrics.flatMap { [point.means[$0], point.maxima[$0]] }.map { Int64($0.bitPattern) }
+                found.append([Int64(point.ifIndex), point.interval.lowerBound, point.interval.upperBound] + bits)
+            }
+        }
+        #expect(unreadable.isEmpty)
+        return found
     }
 
     /// The payloads of some layers' entries.
@@ -203,9 +219,12 @@ extension RecordedHistory {
                 Datagram(sequence: number, uptime: 1000 * number, [sample]).bytes, at: start + Int64(number) * second)
         }
         maintenance.run()
-        let expected = history.payloads(of: Layer.ports)
+        let all = Set(0..<PortPoint.metricCount)
+        let single = all.map { history.portPoints(of: [$0]) }
+        let expected = history.portPoints(of: all)
         #expect(history.store.usage.portBytes == 0 && expected.count > 560)
         history.store.compact()
-        #expect(history.payloads(of: Layer.ports) == expected)
+        #expect(history.portPoints(of: all) == expected)
+        #expect(all.map { history.portPoints(of: [$0]) } == single)
     }
 }

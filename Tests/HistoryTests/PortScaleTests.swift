@@ -7,6 +7,7 @@ import Glibc
 import Labels
 import Logging
 import Queries
+import ShardEngine
 import Synchronization
 import Testing
 
@@ -94,6 +95,20 @@ private func moved(slots: Int, ports: UInt32, rate: (UInt32, Int) -> Float = noi
         let result = try await metrics([history], slots: 1, copies: 31)
         #expect(!result.isTruncated && result.series[0].points == [43_697])
         #expect(result.series.compactMap(\.port?.ifIndex) == [16_900, 8_900, 900])
+    }
+
+    @Test(arguments: [1, 14]) func partitionsAndThreadsChangeNoResult(slots: Int) async throws {
+        let history = RecordedHistory()
+        history.poll(slots: 0..<slots, ports: 640)
+        history.maintain()
+        var profile = AgentProfile()
+        profile.interfacesByType = ["other": [1]]
+        for agent in 1...UInt32(7) { history.store.update(profile, of: IPAddress(v4: agent), since: 0) }
+        let divided = history.withThreeThreads
+        #expect(divided.context.profiles.count == 7)
+        #expect(try await usage([divided], slots: slots) == usage([history], slots: slots))
+        let series = try await [metrics([history], slots: slots).series, metrics([divided], slots: slots).series]
+        #expect(series[0].count == 4 && "\(series[0])" == "\(series[1])")
     }
 
     /// Port 0 has the largest mean, but is not among the first 600 of either host.

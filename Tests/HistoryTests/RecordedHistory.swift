@@ -17,11 +17,10 @@ struct RecordedHistory {
         let store: HistoryStore
         /// nil for a single server.
         let format: WireFormat?
+        let parallelism: ScanParallelism
 
         func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
-            let context = ScanContext(
-                store: store, environment: FlowEnvironment(seed: 1), topology: .empty, routes: nil
-            ) { false }
+            let context = ScanContext(store, parallelism)
             guard let format else { return try request.respond(context) }
             let response = try Request(wireBytes: request.encoded(format), format).respond(context)
             return try Request.Response(wireBytes: response.encoded(format), format)
@@ -31,6 +30,7 @@ struct RecordedHistory {
     let store: HistoryStore
     let recorder: Recorder
     let shard: Shard
+    var parallelism = ScanParallelism()
 
     init(
         bytesMax: Int = 64 << 20, rdmaBytesMax: Int = 64 << 20, holding: RecordedIntervals.Start = .original,
@@ -42,6 +42,8 @@ struct RecordedHistory {
         shard = Shard(memory: IngestMemory(recorder: recorder))
     }
 
+    var context: ScanContext { ScanContext(store, parallelism) }
+
     func ingest(_ bytes: [UInt8], at arrival: Int64, weight: UInt8 = 1) {
         recorder.clock.note(arrival: arrival)
         shard.ingest(bytes.span.bytes, udpSource: IPAddress(v4: 1), arrival: arrival, weight: weight)
@@ -51,7 +53,7 @@ struct RecordedHistory {
     static func coordinator(
         _ histories: [RecordedHistory], now: Int64 = start + 1000 * second, format: WireFormat? = .positional
     ) -> HistoryCoordinator {
-        let hosts = histories.map { Host(store: $0.store, format: format) }
+        let hosts = histories.map { Host(store: $0.store, format: format, parallelism: $0.parallelism) }
         return HistoryCoordinator(hosts: { hosts }, now: { now })
     }
 
@@ -66,6 +68,39 @@ extension HistoryFlowsQuery {
             FlowDefinition(keys: [keys], value: value, dropped: dropped), agents: .all,
             interval: start..<start + 1000 * second)
         (self.mode, count) = (mode, 1000)
+    }
+
+    /// The same query on the general path: its filter reads a field that only the original datagrams have.
+    var readingOriginals: HistoryFlowsQuery {
+        var query = self
+        query.definition.filter = "(ipid=null|ipid!=null)" + (definition.filter.map { "&(\($0))" } ?? "")
+        return query
+    }
+}
+
+extension ScanContext {
+    fileprivate init(_ store: HistoryStore, _ parallelism: ScanParallelism) {
+        self.init(
+            store: store, environment: FlowEnvironment(seed: 1), topology: .empty, routes: nil, parallelism: parallelism
+        ) { false }
+    }
+}
+
+extension Framed {
+    /// Its output is port 2.
+    static func packetSample(
+        _ number: UInt32, _ packet: [UInt8], length: UInt32, rate: UInt32 = 10, port: UInt32 = 1, input: UInt32 = 1,
+        records: [Framed] = [], isDiscard: Bool = false
+    ) -> Framed {
+        let header = Framed(1) { record in
+            for word in [1, length, 4, UInt32(packet.count)] { record.u32(word) }
+            record.fixed(packet)
+        }
+        let fields: [UInt32] = isDiscard ? [0, port, 0, input, 0, 256] : [port, rate, rate * number, 0, input, 2]
+        return Framed(isDiscard ? 5 : 1) { sample in
+            for word in [number] + fields + [UInt32(1 + records.count)] { sample.u32(word) }
+            for record in [header] + records { sample.framed(record.tag, record.body) }
+        }
     }
 }
 

@@ -75,7 +75,7 @@ package final class HistoryService: Sendable {
             compactions.add((), isDeferrable: false)
         }
         (self.store, self.logger) = (store, logger)
-        scans = ScanThreads(processMemoryMax: configuration.processMemoryMax)
+        scans = ScanThreads(processMemoryMax: configuration.processMemoryMax, cores: configuration.executors)
         var writer: SegmentWriter?
         if let path = configuration.directory {
             do {

@@ -5,7 +5,7 @@
 internal import Clocks
 internal import Datagrams
 internal import Glibc
-internal import History
+package import History
 internal import Synchronization
 
 package final class ScanThreads: Sendable {
@@ -14,6 +14,8 @@ package final class ScanThreads: Sendable {
         var count = 0
         /// Those of them that need memory.
         var largeCount = 0
+        /// The further threads that they have borrowed.
+        var lentCount = 0
         /// By the monotonic clock.
         var lastEnd: Int64?
         var isSuspended = false
@@ -21,12 +23,14 @@ package final class ScanThreads: Sendable {
 
     private let state = Mutex(State())
     private let slots = Semaphore()
+    /// Threads are lent only up to this total, so that new scans find a free slot.
+    private let lendingLimit: Int
     /// Incremented to abort all scans.
     private let generation = Atomic(0)
 
     /// From all coordinators together.
     private static let countMax = 2 * HistoryCoordinator.queriesMax
-    /// The tables of a large scan take 50 MB, and all scans together should stay within a fifth of the memory.
+    /// With the default history, the table of a scan takes up to 100 MB. Few scans fill it.
     private static let memoryPerScan = 256 << 20
     /// How long the result of a scan stays in memory while its response is written. Unit: nanoseconds.
     private static let resultLifetime: Int64 = 500_000_000
@@ -35,8 +39,47 @@ package final class ScanThreads: Sendable {
     private static let waitMax: Int64 = 5_000_000_000
 
     /// - Parameter processMemoryMax: the limit of the process in bytes.
-    init(processMemoryMax: Int) {
-        for _ in 0..<min(max(1, processMemoryMax / ScanThreads.memoryPerScan), ScanThreads.countMax) { slots.signal() }
+    init(processMemoryMax: Int, cores: Int) {
+        let slotCount = min(max(1, processMemoryMax / ScanThreads.memoryPerScan), ScanThreads.countMax)
+        lendingLimit = min(cores, slotCount / 2)
+        for _ in 0..<slotCount { slots.signal() }
+    }
+
+    /// Lends idle cores to running scans.
+    /// - Parameter measure: runs the work of each further thread.
+    package func parallelism(measure: @escaping @Sendable (() -> Void) -> Void) -> ScanParallelism {
+        ScanParallelism { [self] countMax in
+            let count = state.withLock { state in
+                let idle = max(0, lendingLimit - state.largeCount - state.lentCount)
+                let count = (0..<min(countMax - 1, idle)).count { _ in slots.wait(atMost: .zero) }
+                state.lentCount += count
+                return count
+            }
+            return Loan(of: count, from: self, measure: measure)
+        }
+    }
+
+    private final class Loan: ParallelWork {
+        private let owner: ScanThreads
+        private let pool: ThreadPool
+        private let measure: @Sendable (() -> Void) -> Void
+
+        init(of count: Int, from owner: ScanThreads, measure: @escaping @Sendable (() -> Void) -> Void) {
+            self.owner = owner
+            self.measure = measure
+            pool = ThreadPool(named: "weir-scan", threadCount: 1 + count)
+        }
+
+        deinit {
+            for _ in 1..<threadCount { owner.slots.signal() }
+            owner.state.withLock { $0.lentCount -= threadCount - 1 }
+        }
+
+        var threadCount: Int { pool.threadCount }
+
+        func run(count: Int, _ body: @escaping @Sendable (Int) -> Void) {
+            pool.run(count: count) { [measure] index in index == 0 ? body(index) : measure { body(index) } }
+        }
     }
 
     /// Runs a scan as soon as there is memory for it.

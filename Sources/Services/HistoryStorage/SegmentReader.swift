@@ -50,7 +50,7 @@ struct SegmentReader: DiskSnapshot {
 
     func read(
         _ layer: Int, in interval: Range<Int64>, agentHashes: [ClosedRange<UInt64>]?, isCancelled: () -> Bool,
-        _ body: (RawSpan, FrameEncoding, Range<Int64>) -> Void
+        _ body: ([UInt8], FrameEncoding, Range<Int64>) -> Void
     ) -> Intervals {
         var unreadable = Intervals()
         for segment in index.segments[layer] where segment.extent.interval.overlaps(interval) && !isCancelled() {
@@ -65,8 +65,7 @@ struct SegmentReader: DiskSnapshot {
                 do {
                     for frame in try file.frames(of: batch) where frame.summary.mayContain(agentHashes) {
                         do {
-                            let bytes = try file.contents(of: frame, in: batch)
-                            body(bytes.span.bytes, encoding, times)
+                            body(try file.contents(of: frame, in: batch), encoding, times)
                         } catch {
                             note(error)
                         }

@@ -263,7 +263,9 @@ package actor CountingMonitor: PersistentService {
             try await self.load()
             do {
                 // The time of a fast replay runs ahead of its workers.
-                if !self.isReplay(), await self.fabric.hasPolled { try await self.prepare() }
+                if !self.isReplay(), !self.fabric.yieldsToIngest, await self.fabric.hasPolled {
+                    try await self.prepare()
+                }
             } catch is HistoryError {
                 // The history is disabled or busy, or a worker runs release 0.2. Queries report that.
             }

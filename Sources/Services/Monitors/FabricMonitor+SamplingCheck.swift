@@ -24,7 +24,7 @@ extension FabricMonitor {
         var verdicts: [SamplingVerdict] = []
         // Earlier verdicts expire also while there are no new ones.
         defer { tracker.note(verdicts, at: now) }
-        guard !isCatchingUp else { return }
+        guard !isCatchingUp, !yieldsToIngest else { return }
         var rotation = samplingRotation
         let batches = rotation.next(among: report.survey.inventory.devices.map { ($0.agent, $0.ports.count) })
         do {

@@ -35,6 +35,8 @@ package actor FabricMonitor: PersistentService {
     /// Every query of the history needs them, and must not wait for a poll. nil without the inventory.
     private let ownIdentities = Mutex<IdentityHistory?>(nil)
     private let catchingUp = Atomic(false)
+    private let overloaded = Atomic(false)
+    private var overload = OverloadPause()
     private let isDurable: Bool
     /// The agents that export the two directions of PFC frames reversed.
     let pfcReversed: PrefixSet
@@ -101,6 +103,9 @@ package actor FabricMonitor: PersistentService {
     /// Whether polls follow each other without a pause. Less urgent jobs then leave the CPU to them.
     nonisolated var isCatchingUp: Bool { catchingUp.load(ordering: .relaxed) }
 
+    /// Whether the kernel is dropping datagrams. Jobs that only analyze the history then leave the CPU to ingest.
+    nonisolated var yieldsToIngest: Bool { overloaded.load(ordering: .relaxed) }
+
     /// One second per thousand ports.
     var surveySeconds: Int { min(max(report.survey.portCount / 1_000, FabricMonitor.intervalSeconds), 300) }
 
@@ -142,6 +147,7 @@ package actor FabricMonitor: PersistentService {
         lastRequested = nil
         tracker = FabricTracker()
         schedule = ReadSchedule()
+        overloaded.store(false, ordering: .relaxed)
         catchingUp.store(false, ordering: .relaxed)
         takesTurns = false
         secondsSinceSurvey = .max / 2
@@ -231,6 +237,7 @@ package actor FabricMonitor: PersistentService {
         status.hasInventory = persistence.isLoaded
         if let clock, !clock.isStepped, let begin, let now {
             noteInterruptions(in: &status, now: now, begin: begin, end: clock.elapsed())
+            overloaded.store(overload.update(status, at: clock.elapsed()), ordering: .relaxed)
         }
         tracker.update(devices, status, at: instant.nanoseconds)
         publishIdentities()

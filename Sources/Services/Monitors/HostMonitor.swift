@@ -70,7 +70,7 @@ package actor HostMonitor {
 
     private func run() async throws {
         let yieldsToDiscovery = await fabric.schedule.isReadingNewAgents && fabric.isCatchingUp
-        if await fabric.hasPolled, !yieldsToDiscovery { try await refresh() }
+        if await fabric.hasPolled, !yieldsToDiscovery, !fabric.yieldsToIngest { try await refresh() }
     }
 
     private func reset() async { try? await refreshes.run(false) { await self.clear() } }
@@ -83,6 +83,9 @@ package actor HostMonitor {
 
     /// The times whose samples are in the directory; nil without the history.
     package var covered: Range<Int64>? { state.covered }
+
+    /// Whether a worker is missing, whose earlier samples are read when it returns.
+    var awaitsMissedSamples: Bool { state.missedFrom != nil }
 
     package var isComplete: Bool {
         guard let covered = state.covered, state.hasAllAgents, state.missedFrom == nil else { return false }

@@ -53,6 +53,11 @@ package final class LocalHistoryHost: HistoryHost {
         let environment = await current.environment()
         let workloads = workloads.loaded
         let meter = CPUMeter.current
+        let parallelism = service.scans.parallelism { work in
+            let start = CPUMeter.threadNanoseconds()
+            work()
+            meter?.addScan(onThisThreadSince: start)
+        }
         return try await service.scans.run(needsMemory: Request.needsMemory) { [store = service.store] isCancelled in
             let start = CPUMeter.threadNanoseconds()
             defer { meter?.addScan(onThisThreadSince: start) }
@@ -60,7 +65,7 @@ package final class LocalHistoryHost: HistoryHost {
                 ScanContext(
                     store: store, environment: environment, topology: current.topology, routes: current.routes,
                     deviceNames: current.deviceNames, workloads: workloads, labels: current.labels,
-                    isCancelled: isCancelled))
+                    parallelism: parallelism, isCancelled: isCancelled))
         }
     }
 

@@ -2,14 +2,14 @@
 // first change after a snapshot; here a change copies one path, and comparing two versions skips everything that they
 // share.
 
-package struct PersistentDictionary<Key: Hashable & Sendable, Value: Sendable>: Sendable {
-    private final class Node: Sendable {
-        typealias Entry = (key: Key, value: Value)
+public struct PersistentDictionary<Key: Hashable & Sendable, Value: Sendable>: Sendable {
+    @usableFromInline final class Node: Sendable {
+        @usableFromInline typealias Entry = (key: Key, value: Value)
 
         /// Empty unless this is a leaf. So few are searched faster than they are hashed, in half the memory.
-        let entries: [Entry]
+        @usableFromInline let entries: [Entry]
         /// Indexed by the next four bits of the hash; empty for a leaf.
-        let children: [Node]
+        @usableFromInline let children: [Node]
 
         private static var entriesMax: Int { 16 }
 
@@ -27,7 +27,7 @@ package struct PersistentDictionary<Key: Hashable & Sendable, Value: Sendable>: 
         }
 
         /// Only for a leaf.
-        func value(for key: Key) -> Value? {
+        @inlinable func value(for key: Key) -> Value? {
             for index in entries.indices where entries[index].key == key { return entries[index].value }
             return nil
         }
@@ -76,13 +76,14 @@ package struct PersistentDictionary<Key: Hashable & Sendable, Value: Sendable>: 
         }
     }
 
-    private var root: Node
-    package private(set) var count: Int
+    @usableFromInline var root: Node
+    public private(set) var count: Int
 
-    package init(_ entries: [Key: Value] = [:]) { (root, count) = (Node(Array(entries), shift: 0), entries.count) }
+    public init(_ entries: [Key: Value] = [:]) { (root, count) = (Node(Array(entries), shift: 0), entries.count) }
 
-    package subscript(key: Key) -> Value? {
-        get {
+    public subscript(key: Key) -> Value? {
+        // Keys of flows read it for each sample, and unspecialized code takes ten times as long.
+        @inlinable get {
             var node = root
             var hash = key.hashValue
             while !node.children.isEmpty { (node, hash) = (node.children[hash & 15], hash >> 4) }
@@ -96,11 +97,11 @@ package struct PersistentDictionary<Key: Hashable & Sendable, Value: Sendable>: 
         }
     }
 
-    package var isEmpty: Bool { count == 0 }
+    public var isEmpty: Bool { count == 0 }
     /// In no particular order, like the values.
-    package var keys: [Key] { collect { key, _ in key } }
-    package var values: [Value] { collect { _, value in value } }
-    package var dictionary: [Key: Value] { root.flattened }
+    public var keys: [Key] { collect { key, _ in key } }
+    public var values: [Value] { collect { _, value in value } }
+    public var dictionary: [Key: Value] { root.flattened }
 
     private func collect<Item>(_ item: (Key, Value) -> Item) -> [Item] {
         var items: [Item] = []
@@ -111,11 +112,11 @@ package struct PersistentDictionary<Key: Hashable & Sendable, Value: Sendable>: 
 }
 
 extension PersistentDictionary: ExpressibleByDictionaryLiteral {
-    package init(dictionaryLiteral entries: (Key, Value)...) { self.init(Dictionary(entries) { _, last in last }) }
+    public init(dictionaryLiteral entries: (Key, Value)...) { self.init(Dictionary(entries) { _, last in last }) }
 }
 
 extension PersistentDictionary: Sequence {
-    package func makeIterator() -> IndexingIterator<[(key: Key, value: Value)]> {
+    public func makeIterator() -> IndexingIterator<[(key: Key, value: Value)]> {
         collect { (key: $0, value: $1) }.makeIterator()
     }
 }
@@ -123,11 +124,11 @@ extension PersistentDictionary: Sequence {
 extension PersistentDictionary: Equatable where Value: Equatable {
     /// The keys that were added, removed or changed. Complexity: proportional to their number if one is derived from
     /// the other.
-    package func changedKeys(since old: Self) -> [Key] {
+    public func changedKeys(since old: Self) -> [Key] {
         var keys: [Key] = []
         root.collectChanges(since: old.root, into: &keys)
         return keys
     }
 
-    package static func == (a: Self, b: Self) -> Bool { a.count == b.count && a.changedKeys(since: b).isEmpty }
+    public static func == (a: Self, b: Self) -> Bool { a.count == b.count && a.changedKeys(since: b).isEmpty }
 }

@@ -18,9 +18,11 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case countingSchedule = 42
     case countingMargins = 43
     case keptCell = 44
+    /// Only release 0.4 uses it.
     case retainsLog = 45
     case sharedShards = 46
     case discardedSamples = 47
+    /// Only release 0.4 uses it.
     case firstScan = 48
     case usesCurrentPorts = 49
     case identities = 50
@@ -40,4 +42,8 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case bucketFailure = 159
     case installation = 160
     case isBucketShared = 161
+    case isOnlyHost = 162
+    case extrapolatesEdges = 163
+    case extrapolatedEdges = 164
+    case columnarSurplus = 165
 }

@@ -60,6 +60,16 @@ struct ValueIndex: Sendable {
         return labels(of: packed) != .none
     }
 
+    /// The last two bytes of each IP or MAC address that has a label; nil if prefixes have labels too.
+    var addressSuffixes: [UInt16]? {
+        guard networks.isEmpty else { return nil }
+        return entries.compactMap { entry in
+            let end = Int(entry.start) + Int(entry.byteCount)
+            guard bytes[Int(entry.start)] == PackedKey.addressTag(byteCount: Int(entry.byteCount) - 1) else { return nil }
+            return UInt16(bytes[end - 2]) << 8 | UInt16(bytes[end - 1])
+        }
+    }
+
     private func labels(of packed: borrowing FixedBytes) -> LabelLists.List {
         let hash = packed.hash(seed: seed)
         var slot = Int(truncatingIfNeeded: hash) & (slots.count - 1)

@@ -10,14 +10,18 @@ extension CompiledFlow {
         var next = program.filterEntry
         while next >= 0 {
             let test = program.tests[Int(next)]
-            scratch.text.removeAll()
-            scratch.choice.hasMore = false
-            let value = value(of: test.expression, facts, datagram, header, &scratch)
-            var isTrue = holds(test, value, &scratch)
-            if !isTrue, scratch.choice.hasMore { isTrue = holdsOtherwise(test, facts, datagram, header, &scratch) }
-            next = isTrue ? test.onTrue : test.onFalse
+            next = isTrue(test, facts, datagram, header, &scratch) ? test.onTrue : test.onFalse
         }
         return next == Test.accept
+    }
+
+    @inline(__always)
+    func isTrue(_ test: Test, _ facts: SampleFacts, _ datagram: RawSpan, _ header: RawSpan, _ scratch: inout Scratch) -> Bool {
+        scratch.text.removeAll()
+        scratch.choice.hasMore = false
+        let value = value(of: test.expression, facts, datagram, header, &scratch)
+        if holds(test, value, &scratch) { return true }
+        return scratch.choice.hasMore && holdsOtherwise(test, facts, datagram, header, &scratch)
     }
 
     /// Repeats a test with the other labels that an address or a value has in a group or a map.

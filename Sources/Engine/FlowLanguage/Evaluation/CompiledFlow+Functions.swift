@@ -164,7 +164,7 @@ extension CompiledFlow {
     private func named(
         _ op: Op, _ facts: SampleFacts, _ datagram: RawSpan, _ header: RawSpan, _ scratch: inout Scratch
     ) -> Value {
-        guard let flow = facts.named else { return .null }
+        guard let flow = facts.named else { return facts.givenValues[Int(op.table)] }
         let name = program.names[Int(op.table)]
         if let field = flow.fields.first(where: { $0.name == name }) {
             switch field.value {

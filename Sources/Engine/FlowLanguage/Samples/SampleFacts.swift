@@ -65,6 +65,8 @@ package final class SampleFacts {
     /// What routers know, for samples that do not say it themselves.
     var routes: UnretainedRoutes?
     var workloads: BatchWorkloads?
+    /// By the index of a key in its program's names; see ``beginGivenValues()``.
+    var givenValues: [Value] = []
 
     package init() {}
 
@@ -168,6 +170,9 @@ extension SampleFacts {
         named = flow
         scale = SampleFacts.weighted(max(flow.samplingRate, 1), by: weight)
     }
+
+    /// Keys then read `givenValues`, as if those were the fields of a named flow.
+    func beginGivenValues() { begin(.named) }
 
     /// Clamped: an absurdly high rate must not overflow.
     @inline(__always)

@@ -6,8 +6,6 @@ internal import Bytes
 package struct RequiredAddresses: Sendable {
     /// The last three bytes of an address, or of the complete bytes of a prefix. They tell hosts apart best.
     package struct Fragment: Hashable, Sendable {
-        /// In its address.
-        package let offset: Int
         package let first: UInt8, second: UInt8, third: UInt8
 
         package static let byteCount = 3
@@ -86,7 +84,7 @@ package struct RequiredAddresses: Sendable {
 extension RequiredAddresses.Fragment {
     fileprivate init(endOf bytes: ArraySlice<UInt8>) {
         let last = Array(bytes.suffix(Self.byteCount))
-        self.init(offset: bytes.count - Self.byteCount, first: last[0], second: last[1], third: last[2])
+        self.init(first: last[0], second: last[1], third: last[2])
     }
 
     /// Compares eight positions at a time.

@@ -161,20 +161,6 @@ struct BufferView<Value: BitwiseCopyable> {
     }
 }
 
-extension Array {
-    /// Prefetches an element of up to 64 bytes. Not an access: any index is allowed.
-    @inline(__always)
-    func prefetch(element index: Int) {
-        unsafe withUnsafeBytes { bytes in
-            guard let base = bytes.baseAddress else { return }
-            unsafe prefetch_line(base + index &* MemoryLayout<Element>.stride)
-            if MemoryLayout<Element>.stride > 8 {
-                unsafe prefetch_line(base + (index &+ 1) &* MemoryLayout<Element>.stride - 1)
-            }
-        }
-    }
-}
-
 extension FixedWidthInteger where Self: UnsignedInteger {
     /// Maps the differences 0, -1, 1, -2 … to 0, 1, 2, 3 …, so that the high bytes of small ones are zero.
     @inline(__always) var zigzag: Self { self &<< 1 ^ (0 &- self &>> Self(Self.bitWidth - 1)) }

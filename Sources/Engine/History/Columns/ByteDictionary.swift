@@ -45,21 +45,13 @@ struct DictionaryLayout: ~Copyable {
         let all = formats.view(of: StringFormat.self)
         let tableOf = tableOfString.reset(to: count, of: UInt32.self)
         let unsorted = numbers.reset(to: count, of: UInt32.self)
-        // `recent` saves nearly all lookups in `known`.
-        var distinct: [StringFormat] = []
-        var known: [StringFormat: Int] = [:]
-        var recent = InlineArray<256, Int>(repeating: 0)
+        var seen = DistinctValues<StringFormat>()
         for number in all.indices {
             let format = all[number]
-            let slot = Int((format.length &* 9 &+ format.kind) & 255)
-            if distinct.isEmpty || distinct[recent[slot]] != format {
-                recent[slot] = known[format] ?? distinct.count
-                if known.updateValue(recent[slot], forKey: format) == nil { distinct.append(format) }
-            }
-            (tableOf[number], unsorted[number]) = (
-                UInt32(truncatingIfNeeded: recent[slot]), UInt32(truncatingIfNeeded: number)
-            )
+            tableOf[number] = seen.number(of: format, digest: UInt64(high: format.kind, low: format.length))
+            unsorted[number] = UInt32(truncatingIfNeeded: number)
         }
+        let distinct = seen.all
         let ends = numbers.sort(keyCount: distinct.count, scratch: &scratch) { (number: UInt32) in
             Int(tableOf[Int(number)])
         }
@@ -68,7 +60,7 @@ struct DictionaryLayout: ~Copyable {
 }
 
 /// All strings of a frame that `DictionaryWriter` wrote.
-struct ByteDictionary: ~Copyable {
+final class ByteDictionary {
     private(set) var bytes = Buffer()
     private var layout = DictionaryLayout(), starts = Buffer()
 
@@ -81,7 +73,7 @@ struct ByteDictionary: ~Copyable {
         return start..<start &+ Int(layout.formats[row: number, as: StringFormat.self].length)
     }
 
-    mutating func read(from reader: ColumnReader) throws {
+    func read(from reader: ColumnReader) throws {
         try layout.read(from: reader)
         bytes.removeAll()
         let starts = starts.reset(to: count, of: UInt32.self)

@@ -17,7 +17,7 @@ final class ColumnReader {
     private var bytesLeft = 0
 
     /// More than any frame that `ChunkEncoder` writes.
-    private static let expandedBytesMax = 4 * ChunkEncoder.frameBytesMax
+    static let expandedBytesMax = 4 * ChunkEncoder.frameBytesMax
 
     init() { if unsafe context == nil { fatalError("Failed to start zstd: out of memory") } }
 
@@ -34,6 +34,11 @@ final class ColumnReader {
         try unsafe decompress(takeCompressed(Int(frame[0, as: UInt32.self])), to: head.extend(by: size), size)
     }
 
+    func begin(frame: [UInt8]) throws {
+        // Any bytes are valid values.
+        try begin(unsafe frame.span.bytes)
+    }
+
     func number() throws -> UInt64 { head[try take(8)] }
 
     /// Lets `body` read ahead, and returns to the current position.
@@ -43,17 +48,29 @@ final class ColumnReader {
         return try body()
     }
 
+    /// The inverse of ``ColumnWriter/compress(plane:)``.
+    func decompress(_ bytes: RawSpan, count: Int) throws -> [UInt8] {
+        try unsafe Array(unsafeUninitializedCapacity: count) { plane, initialized in
+            let target = plane.baseAddress
+            let size = unsafe bytes.withUnsafeBytes {
+                unsafe ZSTD_decompressDCtx(context, target, count, $0.baseAddress, $0.count)
+            }
+            guard size == count else { throw DamagedFrame() }
+            initialized = count
+        }
+    }
+
     /// Appends the rows of the next table.
-    /// - Parameter isWanted: whether a byte of the row is needed. The others have the value of the first row.
     /// - Returns: the number of rows.
     @discardableResult
-    func read(table rows: inout Buffer, width: Int, isWanted: (_ offset: Int) -> Bool = { _ in true }) throws -> Int {
-        let count = try readColumns(width: width, isWanted: isWanted)
+    func read(table rows: inout Buffer, width: Int) throws -> Int {
+        let count = try readColumns(width: width)
         columns.appendRows(to: &rows)
         return count
     }
 
     /// The same, but it only sets ``columns``.
+    /// - Parameter isWanted: whether a byte of the row is needed. The others have the value of the first row.
     func readColumns(width: Int, isWanted: (_ offset: Int) -> Bool = { _ in true }) throws -> Int {
         let count = Int(head[try take(4), as: UInt32.self])
         let width = count == 0 ? 0 : width

@@ -72,6 +72,13 @@ final class ColumnWriter {
         }
     }
 
+    /// One byte of each row as a zstd frame, apart from the current frame.
+    func compress(plane: [UInt8]) -> [UInt8] {
+        scratch.removeAll()
+        _ = unsafe ColumnWriter.compress(plane, plane.count, with: columnContext, to: &scratch)
+        return scratch.array
+    }
+
     /// Returns the frame, and begins the next one.
     func finish() -> [UInt8] {
         scratch.removeAll()

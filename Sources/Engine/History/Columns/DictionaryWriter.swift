@@ -18,6 +18,7 @@ struct PendingString: BitwiseCopyable {
     }
 
     var isEmpty: Bool { format.length == 0 }
+    var range: Range<Int> { start..<start &+ Int(format.length) }
 
     @inline(always)
     fileprivate func words(in buffer: borrowing Buffer) -> BufferView<UInt64> {
@@ -128,6 +129,10 @@ struct DictionaryWriter<Value: BitwiseCopyable>: ~Copyable {
             }
             writer.write(table: table, width: format.width)
         }
+        removeAll()
+    }
+
+    mutating func removeAll() {
         let slotCount = slots.count
         slots.removeAll()
         slots.append(repeating: 0, count: slotCount)

@@ -2,6 +2,7 @@
 // first row.
 
 internal import Bytes
+internal import Vectors
 
 struct TableColumns: ~Copyable {
     private(set) var count = 0
@@ -21,13 +22,6 @@ struct TableColumns: ~Copyable {
     mutating func addColumn(at offset: Int, _ append: (inout Buffer) throws -> Void) rethrows {
         offsets.append(offset)
         try append(&cells)
-    }
-
-    @inline(always)
-    func appendRow(_ row: Int, to rows: inout Buffer) {
-        let start = rows.count
-        rows.append(0..<firstRow.count, of: firstRow)
-        for column in offsets.indices { rows[start &+ offsets[column]] = cells[column &* count &+ row, as: UInt8.self] }
     }
 
     func appendRows(to rows: inout Buffer) {
@@ -51,45 +45,17 @@ struct TableColumns: ~Copyable {
         }
     }
 
-    /// The rows that have these consecutive bytes, up to a number. The table must not be empty.
-    func rows(with bytes: [UInt8], at start: Int, countMax: Int) -> [Int] {
-        var varying: [(cells: BufferView<UInt8>, wanted: UInt8)] = []
-        for (offset, byte) in zip(start..., bytes) {
-            if let column = offsets.firstIndex(of: offset) {
-                varying.append((cells.view(from: column * count, count: count), byte))
-            } else if firstRow[offset, as: UInt8.self] != byte {
-                return []
-            }
+    /// One 32-bit word of each row. The loops are vectorized, which makes this much cheaper than rows.
+    func words(_ word: Int) -> Vector {
+        guard count > 0 else { return [] }
+        let varying = offsets.indices.filter { offsets[$0] / 4 == word }
+        let varyingBits = varying.reduce(0 as UInt32) { $0 | 0xFF << (8 * (offsets[$1] % 4)) }
+        var words = Vector(repeating: firstRow[row: word, as: UInt32.self] & ~varyingBits, count: count)
+        for column in varying {
+            // In bounds: checked by `address`.
+            let plane = unsafe Array(UnsafeRawBufferPointer(start: cells.address(column * count, count), count: count))
+            words.insert(plane: plane, at: offsets[column] % 4)
         }
-        guard let last = varying.popLast() else { return Array(0..<min(count, countMax)) }
-        var rows: [Int] = []
-        for row in last.cells.indices where last.cells[row] == last.wanted {
-            if varying.allSatisfy({ $0.cells[row] == $0.wanted }) { rows.append(row) }
-            if rows.count == countMax { break }
-        }
-        return rows
-    }
-
-    /// Appends a 32-bit number for each row. The loops are vectorized, which makes this much cheaper than rows.
-    /// - Parameter bytes: the offsets of up to four bytes of the row, the least significant first.
-    func appendNumbers(from bytes: [Int], to numbers: inout Buffer) {
-        guard count > 0 else { return }
-        precondition(numbers.count % 4 == 0, "BUG: unaligned numbers")
-        let count = count
-        let target = unsafe numbers.extend(by: 4 * count).bindMemory(to: UInt32.self, capacity: count)
-        var constant: UInt32 = 0
-        for (index, offset) in bytes.enumerated() where !offsets.contains(offset) {
-            constant |= UInt32(firstRow[offset, as: UInt8.self]) << (8 * index)
-        }
-        unsafe target.initialize(repeating: constant, count: count)
-        for (index, offset) in bytes.enumerated() {
-            guard let column = offsets.firstIndex(of: offset) else { continue }
-            let source = unsafe cells.address(column * count, count)
-            let shift = UInt32(8 * index)
-            // In bounds: both have `count` elements.
-            for row in 0..<count {
-                unsafe target[row] |= UInt32(source.load(fromByteOffset: row, as: UInt8.self)) &<< shift
-            }
-        }
+        return words
     }
 }

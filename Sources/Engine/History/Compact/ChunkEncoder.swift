@@ -9,10 +9,16 @@ package enum FrameEncoding: UInt8, Sendable {
     case uncompressed = 1
     /// The same as the head of a `ColumnWriter`'s frame.
     case entries
-    case samples, polls, rollups
+    /// Samples as releases 0.3 and 0.4 wrote them.
+    case sampleRows
+    case polls, rollups
     /// Rows instead of entries; see ``SummaryFrame``.
     case summary
     case usage
+    /// Samples in columns; see ``SamplePart``.
+    case parts
+
+    var hasSamples: Bool { self == .parts || self == .sampleRows }
 }
 
 package struct FrameSummary: Sendable {
@@ -39,7 +45,7 @@ package struct FrameSummary: Sendable {
     ) -> Double {
         guard let agentHashes else { return 1 }
         // Decoding samples takes a small part of the time that evaluating them does.
-        let decoding = encoding == .samples ? 1.0 / 12 : 1
+        let decoding = encoding.hasSamples ? 1.0 / 12 : 1
         let bytes = frames.reduce(0.0) { sum, frame in
             let count = agentHashes.count { $0.overlaps(frame.hashes) }
             return count == 0
@@ -70,7 +76,7 @@ package final class ChunkEncoder {
     private var entries = EntryTable(), ports = PortTable(), hours = PortHourTable()
 
     /// Larger frames of samples repeat more headers, but need more memory to write and to read. Unit: bytes of entries.
-    static let frameBytesMax = 12 << 20
+    static let frameBytesMax = 24 << 20
 
     package init() {}
 
@@ -80,7 +86,7 @@ package final class ChunkEncoder {
         defer { extendLifetime(slices) }
         guard let extent = list(slices.map(\.range), of: blocks) else { return nil }
         let items = sortedItems(sliceCount: slices.count)
-        let limit = encoding == .samples ? ChunkEncoder.frameBytesMax : encoding == .entries ? 64 << 10 : 256 << 10
+        let limit = encoding == .parts ? ChunkEncoder.frameBytesMax : encoding == .entries ? 64 << 10 : 256 << 10
         let frameBytes = extent.bytes / (extent.bytes / limit + 1)
         var chunk = EncodedChunk(encoding: encoding, extent: extent)
         var first = 0
@@ -92,7 +98,8 @@ package final class ChunkEncoder {
             blocks[Int(item.slice)].with { $0.withBytes { add($0.extracting(item.range), encoding) } }
             bytes += item.range.count
             if index == first || item.hash != items[index - 1].hash { agentCount += 1 }
-            guard bytes >= frameBytes || index == items.count - 1 else { continue }
+            let isFull = bytes >= frameBytes || samples.count >= SamplePart.sampleCountTarget
+            guard isFull || index == items.count - 1 else { continue }
             let frame = finish(encoding)
             let hashes = items[first].hash...item.hash
             chunk.frames.append(
@@ -150,25 +157,25 @@ package final class ChunkEncoder {
         Entry.forEach(in: bytes) { entry, _ in
             let payload = bytes.extracting(Entry.headerBytes..<bytes.byteCount)
             switch encoding {
-            case .samples: samples.add(entry, payload)
+            case .parts: samples.add(entry, payload)
             case .polls, .rollups:
                 entries.append(entry, itemCount: ports.add(entry, payload, isRollup: encoding == .rollups))
             case .usage: entries.append(entry, itemCount: hours.add(payload))
-            case .entries, .uncompressed, .summary: writer.write(bytes: bytes)
+            case .entries, .uncompressed, .summary, .sampleRows: writer.write(bytes: bytes)
             }
         }
     }
 
     private func finish(_ encoding: FrameEncoding) -> [UInt8] {
         switch encoding {
-        case .samples: samples.move(to: writer)
+        case .parts: return samples.finish(with: writer)
         case .polls, .rollups:
             entries.move(to: writer)
             ports.move(to: writer, isRollup: encoding == .rollups)
         case .usage:
             entries.move(to: writer)
             hours.move(to: writer)
-        case .entries, .uncompressed, .summary: break
+        case .entries, .uncompressed, .summary, .sampleRows: break
         }
         return writer.finish()
     }

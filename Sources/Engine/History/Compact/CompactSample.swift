@@ -1,4 +1,4 @@
-// A sample as a row of a compact frame. The order and the sizes of its fields are part of the format on disk.
+// A sample without its header and records. Its flags are stored in parts, and the entire row in the frames of 0.4.
 
 internal import SFlow
 
@@ -16,29 +16,13 @@ struct CompactSample: BitwiseCopyable {
         static var hasHeader: Flags { Flags(rawValue: 32) }
         /// The frame length that counts is not the reported one; see `Packets.frameBytes`.
         static var hasWrongLength: Flags { Flags(rawValue: 64) }
+        /// The header has no ``HeaderShape``, so its fields are not in columns.
+        static var hasUnusualHeader: Flags { Flags(rawValue: 128) }
         static var hasRecords: Flags { Flags(rawValue: 256) }
         /// These three replace the value of a field in a stored row.
         static var hasNewRecords: Flags { Flags(rawValue: 512) }
         static var sourceIsInput: Flags { Flags(rawValue: 1024) }
         static var sourceIsOutput: Flags { Flags(rawValue: 2048) }
-    }
-
-    /// The fields that are stored as their XOR with those of the previous sample with the same header.
-    struct Predicted: BitwiseCopyable {
-        var input: UInt32 = 0, output: UInt32 = 0, frameLength: UInt32 = 0, stripped: UInt32 = 0,
-            packetSequence: UInt32 = 0
-        /// The number of its other records in their dictionary.
-        var records: UInt32 = 0
-
-        @inline(__always)
-        mutating func xor(_ other: Predicted) {
-            input ^= other.input
-            output ^= other.output
-            frameLength ^= other.frameLength
-            stripped ^= other.stripped
-            packetSequence ^= other.packetSequence
-            records ^= other.records
-        }
     }
 
     var flags: Flags = []
@@ -48,10 +32,10 @@ struct CompactSample: BitwiseCopyable {
     /// The reason of a notification. Of a flow sample, the sample pool if there are drops: DDoS detection corrects for
     /// them with it.
     var poolOrReason: UInt32 = 0
-    var predicted = Predicted()
-
-    /// The bytes of the row that hold some fields. The first has the flags up to `hasWrongLength`.
-    static let kindBytes = 0..<1, samplingRateBytes = 12..<16, frameLengthBytes = 32..<36, recordsBytes = 44..<48
+    var input: UInt32 = 0, output: UInt32 = 0, frameLength: UInt32 = 0, stripped: UInt32 = 0
+    var packetSequence: UInt32 = 0
+    /// The number of its other records in their dictionary.
+    var records: UInt32 = 0
 
     var dataSource: DataSource { DataSource(classNumber: sourceClass, index: sourceIndex) }
 
@@ -59,6 +43,12 @@ struct CompactSample: BitwiseCopyable {
     var isCommon: Bool {
         flags.rawValue & (Flags.hasHeader.rawValue | Flags.hasWrongLength.rawValue) == Flags.hasHeader.rawValue
     }
+
+    /// Whether any key may depend on its records.
+    var needsRecords: Bool { !isCommon && !flags.contains(.description) }
+
+    /// - Parameter dropped: whether the definition is for drop notifications.
+    func isRead(dropped: Bool) -> Bool { flags.contains(.notification) == dropped && !flags.contains(.description) }
 
     /// The number of packets that it represents.
     var scale: UInt32 { flags.contains(.isACLTriggered) ? 1 : max(1, samplingRate) }
@@ -68,8 +58,8 @@ struct CompactSample: BitwiseCopyable {
             var sample = FlowSample(
                 sequenceNumber: 0, dataSource: dataSource, samplingRate: samplingRate, samplePool: poolOrReason,
                 drops: drops,
-                input: Interface(format: UInt32(inputFormat), expanded: predicted.input),
-                output: Interface(format: UInt32(outputFormat), expanded: predicted.output),
+                input: Interface(format: UInt32(inputFormat), expanded: input),
+                output: Interface(format: UInt32(outputFormat), expanded: output),
                 isACLTriggered: flags.contains(.isACLTriggered)
             )
             sample.isInferredEgress = flags.contains(.isInferredEgress)
@@ -77,14 +67,18 @@ struct CompactSample: BitwiseCopyable {
         }
     }
 
-    /// Whether all that `FlowInputs.readsSource` stands for is equal, apart from the agent.
+    /// Replaces the index of the data source by a flag if it is one of the interfaces.
     @inline(__always)
-    func hasSource(of other: CompactSample) -> Bool {
-        predicted.input == other.predicted.input && predicted.output == other.predicted.output
-            && dataSource == other.dataSource
-            && (inputFormat, outputFormat, scale) == (other.inputFormat, other.outputFormat, other.scale)
-            && flags.contains(.isInferredEgress) == other.flags.contains(.isInferredEgress)
-            && (!flags.contains(.notification) || poolOrReason == other.poolOrReason)
+    mutating func elideSourceIndex() {
+        guard sourceIndex == input || sourceIndex == output else { return }
+        flags.formUnion(sourceIndex == input ? .sourceIsInput : .sourceIsOutput)
+        sourceIndex = 0
+    }
+
+    @inline(__always)
+    mutating func restoreSourceIndex() {
+        if flags.contains(.sourceIsInput) { sourceIndex = input }
+        if flags.contains(.sourceIsOutput) { sourceIndex = output }
     }
 }
 
@@ -97,8 +91,8 @@ extension CompactSample {
     init(_ sample: FlowSample) {
         self.init(sample.isACLTriggered ? .isACLTriggered : [], of: sample.dataSource)
         if sample.isInferredEgress { flags.insert(.isInferredEgress) }
-        (inputFormat, predicted.input) = CompactSample.expanded(sample.input)
-        (outputFormat, predicted.output) = CompactSample.expanded(sample.output)
+        (inputFormat, input) = CompactSample.expanded(sample.input)
+        (outputFormat, output) = CompactSample.expanded(sample.output)
         (samplingRate, drops) = (sample.samplingRate, sample.drops)
         if drops > 0 { poolOrReason = sample.samplePool }
     }
@@ -106,14 +100,14 @@ extension CompactSample {
     @inline(always)
     init(_ sample: FastPathSample) {
         self.init([], of: sample.dataSource)
-        (predicted.input, predicted.output) = (sample.input, sample.output)
+        (input, output) = (sample.input, sample.output)
         (samplingRate, drops) = (sample.samplingRate, sample.drops)
         if drops > 0 { poolOrReason = sample.samplePool }
     }
 
     init(_ sample: DiscardedPacket) {
         self.init(.notification, of: sample.dataSource)
-        (predicted.input, predicted.output) = (sample.inputIndex, sample.outputIndex)
+        (input, output) = (sample.inputIndex, sample.outputIndex)
         (drops, poolOrReason) = (sample.drops, sample.reason)
     }
 

@@ -1,4 +1,4 @@
-// Reads the selected entries of frames in any encoding.
+// Reads the selected entries of frames. `PollColumns` and `SummaryFrame` read the other encodings.
 
 internal import Bytes
 internal import SFlow
@@ -35,51 +35,47 @@ struct EntryFilter {
 
 /// Used by one thread.
 final class FrameDecoder {
-    private lazy var reader = ColumnReader()
-    private var table = EntryTable(), ports = PortTable(), hours = PortHourTable(), payload = Buffer()
-    let samples = SampleFrame()
+    private(set) lazy var reader = ColumnReader()
+    private var hours = PortHourTable(), payload = Buffer()
+    let samples = SampleTable()
 
     /// Calls `body` with each selected entry and its payload.
-    func read(_ frame: RawSpan, _ encoding: FrameEncoding, _ filter: EntryFilter, _ body: (Entry, RawSpan) -> Void)
+    func read(_ frame: [UInt8], _ encoding: FrameEncoding, _ filter: EntryFilter, _ body: (Entry, RawSpan) -> Void)
         throws
     {
         switch encoding {
-        case .uncompressed: filter.forEach(in: frame, body)
-        case .summary: throw DamagedFrame()
+        case .uncompressed, .summary, .polls, .rollups: throw DamagedFrame()
         case .entries:
-            try reader.begin(frame)
+            try reader.begin(frame: frame)
             reader.head.withBytes { filter.forEach(in: $0, body) }
-        case .samples:
-            for datagram in try readSamples(frame, filter, records: nil) {
-                try samples.restore(datagram, to: &payload)
-                payload.withBytes { body(datagram.entry, $0) }
+        case .parts, .sampleRows:
+            try readSamples(frame, encoding, filter, RowNeeds()) { datagrams in
+                for datagram in datagrams {
+                    try samples.restore(datagram, to: &payload)
+                    payload.withBytes { body(datagram.entry, $0) }
+                }
             }
         case .usage:
-            try reader.begin(frame)
-            try hours.read(table.read(from: reader, selecting: filter).entries, from: reader, body)
-        case .polls, .rollups:
-            try reader.begin(frame)
-            let entries = try table.read(from: reader, selecting: filter).entries
-            if !entries.isEmpty { try ports.read(entries, from: reader, isRollup: encoding == .rollups, body) }
+            try reader.begin(frame: frame)
+            try hours.read(EntryColumns(reader, withHeaders: false).selected(by: filter), from: reader, body)
         }
     }
 
-    /// Returns the selected datagrams. If there are any, ``samples`` has their samples.
-    /// - Parameters:
-    ///   - records: they are skipped unless the frame has one of these; nil to read them in any case.
-    ///   - project: may take a frame whose records are skipped, and return true; the result is then empty.
+    /// Calls `body` with some of the selected datagrams at a time, while ``samples`` has their samples.
     func readSamples(
-        _ frame: RawSpan, _ filter: EntryFilter, records: FlowLayoutSet?,
-        project: ([CompactEntry], _ sampleCount: Int, ColumnReader) throws -> Bool = { _, _, _ in false }
-    ) throws -> [CompactEntry] {
-        try reader.begin(frame)
-        let (entries, sampleCount) = try table.read(from: reader, selecting: filter)
-        guard !entries.isEmpty else { return [] }
-        var layouts = FlowLayoutSet()
-        (layouts.low, layouts.high) = (try reader.number(), try reader.number())
-        let withRecords = records?.isDisjoint(with: layouts) != true || layouts.low == .max
-        if !withRecords, try reader.peek({ try project(entries, sampleCount, reader) }) { return [] }
-        try samples.read(from: reader, sampleCount: sampleCount, withRecords: withRecords)
-        return entries
+        _ frame: [UInt8], _ encoding: FrameEncoding, _ filter: EntryFilter, _ needs: RowNeeds,
+        _ body: ([CompactEntry]) throws -> Void
+    ) throws {
+        if encoding == .parts {
+            let part = try SamplePart(frame, reader: reader)
+            let datagrams = try part.entries(withHeaders: true).selected(by: filter)
+            return try part.load(datagrams, into: samples, needs, body)
+        }
+        try reader.begin(frame: frame)
+        let entries = try EntryColumns(reader, withHeaders: true)
+        let datagrams = entries.selected(by: filter)
+        guard !datagrams.isEmpty else { return }
+        try samples.readRowFrame(from: reader, sampleCount: entries.itemCount, records: needs.records)
+        try body(datagrams)
     }
 }

@@ -14,20 +14,18 @@ internal import SFlow
 struct StableHeader: ~Copyable {
     /// Several headers, of which the last begins at `origin`.
     private(set) var bytes = Buffer()
-    private var origin = 0, kind: UInt32 = 0
+    private var origin = 0
+    /// Of the last header: where it has its fields, and a number that is equal for headers of the same structure.
+    private(set) var shape = HeaderShape()
+    private var kind: UInt32 = 0
     private let stack = LayerStack()
     private var prefix: UInt64 = 0, lengthCount = 0
 
     static let prefixBytes = 8
     private static let lengthsMax = 6
 
-    /// A header's kind in the dictionary is the number of its shape plus one, or 0 if it has none.
-    static func shape(ofKind kind: UInt32) -> FastPathShape? {
-        (1...8).contains(kind) ? FastPathShape(number: UInt8(kind - 1)) : nil
-    }
-
     /// Begins an empty header.
-    mutating func begin() { (origin, kind) = (bytes.count, 0) }
+    mutating func begin() { (origin, shape, kind) = (bytes.count, HeaderShape(), 0) }
 
     @inline(always)
     mutating func finish() -> PendingString { PendingString(from: origin, of: &bytes, kind: kind) }
@@ -38,8 +36,8 @@ struct StableHeader: ~Copyable {
     @inline(always)
     mutating func set(_ packet: RawSpan, _ header: SampledHeader, of sample: inout CompactSample) {
         sample.flags.insert(.hasHeader)
-        sample.predicted.frameLength = header.frameLength
-        sample.predicted.stripped = header.stripped
+        sample.frameLength = header.frameLength
+        sample.stripped = header.stripped
         (prefix, lengthCount) = (UInt64(min(header.protocolNumber, 255)), 0)
         bytes.append(prefix)
         if header.protocolNumber == 1, let common = FastPathPacket(packet),
@@ -47,6 +45,7 @@ struct StableHeader: ~Copyable {
         {
             let shape = common.shape
             let transport = shape.transportOffset
+            self.shape = HeaderShape(shape)
             kind = UInt32(shape.number) &+ 1
             let length = shape.isUDP ? 8 : 4 * Int(((try? packet.uint8(at: transport + 12)) ?? 0) >> 4)
             bytes.append(bytes: packet.extracting(0..<transport + length))
@@ -69,6 +68,7 @@ struct StableHeader: ~Copyable {
     @inline(never)
     private mutating func dissect(_ packet: RawSpan, _ header: SampledHeader, _ sample: inout CompactSample) {
         stack.dissect(packet, headerProtocol: header.protocolNumber, frameLength: header.frameLength)
+        if let found = HeaderShape(stack) { shape = found } else { sample.flags.insert(.hasUnusualHeader) }
         var end = 0
         for index in 0..<stack.count {
             // These layers include their whole message.
@@ -101,12 +101,12 @@ struct StableHeader: ~Copyable {
         }
         @inline(always) func makeRelative(_ field: Int) {
             guard field + 2 <= length, offset & 1 == 0, lengthCount < StableHeader.lengthsMax else { return }
-            bytes.subtractLength(at: start &+ field, from: sample.predicted.frameLength)
+            bytes.subtractLength(at: start &+ field, from: sample.frameLength)
             prefix |= UInt64((offset &+ field) / 2) &<< UInt64(16 + 8 * lengthCount)
             lengthCount += 1
         }
         @inline(__always) func extractSequenceNumber(_ field: Int) {
-            sample.predicted.packetSequence = UInt32(bigEndian: bytes[start + field])
+            sample.packetSequence = UInt32(bigEndian: bytes[start + field])
             prefix |= UInt64((offset + field) / 2) << 8
             zero(field, 4)
         }
@@ -166,17 +166,17 @@ struct StableHeader: ~Copyable {
         output.append(word: 1)
         output.append(word: UInt32(truncatingIfNeeded: 16 &+ (count &+ 3) & -4))
         output.append(word: UInt32(prefix & 0xFF))
-        output.append(word: sample.predicted.frameLength)
-        output.append(word: sample.predicted.stripped)
+        output.append(word: sample.frameLength)
+        output.append(word: sample.stripped)
         output.append(word: UInt32(truncatingIfNeeded: count))
         let start = output.count
         let sequence = 2 * Int(prefix >> 8 & 0xFF)
         output.append(stored.dropFirst(prefixBytes), of: headers)
         output.pad(to: 4)
-        if sequence > 0, sequence + 4 <= count { output[start + sequence] = sample.predicted.packetSequence.bigEndian }
+        if sequence > 0, sequence + 4 <= count { output[start + sequence] = sample.packetSequence.bigEndian }
         var lengths = prefix >> 16
         while lengths != 0, 2 * Int(lengths & 0xFF) + 2 <= count {
-            output.subtractLength(at: start &+ 2 * Int(lengths & 0xFF), from: sample.predicted.frameLength)
+            output.subtractLength(at: start &+ 2 * Int(lengths & 0xFF), from: sample.frameLength)
             lengths >>= 8
         }
     }

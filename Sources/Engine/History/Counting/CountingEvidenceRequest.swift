@@ -58,7 +58,7 @@ extension LayerStack {
     }
 }
 
-private struct EvidenceCollector: DatagramVisitor {
+private struct EvidenceCollector: FlowSampleVisitor {
     var evidence = CountingEvidence()
     private let request: CountingEvidenceRequest
     private let topology: Topology
@@ -151,15 +151,4 @@ private struct EvidenceCollector: DatagramVisitor {
         if weight > 1, isIndependent { earlier.append(observation) }
         evidence.add(observation, samples: isIndependent ? 1 : 0, packets: UInt64(scale))
     }
-
-    mutating func beginDiscardedPacket(_ sample: DiscardedPacket) -> Bool { false }
-    mutating func endDiscardedPacket(in datagram: RawSpan) {}
-    mutating func beginCounterSample(_ sample: CounterSample) -> Bool { false }
-    mutating func counterRecord(_ layout: CounterLayoutID, _ body: RawSpan) {}
-    mutating func endCounterSample() {}
-    mutating func namedMetrics(_ body: RawSpan) {}
-    mutating func namedFlow(_ body: RawSpan) {}
-    mutating func unknownSample(_ tag: Tag) {}
-    mutating func unknownRecord(_ kind: RecordKind, _ tag: Tag) {}
-    mutating func fault(_ error: DecodeError) {}
 }

@@ -14,14 +14,10 @@ struct CountingMargins: Sendable, WireCodable {
 
     init() {}
 
-    mutating func add(_ amount: Double, times weight: Int, _ verdict: CountingVerdict) {
-        if verdict.isCounted {
-            counted.add(amount, times: weight)
-            below.add(amount * verdict.uncertainty, times: weight)
-        } else {
-            above.add(amount * verdict.uncertainty, times: weight)
-            uncounted.add(amount, times: weight)
-        }
+    /// Each pair has the sum of what was not counted first.
+    init(all: InlineArray<2, FixedSum>, uncertain: InlineArray<2, FixedSum>) {
+        (uncounted, counted) = (all[0], all[1])
+        (above, below) = (uncertain[0], uncertain[1])
     }
 
     mutating func add(missing amount: Double, times weight: Int) { above.add(amount, times: weight) }

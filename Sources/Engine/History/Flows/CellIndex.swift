@@ -48,6 +48,7 @@ struct CellIndex: Sendable {
 
     var count: Int { cells.count }
     var keyBytes: Int { bytes.count }
+    var byteCount: Int { keyBytes + count * MemoryLayout<Cell>.stride + slots.count * MemoryLayout<Slot>.stride }
 
     func origin(_ number: Int) -> CellOrigin { cells[number].origin }
 
@@ -98,23 +99,6 @@ struct CellIndex: Sendable {
         unsafe key.withUnsafeBytes { unsafe bytes.append(contentsOf: $0) }
         if cells.count * 2 > slots.count { resize(to: 2 * slots.count) }
         return cells.count - 1
-    }
-
-    /// Prefetches what finding these keys will read. Each step depends on the previous one, so it is taken for all keys
-    /// together.
-    func prefetch(_ ranges: [Range<Int>], of keys: RawSpan, _ origin: CellOrigin) {
-        let hashes = ranges.map { range in
-            let hash = hash(keys.extracting(range), origin)
-            slots.prefetch(element: Int(hash) & (slots.count - 1))
-            return hash
-        }
-        let numbers = hashes.map { hash in
-            var slot = Int(hash) & (slots.count - 1)
-            while slots[slot].number >= 0, slots[slot].tag != hash { slot = (slot + 1) & (slots.count - 1) }
-            cells.prefetch(element: Int(slots[slot].number))
-            return Int(slots[slot].number)
-        }
-        for number in numbers where number >= 0 { bytes.prefetch(element: Int(cells[number].start)) }
     }
 
     mutating func insert(_ number: Int, of other: CellIndex) -> Int {

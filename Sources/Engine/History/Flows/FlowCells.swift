@@ -3,14 +3,13 @@
 
 internal import Bytes
 internal import FlowLanguage
+internal import Vectors
 internal import Wire
 
 struct FlowCells: Sendable {
     private(set) var index = CellIndex()
     private(set) var tallies: Tallies
-    private(set) var isTruncated = false
-    /// Changes whenever the cells are renumbered.
-    private(set) var generation = 0
+    var isTruncated = false
     /// Of all flows, including dropped ones; nil unless the scan had counting rules.
     var margins: CountingMargins?
     /// One tally of the flows that hosts have not sent; nil if they have sent all. See ``CellExcerpt``.
@@ -41,17 +40,9 @@ struct FlowCells: Sendable {
         return number
     }
 
-    @inline(__always)
-    mutating func add(_ operand: FlowOperand, scale: UInt32, of datagram: CountedDatagram, to number: Int) {
-        tallies.add(operand, scale: scale, of: datagram, to: number)
-    }
-
     mutating func add(_ row: Tally, to number: Int) { tallies.add(row, to: number) }
 
-    @inline(always)
-    mutating func addRates(_ samples: Range<Int>, of datagram: CountedDatagram, _ sample: (Int) -> RateTerm) {
-        tallies.addRates(samples, of: datagram, sample)
-    }
+    mutating func merge(_ other: Tallies, _ index: Int, into number: Int) { tallies.merge(other, index, into: number) }
 
     mutating func merge(_ other: FlowCells) {
         isTruncated = isTruncated || other.isTruncated
@@ -99,29 +90,15 @@ struct FlowCells: Sendable {
         tallies.merge(other.tallies, number, into: own)
     }
 
-    var samples: Int { tallies.items.reduce(omitted?.items[0].samples ?? 0) { $0 &+ $1.samples } &+ discardedSamples }
-    /// An estimate.
-    var byteCount: Int {
-        max(index.count, (index.keyBytes + tallies.sketchBytes) / Self.keyBytesPerCell) * Self.bytesPerCell
-    }
+    var samples: Int { tallies.sampleCount &+ (omitted?.sampleCount ?? 0) &+ discardedSamples }
     var isFull: Bool {
         index.count >= countMax || index.keyBytes + tallies.sketchBytes >= Self.keyBytesPerCell * countMax
     }
 
     @inline(never)
     private mutating func shrink() {
-        let old = self
-        let sample = stride(from: 0, to: index.count, by: index.count / 1000 + 1).map(tallies.value).ordered()
-        index = CellIndex()
-        tallies = Tallies(tallies.function)
+        self = keeping(tallies.largerHalf.map(Int.init))
         isTruncated = true
-        generation += 1
-        // Cells of the median value fill up to a quarter, so that some remain if all are equal.
-        let median = sample[sample.count / 2]
-        for number in 0..<old.index.count {
-            let value = old.tallies.value(number)
-            if value > median || value == median && index.count < old.index.count / 4 { add(number, of: old) }
-        }
     }
 }
 

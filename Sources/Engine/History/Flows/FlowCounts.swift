@@ -53,7 +53,7 @@ struct FlowCounts {
         {
             return complete
         }
-        try await countPoints(of: first, hasAllKeys: !cells.isTruncated, after: collection.ticket)
+        try await countPoints(of: first, hasAllKeys: !cells.isTruncated)
         return first
     }
 
@@ -65,8 +65,7 @@ struct FlowCounts {
         var candidates = FlowCells(function)
         var rests: [FlowCounts] = []
         while let partition = pending.popLast() {
-            let ticket = ScanTicket()
-            guard let cells = try await cells(of: partition, ticket) else { return nil }
+            guard let cells = try await cells(of: partition) else { return nil }
             if cells.isTruncated {
                 guard maySubdivide, let parts = partition.parts else { return nil }
                 pending += parts
@@ -75,22 +74,21 @@ struct FlowCounts {
             let ranking = FlowRanking(cells, mode: mode, count: count)
             candidates.merge(cells, keysOf: ranking.top.map(\.cell))
             guard !candidates.isTruncated else { return nil }
-            rests.append(try await rest(of: ranking, ticket))
+            rests.append(try await rest(of: ranking))
         }
         let ranking = FlowRanking(candidates, mode: mode, count: count)
         // A rest that is not listed has the samples of all partitions, and the candidates have only some.
-        try await countPoints(of: ranking, hasAllKeys: !restHasAll, after: nil)
+        try await countPoints(of: ranking, hasAllKeys: !restHasAll)
         for rest in rests { add(rest, at: ranking.top.count * steps.count) }
         return ranking
     }
 
-    private mutating func cells(of partition: KeyPartition, _ ticket: ScanTicket) async throws -> FlowCells? {
+    private mutating func cells(of partition: KeyPartition) async throws -> FlowCells? {
         var scan = scan
         scan.partition = partition
-        scan.retainsLog = scan.retainsLog && listsRest
         do {
             let found = try await CellCollection(
-                scan, function, largest: mode.isAdditive ? count : nil, ticket: ticket, from: plan.parts)
+                scan, function, largest: mode.isAdditive ? count : nil, from: plan.parts)
             report.merge(found.report)
             return found.cells
         } catch HistoryError.unsupported {
@@ -99,10 +97,10 @@ struct FlowCounts {
     }
 
     /// What the final scan cannot count of a partition's remaining flows.
-    private func rest(of ranking: FlowRanking, _ ticket: ScanTicket) async throws -> FlowCounts {
+    private func rest(of ranking: FlowRanking) async throws -> FlowCounts {
         var counts = FlowCounts(scan, mode: mode, function: function, steps: steps, count: count, plan)
         if listsRest {
-            try await counts.countPoints(of: ranking.withoutTop, hasAllKeys: true, after: ticket)
+            try await counts.countPoints(of: ranking.withoutTop, hasAllKeys: true)
         } else if function == .rate {
             counts.sumOfRest = ranking.sumOfRest
         }
@@ -121,11 +119,10 @@ struct FlowCounts {
     // MARK: Points
 
     /// - Parameter hasAllKeys: whether the ranking's cells have all samples that are to be counted.
-    private mutating func countPoints(of ranking: FlowRanking, hasAllKeys: Bool, after first: ScanTicket?) async throws
-    {
+    private mutating func countPoints(of ranking: FlowRanking, hasAllKeys: Bool) async throws {
         if function == .rate { sumOfRest = ranking.sumOfRest }
         let needsScan = steps.count > 1 || !hasAllKeys || mode == .avg
-        points = needsScan ? try await recount(ranking, plan, after: first) : totals(ranking)
+        points = needsScan ? try await recount(ranking, plan) : totals(ranking)
         let combinable = plan.combinable(in: steps.interval)
         if combinable != plan.held { combinablePoints = try await recount(ranking, plan.restricted(to: combinable)) }
     }
@@ -140,7 +137,7 @@ struct FlowCounts {
         return totals
     }
 
-    private mutating func recount(_ ranking: FlowRanking, _ plan: ScanPlan, after first: ScanTicket? = nil) async throws
+    private mutating func recount(_ ranking: FlowRanking, _ plan: ScanPlan) async throws
         -> Tallies
     {
         var scan = scan
@@ -153,7 +150,7 @@ struct FlowCounts {
             _ = mode == .avg ? listed.insertKey(row.cell, of: index) : listed.insert(row.cell, of: index)
         }
         let layout = SeriesLayout(steps: steps, cells: listed, count: ranking.top.count, restHasAll: restHasAll)
-        let series = try await plan.series(scan, layout, function, after: first)
+        let series = try await plan.series(scan, layout, function)
         report.merge(series.report)
         return series.points
     }

@@ -27,13 +27,7 @@ struct FlowRanking {
             default: combined(mode)
             }
         // Only the rows that reach the value of the last listed one have to be compared by key.
-        // The largest of some rows give a bound that saves sorting most others.
-        let bound =
-            rows.count > 64 * count && count > 0
-            ? rows.prefix(32 * count).map(\.value).sorted(by: >)[count - 1] : -.infinity
-        var values = rows.map(\.value).filter { $0 >= bound }
-        values.sort(by: >)
-        let least = count == 0 ? .infinity : values.prefix(count).last ?? 0
+        let least = rows.map(\.value).value(atRank: count) ?? -.infinity
         let candidates = rows.filter { $0.value >= least }.ordered {
             $0.value != $1.value ? $0.value > $1.value : precedes($0.cell, $1.cell)
         }

@@ -1,5 +1,5 @@
 // The two scans of a flow query in one process. The first finds the largest flows. The second counts those again step
-// by step, which needs little memory however many keys there are. It reads the first one's log if it can.
+// by step, which needs little memory however many keys there are.
 
 internal import Bytes
 internal import FlowLanguage
@@ -36,23 +36,36 @@ struct FlowScan: Sendable {
     var partition: KeyPartition?
     /// Set if the query uses only one cell of each key. Hosts may then discard the others.
     var keptCell: KeptCell?
-    /// Whether a request for points follows the first scan.
-    var retainsLog = false
     var usesCurrentPorts = false
 
     /// The first scan, for several queries at once.
     static func totals(of scans: [FlowScan], _ selection: Selection, _ context: ScanContext) throws -> [ScanTotals] {
-        let countMax = context.cellCountMax
-        // The companions together get the memory of two scans.
-        let companionCountMax = 2 * countMax / max(2, scans.count - 1)
-        let flows = try scans.enumerated().map { index, scan in
-            let compiled = try scan.compiled(for: context)
-            let cells = FlowCells(compiled.valueFunction, countMax: index == 0 ? countMax : companionCountMax)
-            let counter = FlowCounter(scan, selection, cells: cells, series: nil)
-            return CountedFlow(scan: scan, compiled: compiled, counter: counter)
+        let definitions = try scans.map { try $0.compiled(for: context) }
+        // The best cell of a key shows only with all samples of an agent, so those scans are divided by agent.
+        let isByAgent = scans[0].keptCell != nil
+        let canBeDivided = scans.allSatisfy { ($0.keptCell != nil) == isByAgent }
+        let threads = canBeDivided ? context.threads(for: selection) : SerialWork()
+        let count = threads.threadCount
+        var parts = threads.map(count: count) { index in
+            let times = isByAgent ? selection : selection.slice(index, of: count)
+            let agents = isByAgent ? AgentPartition.all(count: count)[index] : .all
+            let flows = zip(scans, definitions).enumerated().map { position, flow in
+                let (scan, compiled) = flow
+                // The companions together get the memory of one scan.
+                let countMax = context.cellCountMax / (position == 0 ? 1 : scans.count - 1)
+                let counter = FlowCounter(scan, compiled, times, agents: agents, countMax: countMax, series: nil)
+                return CountedFlow(scan: scan, compiled: compiled, counter: counter)
+            }
+            return (report: flows.count(times, context), tables: flows.map(\.counter.cells))
         }
-        let report = flows.count(selection, context)
-        return flows.map { $0.counter.finish(selection, report) }
+        var (report, tables) = parts.removeFirst()
+        while let part = parts.popLast(), !context.isCancelled() {
+            report.merge(part.report)
+            for (index, table) in tables.enumerated() {
+                table.merge(part.tables[index], passes: scans[index].keptCell.map { AgentPasses($0, selection) })
+            }
+        }
+        return tables.map { ScanTotals(report: report, cells: $0) }
     }
 
     fileprivate func compiled(for context: ScanContext) throws -> CompiledFlow {
@@ -84,7 +97,7 @@ struct FlowTotalsRequest: HistoryRequest {
 
     func respond(_ context: ScanContext) throws -> Scanned<FlowCells> {
         let totals = try FlowScan.totals(of: [scan], selection, context)[0]
-        return Scanned(report: totals.report, result: totals.cells)
+        return Scanned(report: totals.report, result: CellExcerpt(of: totals.cells, .all).cells)
     }
 }
 
@@ -115,8 +128,6 @@ struct FlowSeriesRequest: HistoryRequest {
     let selection: Selection
     let scan: FlowScan
     let layout: SeriesLayout
-    /// The ID of the ticket of a scan that has counted the same cells.
-    var firstScan: UInt64?
 
     static let number: UInt8 = 2
     var contentVersion: Int { scan.definition.protocolVersion }
@@ -125,32 +136,35 @@ struct FlowSeriesRequest: HistoryRequest {
     func respond(_ context: ScanContext) throws -> Scanned<Tallies> {
         let compiled = try scan.compiled(for: context)
         let selection = selection.clamped(to: layout.steps.interval)
-        let first = firstScan.flatMap { context.ownStore.retainedTotals.take(RetainedTotals.Key($0, selection)) }
-        let counter = FlowCounter(scan, selection, cells: FlowCells(compiled.valueFunction), series: layout)
-        if let first, let log = first.log {
-            counter.count(log, of: first.cells.index)
-            return Scanned(report: first.report, result: counter.points)
+        let threads = context.threads(for: selection)
+        var parts = threads.map(count: threads.threadCount) { index in
+            let slice = selection.slice(index, of: threads.threadCount)
+            let counter = FlowCounter(scan, compiled, slice, countMax: context.cellCountMax, series: layout)
+            let report = [CountedFlow(scan: scan, compiled: compiled, counter: counter)].count(slice, context)
+            return (report: report, points: counter.series?.points ?? Tallies(compiled.valueFunction))
         }
-        let report = [CountedFlow(scan: scan, compiled: compiled, counter: counter)].count(selection, context)
-        return Scanned(report: report, result: counter.points)
+        var (report, points) = parts.removeFirst()
+        for part in parts {
+            report.merge(part.report)
+            points.merge(part.points)
+        }
+        return Scanned(report: report, result: points)
     }
 }
 
 extension ScanPlan {
     /// Runs the second scan on all hosts.
-    func series(_ flows: FlowScan, _ layout: SeriesLayout, _ function: ValueFunction, after first: ScanTicket? = nil)
-        async throws -> (
-            points: Tallies, report: ScanReport
-        )
+    func series(_ flows: FlowScan, _ layout: SeriesLayout, _ function: ValueFunction) async throws
+        -> (points: Tallies, report: ScanReport)
     {
         var points = Tallies(function, count: (layout.count + 1) * layout.steps.count)
         let report = try await scan {
-            FlowSeriesRequest(selection: $0, scan: flows, layout: layout.limited(to: $0), firstScan: first?.id)
+            FlowSeriesRequest(selection: $0, scan: flows, layout: layout.limited(to: $0))
         } merge: { part in
             guard part.function == function, part.items.count == points.items.count else {
                 throw HistoryError.invalidResponse
             }
-            for index in part.items.indices { points.merge(part, index, into: index) }
+            points.merge(part)
         }
         return (points, report)
     }
@@ -173,7 +187,6 @@ extension FlowScan: WireCodable {
         if grouping == .role { writer.write(roles) }
         writer.write(schedule, tag: .countingSchedule)
         writer.write(keptCell, tag: .keptCell)
-        writer.write(flag: retainsLog, tag: .retainsLog)
         writer.write(flag: usesCurrentPorts, tag: .usesCurrentPorts)
     }
 
@@ -189,7 +202,6 @@ extension FlowScan: WireCodable {
         if grouping == .role { roles = try reader.value() }
         schedule = try reader.value(CountingSchedule.self, tag: .countingSchedule)
         keptCell = try reader.value(KeptCell.self, tag: .keptCell)
-        retainsLog = try reader.flag(tag: .retainsLog)
         usesCurrentPorts = try reader.flag(tag: .usesCurrentPorts)
     }
 }
@@ -213,7 +225,6 @@ extension FlowSeriesRequest {
         writer.write(layout.cells)
         writer.write(layout.count)
         writer.write(layout.restHasAll)
-        writer.write(firstScan, tag: .firstScan)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -222,6 +233,5 @@ extension FlowSeriesRequest {
         layout = SeriesLayout(
             steps: steps, cells: try reader.value(), count: try reader.integer(in: 0...Steps.pointsMax / steps.count),
             restHasAll: try reader.value())
-        firstScan = try reader.value(UInt64.self, tag: .firstScan)
     }
 }

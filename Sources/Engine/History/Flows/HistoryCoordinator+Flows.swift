@@ -74,11 +74,6 @@ private struct FlowQueryRun {
     let needsPayload: Bool
     let needsNames: Bool
 
-    /// They give a total within about 1 %.
-    private static let sufficientSamples = 40_000
-    /// With fewer, its error exceeds 10 %.
-    private static let roughSamplesMax = 400
-
     init(_ query: HistoryFlowsQuery) throws {
         guard (0...query.countMax).contains(query.count) else {
             throw QueryError("n must be between 0 and \(query.countMax)")
@@ -102,8 +97,6 @@ private struct FlowQueryRun {
             mode == .sum
             ? .none : mode == .edge ? .direction : mode == .agent ? .agent : mode == .dedup ? .role : .source
         if [.max, .min, .core, .agent].contains(mode) { scan.keptCell = mode == .min ? .smallest : .largest }
-        // The points of `avg` have other cells than its totals.
-        scan.retainsLog = steps.count > 1 && mode != .avg
         scan.usesCurrentPorts = query.usesCurrentPorts
         scan.roles = query.roles
         if mode == .dedup { scan.schedule = query.schedule }
@@ -122,7 +115,7 @@ private struct FlowQueryRun {
         let margins = cells.margins ?? CountingMargins()
         var report = first.report
         if let readable = plan.excluding(report.unreadable) { return try await result(readable) }
-        if let finer = refined(plan, after: cells) { return try await result(finer) }
+        if let finer = refined(plan, after: first) { return try await result(finer) }
         let combinable = plan.combinable(in: steps.interval)
         var counts = FlowCounts(scan, mode: mode, function: function, steps: steps, count: query.count, plan)
         let ranking = try await counts.rank(first, isExact: query.isExact, needsOther: query.needsOther)
@@ -186,14 +179,13 @@ private struct FlowQueryRun {
         if function == .rate { result.range = margins.range(around: total, resolution: margins.resolution) }
     }
 
-    /// A finer plan for a filtered query that has found too few samples.
-    private func refined(_ plan: ScanPlan, after cells: FlowCells) -> ScanPlan? {
-        let isSelective = query.definition.dropped || RequiredAddresses(filter: query.definition.filter) != nil
-        let isRough = query.definition.filter != nil && cells.samples < Self.roughSamplesMax
-        guard isSelective || isRough, !needsPayload, !cells.isTruncated else { return nil }
-        let samples = max(1, min(cells.samples, Self.sufficientSamples))
-        let levels = Layer.ranks.count { samples * Layer.oneIn(level: $0, rarity: 0) < Self.sufficientSamples }
-        return plan.refined(by: levels, costMax: isSelective ? ScanPlan.selectiveCostMax : ScanPlan.filteredCostMax)
+    private func refined(_ plan: ScanPlan, after scan: CellCollection) -> ScanPlan? {
+        guard plan.canBeRefined, !needsPayload, !scan.cells.isTruncated else { return nil }
+        if let finer = plan.refined(forFilterOf: query.definition, after: scan.cells) { return finer }
+        // Queries that share a scan would each choose another level. Their callers allow for the errors.
+        guard function == .rate, query.ticket == nil else { return nil }
+        let largest = FlowRanking(scan.cells, mode: mode, count: min(query.count, ScanPlan.accurateFlowCount)).top
+        return plan.refined(forLargest: largest.map { scan.cells.tallies.items[$0.cell] }, scan.report)
     }
 
     private func flow(_ series: Int, of points: Tallies, divisor: Double, _ coverage: Coverage) -> HistoryFlow {

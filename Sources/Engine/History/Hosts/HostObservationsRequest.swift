@@ -37,7 +37,7 @@ extension HostObservationsRequest {
     }
 }
 
-private struct ObservationCollector: DatagramVisitor {
+private struct ObservationCollector: FlowSampleVisitor {
     private struct Station: Hashable {
         let agent: IPAddress
         let mac: MACAddress
@@ -149,15 +149,4 @@ private struct ObservationCollector: DatagramVisitor {
         indexes[key] = observations.count
         observations.append(observation)
     }
-
-    mutating func beginDiscardedPacket(_ sample: DiscardedPacket) -> Bool { false }
-    mutating func endDiscardedPacket(in datagram: RawSpan) {}
-    mutating func beginCounterSample(_ sample: CounterSample) -> Bool { false }
-    mutating func counterRecord(_ layout: CounterLayoutID, _ body: RawSpan) {}
-    mutating func endCounterSample() {}
-    mutating func namedMetrics(_ body: RawSpan) {}
-    mutating func namedFlow(_ body: RawSpan) {}
-    mutating func unknownSample(_ tag: Tag) {}
-    mutating func unknownRecord(_ kind: RecordKind, _ tag: Tag) {}
-    mutating func fault(_ error: DecodeError) {}
 }

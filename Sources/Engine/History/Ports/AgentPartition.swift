@@ -11,6 +11,12 @@ struct AgentPartition: Sendable {
     static let all = AgentPartition(hashes: 0...UInt64.max)
     private static let splitsMax = 12
 
+    /// All agents in so many equal partitions.
+    static func all(count: Int) -> [AgentPartition] {
+        let starts = (0..<UInt64(count)).map { UInt64.max / UInt64(count) * $0 }
+        return zip(starts, starts.dropFirst().map { $0 - 1 } + [.max]).map { AgentPartition(hashes: $0...$1) }
+    }
+
     var canSplit: Bool { hashes.upperBound - hashes.lowerBound > UInt64.max >> AgentPartition.splitsMax }
 
     func contains(_ agent: IPAddress) -> Bool { hashes.contains(agent.stableHash) }

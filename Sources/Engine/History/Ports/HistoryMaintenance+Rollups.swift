@@ -58,11 +58,9 @@ extension HistoryMaintenance {
         var hasFailed = false
         rollups.reserveCapacity(countMax)
         let snapshot = HistorySnapshot(store, inStoredTime: true)
-        _ = snapshot.read([part], agents: nil, hashRange: hashes, isCancelled: { hasFailed }) { entry, payload, _ in
-            let former = numberings[entry.agent] ?? []
-            PortPoint.forEach(in: payload, arrival: entry.arrival, isRollup: part.layer > Layer.ports.lowerBound) {
-                point in
-                let key = NumberedPort(point, of: entry.agent, former, offset: offset)
+        _ = snapshot.readPorts([part], agents: nil, hashRange: hashes, isCancelled: { hasFailed }) { columns, _ in
+            columns.forEachPoint { point, agent in
+                let key = NumberedPort(point, of: agent, numberings[agent] ?? [], offset: offset)
                 if let index = indices[key] { return rollups[index].add(point) }
                 guard rollups.count < countMax else {
                     hasFailed = mayFail
@@ -99,7 +97,7 @@ extension Timeline {
 }
 
 /// Within one step, an ifIndex may have belonged to several ports.
-struct NumberedPort: Hashable {
+private struct NumberedPort: Hashable {
     let port: PortID
     /// The numberings at the start and the end of a point.
     let first: UInt8, last: UInt8

@@ -75,13 +75,22 @@ struct PortAggregation {
             add(digest.points, to: term)
             let known = Intervals(digest.start..<digest.end).subtracting(holes)
             for step in 0..<steps.count { seconds[term][step] += Double(known.clamped(to: steps[step]).duration) / 1e9 }
-            head.goals[term].start = digest.start
-            head.times.insert(0..<digest.start + PortDigest.edgePolls * digest.longestFirstPoll)
-            tail.goals[term].end = digest.end
-            tail.times.insert(max(0, digest.end - PortDigest.edgePolls * digest.longestLastPoll)..<historyTimeMax)
+            if let points = digest.ownEdges.head {
+                add(points, to: term)
+            } else {
+                head.goals[term].start = digest.start
+                head.times.insert(0..<digest.start + PortDigest.edgePolls * digest.longestFirstPoll)
+            }
+            if let points = digest.ownEdges.tail {
+                add(points, to: term)
+            } else {
+                tail.goals[term].end = digest.end
+                tail.times.insert(max(0, digest.end - PortDigest.edgePolls * digest.longestLastPoll)..<historyTimeMax)
+            }
         }
-        // These scans are short, so few shards have moved during them.
-        for (times, goals) in [head, tail] {
+        // Needed where the polls of hosts begin or end at different times. These scans are short, so few shards have
+        // moved during them.
+        for (times, goals) in [head, tail] where !times.isEmpty {
             let edges = try await scanner.digests(plan.restricted(to: run.intersection(times)), goals, &report)
             for term in sums { add(edges[term].extrapolated, to: term) }
         }

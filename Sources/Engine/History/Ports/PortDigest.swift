@@ -30,18 +30,19 @@ struct PortDigest: Sendable {
         var topCount = 0
         /// The times to which the first and the last polls are extrapolated.
         var start: Int64?, end: Int64?
+        /// Whether the digest should have its ``PortDigest/ownEdges``.
+        var extrapolatesEdges = false
     }
 
     /// By step: the polls of all ports, and what extrapolation adds to them.
     private(set) var points: [Mean], extrapolated: [Mean]
+    var ownEdges = ExtrapolatedEdges()
     private(set) var top: [RankedPort] = []
     private(set) var portCount = 0
     /// The start of the first poll, and the end of the last one.
     private(set) var start = historyTimeMax, end: Int64 = 0
     private(set) var longestFirstPoll: Int64 = 0, longestLastPoll: Int64 = 0
 
-    /// A poll is overdue after so many polling intervals.
-    private static let pollsUntilOverdue = 1.25
     /// A poll that is extrapolated lies within so many of its intervals from the start or the end.
     static let edgePolls: Int64 = 3
     /// Far beyond any real interval; its multiples cannot overflow.
@@ -58,7 +59,7 @@ struct PortDigest: Sendable {
         for (row, port) in scan.totals.ports.enumerated() {
             let total = scan.totals.cells[row * scan.totals.termCount + term]
             guard let ranked = RankedPort(port, total.mean, by: goal.ranking) else { continue }
-            add(total, goal, steps)
+            add(total)
             guard goal.topCount > 0, cutoff.map({ ranked < $0 }) ?? true else { continue }
             top.append(ranked)
             guard top.count > 2 * goal.topCount else { continue }
@@ -66,31 +67,27 @@ struct PortDigest: Sendable {
             cutoff = top.last
         }
         trim(to: goal.topCount)
+        ownEdges = ExtrapolatedEdges()
+        guard goal.start != nil || goal.end != nil else { return }
+        var edges = PortEdges(steps)
+        edges.add(scan.totals, term: term)
+        if let time = goal.start { extrapolated.merge(edges.extrapolated(toStart: time)) }
+        if let time = goal.end { extrapolated.merge(edges.extrapolated(toEnd: time)) }
     }
 
-    private mutating func add(_ total: PortTotal, _ goal: Goal, _ steps: Steps) {
+    private mutating func add(_ total: PortTotal) {
         portCount += 1
         start = min(start, total.first.time)
         end = max(end, total.last.time)
         longestFirstPoll = max(longestFirstPoll, min(total.first.pollLength, PortDigest.pollLengthMax))
         longestLastPoll = max(longestLastPoll, min(total.last.pollLength, PortDigest.pollLengthMax))
-        if let time = goal.start { extrapolate(total.first, from: time, to: total.first.time, steps) }
-        if let time = goal.end { extrapolate(total.last, from: total.last.time, to: time, steps) }
-    }
-
-    private mutating func extrapolate(_ edge: PortTotal.Edge, from: Int64, to: Int64, _ steps: Steps) {
-        guard from < to, Double(to - from) <= PortDigest.pollsUntilOverdue * Double(edge.pollLength) else { return }
-        steps.forEach(overlapping: (from..<to).clamped(to: steps.interval)) {
-            extrapolated[$0].add(edge.value, maximum: edge.value, for: $1)
-        }
     }
 
     mutating func merge(_ other: PortDigest, _ goal: Goal) throws {
         guard other.points.count == points.count else { throw HistoryError.invalidResponse }
-        for step in points.indices {
-            points[step].merge(other.points[step])
-            extrapolated[step].merge(other.extrapolated[step])
-        }
+        points.merge(other.points)
+        extrapolated.merge(other.extrapolated)
+        mergeOwnEdges(of: other)
         top += other.top
         trim(to: goal.topCount)
         portCount += other.portCount
@@ -98,6 +95,21 @@ struct PortDigest: Sendable {
         end = max(end, other.end)
         longestFirstPoll = max(longestFirstPoll, other.longestFirstPoll)
         longestLastPoll = max(longestLastPoll, other.longestLastPoll)
+    }
+
+    /// They remain valid only where both digests have extrapolated to the same time.
+    private mutating func mergeOwnEdges(of other: PortDigest) {
+        guard other.portCount > 0 else { return }
+        guard portCount > 0 else {
+            ownEdges = other.ownEdges
+            return
+        }
+        if start == other.start, let head = other.ownEdges.head {
+            ownEdges.head?.merge(head)
+        } else {
+            ownEdges.head = nil
+        }
+        if end == other.end, let tail = other.ownEdges.tail { ownEdges.tail?.merge(tail) } else { ownEdges.tail = nil }
     }
 
     private mutating func trim(to count: Int) { top = Array(top.ordered().prefix(count)) }
@@ -123,6 +135,7 @@ extension PortDigest.Goal: WireCodable {
         writer.write(topCount)
         writer.write(start)
         writer.write(end)
+        writer.write(flag: extrapolatesEdges, tag: .extrapolatesEdges)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -131,7 +144,7 @@ extension PortDigest.Goal: WireCodable {
         }
         self.init(
             ranking: ranking, topCount: try reader.integer(in: 0...Steps.pointsMax), start: try reader.value(),
-            end: try reader.value())
+            end: try reader.value(), extrapolatesEdges: try reader.flag(tag: .extrapolatesEdges))
         guard start ?? 0 >= 0, end ?? 0 >= 0 else { throw reader.fault(.badValue) }
     }
 }
@@ -143,6 +156,7 @@ extension PortDigest: WireCodable {
         writer.write(top)
         writer.write(unsigned: UInt64(portCount))
         for time in [start, end, longestFirstPoll, longestLastPoll] { writer.write(time) }
+        writer.write(ownEdges.head == nil ? nil : ownEdges, tag: .extrapolatedEdges)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -154,6 +168,8 @@ extension PortDigest: WireCodable {
         end = Int64(try reader.integer(in: 0...Int(historyTimeMax)))
         longestFirstPoll = Int64(try reader.integer(in: 0...Int(PortDigest.pollLengthMax)))
         longestLastPoll = Int64(try reader.integer(in: 0...Int(PortDigest.pollLengthMax)))
-        guard points.count == extrapolated.count else { throw reader.fault(.badValue) }
+        ownEdges = try reader.value(ExtrapolatedEdges.self, tag: .extrapolatedEdges) ?? ExtrapolatedEdges()
+        let lengths = [points, extrapolated, ownEdges.head, ownEdges.tail].compactMap { $0?.count }
+        guard Set(lengths).count == 1 else { throw reader.fault(.badValue) }
     }
 }

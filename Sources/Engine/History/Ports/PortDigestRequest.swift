@@ -11,18 +11,36 @@ struct PortDigestRequest: HistoryRequest {
 
     static let number: UInt8 = 70
     static let protocolVersion = 6
+    /// About 48 MB. With more, the coordinator has the edges scanned again.
+    private static let edgeCountMax = 1 << 21
 
     func respond(_ context: ScanContext) -> Scanned<[PortDigest]> {
-        var digests = goals.map { _ in PortDigest(request.steps) }
-        var report = ScanReport()
-        AgentPartition.all.forEach { partition in
-            let scan = request.respond(context, filter: filter, partition: partition)
-            if scan.report.isTruncated, partition.canSplit { return false }
-            report.merge(scan.report)
-            for term in goals.indices { digests[term].add(scan.result, term: term, goals[term], request.steps) }
-            return true
+        let empty = goals.map { goal in
+            Term(digest: PortDigest(request.steps), edges: goal.extrapolatesEdges ? PortEdges(request.steps) : nil)
         }
-        return Scanned(report: report, result: digests)
+        let agents = filter.agents(among: context.addresses(request.selection.agents))
+        let (terms, report) = context.scanPartitions(of: agents, into: empty) {
+            request.respond(context, filter: filter, partition: $0)
+        } merge: { terms, scan in
+            for index in terms.indices {
+                terms[index].digest.add(scan, term: index, goals[index], request.steps)
+                terms[index].edges?.add(scan.totals, term: index)
+                if terms.reduce(0, { $0 + ($1.edges?.count ?? 0) }) > Self.edgeCountMax { terms[index].edges = nil }
+            }
+        }
+        return Scanned(report: report, result: terms.map(\.extrapolated))
+    }
+
+    private struct Term {
+        var digest: PortDigest
+        var edges: PortEdges?
+
+        var extrapolated: PortDigest {
+            var result = digest
+            result.ownEdges = ExtrapolatedEdges(
+                head: edges?.extrapolated(toStart: digest.start), tail: edges?.extrapolated(toEnd: digest.end))
+            return result
+        }
     }
 }
 

@@ -22,8 +22,12 @@ struct PortPoint {
     static let metricCount = 12
     static let millisecond: Int64 = 1_000_000
 
+    var start: Int64 { PortPoint.start(of: interval) }
+
     /// Never too early, although each tier rounds the duration.
-    var start: Int64 { min(interval.lowerBound + 4 * PortPoint.millisecond, interval.upperBound) }
+    static func start(of interval: Range<Int64>) -> Int64 {
+        min(interval.lowerBound + 4 * millisecond, interval.upperBound)
+    }
 
     @inline(__always)
     func byteCount(isRollup: Bool) -> Int {

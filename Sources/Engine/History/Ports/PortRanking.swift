@@ -29,7 +29,14 @@ struct PortRanking {
     }
 
     /// For the digests that ``top(_:_:)`` takes.
-    var nominations: [PortDigest.Goal] { goals(count: candidateCount) }
+    var nominations: [PortDigest.Goal] {
+        zip(goals(count: candidateCount), query.terms).map { goal, term in
+            var goal = goal
+            // A host must not extrapolate a port whose next poll is on another host.
+            goal.extrapolatesEdges = term.aggregation == .sum && !isSpread
+            return goal
+        }
+    }
 
     /// By term: the first ports, followed by the query's extra ones.
     func top(_ nominated: [PortDigest], _ report: inout ScanReport) async throws -> [[PortID]] {

@@ -1,14 +1,53 @@
 // The result of a scan of port counters. Merging gives the same result in any order.
 
+internal import Vectors
 internal import Wire
 
 /// A mean weighted by time, with the extremes.
-struct Mean: Sendable {
-    /// Value × seconds.
-    private(set) var sum = FixedSum()
-    private(set) var seconds = FixedSum()
+struct Mean: Sendable, BitwiseCopyable {
+    /// A duration in the forms that terms need. The polls of a datagram share theirs.
+    struct Weight: Sendable, BitwiseCopyable {
+        let nanoseconds: Int64
+        fileprivate let seconds: Double
+        fileprivate var fixed = FixedSum()
+
+        @inline(__always)
+        init(_ nanoseconds: Int64) {
+            self.nanoseconds = nanoseconds
+            seconds = Double(nanoseconds) / 1e9
+            fixed.add(seconds)
+        }
+    }
+
+    /// The part that is added up.
+    struct Term: Sendable, BitwiseCopyable {
+        fileprivate var sum = FixedSum(), seconds = FixedSum()
+
+        init() {}
+
+        @inline(__always)
+        init(_ value: Double, for weight: Weight) {
+            if value != 0 { sum.add(value * weight.seconds) }
+            seconds = weight.fixed
+        }
+
+        mutating func add(_ other: Term) {
+            sum.add(other.sum)
+            seconds.add(other.seconds)
+        }
+
+        mutating func subtract(_ other: Term) {
+            sum.subtract(other.sum)
+            seconds.subtract(other.seconds)
+        }
+    }
+
+    private var total = Term()
     private(set) var minimum = Double.infinity, maximum = -Double.infinity
 
+    /// Value × seconds.
+    var sum: FixedSum { total.sum }
+    var seconds: FixedSum { total.seconds }
     var isEmpty: Bool { minimum > maximum }
 
     /// Rounded to the precision with which port counters are stored.
@@ -17,23 +56,29 @@ struct Mean: Sendable {
     }
 
     @inline(__always)
-    mutating func add(_ value: Double, maximum peak: Double, for duration: Int64) {
-        sum.add(value * Double(duration) / 1e9)
-        seconds.add(Double(duration) / 1e9)
-        (minimum, maximum) = (min(minimum, value), max(maximum, max(value, peak)))
+    mutating func add(_ value: Double, maximum peak: Double, for weight: Weight) {
+        add(Term(value, for: weight))
+        extend(minimum: value, maximum: max(value, peak))
     }
 
     mutating func merge(_ other: Mean) {
-        sum.add(other.sum)
-        seconds.add(other.seconds)
-        (minimum, maximum) = (min(minimum, other.minimum), max(maximum, other.maximum))
+        add(other.total)
+        extend(minimum: other.minimum, maximum: other.maximum)
+    }
+
+    mutating func add(_ term: Term) { total.add(term) }
+
+    @inline(__always)
+    mutating func extend(minimum least: Double, maximum most: Double) {
+        if least < minimum { minimum = least }
+        if most > maximum { maximum = most }
     }
 }
 
 /// One metric of one port over the whole interval.
-struct PortTotal: Sendable {
+struct PortTotal: Sendable, BitwiseCopyable {
     /// The start of the first poll or the end of the last one.
-    struct Edge: Sendable {
+    struct Edge: Sendable, BitwiseCopyable {
         var time: Int64, pollLength: Int64 = 0, value = 0.0
     }
 
@@ -41,8 +86,10 @@ struct PortTotal: Sendable {
     var first = Edge(time: .max), last = Edge(time: 0)
 
     @inline(__always)
-    mutating func add(_ value: Double, maximum: Double, over interval: Range<Int64>, pollLength: Int64) {
-        mean.add(value, maximum: maximum, for: Int64(interval.count))
+    mutating func add(
+        _ value: Double, maximum: Double, over interval: Range<Int64>, _ weight: Mean.Weight, pollLength: Int64
+    ) {
+        mean.add(value, maximum: maximum, for: weight)
         extend(
             Edge(time: interval.lowerBound, pollLength: pollLength, value: value),
             Edge(time: interval.upperBound, pollLength: pollLength, value: value))
@@ -65,40 +112,33 @@ struct PortTotals: Sendable {
     private(set) var ports: [PortID] = []
     /// `termCount` for each port.
     var cells: [PortTotal] = []
-    private var positions: [PortID: Int] = [:]
-    /// The position in `ports` after the last one that was looked up.
-    private var next = 0
+    private var index = PortIndex()
 
     /// Limit for the number of ports. Scans with more are split.
     static let countMax = 1 << 18
     private static let cellsMax = 1 << 19
+    /// Beyond this, the cells get all of their memory at once, so that they are never copied.
+    private static let smallCellsMax = 1 << 13
 
     init(termCount: Int) { self.termCount = termCount }
 
-    var isFull: Bool { ports.count >= PortTotals.countMax || cells.count >= PortTotals.cellsMax }
+    var isFull: Bool { ports.count >= portsMax }
+    private var portsMax: Int { min(Self.countMax, (Self.cellsMax - 1) / max(1, termCount) + 1) }
 
-    /// The index of the port's first cell; nil for a new port beyond the limit.
-    mutating func row(of port: PortID) -> Int? {
-        // Ports are polled in the same order each time, which saves most of the hashing.
-        if next < ports.count, ports[next] == port {
-            next += 1
-            return (next - 1) * termCount
-        }
-        if let position = positions[port] {
-            next = position + 1
-            return position * termCount
-        }
-        guard !isFull else { return nil }
-        positions[port] = ports.count
-        ports.append(port)
-        cells += repeatElement(PortTotal(), count: termCount)
-        return cells.count - termCount
+    /// The position of each port in `ports`. That of a new port beyond the limit is not less than their count.
+    mutating func positions(of listed: [PortID]) -> Vector {
+        let positions = index.numbers(of: listed, inserts: !isFull)
+        ports += listed.gathered(positions.firstIndices(of: ports.count..<min(index.count, portsMax)))
+        if ports.count * termCount > Self.smallCellsMax { cells.reserveInLargePages(portsMax * termCount) }
+        cells += repeatElement(PortTotal(), count: ports.count * termCount - cells.count)
+        return positions
     }
 
     mutating func merge(_ other: PortTotals) {
-        for (index, port) in other.ports.enumerated() {
-            guard let row = row(of: port) else { continue }
-            for term in 0..<termCount { cells[row + term].merge(other.cells[index * termCount + term]) }
+        for (index, position) in positions(of: other.ports).enumerated() where position < ports.count {
+            for term in 0..<termCount {
+                cells[Int(position) * termCount + term].merge(other.cells[index * termCount + term])
+            }
         }
     }
 }
@@ -114,7 +154,7 @@ struct PortScan: Sendable {
         guard other.points.count == points.count, other.names.count == names.count,
             other.totals.termCount == totals.termCount
         else { throw HistoryError.invalidResponse }
-        for index in points.indices { points[index].merge(other.points[index]) }
+        points.merge(other.points)
         names = zip(names, other.names).map { [$0, $1].compactMap(\.self).min() }
         totals.merge(other.totals)
     }
@@ -134,8 +174,8 @@ extension Mean: WireCodable {
 
     init(from reader: inout WireReader) throws(WireError) {
         guard try !reader.value(Bool.self) else { return }
-        sum = try reader.value()
-        seconds = try reader.value()
+        total.sum = try reader.value()
+        total.seconds = try reader.value()
         minimum = try reader.finiteNumber()
         maximum = try reader.finiteNumber()
     }
@@ -177,7 +217,7 @@ extension PortScan: WireCodable {
         points = try reader.value()
         names = try reader.value()
         totals = PortTotals(termCount: try reader.integer(in: 0...HistoryMetricsQuery.termsMax))
-        for port in try reader.value([PortID].self) { _ = totals.row(of: port) }
+        _ = totals.positions(of: try reader.value())
         let cells: [PortTotal] = try reader.value()
         guard cells.count == totals.cells.count else { throw reader.fault(.badValue) }
         totals.cells = cells

@@ -5,9 +5,10 @@ internal import NetworkModel
 internal import Queries
 internal import SFlow
 internal import ShardEngine
+internal import Vectors
 internal import Wire
 
-struct PortID: Hashable, Comparable, Sendable {
+struct PortID: Hashable, Comparable, Sendable, BitwiseCopyable {
     let agent: IPAddress
     let ifIndex: UInt32
 
@@ -39,146 +40,96 @@ struct PortsRequest: HistoryRequest {
 
     /// - Parameter partition: if it can be split, the scan ends as soon as it has too many ports.
     func respond(_ context: ScanContext, filter: PortFilter, partition: AgentPartition? = nil) -> Scanned<PortScan> {
-        var scan = PortScan(points: Array(repeating: Mean(), count: seriesCount * steps.count))
+        var means = StepMeans(seriesCount: seriesCount, steps)
         var report = ScanReport()
-        guard let bounds = selection.bounds else { return Scanned(report: report, result: scan) }
-        let identities = ScannedIdentities(context, selection)
-        var series: [PortID: [(term: Int, series: Int)]] = [:]
-        for (index, (term, port)) in (ports ?? []).enumerated().flatMap({ term, ports in ports.map { (term, $0) } })
-            .enumerated()
-        {
-            series[port, default: []].append((term, index))
-            scan.names.append(identities.name(of: port))
+        guard let bounds = selection.bounds else {
+            return Scanned(report: report, result: PortScan(points: means.points))
         }
-        let all = terms.indices.map { (term: $0, series: $0) }
         var totals = PortTotals(termCount: terms.count)
-        let listed = ports == nil ? context.addresses(selection.agents) : Set(series.keys.map(\.agent))
-        let scope = PortScope(agents: filter.agents(among: listed), partition: partition ?? .all, filter: filter)
+        var listed = ports.map(ListedPorts.init)
+        let agents = ports.map { Set($0.joined().map(\.agent)) } ?? context.addresses(selection.agents)
+        let scope = PortScope(
+            agents: filter.agents(among: agents), partition: partition ?? .all, filter: filter,
+            metrics: Set(terms.map(\.metric)), interval: steps.interval)
         let canSplit = partition?.canSplit == true
         report.unreadable = context.scanPorts(selection, in: bounds, scope, until: { canSplit && totals.isFull }) {
-            port, point, tier in
-            let interval = point.interval.clamped(to: steps.interval)
-            guard !interval.isEmpty, let targets = ports == nil ? all : series[port] else { return }
-            report.coarsest = max(report.coarsest, Int(Layer.portSteps[tier]))
-            let row = ports == nil ? totals.row(of: port) : nil
-            for (term, series) in targets where terms[term].ifIndex ?? port.ifIndex == port.ifIndex {
-                let mean = Double(point.means[terms[term].metric])
-                let maximum = Double(point.maxima[terms[term].metric])
-                guard mean.isFinite, maximum.isFinite else { continue }
-                if let row {
-                    totals.cells[row + term].add(
-                        mean, maximum: maximum, over: interval, pollLength: Int64(point.interval.count))
-                }
-                steps.forEach(overlapping: interval) {
-                    scan.points[series * steps.count + $0].add(mean, maximum: maximum, for: $1)
+            polls in
+            let positions = listed?.index.numbers(of: polls.ports, inserts: false) ?? totals.positions(of: polls.ports)
+            guard listed == nil || positions.smallest != TupleNumbering.absent else { return }
+            report.coarsest = max(report.coarsest, Int(Layer.portSteps[polls.tier]))
+            for term in terms.indices {
+                if let listed {
+                    add(polls, term: term, at: positions, to: &means, series: listed.seriesOfPort[term])
+                } else {
+                    add(polls, term: term, at: positions, to: &means, and: &totals)
                 }
             }
         }
-        (scan.totals, report.isTruncated) = (totals, totals.isFull)
-        return Scanned(report: report, result: scan)
+        report.isTruncated = totals.isFull
+        let names = (ports ?? []).joined().map(ScannedIdentities(context, selection).name)
+        var points = means.points
+        if steps.count == 1 {
+            for (cell, total) in totals.cells.enumerated() { points[cell % terms.count].merge(total.mean) }
+        }
+        return Scanned(report: report, result: PortScan(points: points, totals: totals, names: names))
     }
-}
 
-/// The ports of a selection that a scan reads.
-struct PortScope {
-    /// nil for all.
-    var agents: Set<IPAddress>?
-    var partition = AgentPartition.all
-    var filter = PortFilter.none
-}
+    private func add(
+        _ polls: SelectedPolls, term: Int, at positions: Vector, to means: inout StepMeans, series: [UInt32: Int]
+    ) {
+        forEachValue(of: term, in: polls) { index, mean, maximum, interval in
+            guard positions[index] != TupleNumbering.absent, let series = series[positions[index]] else { return }
+            means.add(mean, maximum: maximum, over: interval, to: series)
+        }
+    }
 
-extension ScannedAgent {
-    /// The port that had an ifIndex at these times, as it is now; nil if it is not selected.
+    private func add(
+        _ polls: SelectedPolls, term: Int, at positions: Vector, to means: inout StepMeans, and totals: inout PortTotals
+    ) {
+        let (termCount, intervals, hasOneStep) = (terms.count, polls.intervals, steps.count == 1)
+        var weight = Mean.Weight(0)
+        var cells = totals.cells.mutableSpan
+        forEachValue(of: term, in: polls) { index, mean, maximum, interval in
+            cells.span.prefetch(element: Int(positions[min(index &+ 8, positions.count &- 1)]) &* termCount &+ term)
+            let cell = Int(positions[index]) * termCount + term
+            // A single step gets the totals of the ports instead of each poll.
+            if !hasOneStep || cell >= cells.count { means.add(mean, maximum: maximum, over: interval, to: term) }
+            guard cell < cells.count else { return }
+            if weight.nanoseconds != interval.count { weight = Mean.Weight(Int64(interval.count)) }
+            cells[cell].add(mean, maximum: maximum, over: interval, weight, pollLength: Int64(intervals[index].count))
+        }
+    }
+
+    /// Calls `body` with the index of each poll that counts for a term, its mean and maximum, and its time in the
+    /// steps.
     @inline(__always)
-    func port(_ ifIndex: UInt32, from start: Int64, to end: Int64, _ filter: PortFilter, _ wanted: PortClass?)
-        -> PortID?
-    {
-        let agent = at(end)
-        let port = PortID(agent: agent.currentAddress, ifIndex: agent.currentIfIndex(ifIndex))
-        // A poll across a renumbering mixes two ports.
-        let earlier = at(start)
-        let isOnePort = earlier.currentIfIndex(ifIndex) == port.ifIndex && earlier.currentAddress == port.agent
-        guard isOnePort, agent.isInScope else { return nil }
-        guard agent.isSelected(ifIndex, by: filter.attributes), filter.lists(port) else { return nil }
-        let source = DataSource(classNumber: 0, index: ifIndex)
-        guard agent.admits(source), wanted == nil || agent.portClass(source) == wanted else { return nil }
-        return port
+    private func forEachValue(
+        of term: Int, in polls: SelectedPolls, _ body: (Int, Double, Double, Range<Int64>) -> Void
+    ) {
+        let (metric, ifIndex, limits) = (terms[term].metric, terms[term].ifIndex, steps.interval)
+        let (means, maxima) = (polls.columns.means[metric], polls.columns.maxima[metric])
+        let (rows, ports, intervals) = (polls.rows, polls.ports, polls.intervals)
+        for index in rows.indices where ifIndex == nil || ifIndex == ports[index].ifIndex {
+            let (mean, maximum) = (means[code: rows[index]], maxima[code: rows[index]])
+            guard mean.isFinite, maximum.isFinite else { continue }
+            body(index, Double(mean), Double(maximum), intervals[index].clamped(to: limits))
+        }
     }
 }
 
-extension ScanContext {
-    /// Calls `body` with each selected poll or rollup. The port has its current ifIndex, and the point has the one
-    /// of its time.
-    /// - Returns: the times that could not be read.
-    func scanPorts(
-        _ selection: Selection, in bounds: Range<Int64>, _ scope: PortScope, until isDone: () -> Bool = { false },
-        _ body: (PortID, PortPoint, _ tier: Int) -> Void
-    ) -> Intervals {
-        let snapshot = HistorySnapshot(store)
-        let portClass = selection.agents.portClass
-        let parts = snapshot.portParts(in: bounds, tier: min(selection.level, Layer.ports.count - 1))
-        var agents = ScannedAgents(self, selection, partition: scope.partition)
-        let rollups = parts.filter { $0.level > 0 }.map {
-            (end: $0.interval.upperBound, arrivals: snapshot.rolledUp(tier: $0.level))
-        }
-        func visit(_ entry: Entry, _ payload: RawSpan, _ part: HistorySnapshot.Part) {
-            guard let agent = agents[entry.agent], part.level > 0 || agent.times.contains(entry.arrival) else { return }
-            // A rollup may reach into times that are read from another tier or another worker.
-            let ranges = part.level > 0 ? agent.times.clamped(to: part.interval).ranges : []
-            // The first polls reach back into the time of a rollup, which may include them.
-            let isInRollup = rollups.contains {
-                $0.end == part.interval.lowerBound && $0.arrivals.contains(entry.arrival)
-            }
-            PortPoint.forEach(in: payload, arrival: entry.arrival, isRollup: part.level > 0) { point in
-                let end = point.interval.upperBound
-                guard let port = agent.port(point.ifIndex, from: point.start, to: end, scope.filter, portClass) else {
-                    return
-                }
-                guard part.level > 0 else {
-                    var poll = point
-                    if isInRollup { poll.interval = point.interval.clamped(to: part.interval) }
-                    if !poll.interval.isEmpty { body(port, poll, 0) }
-                    return
-                }
-                for range in ranges where range.overlaps(point.interval) {
-                    var clamped = point
-                    clamped.interval = point.interval.clamped(to: range)
-                    body(port, clamped, part.level)
-                }
-            }
-        }
-        var unreadable = Intervals()
-        for (listed, partition) in selection.identities.reads(of: scope.agents, in: scope.partition) {
-            let damaged = snapshot.read(
-                parts, agents: listed, hashRange: partition.hashes, isCancelled: { isCancelled() || isDone() }
-            ) { visit($0, $1, $2) }
-            unreadable.formUnion(damaged)
-        }
-        return unreadable
-    }
-}
+/// The ports that have series of their own.
+private struct ListedPorts {
+    var index = PortIndex()
+    /// By term, and by the number of the port.
+    private(set) var seriesOfPort: [[UInt32: Int]] = []
 
-extension HistorySnapshot {
-    /// The longest polling interval for which a poll that arrives after the end of a query is found.
-    static let pollingMax = 300 * second
-
-    /// The arrivals of the polls that a tier includes.
-    func rolledUp(tier: Int) -> Intervals { timeline.clockTimes(Intervals(0..<metadata.rolledUntil[tier])) }
-
-    /// What has to be read for the port counters of an interval: the wanted tier, else a finer one, else a coarser one.
-    /// - Returns: parts whose level is their tier.
-    func portParts(in interval: Range<Int64>, tier wanted: Int) -> [Part] {
-        var left = Intervals(interval)
-        var parts: [Part] = []
-        for tier in Array((0...wanted).reversed()) + (wanted + 1..<Layer.ports.count) {
-            let layer = Layer.ports.lowerBound + tier
-            let times = left.intersection(rolledUp(tier: tier)).subtracting(missing(of: layer))
-            // A rollup has the time of the end of its step.
-            let reach = tier == 0 ? 0 : Layer.portSteps[tier] + HistorySnapshot.pollingMax
-            parts += times.ranges.map { Part(layer: layer, interval: $0, level: tier, reach: reach) }
-            left = left.subtracting(times)
+    init(_ portsByTerm: [[PortID]]) {
+        var first = 0
+        for ports in portsByTerm {
+            seriesOfPort.append(
+                Dictionary(zip(index.numbers(of: ports, inserts: true), first...), uniquingKeysWith: min))
+            first += ports.count
         }
-        return parts
     }
 }
 

@@ -39,7 +39,7 @@ extension ScanContext {
     }
 }
 
-private struct RDMACollector: DatagramVisitor {
+private struct RDMACollector: FlowSampleVisitor {
     /// Those of the latest datagram.
     private(set) var samples: [RDMASample] = []
     private let stack = LayerStack()
@@ -94,15 +94,4 @@ private struct RDMACollector: DatagramVisitor {
     }
 
     mutating func endFlowSample(in datagram: RawSpan) { if isRDMA { samples.append(current) } }
-
-    mutating func beginDiscardedPacket(_ sample: DiscardedPacket) -> Bool { false }
-    mutating func endDiscardedPacket(in datagram: RawSpan) {}
-    mutating func beginCounterSample(_ sample: CounterSample) -> Bool { false }
-    mutating func counterRecord(_ layout: CounterLayoutID, _ body: RawSpan) {}
-    mutating func endCounterSample() {}
-    mutating func namedMetrics(_ body: RawSpan) {}
-    mutating func namedFlow(_ body: RawSpan) {}
-    mutating func unknownSample(_ tag: Tag) {}
-    mutating func unknownRecord(_ kind: RecordKind, _ tag: Tag) {}
-    mutating func fault(_ error: DecodeError) {}
 }

@@ -68,6 +68,8 @@ struct ScanPlan: Sendable {
     static let selectiveCostMax = 32 * costMax
     /// For other filters, which are evaluated for every sample.
     static let filteredCostMax = 4 * costMax
+    /// To make the largest flows accurate: about 30 million samples, which take a few seconds.
+    static let accurateCostMax = 64 * costMax
     private static let exclusionsMax = 8
 
     /// - Parameters:
@@ -158,6 +160,8 @@ struct ScanPlan: Sendable {
         }
         for index in parts.indices { parts[index].selection.sharedShards = shared }
     }
+
+    var canBeRefined: Bool { !finerCosts.isEmpty }
 
     /// The plan that reads up to so many levels more finely; nil if that costs too much or reads no more.
     func refined(by levels: Int, costMax: Int) -> ScanPlan? {

@@ -120,6 +120,9 @@ struct PortComparison {
         }
     }
 
+    /// Those that polls need.
+    static var metrics: Set<Int> { Set(columns.joined()) }
+
     /// All polls must be added before the samples.
     mutating func add(_ poll: PortPoint, within bounds: Range<Int64>) {
         let seconds = Double(poll.interval.count) / 1e9

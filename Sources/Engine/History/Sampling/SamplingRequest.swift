@@ -49,20 +49,31 @@ struct SamplingRequest: HistoryRequest {
         var polls = selection
         polls.level = 0
 
-        let unreadable = context.scanPorts(polls, in: bounds, PortScope(agents: context.addresses(selection.agents))) {
-            port, point, tier in
-            // The samples of a poll's whole interval must be here. They may be on another host, or may never have been
-            // recorded.
-            let times = selection.times[Selection.shard(of: port.agent, count: selection.times.count)]
-            guard tier == 0, port.ifIndex == point.ifIndex,
-                times.ranges.contains(where: { point.interval.clamped(to: $0) == point.interval }),
-                collector.ports.count < SamplingRequest.portsMax || collector.ports[port] != nil
-            else { return }
-            collector.ports[port, default: PortComparison()].add(point, within: bounds)
+        let scope = PortScope(agents: context.addresses(selection.agents), metrics: PortComparison.metrics)
+        let unreadable = context.scanPorts(polls, in: bounds, scope) { polls in
+            for (index, port) in polls.ports.enumerated() where polls.tier == 0 {
+                let point = polls.point(index)
+                // The samples of a poll's entire interval must be here. They may be on another host, or may never have
+                // been recorded.
+                let recorded = selection.times[selection.shard(of: port.agent)].range(
+                    containing: point.interval.lowerBound)
+                guard port.ifIndex == point.ifIndex, point.interval.upperBound <= recorded?.upperBound ?? .min else {
+                    continue
+                }
+                guard collector.ports.count < SamplingRequest.portsMax || collector.ports[port] != nil else { continue }
+                collector.ports[port, default: PortComparison()].add(point, within: bounds)
+            }
         }
-        let report = DatagramScan(selection, context, for: .datagrams).run {
-            collector.add($0.entry, $1, weight: $0.weight)
+        let scan = DatagramScan(selection, context, for: .datagrams)
+        let consumer = HistorySnapshot.SampleConsumer(needs: RowNeeds(headers: false, records: FlowLayoutSet())) {
+            table, datagrams, part in
+            for datagram in datagrams {
+                if let selected = scan.select(datagram.entry, of: part) {
+                    collector.add(datagram, table, weight: selected.weight)
+                }
+            }
         }
+        let report = scan.run(samples: consumer) { collector.add($0.entry, $1, weight: $0.weight) }
         return Scanned(
             report: report, result: unreadable.isEmpty && report.unreadable.isEmpty ? collector.verdicts : [])
     }
@@ -81,9 +92,15 @@ private struct DatagramStream {
 
     /// The number of datagrams that were sent for each one that was recorded.
     var lossFactor: Double { max(1, (Double(highest - lowest) + 1) / max(received, 1)) }
+
+    mutating func add(_ sequenceNumber: UInt32, weight: Int) {
+        lowest = min(lowest, sequenceNumber)
+        highest = max(highest, sequenceNumber)
+        received += Double(weight)
+    }
 }
 
-private struct SampleCollector: DatagramVisitor {
+private struct SampleCollector: FlowSampleVisitor {
     var ports: [PortID: PortComparison] = [:]
     private var streams: [IPAddress: [UInt32: DatagramStream]] = [:]
     // Of the current datagram.
@@ -107,21 +124,25 @@ private struct SampleCollector: DatagramVisitor {
     mutating func add(_ entry: Entry, _ payload: RawSpan, weight: Int) {
         let bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
         guard let header = try? DatagramHeader(bytes, udpSource: entry.agent) else { return }
-        if streams[entry.agent]?.count ?? 0 < SampleCollector.streamsPerAgentMax
-            || streams[entry.agent]?[header.subAgent] != nil
-        {
-            var stream = streams[entry.agent]?[header.subAgent] ?? DatagramStream()
-            stream.lowest = min(stream.lowest, header.sequenceNumber)
-            stream.highest = max(stream.highest, header.sequenceNumber)
-            stream.received += Double(weight)
-            streams[entry.agent, default: [:]][header.subAgent] = stream
+        begin(entry, subAgent: header.subAgent, sequenceNumber: header.sequenceNumber, weight: weight)
+        inferred.read(payload)
+        decodeSamples(bytes, header, into: &self)
+    }
+
+    mutating func add(_ datagram: CompactEntry, _ table: SampleTable, weight: Int) {
+        begin(datagram.entry, subAgent: datagram.subAgent, sequenceNumber: datagram.sequenceNumber, weight: weight)
+        for index in datagram.items where table[index].isRead(dropped: false) {
+            add(table[index].flowSample, frameLength: table[index].frameLength)
         }
+    }
+
+    private mutating func begin(_ entry: Entry, subAgent: UInt32, sequenceNumber: UInt32, weight: Int) {
         agent = entry.agent
         arrival = entry.arrival
         self.weight = weight
         number += 1
-        inferred.read(payload)
-        decodeSamples(bytes, header, into: &self)
+        guard streams[agent]?.count ?? 0 < Self.streamsPerAgentMax || streams[agent]?[subAgent] != nil else { return }
+        streams[entry.agent, default: [:]][subAgent, default: DatagramStream()].add(sequenceNumber, weight: weight)
     }
 
     mutating func beginFlowSample(_ sample: FlowSample) -> Bool {
@@ -136,22 +157,13 @@ private struct SampleCollector: DatagramVisitor {
     }
 
     mutating func endFlowSample(in datagram: RawSpan) {
+        if let sample = sample.take() { add(sample, frameLength: frameLength) }
+    }
+
+    private mutating func add(_ sample: FlowSample, frameLength: UInt32) {
         // Samples without a header are events, such as the state of a TCP connection.
-        guard let sample = sample.take(), frameLength > 0, !sample.isACLTriggered, let ifIndex = sample.port else {
-            return
-        }
+        guard frameLength > 0, !sample.isACLTriggered, let ifIndex = sample.port else { return }
         ports[PortID(agent: agent, ifIndex: ifIndex)]?.add(
             sample, frameLength: frameLength, at: arrival, weight: weight, datagram: number)
     }
-
-    mutating func beginDiscardedPacket(_ sample: DiscardedPacket) -> Bool { false }
-    mutating func endDiscardedPacket(in datagram: RawSpan) {}
-    mutating func beginCounterSample(_ sample: CounterSample) -> Bool { false }
-    mutating func counterRecord(_ layout: CounterLayoutID, _ body: RawSpan) {}
-    mutating func endCounterSample() {}
-    mutating func namedMetrics(_ body: RawSpan) {}
-    mutating func namedFlow(_ body: RawSpan) {}
-    mutating func unknownSample(_ tag: Tag) {}
-    mutating func unknownRecord(_ kind: RecordKind, _ tag: Tag) {}
-    mutating func fault(_ error: DecodeError) {}
 }

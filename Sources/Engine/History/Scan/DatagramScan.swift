@@ -2,6 +2,7 @@
 
 internal import Bytes
 internal import SFlow
+internal import Vectors
 
 struct ScannedDatagram {
     let entry: Entry
@@ -11,14 +12,14 @@ struct ScannedDatagram {
 }
 
 final class DatagramScan {
+    /// Ends the scan early.
+    var isAbandoned: () -> Bool = { false }
     private let context: ScanContext
     private let snapshot: HistorySnapshot
     private let listed: Set<IPAddress>?
     private let parts: [HistorySnapshot.Part], pinnedParts: [HistorySnapshot.Part]
     private let levelMax: Int, oneInMax: Int
     private var agents: ScannedAgents
-    /// That of the latest entry, if it is selected; `agents` retains it. Frames have the entries of an agent in a row.
-    private var agent: Uncounted<ScannedAgent>?
     /// Whether an entry that is not pinned has represented others because of downsampling.
     private var hasSeenDownsampling = false
     private var report = ScanReport()
@@ -26,23 +27,26 @@ final class DatagramScan {
     init(_ selection: Selection, _ context: ScanContext, for use: DatagramUse) {
         let bounds = selection.bounds ?? 0..<0
         self.context = context
-        snapshot = HistorySnapshot(context.store)
         listed = context.recordedAddresses(selection)
         // A few agents are a small part of each frame.
-        let levels = snapshot.levels(in: bounds, for: use == .frames && listed != nil ? .datagrams : use)
+        let use = use == .frames && listed != nil ? .datagrams : use
+        if use == .frames { context.store.encodePendingSamples(in: bounds, level: selection.level) }
+        snapshot = HistorySnapshot(context.store, prefersParts: use == .frames)
+        let levels = snapshot.levels(in: bounds, for: use)
         let pinned = snapshot.pinned(of: levels, level: selection.level)
         (parts, pinnedParts) = (snapshot.parts(of: levels, level: selection.level), pinned.parts)
         levelMax = parts.map(\.level).max() ?? 0
-        oneInMax = levelMax > 0 ? snapshot.oneIn(level: levelMax, in: bounds) : 1
+        oneInMax = levelMax > 0 ? snapshot.oneIn(level: levelMax, in: selection.undividedBounds ?? bounds) : 1
         agents = ScannedAgents(context, selection, pins: pinned.agents)
         let absent = levels.reduce(Intervals(bounds)) { $0.subtracting(Intervals($1.interval)) }
         for times in selection.times where !absent.isEmpty { report.unreadable.formUnion(times.intersection(absent)) }
     }
 
     /// Calls `body` with each datagram and its payload; see ``RecordedDatagram``. Can be called once.
-    func run(frames: HistorySnapshot.FrameConsumer? = nil, _ body: (ScannedDatagram, RawSpan) -> Void) -> ScanReport {
+    func run(samples: HistorySnapshot.SampleConsumer? = nil, _ body: (ScannedDatagram, RawSpan) -> Void) -> ScanReport {
         let damaged = snapshot.read(
-            parts + pinnedParts, agents: listed, isCancelled: context.isCancelled, frames: frames
+            parts + pinnedParts, agents: listed, isCancelled: { context.isCancelled() || isAbandoned() },
+            samples: samples
         ) {
             if let datagram = select($0, of: $2) { body(datagram, $1) }
         }
@@ -65,19 +69,79 @@ final class DatagramScan {
 
     /// nil if the entry does not count.
     func select(_ entry: Entry, of part: HistorySnapshot.Part) -> ScannedDatagram? {
-        guard let weight = weight(of: entry, in: part), let agent else { return nil }
-        return ScannedDatagram(entry: entry, agent: agent.object.at(entry.arrival), weight: weight)
+        guard let agent = agents[entry.agent], let weight = weight(of: entry, agent, part) else { return nil }
+        return ScannedDatagram(entry: entry, agent: agent.at(entry.arrival), weight: weight)
     }
 
-    /// For entries that have nothing of interest. Their downsampling still belongs in the report.
-    func skip(_ entries: [CompactEntry], of part: HistorySnapshot.Part) {
-        for one in entries { _ = weight(of: one.entry, in: part) }
+    /// The same for all datagrams of a frame.
+    func select(_ entries: EntryColumns, _ filter: EntryFilter, of part: HistorySnapshot.Part) -> SelectedDatagrams {
+        let (stored, offset) = (entries.arrivals, filter.offset)
+        var selected = SelectedDatagrams()
+        selected.list(entries.agents)
+        selected.arrivals = offset == 0 ? stored : Array(count: stored.count) { stored[$0] &- offset }
+        selected.findAgent = { self.agents[$0] }
+        if let weights = weightsOfAll(entries, at: selected.arrivals, filter, of: part) {
+            selected.weights = weights
+            selected.agentIndices = entries.agentOfEntry
+        } else {
+            selectByAgent(entries, filter, of: part, into: &selected)
+        }
+        return selected
     }
 
-    /// As ``select(_:of:)``, without the agent.
-    func weight(of entry: Entry, in part: HistorySnapshot.Part) -> Int? {
-        if agent?.with({ $0.address == entry.agent }) != true { agent = agents[entry.agent].map(Uncounted.init) }
-        return agent?.with { weight(of: entry, $0, part) }
+    /// nil unless all agents and times of the frame are selected alike.
+    private func weightsOfAll(
+        _ entries: EntryColumns, at arrivals: [Int64], _ filter: EntryFilter, of part: HistorySnapshot.Part
+    ) -> Vector? {
+        guard filter.agents == nil, filter.hashRange == nil, agents.hasOneRepresentative else { return nil }
+        guard let first = arrivals.first, let agent = agents.representative(of: entries.agents[0].address)?.object
+        else { return nil }
+        let times = agent.uniformTimes(around: first).clamped(to: filter.interval.shifted(by: -filter.offset))
+        guard arrivals.allSatisfy({ times.contains($0) }) else { return nil }
+        let sampling = entries.sampling
+        var distinct = DistinctValues<UInt32>()
+        let numbers = Vector(count: sampling.count) { distinct.number(of: sampling[$0], digest: UInt64(sampling[$0])) }
+        let weights: Vector = numbers.firstIndices(of: distinct.all.indices).map { index in
+            let entry = entries.entry(Int(index), of: agent.address, offset: filter.offset)
+            return UInt32(clamping: weight(of: entry, agent, part) ?? 0)
+        }
+        return weights.clampedLookUp(numbers)
+    }
+
+    private func selectByAgent(
+        _ entries: EntryColumns, _ filter: EntryFilter, of part: HistorySnapshot.Part,
+        into selected: inout SelectedDatagrams
+    ) {
+        let (arrivals, sampling, offset) = (selected.arrivals, entries.sampling, filter.offset)
+        let interval = filter.interval.shifted(by: -offset)
+        var (allWeights, allIndices) = (Vector(zeros: entries.count), Vector(zeros: entries.count))
+        var weights = allWeights.mutableSpan
+        var indices = allIndices.mutableSpan
+        // Most datagrams are treated like the one before them.
+        var last = (times: 0..<Int64(0), sampling: UInt32(0), weight: UInt32(0))
+        var lastRepresentative: Uncounted<ScannedAgent>?
+        for (number, run) in entries.agents.enumerated() where filter.includes(run.address) {
+            let representative = agents.representative(of: run.address)
+            guard let agent = representative ?? agents[run.address].map(Uncounted.init) else { continue }
+            if representative == nil || representative != lastRepresentative { last.times = 0..<0 }
+            lastRepresentative = representative
+            var agentIndex = UInt32(truncatingIfNeeded: number)
+            for index in run.entries {
+                let arrival = arrivals[index]
+                if !last.times.contains(arrival) || last.sampling != sampling[index] {
+                    guard interval.contains(arrival) else { continue }
+                    let (entry, agent) = (entries.entry(index, of: run.address, offset: offset), agent.object)
+                    last.times = agent.uniformTimes(around: arrival).clamped(to: interval)
+                    last.sampling = sampling[index]
+                    last.weight = UInt32(clamping: weight(of: entry, agent, part) ?? 0)
+                    if representative == nil { agentIndex = selected.list(agent.at(arrival)) }
+                }
+                weights[index] = last.weight
+                indices[index] = agentIndex
+            }
+        }
+        selected.weights = allWeights
+        selected.agentIndices = allIndices
     }
 
     @inline(__always)

@@ -15,14 +15,27 @@ struct FixedSum: Sendable, BitwiseCopyable {
     /// - Parameter term: not NaN.
     @inline(__always)
     mutating func add(_ term: Double, times factor: Int = 1) {
+        if let whole = Self.smallInteger(term) { return add((Int128(whole) &* Int128(factor)) << 32) }
         let bounded = min(max(term, -FixedSum.termMax), FixedSum.termMax)
         let whole = Int64(bounded)
-        if factor == 1, Double(whole) == bounded { return add(Int128(whole) << 32) }
         let fixed = Int128(whole) << 32 &+ Int128(Int64((bounded - Double(whole)) * 0x1p32))
         add(fixed &* Int128(factor))
     }
 
+    /// nil unless it is an integer from 0 to 2^52. The sum has it in its significand, which saves a checked conversion.
+    @inline(__always)
+    static func smallInteger(_ number: Double) -> Int64? {
+        let shifted = number + 0x1p52
+        let whole = shifted.bitPattern &- (0x1p52 as Double).bitPattern
+        return whole >> 52 == 0 && (shifted - 0x1p52).bitPattern == number.bitPattern ? Int64(bitPattern: whole) : nil
+    }
+
+    @inline(__always)
+    mutating func add(integer: Int64) { add(Int128(integer) << 32) }
+
+    @inline(__always)
     mutating func add(_ other: FixedSum) { add(other.fixed) }
+    mutating func subtract(_ other: FixedSum) { add(0 &- other.fixed) }
 
     @inline(__always)
     private mutating func add(_ term: Int128) {

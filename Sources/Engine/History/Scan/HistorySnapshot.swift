@@ -17,12 +17,11 @@ final class HistorySnapshot {
     }
 
     /// Takes compact datagrams as they are, which saves restoring them.
-    struct FrameConsumer {
-        /// The records that it needs.
-        let records: FlowLayoutSet
-        /// May read only some columns of a frame without these records, and return true. Otherwise `body` is called.
-        let project: ([CompactEntry], _ sampleCount: Int, ColumnReader, Part) throws -> Bool
-        let body: (SampleFrame, [CompactEntry], Part) -> Void
+    struct SampleConsumer {
+        let needs: RowNeeds
+        let rows: (SampleTable, [CompactEntry], Part) -> Void
+        /// If it is set, `rows` gets only the frames of earlier releases.
+        var columns: ((SamplePart, EntryFilter, Part) throws -> Void)?
     }
 
     /// A part within one span of the timeline, with its stored times on disk and in memory.
@@ -37,21 +36,25 @@ final class HistorySnapshot {
     let disk: (any DiskSnapshot)?
     /// The times beyond the retention period. Queries that have begun can still read them.
     let expired: Intervals
-    private var slices: [[BlockSlice]], chunks: [[Chunk]]
+    /// By layer. Sealed blocks do not change, so only the scans that read them make their slices.
+    private var sealedBlocks: [[Block]], otherSlices: [[BlockSlice]], chunks: [[Chunk]]
     /// By layer: the stored time from which it is read from memory.
     private let cuts: [Int64]
     private let missing: [Intervals]
 
-    /// - Parameter inStoredTime: whether to use stored times instead of the clock's.
-    init(_ store: HistoryStore, inStoredTime: Bool = false) {
+    /// - Parameters:
+    ///   - inStoredTime: whether to use stored times instead of the clock's.
+    ///   - prefersParts: whether to read the newest samples from open parts, as far as there are any.
+    init(_ store: HistoryStore, inStoredTime: Bool = false, prefersParts: Bool = false) {
         let state = store.state.withLock { $0 }
         let timeline = inStoredTime ? Timeline() : state.metadata.timeline
         metadata = state.metadata
         self.timeline = timeline
         disk = state.disk
-        let pending = state.pendingSlices
-        slices = state.layers.indices.map { state.slices(of: $0, pending: pending) }
-        chunks = state.layers.map(\.chunks)
+        let pending = prefersParts ? state.layers.map { $0.pending.map(\.unencoded) } : state.pendingSlices
+        sealedBlocks = state.layers.map(\.blocks)
+        otherSlices = state.layers.indices.map { state.unsealedSlices(of: $0, pending: pending) }
+        chunks = state.layers.map { prefersParts ? $0.chunks + $0.openChunks : $0.chunks }
         var expired = timeline.clockTimes(Intervals(0..<state.metadata.expiredUntil))
         // Maintenance uses stored times. It must not drop the pins of times that are only hidden.
         if !inStoredTime { expired.insert(0..<state.hiddenUntil) }
@@ -67,8 +70,13 @@ final class HistorySnapshot {
     /// For a second scan of the same moment.
     init(_ other: HistorySnapshot) {
         (metadata, timeline, disk) = (other.metadata, other.timeline, other.disk)
-        (slices, chunks, cuts, missing) = (other.slices, other.chunks, other.cuts, other.missing)
+        (sealedBlocks, otherSlices, chunks) = (other.sealedBlocks, other.otherSlices, other.chunks)
+        (cuts, missing) = (other.cuts, other.missing)
         expired = other.expired
+    }
+
+    private func slices(ofLayer layer: Int) -> [BlockSlice] {
+        sealedBlocks[layer].map { BlockSlice($0, from: 0) } + otherSlices[layer]
     }
 
     func missing(of layer: Int) -> Intervals { missing[layer] }
@@ -78,12 +86,13 @@ final class HistorySnapshot {
         let stored = pieces(of: [Part(layer: layer, interval: interval)]).map {
             $0.part.interval.shifted(by: $0.offset)
         }
-        let all = (disk?.extents(of: layer) ?? []) + chunks[layer].map(\.extent) + slices[layer].compactMap(\.extent)
+        let all =
+            (disk?.extents(of: layer) ?? []) + chunks[layer].map(\.extent) + slices(ofLayer: layer).compactMap(\.extent)
         return all.filter { extent in stored.contains { $0.overlaps(extent.interval) } }
     }
 
     /// The datagrams in memory that have their payload.
-    var originalSlices: [BlockSlice] { Array(slices[DatagramForm.original.layers].joined()) }
+    var originalSlices: [BlockSlice] { DatagramForm.original.layers.flatMap(slices(ofLayer:)) }
 
     /// The times at which a layer is complete in memory.
     func timesInMemory(of layer: Int) -> Intervals {
@@ -96,7 +105,9 @@ final class HistorySnapshot {
         let wanted = times.flatMap { agent, times in times.ranges.map { (agentHash: agent.stableHash, interval: $0) } }
             .ordered { $0.interval.lowerBound < $1.interval.lowerBound }
         for layer in Set(parts.map(\.layer)) {
-            slices[layer].removeAll { slice in
+            otherSlices[layer] = slices(ofLayer: layer)
+            sealedBlocks[layer] = []
+            otherSlices[layer].removeAll { slice in
                 guard let interval = slice.extent?.interval else { return true }
                 return !wanted.lazy.prefix { $0.interval.lowerBound < interval.upperBound }.contains {
                     $0.interval.overlaps(interval) && slice.block.mayContain(agentHash: $0.agentHash)
@@ -114,27 +125,45 @@ final class HistorySnapshot {
     /// - Returns: the times whose entries could not be read.
     func read(
         _ parts: [Part], agents: Set<IPAddress>?, hashRange: ClosedRange<UInt64>? = nil, isCancelled: () -> Bool,
-        frames consumer: FrameConsumer? = nil, _ body: (Entry, RawSpan, Part) -> Void
+        samples consumer: SampleConsumer? = nil, _ body: (Entry, RawSpan, Part) -> Void
+    ) -> Intervals {
+        let decoder = FrameDecoder()
+        return readFrames(parts, agents: agents, hashRange: hashRange, isCancelled: isCancelled) {
+            bytes, filter, part in
+            filter.forEach(in: bytes) { body($0, $1, part) }
+        } encoded: { frame, encoding, filter, part in
+            guard encoding.hasSamples, let consumer else {
+                return try decoder.read(frame, encoding, filter) { body($0, $1, part) }
+            }
+            if encoding == .parts, let columns = consumer.columns {
+                return try columns(SamplePart(frame, reader: decoder.reader), filter, part)
+            }
+            try decoder.readSamples(frame, encoding, filter, consumer.needs) {
+                consumer.rows(decoder.samples, $0, part)
+            }
+        }
+    }
+
+    /// As ``read(_:agents:hashRange:isCancelled:samples:_:)``, but without decoding.
+    /// - Parameter uncompressed: gets consecutive entries.
+    func readFrames(
+        _ parts: [Part], agents: Set<IPAddress>?, hashRange: ClosedRange<UInt64>?, isCancelled: () -> Bool,
+        uncompressed: (RawSpan, EntryFilter, Part) -> Void,
+        encoded: ([UInt8], FrameEncoding, EntryFilter, Part) throws -> Void
     ) -> Intervals {
         let hashes = agents.map { $0.map(\.stableHash) }
         let ranges = hashes?.map { $0...$0 } ?? hashRange.map { [$0] }
         let pieces = pieces(of: parts)
-        let decoder = FrameDecoder()
         var unreadable = Intervals()
-        func visit(_ frame: RawSpan, _ encoding: FrameEncoding, _ interval: Range<Int64>, _ piece: Piece) {
+        func filter(_ interval: Range<Int64>, _ piece: Piece) -> EntryFilter {
+            EntryFilter(interval: interval, offset: piece.offset, agents: agents, hashRange: hashRange)
+        }
+        func visit(_ frame: [UInt8], _ encoding: FrameEncoding, _ interval: Range<Int64>, _ piece: Piece) {
             guard !isCancelled() else { return }
-            let filter = EntryFilter(interval: interval, offset: piece.offset, agents: agents, hashRange: hashRange)
-            do {
-                guard encoding == .samples, let consumer else {
-                    return try decoder.read(frame, encoding, filter) { body($0, $1, piece.part) }
-                }
-                let entries = try decoder.readSamples(frame, filter, records: consumer.records) {
-                    try consumer.project($0, $1, $2, piece.part)
-                }
-                if !entries.isEmpty { consumer.body(decoder.samples, entries, piece.part) }
-            } catch {
-                noteUnreadable(interval, piece)
-            }
+            let filter = filter(interval, piece)
+            // Any bytes are valid values.
+            if encoding == .uncompressed { return uncompressed(unsafe frame.span.bytes, filter, piece.part) }
+            do { try encoded(frame, encoding, filter, piece.part) } catch { noteUnreadable(interval, piece) }
         }
         func noteUnreadable(_ stored: Range<Int64>, _ piece: Piece) {
             let described = stored.lowerBound - piece.part.reach..<stored.upperBound
@@ -143,14 +172,13 @@ final class HistorySnapshot {
         var pendingSlices = Array(
             pieces.flatMap { piece in slices(of: piece, agentHashes: hashes).map { ($0, piece) } }.reversed())
         var pendingChunks = Array(pieces.flatMap { piece in chunks(of: piece).map { ($0, piece) } }.reversed())
-        (slices, chunks) = ([], [])
-        while let (slice, piece) = pendingSlices.popLast() {
-            slice.withBytes { visit($0, .uncompressed, piece.newer, piece) }
+        (sealedBlocks, otherSlices, chunks) = ([], [], [])
+        while let (slice, piece) = pendingSlices.popLast(), !isCancelled() {
+            slice.withBytes { uncompressed($0, filter(piece.newer, piece), piece.part) }
         }
         while let (chunk, piece) = pendingChunks.popLast(), !isCancelled() {
             for (_, frame) in chunk.encoded(agentHashes: ranges).frames {
-                // Any bytes are valid values.
-                visit(unsafe frame.span.bytes, chunk.encoding, chunk.extent.interval.clamped(to: piece.newer), piece)
+                visit(frame, chunk.encoding, chunk.extent.interval.clamped(to: piece.newer), piece)
             }
         }
         for piece in pieces where !piece.older.isEmpty {
@@ -183,7 +211,7 @@ final class HistorySnapshot {
     }
 
     func slices(of piece: Piece, agentHashes: [UInt64]?) -> [BlockSlice] {
-        slices[piece.part.layer].filter {
+        slices(ofLayer: piece.part.layer).filter {
             $0.extent?.interval.overlaps(piece.newer) == true
                 && agentHashes?.contains(where: $0.block.mayContain) ?? true
         }

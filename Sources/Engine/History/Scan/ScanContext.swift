@@ -24,13 +24,14 @@ package struct ScanContext: Sendable {
     let labels: LabelTable?
     let profiles: [IPAddress: AgentProfile]
     let numberings: [IPAddress: [FormerNumbering]]
+    let parallelism: ScanParallelism
     let isCancelled: @Sendable () -> Bool
 
     package init(
         store: HistoryStore, environment: FlowEnvironment, topology: Topology, routes: AgentRoutes?,
         deviceNames: DeviceDirectory = [:],
         workloads: WorkloadTable? = WorkloadTable(), labels: LabelTable? = LabelTable(),
-        isCancelled: @escaping @Sendable () -> Bool
+        parallelism: ScanParallelism = ScanParallelism(), isCancelled: @escaping @Sendable () -> Bool
     ) {
         self.store = store
         ownStore = store
@@ -41,6 +42,7 @@ package struct ScanContext: Sendable {
         self.workloads = workloads ?? WorkloadTable()
         hasLoadedWorkloads = workloads != nil
         self.deviceNames = deviceNames
+        self.parallelism = parallelism
         self.isCancelled = isCancelled
         let known = store.profiles
         (profiles, numberings) = (known.byAgent, known.numberings)
@@ -50,7 +52,8 @@ package struct ScanContext: Sendable {
     func reading(_ other: HistoryStore) -> ScanContext {
         var context = ScanContext(
             store: other, environment: environment, topology: topology, routes: routes, deviceNames: deviceNames,
-            workloads: hasLoadedWorkloads ? workloads : nil, labels: labels, isCancelled: isCancelled)
+            workloads: hasLoadedWorkloads ? workloads : nil, labels: labels, parallelism: .undivided,
+            isCancelled: isCancelled)
         context.ownStore = ownStore
         return context
     }

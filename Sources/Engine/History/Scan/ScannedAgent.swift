@@ -12,6 +12,8 @@ internal import ShardEngine
 final class ScannedAgent {
     /// The address in its entries, and the one that the switch has now.
     let address: IPAddress, currentAddress: IPAddress
+    /// Distinguishes it from the other agents of the scan, and from itself with other names.
+    fileprivate(set) var number: UInt32 = 0
     /// Whether the scan includes the counters of that switch.
     fileprivate(set) var isInScope = true
     let times: Intervals, pins: Intervals
@@ -26,6 +28,7 @@ final class ScannedAgent {
     private var filteredPorts: Set<UInt32>?
     /// The ports that the query's restriction lists, and those that have its attributes; nil for all.
     private let listedPorts: PortSet?, matchingPorts: Set<UInt32>?
+    let isRestricted: Bool
     /// nil if its ifIndexes are the current ones.
     let renumbering: PortRenumbering?
     /// The agent at earlier times, oldest first; nil where its entries need no translation.
@@ -49,9 +52,11 @@ final class ScannedAgent {
         let profile = earlier?.profile ?? current
         let polled = earlier?.renumbering == nil ? context.deviceNames[currentAddress] : nil
         self.profile = profile
-        listedPorts = restriction == .none ? nil : restriction.ports(of: currentAddress) ?? PortSet()
+        let listed = restriction == .none ? nil : restriction.ports(of: currentAddress) ?? PortSet()
+        listedPorts = listed
         let attributes = restriction.attributes
         matchingPorts = attributes == .none ? nil : profile?.interfaces(matching: attributes, of: currentAddress) ?? []
+        isRestricted = attributes != .none || (listed ?? .all) != .all
         naming = AgentNaming(currentAddress, hostName: earlier?.hostName ?? current?.hostName, in: context.topology)
             .matching(
                 (profile?.interfaceNames.entries ?? []).map {
@@ -62,6 +67,14 @@ final class ScannedAgent {
     /// The agent with the names that its ifIndexes had at a time.
     @inline(__always)
     func at(_ time: Int64) -> ScannedAgent { former.isEmpty ? self : former.first { time < $0.until }?.agent ?? self }
+
+    /// Selected times in which neither its names nor its pins change; may be empty.
+    func uniformTimes(around time: Int64) -> Range<Int64> {
+        former.isEmpty && pins.isEmpty ? times.range(containing: time) ?? 0..<0 : 0..<0
+    }
+
+    /// Whether all of its ports are selected, under their recorded address and ifIndex.
+    var hasOnlySelectedPorts: Bool { former.isEmpty && isInScope && !isRestricted }
 
     /// The times between two changes of its address or its names that an hour of usage covers. A switch that has
     /// returned to the address with the same names continues its hour.
@@ -76,8 +89,6 @@ final class ScannedAgent {
     }
 
     func currentIfIndex(_ ifIndex: UInt32) -> UInt32 { renumbering?[ifIndex] ?? ifIndex }
-
-    var isRestricted: Bool { matchingPorts != nil || listedPorts.map { $0 != .all } ?? false }
 
     /// Whether a data source passes the restriction of the query's agents.
     func admits(_ source: DataSource) -> Bool {
@@ -136,6 +147,10 @@ struct ScannedAgents {
     private var agents: [IPAddress: ScannedAgent?] = [:]
     /// Frames have the entries of an agent in a row.
     private var last: ScannedAgent?
+    private var lastNumber: UInt32 = 0
+    /// By shard, or one for all; empty unless the selection treats all agents alike, apart from the exceptions.
+    private var representatives: [ScannedAgent?] = []
+    private var exceptions: Set<IPAddress> = []
 
     /// Forged agent addresses must not fill the memory.
     private static let countMax = 32_768
@@ -149,6 +164,22 @@ struct ScannedAgents {
         self.context = context
         self.selection = selection
         self.pins = pins
+        guard selection.agents == .all else { return }
+        let areShardsAlike = selection.times.allSatisfy { $0 == selection.times[0] }
+        representatives = areShardsAlike ? [nil] : selection.times.map { _ in nil }
+        exceptions = identities.changedAddresses.union(pins.filter { !$0.value.times.isEmpty }.keys)
+    }
+
+    var hasOneRepresentative: Bool { representatives.count == 1 && exceptions.isEmpty }
+
+    /// An agent that is selected at the same times, which saves looking at each of thousands. Neither has pins, former
+    /// addresses or former ifIndexes. nil if there is none.
+    @inline(__always)
+    mutating func representative(of address: IPAddress) -> Uncounted<ScannedAgent>? {
+        guard !representatives.isEmpty, exceptions.isEmpty || !exceptions.contains(address) else { return nil }
+        let shard = representatives.count == 1 ? 0 : Selection.shard(of: address, count: representatives.count)
+        if representatives[shard] == nil { representatives[shard] = makeAgent(address) }
+        return representatives[shard].map(Uncounted.init)
     }
 
     /// nil if the agent is not selected. A list of agents is not checked here: scans read only their entries.
@@ -161,6 +192,10 @@ struct ScannedAgents {
             }
             if agents.count >= ScannedAgents.countMax { agents.removeAll(keepingCapacity: true) }
             let agent = makeAgent(address)
+            for one in [agent] + (agent?.former.map(\.agent) ?? []) {
+                lastNumber &+= 1
+                one?.number = lastNumber
+            }
             agents[address] = .some(agent)
             return agent
         }

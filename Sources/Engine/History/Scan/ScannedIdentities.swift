@@ -18,7 +18,7 @@ struct RecordedSwitch {
     var renumbering: PortRenumbering?
 }
 
-struct ScannedIdentities {
+final class ScannedIdentities {
     private typealias Entry = (use: AddressUse, missed: PortRenumbering?)
 
     private let context: ScanContext
@@ -38,6 +38,9 @@ struct ScannedIdentities {
             byCurrentAddress[use.currentAddress, default: []].append(entry)
         }
     }
+
+    /// Those whose data may need a translation.
+    var changedAddresses: Set<IPAddress> { Set(byAddress.keys).union(context.numberings.keys) }
 
     /// The part of some times in which an address belonged to a selected switch.
     func selected(_ times: Intervals, of address: IPAddress) -> Intervals {

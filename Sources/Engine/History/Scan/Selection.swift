@@ -18,6 +18,8 @@ struct Selection: Sendable {
     var identities = IdentityHistory()
     /// Limits port counters to the switches whose current address is in these shards; nil for all.
     var portShards: [Int]?
+    /// Set in the slice of one thread; not part of the message.
+    var undividedBounds: Range<Int64>?
 
     var shardsOfMovedSwitches: [Int] {
         identities.uses.filter(\.hasMoved).flatMap { [shard(of: $0.address), shard(of: $0.currentAddress)] }
@@ -70,6 +72,8 @@ struct ScanReport: Sendable, WireCodable {
     /// Whether there were more keys or ports than a scan can count.
     var isTruncated = false
     var summaries = SummaryReport()
+    /// The number of compact datagrams that were evaluated in columns, minus that of the others.
+    var columnarSurplus = 0
 
     init() {}
 
@@ -78,6 +82,7 @@ struct ScanReport: Sendable, WireCodable {
         unreadable.formUnion(other.unreadable)
         isTruncated = isTruncated || other.isTruncated
         summaries.merge(other.summaries)
+        columnarSurplus &+= other.columnarSurplus
     }
 
     func encode(into writer: inout WireWriter) {
@@ -85,6 +90,7 @@ struct ScanReport: Sendable, WireCodable {
         writer.write(unreadable)
         writer.write(isTruncated)
         writer.write(summaries == SummaryReport() ? nil : summaries, tag: .summaryThreshold)
+        writer.write(columnarSurplus == 0 ? nil : columnarSurplus, tag: .columnarSurplus)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -92,5 +98,6 @@ struct ScanReport: Sendable, WireCodable {
         unreadable = try reader.value()
         isTruncated = try reader.value()
         summaries = try reader.value(SummaryReport.self, tag: .summaryThreshold) ?? SummaryReport()
+        columnarSurplus = try reader.value(Int.self, tag: .columnarSurplus) ?? 0
     }
 }

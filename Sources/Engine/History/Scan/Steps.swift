@@ -14,7 +14,15 @@ struct Steps: Sendable {
 
     var count: Int { Int((Int64(interval.count) - 1) / length) + 1 }
 
-    func index(of time: Int64) -> Int { Int((time - interval.lowerBound) / length) }
+    /// Many processors take ten times as long to divide integers, so this corrects a floating-point quotient.
+    @inline(__always)
+    func index(of time: Int64) -> Int {
+        let elapsed = time - interval.lowerBound
+        guard interval.contains(time) else { return Int(elapsed / length) }
+        let estimate = Int64(Double(elapsed) / Double(length))
+        let remainder = elapsed &- estimate &* length
+        return Int(estimate) + (remainder < 0 ? -1 : remainder < length ? 0 : 1)
+    }
 
     subscript(index: Int) -> Range<Int64> {
         let start = interval.lowerBound + Int64(index) * length

@@ -160,9 +160,13 @@ extension HistoryStore.State {
     /// - Parameter pending: `pendingSlices`, read once, so that both forms have the same datagrams while an executor
     ///   appends.
     func slices(of layer: Int, pending: [[BlockSlice]]) -> [BlockSlice] {
+        layers[layer].blocks.map { BlockSlice($0, from: 0) } + unsealedSlices(of: layer, pending: pending)
+    }
+
+    func unsealedSlices(of layer: Int, pending: [[BlockSlice]]) -> [BlockSlice] {
         let shared =
             DatagramForm.original.rank(of: layer).map { pending[DatagramForm.compact.layer(rank: $0)].map(\.fromStart) }
             ?? []
-        return layers[layer].blocks.map { BlockSlice($0, from: 0) } + shared + pending[layer]
+        return shared + pending[layer]
     }
 }

@@ -13,6 +13,8 @@ package final class HistoryStore: Sendable {
     /// The size that full blocks reach together before the layer with most of them is compacted.
     package let stagingBytes: Int
     let encoder: Mutex<ParallelEncoder>
+    /// Held while a scan encodes open parts, so that the others wait for those instead of repeating the work.
+    let openPartLock = Mutex(())
     let state = Mutex(State())
     let retainedTotals = RetainedTotals()
     /// Their memory comes on top of `bytesMax`.
@@ -68,7 +70,7 @@ package final class HistoryStore: Sendable {
         (self.bytesMax, self.requestCompaction) = (bytesMax, requestCompaction)
         rdmaWindows = RetainedWindows(bytesMax: rdmaBytesMax)
         encoder = Mutex(ParallelEncoder(threads))
-        stagingBytes = min(bytesMax / 12, max(2, threads.threadCount) * ChunkEncoder.frameBytesMax)
+        stagingBytes = min(bytesMax / 12, max(2, threads.threadCount) * ChunkEncoder.frameBytesMax / 2)
         progress = (0..<writers).map { _ in Progress() }
         let blockBytes = min(bytesMax / (writers + 1) / (8 * Layer.summaries.lowerBound), 64 << 10)
         memory = BlockMemory(blockBytes: blockBytes, bytesMax: bytesMax)

@@ -44,7 +44,7 @@ package enum Layer {
         case ports: .rollups
         case summaries: .summary
         case usage: .usage
-        default: isOriginal(layer) ? .entries : .samples
+        default: isOriginal(layer) ? .entries : .parts
         }
     }
 

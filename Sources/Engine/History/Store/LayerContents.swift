@@ -8,12 +8,19 @@ struct LayerContents {
         let block: Block
         /// The entries before this offset are in chunks.
         var start = 0
+        /// Those from there to this offset are in `openChunks`.
+        fileprivate var openEnd = 0
         var isFull = false
 
+        init(block: Block) { self.block = block }
+
         var slice: BlockSlice { BlockSlice(block, from: start) }
+        var unencoded: BlockSlice { BlockSlice(block, from: max(start, openEnd)) }
     }
 
     var pending: [Pending] = []
+    /// Some of the pending entries as parts. They take about a twentieth of their blocks, as working memory.
+    private(set) var openChunks: [Chunk] = []
     /// Oldest first. A layer has only one of the two.
     private(set) var blocks: [Block] = [], chunks: [Chunk] = []
     /// The size of those, which can be evicted, and of the pending blocks that are full.
@@ -43,6 +50,17 @@ struct LayerContents {
         sealedBytes += chunk.byteCount
         allocatedBytes += chunk.allocatedBytes
         generation += 1
+        openChunks = []
+        for index in pending.indices { pending[index].openEnd = 0 }
+    }
+
+    /// Changes whenever pending entries are encoded.
+    var version: (generation: Int, openCount: Int) { (generation, openChunks.count) }
+
+    mutating func appendOpen(_ chunk: Chunk, of slices: [BlockSlice]) {
+        openChunks.append(chunk)
+        let ends = Dictionary(uniqueKeysWithValues: slices.map { (ObjectIdentifier($0.block), $0.range.upperBound) })
+        for index in pending.indices { pending[index].openEnd = ends[ObjectIdentifier(pending[index].block)] ?? 0 }
     }
 
     /// Requires `sealedBytes > 0`.

@@ -1,4 +1,4 @@
-// Divides the background work of recording among threads, which module HistoryStorage provides.
+// Divides compactions and scans among threads, which module HistoryStorage provides.
 
 internal import Synchronization
 

@@ -24,12 +24,13 @@ final class SampleReducer {
         self.recorded = recorded
     }
 
-    var consumer: HistorySnapshot.FrameConsumer {
-        HistorySnapshot.FrameConsumer(
-            records: FlowLayoutSet(), project: { _, _, _, _ in false }, body: { self.add($1, of: $0, level: $2.level) })
+    var consumer: HistorySnapshot.SampleConsumer {
+        HistorySnapshot.SampleConsumer(needs: RowNeeds(records: FlowLayoutSet())) {
+            self.add($1, of: $0, level: $2.level)
+        }
     }
 
-    private func add(_ datagrams: [CompactEntry], of frame: SampleFrame, level: Int) {
+    private func add(_ datagrams: [CompactEntry], of frame: SampleTable, level: Int) {
         for datagram in datagrams {
             let entry = datagram.entry
             // Datagrams also arrive shortly before and after a worker has their shard. Another worker counts those.
@@ -40,9 +41,9 @@ final class SampleReducer {
         }
     }
 
-    private func add(sample index: Int, of frame: SampleFrame, in datagram: CompactEntry, weight: Double) {
+    private func add(sample index: Int, of frame: SampleTable, in datagram: CompactEntry, weight: Double) {
         let sample = frame[index]
-        guard !sample.flags.contains(.notification), !sample.flags.contains(.description) else { return }
+        guard sample.isRead(dropped: false) else { return }
         restored.removeAll()
         frame.restoreSample(index, sequenceNumber: 0, to: &restored)
         let packet = restored.withBytes { reduce(sample, restored: $0) }

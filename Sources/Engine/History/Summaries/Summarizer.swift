@@ -207,7 +207,7 @@ package struct Summarizer: Sendable {
         }
         let reducer = SampleReducer(table, recorded: ListeningTimes(store))
         let unreadable = snapshot.read(
-            snapshot.parts(of: levels, level: level), agents: nil, isCancelled: isCancelled, frames: reducer.consumer
+            snapshot.parts(of: levels, level: level), agents: nil, isCancelled: isCancelled, samples: reducer.consumer
         ) { _, _, _ in }
         return (reducer.table, unreadable)
     }

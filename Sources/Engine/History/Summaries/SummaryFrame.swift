@@ -186,10 +186,11 @@ extension HistorySnapshot {
         let available = times.intersection(summarized(tier))
         var unreadable = times.subtracting(available)
         for piece in pieces(of: available.ranges.map { Part(layer: tier.layer, interval: $0) }) {
-            func visit(_ bytes: RawSpan, _ encoding: FrameEncoding, _ stored: Range<Int64>) {
+            func visit(_ bytes: [UInt8], _ encoding: FrameEncoding, _ stored: Range<Int64>) {
                 do {
                     guard encoding == .summary else { throw DamagedFrame() }
-                    try frame.begin(bytes)
+                    // Any bytes are valid values.
+                    try frame.begin(unsafe bytes.span.bytes)
                     try body(frame, stored, piece.offset)
                 } catch {
                     unreadable.insert(stored.shifted(by: -piece.offset))
@@ -201,8 +202,7 @@ extension HistorySnapshot {
             }
             for chunk in chunks(of: piece) where !isCancelled() {
                 for (_, bytes) in chunk.encoded.frames {
-                    // Any bytes are valid values.
-                    visit(unsafe bytes.span.bytes, chunk.encoding, chunk.extent.interval.clamped(to: piece.newer))
+                    visit(bytes, chunk.encoding, chunk.extent.interval.clamped(to: piece.newer))
                 }
             }
         }

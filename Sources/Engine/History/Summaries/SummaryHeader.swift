@@ -41,9 +41,9 @@ enum SummaryHeader {
         put(sample.sourceIndex, at: dataSourceOffset + 4)
         put(1, at: dataSourceOffset + 8)  // sampling rate
         put(UInt32(sample.inputFormat), at: inputOffset)
-        put(sample.predicted.input, at: inputOffset + 4)
+        put(sample.input, at: inputOffset + 4)
         put(UInt32(sample.outputFormat), at: inputOffset + 8)
-        put(sample.predicted.output, at: inputOffset + 12)
+        put(sample.output, at: inputOffset + 12)
         put(1, at: recordCountOffset)
         put(1, at: recordOffset - 8)  // the tag of a sampled header
         put(UInt32(output.count - recordOffset), at: recordOffset - 4)

@@ -31,7 +31,7 @@ extension SummaryReport: WireCodable {
     }
 }
 
-/// How `FlowCounter` adds the current row.
+/// The precision of a row.
 struct SummaryTerm {
     /// The variance of a value divided by its square.
     let relativeVariance: Double
@@ -42,7 +42,9 @@ struct SummaryTerm {
 final class SummaryScan: HitConsumer {
     private let selection: Selection
     private let context: ScanContext
+    private let scan: FlowScan
     private let counter: FlowCounter
+    private let collector: HitCollector
     private let definition: CompiledFlow
     private let bytesFactor: Double?
     private let readsOnlySource: Bool
@@ -61,11 +63,14 @@ final class SummaryScan: HitConsumer {
     /// Workers overlap for moments when a shard moves, which needs no warning.
     private static let entireShareMin = 0.999
 
-    init(_ selection: Selection, _ context: ScanContext, _ counter: FlowCounter, _ definition: CompiledFlow) {
+    init(_ selection: Selection, _ context: ScanContext, _ flow: CountedFlow) {
         self.selection = selection
         self.context = context
-        self.counter = counter
+        let definition = flow.compiled
         self.definition = definition
+        scan = flow.scan
+        counter = flow.counter
+        collector = HitCollector(flow.counter)
         bytesFactor = FlowInputs(definition).bytesFactor
         readsOnlySource = bytesFactor != nil && SummaryInputs(definition)?.readsOnlySource == true
         usesWorkloads = definition.usesWorkloads
@@ -74,19 +79,18 @@ final class SummaryScan: HitConsumer {
         agents = ScannedAgents(context, selection)
     }
 
-    func run(schedule: CountingSchedule?) -> ScanReport {
+    func run() -> ScanReport {
         var report = ScanReport()
         var evaluator = DatagramEvaluator(
-            definition, context, consumer: self, usesCurrentPorts: counter.usesCurrentPorts)
+            definition, context, consumer: self, usesCurrentPorts: scan.usesCurrentPorts)
         let snapshot = HistorySnapshot(context.store)
-        defer { counter.summary = nil }
         for tier in SummaryTier.allCases {
             let times = selection.times(of: tier)
             let unreadable = snapshot.readSummaries(tier, at: times, isCancelled: context.isCancelled) {
                 frame, stored, offset in
                 let period = frame.period.shifted(by: -offset)
                 let hasOneRule =
-                    schedule?.period(at: period.lowerBound).interval.contains(period.upperBound - 1) ?? true
+                    scan.schedule?.period(at: period.lowerBound).interval.contains(period.upperBound - 1) ?? true
                 let summarized = snapshot.metadata.summaries.summarized[tier].clamped(to: frame.period)
                 report.coarsest = max(report.coarsest, frame.oneIn)
                 report.summaries.merge(SummaryReport(threshold: Int(min(frame.threshold, FixedSum.termMax))))
@@ -116,7 +120,7 @@ final class SummaryScan: HitConsumer {
                 agent = select(rowAgent, summarized: summarized, wanted: wanted, offset: offset, &evaluator)
             }
             let arrival = row.arrival - offset
-            guard let named = agent?.at(arrival) else { return }
+            guard let named = agent?.at(arrival), counter.includes(named.identity) else { return }
             if dependsOnTime || named !== begun {
                 begun = named
                 evaluator.begin(
@@ -175,7 +179,8 @@ final class SummaryScan: HitConsumer {
     private func flush(_ evaluator: inout DatagramEvaluator<SummaryScan>) {
         guard !waiting.isEmpty else { return }
         evaluator.flush()
-        counter.spreadRows(over: coverage.counted)
+        collector.flush()
+        counter.series?.spreadRows(over: coverage.counted)
         waiting.removeAll(keepingCapacity: true)
     }
 
@@ -196,7 +201,7 @@ final class SummaryScan: HitConsumer {
 
     var readsPackets: Bool { counter.readsPackets }
 
-    func begin(_ datagram: ScannedDatagram) { counter.begin(datagram) }
+    func begin(_ datagram: ScannedDatagram) { collector.begin(datagram) }
 
     func consume(_ hit: SampleHit, key: RawSpan, label: Int) {
         let row = waiting[label]
@@ -207,10 +212,10 @@ final class SummaryScan: HitConsumer {
             hit.operand.number *= row.frames
         }
         let samples = min(row.frames, row.bytes / row.quantum)
-        counter.summary = SummaryTerm(
+        let summary = SummaryTerm(
             relativeVariance: row.quantum / row.bytes,
             samples: Int(min(max(1, samples + 0.5), Double(UInt32.max))))
-        counter.consume(hit, key: key, label: 0)
+        collector.add(hit, key: key, summary: summary)
     }
 }
 

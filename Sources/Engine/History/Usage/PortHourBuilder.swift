@@ -2,6 +2,7 @@
 // slot by the time that they share, so the slots of all ports are aligned, and can be added.
 
 internal import Bytes
+internal import Vectors
 internal import NetworkModel
 
 struct PortHourBuilder {
@@ -10,7 +11,7 @@ struct PortHourBuilder {
     /// The snapshot's time minus the clock's.
     var offset: Int64 = 0
 
-    /// About 48 MB, just below a size at which the dictionary doubles.
+    /// About 48 MB.
     private static let portsMax = 98_000
 
     /// - Parameters:
@@ -27,49 +28,77 @@ struct PortHourBuilder {
         let parts = snapshot.portParts(in: arrivals, tier: 0)
         var unreadable = Intervals()
         all.forEach { partition in
-            var sums = SumsOfPorts()
-            var isFull: Bool { sums.all.count >= PortHourBuilder.portsMax }
-            let damaged = HistorySnapshot(snapshot).read(
-                parts, agents: agents, hashRange: partition.hashes,
+            var byAgent: [IPAddress: AgentSums] = [:]
+            var room = PortHourBuilder.portsMax
+            var isFull: Bool { room == 0 }
+            let damaged = HistorySnapshot(snapshot).readPorts(
+                parts, metrics: Set(PortTable.speedMetrics), agents: agents, hashRange: partition.hashes,
                 isCancelled: { isFull && partition.canSplit || isCancelled() }
-            ) { entry, payload, part in
-                let former = numberings[entry.agent] ?? []
-                PortPoint.forEach(in: payload, arrival: entry.arrival, isRollup: part.level > 0) { point in
-                    let times = point.interval.clamped(to: part.interval).clamped(to: interval)
-                    let port = NumberedPort(point, of: entry.agent, former, offset: offset)
-                    // A poll across a renumbering mixes two ports.
-                    guard !times.isEmpty, port.first == port.last else { return }
-                    sums.find(port, countMax: PortHourBuilder.portsMax)?.add(point, during: times, slots)
+            ) { columns, part in
+                let rates = PollRates(columns)
+                let wanted = part.interval.clamped(to: interval)
+                for group in columns.groups {
+                    let known = byAgent[group.agent]
+                    let sums = known ?? AgentSums(numberings[group.agent] ?? [], offset: offset)
+                    for row in group.rows {
+                        let poll = columns.interval(row, of: group)
+                        let times = poll.clamped(to: wanted)
+                        guard !times.isEmpty else { continue }
+                        sums.port(columns.ifIndexes[row], during: poll, room: &room)?
+                            .add(rates, row, pollLength: poll.count, during: times, slots)
+                    }
+                    if known == nil, !sums.ports.isEmpty { byAgent[group.agent] = sums }
                 }
             }
             if isFull, partition.canSplit { return false }
             unreadable.formUnion(damaged)
-            for (agent, ports) in Dictionary(grouping: sums.all, by: { $0.id.port.agent }) {
-                body(agent, ports.sorted { $0.id.port.ifIndex < $1.id.port.ifIndex }.compactMap { $0.hour })
-            }
+            for (agent, sums) in byAgent { body(agent, sums.ports.compactMap { $0.hour }) }
             return true
         }
         return unreadable
     }
 }
 
-private struct SumsOfPorts {
-    private(set) var all: [HourSums] = []
-    private var positions: [NumberedPort: Int] = [:]
-    /// Ports are polled in the same order each time, which saves most of the hashing.
-    private var next = 0
+/// The columns that usage needs.
+private struct PollRates {
+    let input: [Float], output: [Float]
+    private let inputUtilization: [Float], outputUtilization: [Float]
 
-    /// nil for a new port beyond the limit.
-    mutating func find(_ port: NumberedPort, countMax: Int) -> HourSums? {
-        let isNext = next < all.count && all[next].id == port
-        let position = isNext ? next : positions[port] ?? all.count
-        if position == all.count {
-            guard position < countMax else { return nil }
-            positions[port] = position
-            all.append(HourSums(port))
+    init(_ columns: PollColumns) {
+        // Positions in `PortReading.metrics`.
+        (input, output) = (columns.means[0], columns.means[1])
+        (inputUtilization, outputUtilization) = (columns.means[4], columns.means[5])
+    }
+
+    /// Polls have no speed, but their utilization implies it.
+    func megabits(_ row: Int) -> Float {
+        input[row] > output[row]
+            ? input[row] * 8e-4 / inputUtilization[row] : output[row] * 8e-4 / outputUtilization[row]
+    }
+}
+
+private final class AgentSums {
+    /// By ifIndex, and then by numbering.
+    private(set) var ports: [HourSums] = []
+    private var keys: [UInt64] = []
+    private let renumberings: [Int64]
+
+    init(_ former: [FormerNumbering], offset: Int64) { renumberings = former.map { $0.until &+ offset } }
+
+    /// nil for a new port without room, and for a poll across a renumbering, which mixes two ports.
+    @inline(__always)
+    func port(_ ifIndex: UInt32, during poll: Range<Int64>, room: inout Int) -> HourSums? {
+        let numbering = renumberings.count { $0 <= poll.upperBound }
+        guard numbering == renumberings.count(where: { $0 <= PortPoint.start(of: poll) }) else { return nil }
+        let key = UInt64(high: ifIndex, low: UInt32(numbering))
+        let position = keys.partitionPoint { $0 < key }
+        if position == keys.count || keys[position] != key {
+            guard room > 0 else { return nil }
+            room -= 1
+            keys.insert(key, at: position)
+            ports.insert(HourSums(ifIndex), at: position)
         }
-        next = position + 1
-        return all[position]
+        return ports[position]
     }
 }
 
@@ -79,31 +108,27 @@ private final class HourSums {
         var seconds = 0.0, coarseSeconds = 0.0
     }
 
-    let id: NumberedPort
+    private let ifIndex: UInt32
     private var slots = InlineArray<12, Slot>(repeating: Slot())
     private var speed: (time: Int64, megabits: Float) = (0, 0)
 
     /// A five-minute rollup of five-minute polls, with some jitter. Longer points hide the peaks of a slot.
     private static let fineLengthMax = 630 * second
-    /// Positions in `PortReading.metrics`.
-    private static let input = (octets: 0, utilization: 4), output = (octets: 1, utilization: 5)
 
-    init(_ id: NumberedPort) { self.id = id }
+    init(_ ifIndex: UInt32) { self.ifIndex = ifIndex }
 
-    func add(_ point: PortPoint, during times: Range<Int64>, _ steps: Steps) {
-        let input = point.means[HourSums.input.octets]
-        let output = point.means[HourSums.output.octets]
+    @inline(__always)
+    func add(_ rates: PollRates, _ row: Int, pollLength: Int, during times: Range<Int64>, _ steps: Steps) {
+        let (input, output) = (rates.input[row], rates.output[row])
         guard PortHour.Rates.isPlausible(input), PortHour.Rates.isPlausible(output) else { return }
         steps.forEach(overlapping: times) { slot, overlap in
             let seconds = Double(overlap) / 1e9
             slots[slot].input += Double(input) * seconds
             slots[slot].output += Double(output) * seconds
             slots[slot].seconds += seconds
-            if point.interval.count > HourSums.fineLengthMax { slots[slot].coarseSeconds += seconds }
+            if pollLength > HourSums.fineLengthMax { slots[slot].coarseSeconds += seconds }
         }
-        // Points have no speed, but their utilization implies it.
-        let busier = input > output ? HourSums.input : HourSums.output
-        let megabits = point.means[busier.octets] * 8e-4 / point.means[busier.utilization]
+        let megabits = rates.megabits(row)
         if megabits.isFinite, times.upperBound > speed.time { speed = (times.upperBound, megabits) }
     }
 
@@ -112,7 +137,7 @@ private final class HourSums {
         func rate(_ bytes: Double, _ slot: Int) -> Float { bytes > 0 ? Float(bytes / slots[slot].seconds) : 0 }
         let isInteger = abs(speed.megabits - speed.megabits.rounded()) < 1e-5 * speed.megabits
         return PortHour(
-            ifIndex: id.port.ifIndex, speed: isInteger ? speed.megabits.rounded() : speed.megabits,
+            ifIndex: ifIndex, speed: isInteger ? speed.megabits.rounded() : speed.megabits,
             input: PortHour.Rates { rate(slots[$0].input, $0) }, output: PortHour.Rates { rate(slots[$0].output, $0) },
             covers: InlineArray {
                 PortHour.Cover(seconds: slots[$0].seconds, isCoarse: slots[$0].coarseSeconds > slots[$0].seconds / 2)

@@ -103,12 +103,12 @@ struct UsageRanking: Sendable {
     }
 
     func top(_ rows: [UsageRow]) -> [UsageRow] {
-        let ranked = rows.compactMap { row in
-            row.port.map { (rank: RankedPort(port: $0, rank: larger(figure, row), mean: larger(.mean, row)), row: row) }
+        let ranks = rows.map(value)
+        let least = ranks.value(atRank: count) ?? -.infinity
+        let candidates = rows.indices.filter { ranks[$0] >= least }.compactMap { index in
+            rows[index].port.map { (RankedPort(port: $0, rank: ranks[index], mean: larger(.mean, rows[index])), index) }
         }
-        // Ranks have no references, which makes them much faster to sort than rows.
-        guard let last = ranked.map({ $0.rank }).sorted(by: <).prefix(count).last else { return [] }
-        return ranked.filter { !(last < $0.rank) }.ordered { $0.rank < $1.rank }.prefix(count).map(\.row)
+        return candidates.sorted(by: <).prefix(count).map { _, index in rows[index] }
     }
 }
 

@@ -25,7 +25,6 @@ struct PortTallies: Sendable {
         _ scan: UsageScan, _ context: ScanContext, in partition: AgentPartition, bytesMax: Int
     ) -> Scanned<PortTallies> {
         let countMax = countMax(scan.steps, bytesMax: bytesMax)
-        let identities = ScannedIdentities(context, scan.selection)
         var all = PortTallies()
         var report = ScanReport()
         let unreadable = scan.run(context, in: partition, until: { partition.canSplit && report.isTruncated }) {
@@ -34,7 +33,7 @@ struct PortTallies: Sendable {
                 report.isTruncated = true
                 return
             }
-            all.ports[port, default: Port(name: identities.name(of: port), scan.steps)].tallies[step]
+            all.ports[port, default: Port(scan.steps)].tallies[step]
                 .add(hour, during: times, of: scan.steps[step])
         }
         report.unreadable = unreadable
@@ -48,7 +47,7 @@ struct PortTallies: Sendable {
     mutating func merge(_ other: PortTallies, _ steps: Steps) throws {
         for (id, port) in other.ports {
             guard port.tallies.count == steps.count else { throw HistoryError.invalidResponse }
-            var own = ports.removeValue(forKey: id) ?? Port(name: nil, steps)
+            var own = ports.removeValue(forKey: id) ?? Port(steps)
             own.name = [own.name, port.name].compactMap(\.self).min()
             for step in own.tallies.indices { own.tallies[step].merge(port.tallies[step], of: steps[step]) }
             ports[id] = own
@@ -66,8 +65,8 @@ struct PortTallies: Sendable {
 }
 
 extension PortTallies.Port {
-    init(name: String?, _ steps: Steps) {
-        self.init(name: name, tallies: Array(repeating: UsageTally(), count: steps.count))
+    init(_ steps: Steps) {
+        self.init(tallies: Array(repeating: UsageTally(), count: steps.count))
     }
 }
 
@@ -86,16 +85,16 @@ struct UsageRowsRequest: HistoryRequest {
     static let protocolVersion = 6
 
     func respond(_ context: ScanContext) -> Scanned<[UsageRow]> {
-        var rows: [UsageRow] = []
-        var report = ScanReport()
-        AgentPartition.all.forEach { partition in
-            let part = PortTallies.scan(
-                scan, context, in: partition, bytesMax: PortTallies.scanBytesMax)
-            if part.report.isTruncated, partition.canSplit { return false }
-            report.merge(part.report)
-            rows = ranking.top(rows + part.result.rows(scan.steps))
-            return true
+        let agents = scan.filter.agents(among: context.addresses(scan.selection.agents))
+        var (rows, report) = context.scanPartitions(of: agents, into: [UsageRow]()) { partition in
+            let part = PortTallies.scan(scan, context, in: partition, bytesMax: PortTallies.scanBytesMax)
+            let isDiscarded = part.report.isTruncated && partition.canSplit
+            return Scanned(report: part.report, result: isDiscarded ? [] : ranking.top(part.result.rows(scan.steps)))
+        } merge: {
+            $0 = ranking.top($0 + $1)
         }
+        let identities = ScannedIdentities(context, scan.selection)
+        for index in rows.indices { rows[index].interfaceName = rows[index].port.flatMap(identities.name) }
         return Scanned(report: report, result: rows)
     }
 }
@@ -110,7 +109,10 @@ struct UsageTalliesRequest: HistoryRequest {
 
     func respond(_ context: ScanContext) -> Scanned<PortTallies> {
         let all = PortTallies.scan(scan, context, in: partition, bytesMax: PortTallies.messageBytesMax)
-        return all.report.isTruncated && partition.canSplit ? Scanned(report: all.report, result: PortTallies()) : all
+        var tallies = all.report.isTruncated && partition.canSplit ? PortTallies() : all.result
+        let identities = ScannedIdentities(context, scan.selection)
+        for port in tallies.ports.keys { tallies.ports[port]?.name = identities.name(of: port) }
+        return Scanned(report: all.report, result: tallies)
     }
 }
 

@@ -95,7 +95,8 @@ struct UsageTally: Sendable {
             figures.growth = (8 * change).rounded()
         }
         let discarded = rateCount / UsageTally.ratesPerDiscarded
-        let largest = rates.heap.sorted(by: >).prefix(discarded + 1).map { (8 * Double($0)).rounded() }
+        let sorted = rates.heap.count > 1 ? rates.heap.sorted(by: >) : rates.heap
+        let largest = sorted.prefix(discarded + 1).lazy.map { (8 * Double($0)).rounded() }
         // More coarse slots could hide all the rates that decide the percentile.
         guard coarseCount <= discarded, let p95 = largest.last else { return figures }
         figures.p95 = p95

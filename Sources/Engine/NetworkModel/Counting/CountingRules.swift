@@ -1,7 +1,7 @@
 // The rules that decide for each sample whether it counts. The most specific one applies: that for its source at its
 // port, for its port, for its agent, or for its class. An ordinary routed fabric of any size needs only the last kind.
 
-package import Bytes
+internal import Bytes
 package import Wire
 
 package struct CountingRules: Equatable, Sendable {
@@ -24,15 +24,12 @@ package struct CountingRules: Equatable, Sendable {
         }
     }
 
-    /// The rules of one agent, which a scan looks up once for many samples.
-    package struct Exceptions: Sendable {
-        fileprivate var verdicts: [Selector: CountingVerdict] = [:]
-        fileprivate var doubledHairpins: [UInt64] = []
+    /// The rules that are specific to one agent. Scans use ``AgentRules``.
+    struct Exceptions: Sendable {
+        var verdicts: [Selector: CountingVerdict] = [:]
+        var doubledHairpins: [UInt64] = []
 
-        package init() {}
-
-        /// Whether the port takes two samples of such packets, which look identical. Each then counts half.
-        package func isSampledTwice(at inlet: Inlet, output: UInt32) -> Bool {
+        func isSampledTwice(at inlet: Inlet, output: UInt32) -> Bool {
             inlet.isHairpin(output: output) && doubledHairpins.contains(inlet.port)
         }
     }
@@ -67,20 +64,19 @@ package struct CountingRules: Equatable, Sendable {
         return rules
     }
 
-    package func exceptions(of agent: IPAddress) -> Exceptions {
+    func exceptions(of agent: IPAddress) -> Exceptions {
         var exceptions = Exceptions()
         exceptions.verdicts = byAgent[agent] ?? [:]
         exceptions.doubledHairpins = doubledHairpins[agent] ?? []
         return exceptions
     }
 
-    package func verdict(for packet: PacketIdentity, at inlet: Inlet, _ exceptions: Exceptions) -> CountingVerdict {
+    func verdict(for packet: PacketIdentity, at inlet: Inlet, _ exceptions: Exceptions) -> CountingVerdict {
         let verdict = mostSpecificRule(for: packet, at: inlet, exceptions)
-        // A switch samples each copy that it sends.
-        return verdict.isCounted && packet.isMulticast && inlet.sampling == .forwarded ? .probablyFirst : verdict
+        return packet.isMulticast ? verdict.forMulticast(at: inlet) : verdict
     }
 
-    private func trafficClass(of packet: PacketIdentity, _ sampling: Inlet.Sampling) -> TrafficClass {
+    func trafficClass(of packet: PacketIdentity, _ sampling: Inlet.Sampling) -> TrafficClass {
         TrafficClass(of: packet, sampling, localNetworks: localNetworks, foreignSubnets: foreignSubnets)
     }
 

@@ -25,6 +25,11 @@ package struct CountingVerdict: Equatable, Sendable, BitwiseCopyable {
     var low: Double { isCounted ? 1 - uncertainty : 0 }
     var high: Double { isCounted ? 1 : uncertainty }
 
+    /// A switch that samples on egress does so for each copy that it sends.
+    func forMulticast(at inlet: Inlet) -> CountingVerdict {
+        isCounted && inlet.sampling == .forwarded ? .probablyFirst : self
+    }
+
     func uncertain(byAtLeast share: Double) -> CountingVerdict {
         CountingVerdict(isCounted: isCounted, uncertainty: max(uncertainty, share))
     }

@@ -1,6 +1,6 @@
 // What identifies a sampled packet at every hop, and how far it has come.
 
-internal import Bytes
+package import Bytes
 package import Packets
 
 /// Decreases along a packet's path: its innermost TTL, followed by the TTL of its tunnel.
@@ -64,17 +64,21 @@ package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
     /// - Parameter stack: has dissected the header.
     package init(_ header: RawSpan, _ stack: LayerStack) { try? read(header, stack) }
 
+    /// With only what counting rules read, from the innermost IP header.
+    package init(from: IPAddress, to: IPAddress, ttl: UInt8, tunnelTTL: UInt8?) {
+        setAddresses(from: from, to: to, ttl: ttl)
+        position = PathPosition(ttl: ttl, tunnelTTL: tunnelTTL)
+    }
+
+    /// Includes the reserved IPv4 addresses and the broadcast address.
+    package static func isMulticast(_ address: IPAddress) -> Bool {
+        address.isIPv6 ? address.high >> 56 == 0xFF : address.low >> 29 == 7
+    }
+
     package var hasHeader: Bool { flow != 0 }
     var isMulticast: Bool { destinationNetwork == Self.multicastNetwork }
     /// Bridges preserve it, and routers replace it.
     var macPair: UInt64 { UInt64(sourceMAC) << 32 | UInt64(destinationMAC) }
-
-    /// Whether both agree in all that counting rules read.
-    package func hasSameRule(as other: PacketIdentity) -> Bool {
-        (source, sourceNetwork, sourceSubnet, position, isMulticast) == (
-            other.source, other.sourceNetwork, other.sourceSubnet, other.position, other.isMulticast
-        )
-    }
 
     private mutating func read(_ header: RawSpan, _ stack: LayerStack) throws(OutOfBounds) {
         var inner: Layer?
@@ -114,6 +118,10 @@ package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
         let offset = Int(layer.offset)
         let from = try layer.kind == .ipv4 ? header.ipv4(at: offset + 12) : header.ipv6(at: offset + 8)
         let to = try layer.kind == .ipv4 ? header.ipv4(at: offset + 16) : header.ipv6(at: offset + 24)
+        setAddresses(from: from, to: to, ttl: ttl)
+    }
+
+    private mutating func setAddresses(from: IPAddress, to: IPAddress, ttl: UInt8) {
         // A host may use several initial TTLs, such as 64 for TCP and 255 for ICMP. Each counts as a source of its own.
         source = digest(from.stableHash &+ UInt64((max(ttl, 1) - 1) / 64))
         sender = ttl <= 64 ? source : digest(from.stableHash)
@@ -124,8 +132,7 @@ package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
     }
 
     private func network(of address: IPAddress) -> UInt32 {
-        let isMulticast = address.isIPv6 ? address.high >> 56 == 0xFF : address.low >> 29 == 7
-        guard !isMulticast else { return Self.multicastNetwork }
+        guard !Self.isMulticast(address) else { return Self.multicastNetwork }
         return address.isIPv6 ? digest(address.high >> 16, 6) : digest(address.low >> 16, 4)
     }
 

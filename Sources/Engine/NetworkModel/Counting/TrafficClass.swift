@@ -73,7 +73,7 @@ struct TrafficClass: Hashable, Sendable, BitwiseCopyable {
 }
 
 extension TrafficClass {
-    /// `PacketIdentity.hasSameRule` must compare all that this reads.
+    /// Scans assume that this reads no more than ``PacketClass`` lists.
     init(of packet: PacketIdentity, _ sampling: Inlet.Sampling, localNetworks: Set<UInt32>, foreignSubnets: Set<UInt32>)
     {
         let position = packet.position

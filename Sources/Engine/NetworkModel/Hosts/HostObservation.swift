@@ -44,6 +44,14 @@ package struct HostObservation: Equatable, Sendable {
             self.source = source
         }
 
+        /// Four words take a third of the time of all members.
+        package func hash(into hasher: inout Hasher) {
+            hasher.combine(mac.bits | UInt64(vlan ?? 0) << 48)
+            hasher.combine(UInt64(source) << 32 | UInt64(input))
+            hasher.combine(agent)
+            address?.hash(into: &hasher)
+        }
+
         /// Whether the port has received the packets from the MAC address.
         package var isReceived: Bool { isIngress && evidence != .destination }
     }

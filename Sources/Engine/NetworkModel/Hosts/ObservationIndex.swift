@@ -22,6 +22,11 @@ package struct ObservationIndex: Sendable {
 
     package var addresses: [IPAddress] { macsOfAddress.addresses }
 
+    /// Those that have appeared at a port, or with a MAC address, since a time.
+    package func addresses(newSince time: Int64) -> Set<IPAddress> {
+        Set(storage.filter { $0.resumed >= time }.compactMap(\.key.address))
+    }
+
     package func agents(thatSaw address: IPAddress) -> [IPAddress] { self[address].map(\.key.agent) }
 
     func macs(of address: IPAddress) -> [MACAddress] { macsOfAddress[address] }

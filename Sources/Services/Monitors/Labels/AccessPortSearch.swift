@@ -1,4 +1,7 @@
 // Copies the access port of each host from the directory to the table of labels, a slice of the hosts at a time.
+//
+// The port of a host that was seen at only one changes with a new observation, or with the links. While those stay the
+// same, most passes in a large network skip such hosts.
 
 internal import Bytes
 internal import FabricHealth
@@ -11,35 +14,70 @@ struct AccessPortSearch {
     /// Those without a known port are last, and are searched first.
     private var pending: [IPAddress] = []
     private var nextPass = ContinuousClock.now
+    /// Those that the current pass has found at no port, or at several.
+    private var unsettled: [IPAddress] = []
+    /// The end of the directory's samples when the current pass began.
+    private var readUntil: Int64?
+    private var partialPassesLeft = 0
+    /// Tiers are inferred again after any change of the links.
+    private var tierRevision: Int?
 
     private static let sliceLength = 20_000
-    /// The mean rate in a large network.
+    /// The mean rate of a complete pass in a large network.
     private static let addressesPerSecond = 2_000
+    private static let partialPassesPerComplete = 7
+    /// Samples can reach the directory this much later than others of their time. Unit: nanoseconds.
+    private static let lateness: Int64 = 10_000_000_000
 
     mutating func advance(in directory: HostMonitor, _ survey: FabricSurvey) async {
-        if pending.isEmpty, nextPass <= .now {
-            pending = await directory.read { [ports] in $0.observations.addresses.filter { ports[$0] == nil } }
-            pending = ports.addresses + pending
-            nextPass = .now + .seconds(pending.count / Self.addressesPerSecond)
-        }
+        if exchange(&tierRevision, with: survey.tierRevision) != survey.tierRevision { partialPassesLeft = 0 }
+        if pending.isEmpty, nextPass <= .now { await beginPass(in: directory) }
+        if await directory.awaitsMissedSamples { partialPassesLeft = 0 }
         let slice = Array(pending.suffix(Self.sliceLength))
         pending.removeLast(slice.count)
         // Releases the capacity.
         if pending.isEmpty { pending = [] }
         let found = await directory.read { table in slice.map { survey.accessPort(of: $0, in: table) } }
-        for (address, port) in zip(slice, found) where ports[address] != port { ports[address] = port }
+        for (address, (port, isOnlyPort)) in zip(slice, found) {
+            if ports[address] != port { ports[address] = port }
+            if !isOnlyPort { unsettled.append(address) }
+        }
+    }
+
+    private mutating func beginPass(in directory: HostMonitor) async {
+        let known = ports.addresses
+        let covered = await directory.covered
+        let isLarge = known.count > Self.addressesPerSecond
+        if isLarge, partialPassesLeft > 0, let readUntil, readUntil <= covered?.upperBound ?? 0 {
+            let new = await directory.read { $0.observations.addresses(newSince: readUntil - Self.lateness) }
+            pending = unsettled.filter { !new.contains($0) } + new
+            partialPassesLeft -= 1
+        } else {
+            pending =
+                known + (await directory.read { [ports] in $0.observations.addresses.filter { ports[$0] == nil } })
+            partialPassesLeft = Self.partialPassesPerComplete
+        }
+        unsettled = []
+        readUntil = covered?.upperBound
+        nextPass = .now + .seconds(max(known.count, pending.count) / Self.addressesPerSecond)
     }
 }
 
 extension FabricSurvey {
     /// Of several ports, one that is known to face a host: the others may be trunks that have no link yet.
-    fileprivate func accessPort(of address: IPAddress, in table: HostTable) -> LabelTable.AccessPort? {
+    fileprivate func accessPort(of address: IPAddress, in table: HostTable) -> (
+        LabelTable.AccessPort?, isOnlyPort: Bool
+    ) {
         func rank(_ port: HostPort) -> (Int, IPAddress, UInt32) {
             let facesHost = inventory.endpoint(port.agent, port.ifIndex).map(graph.kind) == .host
             return (facesHost ? 0 : 1, port.agent, port.ifIndex)
         }
         let observations = table.observations.matching(.address(address), in: 0..<historyTimeMax)
         let best = locator(of: .address(address)).nearest(observations).accessPorts.min { rank($0) < rank($1) }
-        return best.map { LabelTable.AccessPort(agent: $0.agent, ifIndex: $0.ifIndex) }
+        let port = best.map { LabelTable.AccessPort(agent: $0.agent, ifIndex: $0.ifIndex) }
+        return (
+            port,
+            port != nil && observations.allSatisfy { $0.key.agent == best?.agent && $0.key.source == best?.ifIndex }
+        )
     }
 }

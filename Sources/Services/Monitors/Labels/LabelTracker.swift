@@ -48,6 +48,8 @@ struct LabelTracker {
 
     /// Every new neighbor in a sample changes a revision. A large fabric follows those once in so many passes.
     private static let passesPerRevision = 8
+    /// Its devices whose inputs are all known take turns, because even comparing them is expensive.
+    private static let passesPerTurn: UInt64 = 4
     /// Time in which an agent reports all of its ports. Unit: nanoseconds.
     private static let settlingTime: Int64 = 300_000_000_000
 
@@ -118,7 +120,11 @@ struct LabelTracker {
                 agents.insert(agent)
             }
         }
-        pending = Array(agents)
+        let takesTurns = survey.portCount > DeviceReader.pageSize
+        pending = agents.filter { agent in
+            let hasTurn = (agent.stableHash &+ UInt64(pass)).isMultiple(of: Self.passesPerTurn)
+            return !takesTurns || hasTurn || records[agent]?.inputs.isSettled != true
+        }
         var successors: [IPAddress: IPAddress] = [:]
         for (agent, record) in switches {
             for former in record.past.addresses { successors[former.address] = agent }

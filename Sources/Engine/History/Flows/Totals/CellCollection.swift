@@ -8,7 +8,8 @@ struct CellCollection {
     private(set) var cells: FlowCells
     private(set) var report = ScanReport()
     private let scan: FlowScan
-    private(set) var ticket: ScanTicket
+    private var ticket: ScanTicket
+    private let isOnlyHost: Bool
     /// The hosts that have omitted cells, and what the others have sent.
     private var pending: [ScanPlan.Part]
     private var complete: FlowCells
@@ -26,14 +27,15 @@ struct CellCollection {
         self.scan = scan
         self.ticket = ticket
         pending = parts
+        isOnlyHost = parts.count == 1
         cells = FlowCells(function)
         complete = cells
         let hasOnlyRoles = scan.grouping == .role && scan.schedule == nil
-        guard let count, function == .rate, !hasOnlyRoles, pending.count > 1 else {
+        guard let count, function == .rate, !hasOnlyRoles else {
             try await request(.all)
             return
         }
-        try await request(.largest(max(2 * count, Self.firstCountMin)))
+        try await request(.largest(isOnlyHost ? count : max(2 * count, Self.firstCountMin)))
         if !pending.isEmpty, missingMax >= cells.value(atRank: count) {
             try await request(.atLeast(cells.value(atRank: count) / Double(pending.count)))
         }
@@ -58,7 +60,8 @@ struct CellCollection {
         var best = parts.count > 1 && cells.tallies.function == .rate ? scan.keptCell.map(BestCells.init) : nil
         try await withThrowingTaskGroup(of: (Int, Scanned<CellExcerpt>).self) { group in
             for (index, part) in parts.enumerated() {
-                let request = CellsRequest(selection: part.selection, scan: scan, ticket: ticket, choice: choice)
+                let request = CellsRequest(
+                    selection: part.selection, scan: scan, ticket: ticket, choice: choice, isOnlyHost: isOnlyHost)
                 group.addTask { (index, try await part.host.cells(request)) }
             }
             for try await (index, response) in group {
@@ -90,7 +93,7 @@ extension HistoryHost {
             return try await respond(to: request)
         } catch HistoryError.unsupported where request.scan.partition == nil {
             let all = try await respond(to: FlowTotalsRequest(selection: request.selection, scan: request.scan))
-            return Scanned(report: all.report, result: CellExcerpt(of: all.result, .all))
+            return Scanned(report: all.report, result: CellExcerpt(complete: all.result))
         }
     }
 }

@@ -1,13 +1,15 @@
 // Some of the cells that a host has counted, and the sum of the others.
 
+internal import Bytes
 internal import FlowLanguage
+internal import Vectors
 internal import Wire
 
+/// The margins of `dedup` come with their flows. Release 0.4 sends them only for listed cells.
 enum CellChoice: Sendable {
     case all
     case largest(Int)
     case atLeast(Double)
-    /// With the margins of their flows.
     case listed(CellIndex)
 }
 
@@ -15,57 +17,106 @@ struct CellExcerpt: Sendable {
     private(set) var cells: FlowCells
     /// No omitted cell is larger.
     private(set) var cutoff = 0.0
+    /// Confirms ``CellsRequest/isOnlyHost``.
+    private var isFinal = false
 
     /// Further requests cost more than they save, unless they omit most cells.
     private static let reductionMin = 4
 
-    var isComplete: Bool { cells.omitted == nil }
+    /// Whether no further request to this host is needed.
+    var isComplete: Bool { cells.omitted == nil || isFinal }
 
-    init(of all: FlowCells, _ choice: CellChoice) {
-        cells = all
-        guard all.tallies.function == .rate, let isChosen = choice.predicate(for: all) else { return }
-        let numbers = all.tallies.items.indices
+    init(complete cells: FlowCells) { self.cells = cells }
+
+    init(of table: CellTable, _ choice: CellChoice, isOnlyHost: Bool = false) {
+        cells = table.summary
+        let hasOmitted = table.tallies.function == .rate && choose(choice, from: table, isOnlyHost: isOnlyHost)
+        if !hasOmitted { cells = table.exported(table.nonemptyCells) }
+        isFinal = isOnlyHost
+    }
+
+    /// - Returns: false if all cells have to be sent.
+    private mutating func choose(_ choice: CellChoice, from table: CellTable, isOnlyHost: Bool) -> Bool {
+        if case .all = choice { return false }
+        let flows = table.flowCells
+        let values = table.tallies.values.gathered(flows)
         // A partial sum is a lower bound only without negative values.
-        guard numbers.allSatisfy({ all.tallies.value($0) >= 0 }) else { return }
-        let chosen = numbers.map(isChosen)
-        guard chosen.count(where: \.self) * Self.reductionMin < numbers.count else { return }
-        var omitted = Tallies(.rate, count: 1)
-        for number in numbers where !chosen[number] && !all.isMargin(number) {
-            omitted.merge(all.tallies, number, into: 0)
-            cutoff = max(cutoff, all.tallies.value(number))
-        }
-        cells = all.keeping(numbers.filter { chosen[$0] })
-        cells.omitted = omitted
+        guard isOnlyHost || values.allSatisfy({ $0 >= 0 }) else { return false }
+        let isChosen = choice.marks(flows, values, of: table, withTies: isOnlyHost)
+        let chosen = flows.gathered(Vector(indicesBelow: flows.count) { isChosen[$0] })
+        let omitsAnyShare = isOnlyHost || table.count > table.summary.countMax
+        guard chosen.count * (omitsAnyShare ? 1 : Self.reductionMin) < flows.count else { return false }
+        let omitted = Vector(indicesBelow: flows.count) { !isChosen[$0] }
+        cutoff = omitted.reduce(0) { max($0, values[code: $1]) }
+        cells = table.exported(chosen + choice.margins(of: chosen, in: table))
+        cells.omitted = table.tallies.sum(flows.gathered(omitted))
+        return true
     }
 }
 
 extension CellChoice {
-    /// nil for all cells.
-    fileprivate func predicate(for cells: FlowCells) -> ((Int) -> Bool)? {
+    /// Whether each of some cells is chosen.
+    /// - Parameter withTies: whether the largest cells include all that equal the last one, instead of none.
+    fileprivate func marks(_ cells: Vector, _ values: [Double], of table: CellTable, withTies: Bool) -> [Bool] {
         switch self {
-        case .all: return nil
+        case .all: return cells.map { _ in true }
+        case .atLeast(let least): return Array(count: values.count) { values[$0] >= least }
         case .largest(let count):
-            let least = cells.value(atRank: count)
-            return { cells.tallies.value($0) > least }
-        case .atLeast(let least): return { cells.tallies.value($0) >= least }
+            let last = values.value(atRank: count) ?? -.infinity
+            return Self.atLeast(withTies ? last : last.nextUp).marks(cells, values, of: table, withTies: withTies)
         case .listed(let listed):
-            return { number in
-                let counted = cells.isMargin(number) ? CellOrigin() : cells.index.origin(number)
-                return cells.index.withBytes(number) { listed.number(of: $0, counted) != nil }
+            var isListed = [Bool](repeating: false, count: table.count)
+            for cell in table.cells(listed, inserts: false) where cell != TupleNumbering.absent {
+                isListed[Int(cell)] = true
             }
+            return isListed.gathered(cells)
         }
+    }
+
+    /// A listed flow may have a margin on a host that has counted none of its samples.
+    fileprivate func margins(of chosen: Vector, in table: CellTable) -> Vector {
+        guard table.summary.margins != nil else { return [] }
+        let keys = if case .listed(let listed) = self { table.keys(of: listed) } else { table.keys(of: chosen) }
+        let found = [CellOrigin.Kind.maybeRepeated, .maybeNew].flatMap { kind in
+            let origin = OriginCode(group: table.group(CellOrigin(kind: kind)))
+            return table.cells(keys, Array(repeating: origin, count: keys.hitCount), inserts: false)
+        }
+        return Set(found).subtracting([TupleNumbering.absent]).ordered()
+    }
+}
+
+extension CellTable {
+    /// The cells with samples, without the margins.
+    fileprivate var flowCells: Vector {
+        let all = nonemptyCells
+        guard summary.margins != nil else { return all }
+        return all.gathered(groupOfCell.gathered(all).indices(equalTo: OriginCode.anywhere.group))
     }
 }
 
 extension FlowCells {
-    /// Whether the cell has the uncertain part of a flow, which is not ranked.
-    fileprivate func isMargin(_ cell: Int) -> Bool { margins != nil && index.origin(cell).kind != .anywhere }
-
     /// The value of the largest flow for a rank of 1; 0 if there are too few flows.
     func value(atRank rank: Int) -> Double {
-        let values = tallies.items.indices.filter { !isMargin($0) }.map(tallies.value)
-        guard rank <= values.count else { return 0 }
-        return rank > 0 ? values.sorted(by: >)[rank - 1] : .infinity
+        let flows = tallies.items.indices.filter { margins == nil || index.origin($0).kind == .anywhere }
+        return flows.map(tallies.value).value(atRank: rank) ?? 0
+    }
+}
+
+extension [Double] {
+    /// The largest element for a rank of 1; nil if there are too few. Complexity: O(count × log rank).
+    func value(atRank rank: Int) -> Double? {
+        guard rank > 0 else { return .infinity }
+        guard rank <= count else { return nil }
+        var largest = prefix(rank).sorted(by: >)
+        var last = largest[rank - 1]
+        for value in dropFirst(rank) where value > last {
+            largest.append(value)
+            guard largest.count == 2 * rank else { continue }
+            largest.sort(by: >)
+            largest.removeLast(rank)
+            last = largest[rank - 1]
+        }
+        return largest.sorted(by: >)[rank - 1]
     }
 }
 
@@ -103,12 +154,14 @@ extension CellExcerpt: WireCodable {
         writer.write(cells)
         writer.write(cells.omitted)
         writer.write(number: cutoff)
+        writer.write(flag: isFinal, tag: .isOnlyHost)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         cells = try reader.value()
         cells.omitted = try reader.value()
         cutoff = try reader.finiteNumber()
+        isFinal = try reader.flag(tag: .isOnlyHost)
         guard let omitted = cells.omitted else { return }
         let areRates = omitted.function == .rate && cells.tallies.function == .rate
         guard areRates, omitted.items.count == 1 else { throw reader.fault(.badValue) }

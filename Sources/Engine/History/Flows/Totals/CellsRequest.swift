@@ -19,6 +19,8 @@ struct CellsRequest: HistoryRequest {
     let scan: FlowScan
     let ticket: ScanTicket
     let choice: CellChoice
+    /// No other host has samples, so the largest cells are those of the result.
+    var isOnlyHost = false
 
     static let number: UInt8 = 110
     static let protocolVersion = 6
@@ -28,16 +30,16 @@ struct CellsRequest: HistoryRequest {
         let retained = context.ownStore.retainedTotals
         let key = RetainedTotals.Key(ticket.id, selection)
         let totals = try retained.take(key) ?? count(context)
-        let excerpt = CellExcerpt(of: totals.cells, choice)
+        let excerpt = CellExcerpt(of: totals.cells, choice, isOnlyHost: isOnlyHost)
         let isLast = if case .listed = choice { true } else { excerpt.isComplete }
-        if !isLast || totals.log != nil, !context.isCancelled() { retained.retain(totals, as: key, context) }
+        if !isLast, !context.isCancelled() { retained.retain(totals, as: key, context) }
         return Scanned(report: totals.report, result: excerpt)
     }
 
     private func count(_ context: ScanContext) throws -> ScanTotals {
         let all = try FlowScan.totals(of: [scan] + ticket.companions, selection, context)
         // A cancelled scan is incomplete, and a truncated companion has more room in a scan of its own.
-        for index in all.indices.dropFirst() where !context.isCancelled() && !all[index].cells.isTruncated {
+        for index in all.indices.dropFirst() where !context.isCancelled() && !all[index].cells.summary.isTruncated {
             let key = RetainedTotals.Key(ticket.following(by: index).id, selection)
             context.ownStore.retainedTotals.retain(all[index], as: key, context)
         }
@@ -53,6 +55,7 @@ extension CellsRequest {
         writer.write(word: ticket.id)
         writer.write(ticket.companions)
         writer.write(choice)
+        writer.write(flag: isOnlyHost, tag: .isOnlyHost)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -62,6 +65,7 @@ extension CellsRequest {
         selection = try reader.value()
         ticket = ScanTicket(id: try reader.word(), companions: try reader.value())
         choice = try reader.value()
+        isOnlyHost = try reader.flag(tag: .isOnlyHost)
         guard ticket.companions.count <= ScanTicket.companionsMax else { throw reader.fault(.badValue) }
     }
 }

@@ -5,11 +5,7 @@ internal import Wire
 
 struct ScanTotals: Sendable {
     let report: ScanReport
-    let cells: FlowCells
-    /// nil unless it was requested, and has all samples.
-    var log: RateLog?
-
-    var byteCount: Int { cells.byteCount + (log?.byteCount ?? 0) }
+    let cells: CellTable
 }
 
 final class RetainedTotals: Sendable {
@@ -28,7 +24,8 @@ final class RetainedTotals: Sendable {
 
     /// For queries that were cancelled.
     private static let lifetime = Duration.seconds(10)
-    private static let fullScansMax = 4
+    /// A scan and its companions.
+    private static let fullScansMax = 2
     private static let entriesMax = 64
 
     func take(_ key: Key) -> ScanTotals? {
@@ -46,16 +43,10 @@ final class RetainedTotals: Sendable {
     }
 
     func retain(_ totals: ScanTotals, as key: Key, _ context: ScanContext) {
-        let bytesMax = Self.fullScansMax * context.cellCountMax * FlowCells.bytesPerCell
+        let bytesMax = Self.fullScansMax * CellTable.bytesMax(exporting: context.cellCountMax)
         entries.withLock { entries in
             entries = entries.suffix(Self.entriesMax - 1) + [(key, totals)]
-            while entries.reduce(0, { $0 + $1.totals.byteCount }) > bytesMax {
-                if let oldest = entries.firstIndex(where: { $0.totals.log != nil }) {
-                    entries[oldest].totals.log = nil
-                } else {
-                    entries.removeFirst()
-                }
-            }
+            while entries.reduce(0, { $0 + $1.totals.cells.byteCount }) > bytesMax { entries.removeFirst() }
         }
         Task { [weak self] in
             try? await Task.sleep(for: Self.lifetime)

@@ -1,0 +1,124 @@
+// A definition as independent terms: its keys, its value and the comparisons of its filter. Samples that have a packet
+// header and agree in the inputs of a term have the same result, so the history evaluates it only once for all of them.
+
+package import SFlow
+
+package struct FlowTerm: Sendable {
+    package private(set) var inputs: [TermInput] = []
+    /// Whether the expression is its only input, which is a field.
+    package let isField: Bool
+    /// Whether all of its keys are fields, so that their values can replace the sample.
+    package private(set) var readsOnlyFields = true
+    /// Whether a sample needs its packet header to give the result.
+    package private(set) var readsPacket = false
+    /// Samples with these records can have a key that their packet lacks. The inputs do not cover them.
+    package private(set) var fallbackRecords = FlowLayoutSet()
+    let expression: Int32
+    /// The index of each field in the program's names, and in `inputs`.
+    private(set) var bindings: [(name: Int, input: Int)] = []
+
+    fileprivate init(_ expression: Int32, of program: Program) {
+        self.expression = expression
+        isField = program.fields(of: program.ops[Int(expression)]) != nil
+        add(program.ops[Int(expression)], of: program)
+    }
+
+    private mutating func add(_ op: Op, of program: Program) {
+        if let keys = program.fields(of: op) {
+            // `or:` takes the first value that is present, so its other keys can stay absent.
+            bindings.append((Int(keys[0].table), insert(.field(keys.compactMap(PacketField.init)))))
+            for key in keys { addAlternatives(of: key, program) }
+            readsPacket = true
+            return
+        }
+        for input in TermInput.all(of: op) { _ = insert(input) }
+        for operand in program.operands(of: op) { add(operand, of: program) }
+        guard op.code == .key else { return }
+        readsOnlyFields = false
+        if op.origin.needsHeader { readsPacket = true }
+        if case .sample(.frames) = op.origin { readsPacket = true }
+        addAlternatives(of: op, program)
+    }
+
+    private mutating func addAlternatives(of key: Op, _ program: Program) {
+        guard key.next >= 0 else { return }
+        let alternative = program.ops[Int(key.next)]
+        guard key.origin.needsHeader, case .record = alternative.origin else { return add(alternative, of: program) }
+        for op in program.alternatives(of: key) {
+            if case .record(let field) = op.origin {
+                fallbackRecords.insert(field.layout)
+            } else {
+                add(op, of: program)
+            }
+        }
+    }
+
+    private mutating func insert(_ input: TermInput) -> Int {
+        if let known = inputs.firstIndex(of: input) { return known }
+        inputs.append(input)
+        return inputs.count - 1
+    }
+}
+
+/// One comparison of a filter. Those that follow it have lower indices.
+package struct FilterTerm: Sendable {
+    package enum Step: Equatable, Sendable {
+        case accept, reject
+        case compare(Int)
+
+        fileprivate init(_ next: Int32) {
+            self = next >= 0 ? .compare(Int(next)) : next == Test.accept ? .accept : .reject
+        }
+    }
+
+    package let subject: FlowTerm
+    package let onTrue: Step, onFalse: Step
+    /// Set if the subject is an address field, and the comparison is false unless it ends with one of these.
+    package private(set) var addressSuffixes: [UInt16]?
+    let test: Test
+
+    fileprivate init(_ test: Test, of program: Program) {
+        self.test = test
+        subject = FlowTerm(test.expression, of: program)
+        onTrue = Step(test.onTrue)
+        onFalse = Step(test.onFalse)
+        guard test.code == .isOneOf, !test.includesNull, subject.isField else { return }
+        guard case .field(let fields) = subject.inputs[0], fields.allSatisfy(\.attribute.isAddress) else { return }
+        addressSuffixes = program.indexes[Int(test.table)].addressSuffixes
+    }
+}
+
+package struct FlowTerms: Sendable {
+    package let keys: [FlowTerm]
+    package let value: FlowTerm
+    package let comparisons: [FilterTerm]
+    package let firstStep: FilterTerm.Step
+
+    package init(_ flow: CompiledFlow) {
+        let program = flow.program
+        keys = program.keys.map { FlowTerm($0, of: program) }
+        value = FlowTerm(flow.value.expression, of: program)
+        comparisons = program.tests.map { FilterTerm($0, of: program) }
+        firstStep = FilterTerm.Step(program.filterEntry)
+    }
+
+    package var all: [FlowTerm] { keys + [value] + comparisons.map(\.subject) }
+}
+
+extension Program {
+    fileprivate func operands(of op: Op) -> [Op] {
+        operands[Int(op.firstOperand)...].prefix(Int(op.operandCount)).map { ops[Int($0)] }
+    }
+
+    /// Where else a key is read if it is absent.
+    fileprivate func alternatives(of key: Op) -> [Op] {
+        key.next < 0 ? [] : [ops[Int(key.next)]] + alternatives(of: ops[Int(key.next)])
+    }
+
+    /// The keys of a field, or of an `or:` of fields; nil for other expressions.
+    fileprivate func fields(of op: Op) -> [Op]? {
+        guard op.code == .or else { return PacketField(op) == nil ? nil : [op] }
+        let all = operands(of: op).map(fields)
+        return all.contains { $0 == nil } ? nil : all.flatMap { $0 ?? [] }
+    }
+}

@@ -1,0 +1,152 @@
+// Decides for each hit whether its data source is selected, and what distinguishes its cell from others with its key.
+
+internal import Bytes
+internal import NetworkModel
+internal import Queries
+internal import SFlow
+internal import ShardEngine
+internal import Vectors
+
+/// What a batch adds to cells. A hit has at most one term.
+struct CellTerms {
+    /// nil if each hit is a term.
+    var hits: Vector?
+    var values: HitValues
+    /// Empty if cells have no origins.
+    var origins: [OriginCode] = []
+
+    /// - Parameter positions: nil for all.
+    func subset(_ positions: Vector?) -> CellTerms {
+        guard let positions, positions.count < values.count else { return self }
+        return CellTerms(
+            hits: hits?.gathered(positions) ?? positions, values: values.selected(positions),
+            origins: origins.isEmpty ? [] : origins.gathered(positions))
+    }
+}
+
+extension HitBatch {
+    /// Calls `body` with the index of each agent, and the positions of its consecutive hits in a list.
+    /// - Parameter hits: nil for all.
+    @inline(__always)
+    func forEachAgent(of hits: Vector?, _ body: (Int, Range<Int>) -> Void) {
+        let agents = datagrams.agentIndices.gathered(datagramOfHit.selected(hits))
+        var start = 0
+        for end in agents.indices where end &+ 1 == agents.count || agents[end &+ 1] != agents[end] {
+            body(Int(agents[end]), start..<end + 1)
+            start = end + 1
+        }
+    }
+
+    fileprivate func name(of source: SampleSource) -> SourceName {
+        source.isCustomFlow ? .named(sourceNames[Int(source.dataSource.index)]) : .numbered(source.dataSource)
+    }
+}
+
+struct SourceSelection {
+    let selectsAll: Bool
+    private let only: SourceName?
+    private let portClasses: [PortClass]
+
+    init(_ scan: FlowScan, _ agents: AgentSelector) {
+        only = scan.source
+        portClasses = [agents.portClass, scan.isEdge ? .edge : nil, scan.isCore ? .core : nil].compactMap(\.self)
+        selectsAll = only == nil && portClasses.isEmpty && agents.selectsAllSources
+    }
+
+    /// The selected ones of some hits; nil stands for all.
+    func apply(to hits: Vector?, of batch: HitBatch) -> Vector? {
+        guard !selectsAll else { return hits }
+        var selected = Vector()
+        batch.forEachAgent(of: hits) { index, positions in
+            let agent = batch.datagrams.details(ofAgent: index)
+            for position in positions {
+                let hit = hits?[position] ?? UInt32(position)
+                let source = batch.sources[code: hit]
+                let port = source.isCustomFlow ? SampleSource().dataSource : source.dataSource
+                guard portClasses.allSatisfy({ agent.portClass(port) == $0 }), agent.admits(port) else { continue }
+                if only == nil || only == batch.name(of: source) { selected.append(hit) }
+            }
+        }
+        return selected
+    }
+}
+
+extension FlowScan {
+    /// The address under which an agent's cells are listed.
+    func address(of agent: AgentIdentity) -> IPAddress { usesCurrentPorts ? agent.currentAddress : agent.address }
+
+    /// For a scan without counting rules.
+    /// - Parameter hits: nil for all.
+    func terms(_ hits: Vector?, of batch: HitBatch, in table: CellTable) -> CellTerms {
+        var terms = CellTerms(hits: hits, values: batch.values.selected(hits))
+        switch grouping {
+        case .none: break
+        case .direction:
+            let sources = batch.sources.selected(hits)
+            let (ingress, egress) = (table.group(CellOrigin(kind: .ingress)), table.group(CellOrigin(kind: .egress)))
+            terms.origins = Array(count: sources.count) { OriginCode(group: sources[$0].isIngress ? ingress : egress) }
+        case .agent:
+            batch.forEachAgent(of: hits) { agent, positions in
+                let group = table.group(CellOrigin(agent: address(of: batch.datagrams.agents[agent]), kind: .numbered))
+                terms.origins += repeatElement(OriginCode(group: group), count: positions.count)
+            }
+        case .source, .role: terms.origins = dataSources(hits, of: batch, in: table)
+        }
+        return grouping == .role ? applyingRoles(to: terms, of: batch) : terms
+    }
+
+    private func dataSources(_ hits: Vector?, of batch: HitBatch, in table: CellTable) -> [OriginCode] {
+        let sources = batch.sources.selected(hits)
+        var origins = [OriginCode](count: sources.count) { OriginCode(index: sources[$0].dataSource.index) }
+        var span = origins.mutableSpan
+        batch.forEachAgent(of: hits) { index, positions in
+            let agent = batch.datagrams.agents[index]
+            let address = address(of: agent)
+            let renumbers = usesCurrentPorts && agent.isRenumbered
+            let interfaces = table.group(CellOrigin(agent: address, kind: .numbered))
+            for position in positions {
+                let source = sources[position]
+                span[position].group = interfaces
+                guard renumbers || source.dataSource.classNumber != 0 || source.isCustomFlow else { continue }
+                let renumbering = renumbers ? batch.datagrams.details(ofAgent: index).renumbering : nil
+                span[position] = table.code(of: batch.name(of: source), at: address, renumbering)
+            }
+        }
+        return origins
+    }
+
+    /// How coordinators of release 0.3 count each packet once: only ports of unknown role retain their own cells.
+    private func applyingRoles(to terms: CellTerms, of batch: HitBatch) -> CellTerms {
+        let sources = batch.sources.selected(terms.hits)
+        var merged = terms
+        var counted = Vector()
+        batch.forEachAgent(of: terms.hits) { agent, positions in
+            let ports = roles.byAgent[batch.datagrams.agents[agent].address] ?? [:]
+            for position in positions {
+                let source = sources[position]
+                let port = source.isCustomFlow ? nil : ports[.numbered(source.dataSource)]
+                let role = (source.isIngress ? port?.ingress : port?.egress) ?? roles.unlisted
+                if role == .edge { merged.origins[position] = .anywhere }
+                if role != .transit { counted.append(UInt32(position)) }
+            }
+        }
+        return merged.subset(counted)
+    }
+}
+
+extension CellTable {
+    @inline(never)
+    fileprivate func code(of name: SourceName, at agent: IPAddress, _ renumbering: PortRenumbering?) -> OriginCode {
+        switch name {
+        case .numbered(let recorded):
+            let source = renumbering?[recorded] ?? recorded
+            let origin = CellOrigin(agent: agent, kind: .numbered, source: UInt64(source.classNumber) << 32)
+            return OriginCode(group: group(origin), index: source.index)
+        case .named(let text):
+            let bytes = Array(text.utf8)
+            let origin = CellOrigin(agent: agent, kind: .named, source: UInt64(bytes.count))
+            // Any bytes are valid values.
+            return OriginCode(group: group(origin, name: unsafe bytes.span.bytes))
+        }
+    }
+}

@@ -1,0 +1,168 @@
+// Applies the counting rules of the mode `dedup` to hits, so that each packet counts once.
+
+internal import Bytes
+internal import FlowLanguage
+internal import NetworkModel
+internal import SFlow
+internal import Vectors
+
+final class Deduplicator {
+    /// The rules of one interval, prepared for the agents that the scan has seen.
+    private final class Period {
+        let interval: Range<Int64>
+        let rules: CountingRules
+        var byAgent: [IPAddress: AgentRules] = [:]
+
+        init(_ period: CountingPeriod) {
+            interval = period.interval
+            rules = period.rules
+        }
+    }
+
+    private struct Decision: BitwiseCopyable {
+        /// A custom flow is reported once.
+        var verdict = CountingVerdict.first
+        var isSampledTwice = false
+    }
+
+    private let schedule: CountingSchedule
+    private let isFiltered: Bool
+    /// The most recent one last.
+    private var periods: [Period] = []
+    private lazy var unknown = Period(CountingPeriod(0..<0, .unknown))
+
+    /// A part spans few periods, and forged agent addresses must not fill the memory.
+    private static let periodsMax = 8, agentsMax = 32_768
+
+    init(_ schedule: CountingSchedule, isFiltered: Bool) {
+        self.schedule = schedule
+        self.isFiltered = isFiltered
+    }
+
+    /// Also adds to the table's margins, if it has any.
+    /// - Parameter hits: nil for all.
+    func terms(_ hits: Vector?, of batch: HitBatch, in table: CellTable) -> [CellTerms] {
+        let decisions = decide(hits, of: batch)
+        var all = CellTerms(hits: hits, values: batch.values.selected(hits))
+        if table.tallies.function == .rate, decisions.contains(where: { $0.isSampledTwice }) {
+            all.values = .numbers(zip(all.values.doubles, decisions).map { $1.isSampledTwice ? $0 / 2 : $0 })
+        }
+        var counted = all.subset(Vector(indicesBelow: decisions.count) { decisions[$0].verdict.isCounted })
+        counted.origins = Array(repeating: .anywhere, count: counted.values.count)
+        guard table.summary.margins != nil else { return [counted] }
+        let uncertain = addMargins(of: all, decisions, batch, in: table)
+        guard table.tallies.function == .rate else { return [counted] }
+        return [counted, uncertain] + (schedule.excessLoss.isEmpty ? [] : [addLoss(of: counted, batch, in: table)])
+    }
+
+    private func decide(_ hits: Vector?, of batch: HitBatch) -> [Decision] {
+        var decisions = [Decision](repeating: Decision(), count: hits?.count ?? batch.count)
+        var classes = [(periodEnd: Int64, value: PacketClass)?](repeating: nil, count: batch.packets.count)
+        let arrivals = batch.datagrams.arrivals.gathered(batch.datagramOfHit.selected(hits))
+        let (sources, groups) = (batch.sources.selected(hits), batch.packets.groupOfHit.selected(hits))
+        func identity(_ position: Int) -> PacketIdentity {
+            batch.packets.identity(hits.map { Int($0[position]) } ?? position)
+        }
+        batch.forEachAgent(of: hits) { agent, all in
+            var remaining = all
+            while let first = remaining.first {
+                let period = period(at: arrivals[first])
+                let (interval, rules) = (period.interval, rules(of: batch.datagrams.agents[agent], in: period))
+                let hasHairpins = rules.hasDoubledHairpins
+                let end = remaining.dropFirst().first { !interval.contains(arrivals[$0]) } ?? all.upperBound
+                for position in first..<end where !sources[position].isCustomFlow {
+                    let (source, group) = (sources[position], Int(groups[position]))
+                    if classes[group]?.periodEnd != interval.upperBound {
+                        classes[group] = (interval.upperBound, PacketClass(identity(position), period.rules))
+                    }
+                    guard let packet = classes[group]?.value else { continue }
+                    let inlet = Inlet(source: source.dataSource, isIngress: source.isIngress, input: source.input)
+                    decisions[position] = Decision(
+                        verdict: rules.verdict(for: packet, at: inlet) { identity(position) },
+                        isSampledTwice: hasHairpins && rules.isSampledTwice(at: inlet, output: source.output))
+                }
+                remaining = end..<all.upperBound
+            }
+        }
+        return decisions
+    }
+
+    /// - Returns: the uncertain parts of rates, which go to further cells of their keys.
+    private func addMargins(of all: CellTerms, _ decisions: [Decision], _ batch: HitBatch, in table: CellTable)
+        -> CellTerms
+    {
+        let values = table.tallies.function == .rate ? all.magnitudes : Array(repeating: 1, count: decisions.count)
+        let (weights, scales) = (batch.weights(of: all.hits), batch.scales.selected(all.hits))
+        var sums = InlineArray<2, FixedSum>(repeating: FixedSum())
+        var uncertainSums = sums
+        // Indices instead of branches, which the verdicts would decide at random.
+        func side(_ position: Int) -> Int { decisions[position].verdict.isCounted ? 1 : 0 }
+        let uncertain = Vector(indicesBelow: decisions.count) { position in
+            sums[side(position)].add(values[position] * Double(scales[position]), times: Int(weights[position]))
+            return decisions[position].verdict.uncertainty > 0
+        }
+        let parts = [Double](count: uncertain.count) { index in
+            let position = Int(uncertain[index])
+            let (value, share) = (values[position], decisions[position].verdict.uncertainty)
+            uncertainSums[side(position)].add(value * Double(scales[position]) * share, times: Int(weights[position]))
+            return value * share
+        }
+        table.summary.margins?.merge(CountingMargins(all: sums, uncertain: uncertainSums))
+        let groups = [CellOrigin.Kind.maybeNew, .maybeRepeated].map { table.group(CellOrigin(kind: $0)) }
+        return CellTerms(
+            hits: all.hits?.gathered(uncertain) ?? uncertain, values: .numbers(parts),
+            origins: Array(count: uncertain.count) { OriginCode(group: groups[side(Int(uncertain[$0]))]) })
+    }
+
+    /// - Returns: what the lost datagrams of single agents may add to rates.
+    private func addLoss(of counted: CellTerms, _ batch: HitBatch, in table: CellTable) -> CellTerms {
+        let (values, weights) = (counted.magnitudes, batch.weights(of: counted.hits))
+        var (hits, lost) = (Vector(), [Double]())
+        batch.forEachAgent(of: counted.hits) { agent, positions in
+            guard let loss = schedule.excessLoss[batch.datagrams.agents[agent].address], loss > 0 else { return }
+            for position in positions {
+                let hit = counted.hits?[position] ?? UInt32(position)
+                let amount = min(values[position] * loss, FixedSum.termMax)
+                hits.append(hit)
+                lost.append(amount)
+                // The coordinator allows for the loss of all traffic, but a filter may select mostly this agent's.
+                guard isFiltered else { continue }
+                table.summary.margins?.add(
+                    missing: amount * Double(batch.scales[code: hit]), times: Int(weights[position]))
+            }
+        }
+        let origin = OriginCode(group: table.group(CellOrigin(kind: .maybeNew)))
+        return CellTerms(hits: hits, values: .numbers(lost), origins: Array(repeating: origin, count: hits.count))
+    }
+
+    private func period(at time: Int64) -> Period {
+        if let known = periods.last(where: { $0.interval.contains(time) }) { return known }
+        let period = Period(schedule.period(at: time))
+        guard !period.interval.isEmpty else { return unknown }
+        periods = periods.suffix(Self.periodsMax - 1) + [period]
+        return period
+    }
+
+    private func rules(of agent: AgentIdentity, in period: Period) -> AgentRules {
+        if let known = period.byAgent[agent.currentAddress] { return known }
+        let rules = AgentRules(period.rules, agent: agent.currentAddress)
+        if period.byAgent.count < Self.agentsMax { period.byAgent[agent.currentAddress] = rules }
+        return rules
+    }
+}
+
+extension CellTerms {
+    fileprivate var magnitudes: [Double] {
+        guard case .numbers(let all) = values else { return values.doubles }
+        return Array(count: all.count) { min(abs(all[$0]), FixedSum.termMax) }
+    }
+}
+
+extension HitBatch {
+    /// - Parameter hits: nil for all.
+    fileprivate func weights(of hits: Vector?) -> Vector {
+        isUnweighted
+            ? Vector(repeating: 1, count: hits?.count ?? count)
+            : datagrams.weights.gathered(datagramOfHit.selected(hits))
+    }
+}

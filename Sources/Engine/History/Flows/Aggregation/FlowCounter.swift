@@ -1,0 +1,134 @@
+// Adds batches of hits to their cells or series, for every aggregation mode.
+
+internal import Bytes
+internal import FlowLanguage
+internal import NetworkModel
+internal import Vectors
+
+final class FlowCounter {
+    let cells: CellTable
+    /// nil in the first scan.
+    let series: SeriesPoints?
+    private let scan: FlowScan
+    private let sources: SourceSelection
+    private let deduplicator: Deduplicator?
+    private var passes: AgentPasses?
+    private var firstAttempt: HitsByAgent?
+    /// Whether that has failed, so that the pass must be repeated.
+    private(set) var repeatsPass = false
+    private var datagramCount = 0
+
+    /// - Parameters:
+    ///   - agents: only for a first scan that keeps one cell of each key.
+    ///   - countMax: see ``CellTable``.
+    init(
+        _ scan: FlowScan, _ definition: CompiledFlow, _ selection: Selection, agents: AgentPartition = .all,
+        countMax: Int, series: SeriesLayout?
+    ) {
+        let hasOrigins = scan.grouping != .none || scan.schedule != nil
+        let table = CellTable(
+            definition.valueFunction, keyCount: definition.keyCount, hasOrigins: hasOrigins, countMax: countMax)
+        self.scan = scan
+        self.series = series.map { SeriesPoints($0, in: table, isByRole: scan.grouping == .role) }
+        cells = table
+        sources = SourceSelection(scan, selection.agents)
+        deduplicator = scan.schedule.map { Deduplicator($0, isFiltered: scan.definition.filter != nil) }
+        guard series == nil else { return }
+        passes = scan.keptCell.map { AgentPasses($0, selection, agents: agents) }
+        let hasAllSamples = selection.sharedShards.isEmpty && selection.summaries.all.isEmpty
+        if let kept = scan.keptCell, [.source, .agent].contains(scan.grouping), deduplicator == nil,
+            definition.valueFunction == .rate, hasAllSamples
+        {
+            firstAttempt = HitsByAgent(kept, into: table)
+        }
+        if deduplicator != nil { cells.summary.margins = CountingMargins() }
+    }
+
+    var codes: ValueCodes { cells.codes }
+    /// Whether batches need these members.
+    var readsSources: Bool { cells.hasOrigins || !sources.selectsAll }
+    var readsPackets: Bool { deduplicator != nil }
+    /// Whether hits may lack a component of their key. Adding them to a spare cell is faster than removing them.
+    var skipsIncompleteKeys: Bool { series == nil && !readsSources && cells.tallies.function == .rate }
+
+    /// False if the agent belongs to another pass, so that its samples need no evaluation.
+    func includes(_ agent: AgentIdentity) -> Bool {
+        !repeatsPass && passes?.hashes.contains(scan.address(of: agent).stableHash) ?? true
+    }
+
+    /// Call it after each pass over the selection.
+    /// - Returns: whether another one is needed.
+    func beginNextPass() -> Bool {
+        if exchange(&repeatsPass, with: false) { return true }
+        guard let hits = firstAttempt.take() else { return passes?.beginNext(in: cells) ?? false }
+        hits.finish()
+        return false
+    }
+
+    /// May renumber ``codes``.
+    func add(_ batch: HitBatch) {
+        defer { makeRoom() }
+        // Names of data sources need the full table.
+        if firstAttempt != nil, !batch.sourceNames.isEmpty { abandonFirstAttempt() }
+        guard !repeatsPass else { return }
+        var batch = batch
+        batch.isUnweighted = batch.datagrams.weights.allAre(below: 2)
+        batch.firstDatagramNumber = datagramCount + 1
+        batch.ignoresDownsampling = scan.ignoresDownsampling
+        datagramCount += batch.datagrams.count
+
+        let hits = sources.apply(to: hitsOfPass(in: batch), of: batch)
+        for terms in deduplicator?.terms(hits, of: batch, in: cells) ?? [scan.terms(hits, of: batch, in: cells)] {
+            add(terms, of: batch)
+        }
+    }
+
+    private func add(_ all: CellTerms, of batch: HitBatch) {
+        var terms = all
+        if let partition = scan.partition {
+            terms = terms.subset(positions(of: batch.keys.subset(terms.hits), in: partition))
+        }
+        if let series { return series.add(terms, of: batch) }
+
+        if let firstAttempt { return firstAttempt.add(terms, of: batch, address: scan.address) }
+        let keys = batch.keys.subset(terms.hits)
+        let indices = cells.cells(skipsIncompleteKeys ? keys.mergingIncomplete : keys, terms.origins, inserts: true)
+        cells.tallies.add(terms, of: batch, to: indices)
+        if skipsIncompleteKeys { cells.clearCellWithoutKey() }
+    }
+
+    /// May renumber ``codes``, to which filters add even if nothing matches.
+    func makeRoom() {
+        if let series { return series.makeRoom() }
+        if firstAttempt?.isFull == true { abandonFirstAttempt() }
+        guard cells.isFull else { return }
+        cells.compactLargeDictionaries()
+        if !cells.hasRoom { passes?.postponeAgents(in: cells) }
+        if !cells.hasRoom { cells.shrink() }
+    }
+
+    private func abandonFirstAttempt() {
+        firstAttempt = nil
+        repeatsPass = true
+    }
+
+    /// Agents may have been postponed while their hits were waiting. nil for all hits.
+    private func hitsOfPass(in batch: HitBatch) -> Vector? {
+        guard passes?.hasPostponedAgents == true else { return nil }
+        let isIncluded = batch.datagrams.agents.map(includes).gathered(batch.datagrams.agentIndices)
+        let hits = Vector(indicesBelow: batch.count) { isIncluded[code: batch.datagramOfHit[$0]] }
+        return hits.count < batch.count ? hits : nil
+    }
+
+    private func positions(of keys: KeyColumns, in partition: KeyPartition) -> Vector? {
+        var packed = Buffer()
+        let codes = codes
+        return keys.map { columns, count in
+            Vector(count: count) { row in
+                packed.removeAll()
+                for column in columns { codes.append(column[row], to: &packed) }
+                return packed.withBytes(partition.contains) ? 1 : 0
+            }
+        }.nonzeroIndices
+    }
+}

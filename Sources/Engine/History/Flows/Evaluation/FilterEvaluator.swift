@@ -1,0 +1,83 @@
+// Applies a definition's filter to the rows of a part. Each comparison is evaluated for the rows that reach it.
+
+internal import FlowLanguage
+internal import Vectors
+
+struct FilterEvaluator {
+    private struct Comparison {
+        let evaluator: TermEvaluator<Bool>
+        let onTrue: UInt32, onFalse: UInt32
+        /// For each 16-bit number, whether an address that ends with it can match.
+        var isWantedSuffix: [Bool]?
+    }
+
+    private let comparisons: [Comparison]
+    private let firstState: UInt32
+    private let inputs: InputColumns
+    private let dependsOnlyOnHeader: Bool
+
+    /// The other states of a row are the indices of comparisons.
+    private static let accepted = UInt32.max, rejected = UInt32.max - 1
+    /// Each table of suffixes takes 64 kB.
+    private static let suffixTablesMax = 64
+
+    init(_ terms: FlowTerms, _ context: TermContext) {
+        inputs = context.inputs
+        firstState = Self.state(terms.firstStep)
+        dependsOnlyOnHeader = terms.comparisons.allSatisfy(\.subject.dependsOnlyOnHeader)
+        comparisons = terms.comparisons.map { term in
+            let evaluator = TermEvaluator(term.subject, context) { context.interpreter.isTrue(term, in: $0) }
+            var comparison = Comparison(
+                evaluator: evaluator, onTrue: Self.state(term.onTrue), onFalse: Self.state(term.onFalse))
+            if let suffixes = term.addressSuffixes, terms.comparisons.count <= Self.suffixTablesMax {
+                let none = [Bool](repeating: false, count: 1 << 16)
+                comparison.isWantedSuffix = suffixes.reduce(into: none) { $0[Int($1)] = true }
+            }
+            return comparison
+        }
+    }
+
+    /// The rows that pass.
+    func apply(to rows: PartRows) throws -> PartRows {
+        guard !comparisons.isEmpty else { return rows }
+        let accepted = Self.accepted
+        guard dependsOnlyOnHeader, let all = rows.fewerHeaders else {
+            return rows.subset(try finalStates(of: rows).indices(equalTo: accepted))
+        }
+        let states = try finalStates(of: all)
+        guard states.largest == accepted, let headers = try rows.headers() else { return rows.subset([]) }
+        return rows.subset(headers.indices(selecting: Array(count: states.count) { states[$0] == accepted }))
+    }
+
+    private func finalStates(of rows: PartRows) throws -> Vector {
+        var states = try nextStates(of: rows, after: comparisons[Int(firstState)])
+        for index in (0..<firstState).reversed() {
+            let positions = states.indices(equalTo: index)
+            guard !positions.isEmpty else { continue }
+            states.scatter(try nextStates(of: rows.subset(positions), after: comparisons[Int(index)]), to: positions)
+        }
+        return states
+    }
+
+    private func nextStates(of rows: PartRows, after comparison: Comparison) throws -> Vector {
+        let (onTrue, onFalse) = (comparison.onTrue, comparison.onFalse)
+        func evaluate(_ rows: PartRows) throws -> Vector {
+            let results = try comparison.evaluator.evaluate(rows)
+            return Vector(count: results.count) { results[$0] ? onTrue : onFalse }
+        }
+        guard let isWanted = comparison.isWantedSuffix, case .field(let fields) = comparison.evaluator.term.inputs[0]
+        else { return try evaluate(rows) }
+        let candidates = try inputs.candidates(fields, endingWith: isWanted, rows)
+        var states = Vector(repeating: onFalse, count: rows.count)
+        if !candidates.isEmpty { states.scatter(try evaluate(rows.subset(candidates)), to: candidates) }
+        return states
+    }
+
+    private static func state(_ step: FilterTerm.Step) -> UInt32 {
+        switch step {
+        case .accept: accepted
+        case .reject: rejected
+        case .compare(let index): UInt32(index)
+        }
+    }
+}

@@ -1,0 +1,162 @@
+// Evaluates a definition on the columns of parts: it selects the samples, filters them, and computes their keys and
+// values. Datagrams that columns do not describe completely are left to `DatagramEvaluator`.
+
+internal import Bytes
+internal import FlowLanguage
+internal import SFlow
+internal import Vectors
+
+final class PartEvaluator {
+    private typealias Path = EvaluationPath
+
+    /// Of the datagrams so far.
+    private(set) var evaluatedCount = 0
+    private let counter: FlowCounter
+    private let inputs: InputColumns
+    private let filter: FilterEvaluator
+    private let keys: [TermEvaluator<UInt32>]
+    private let value: TermEvaluator<FlowOperand>
+    private let bytesFactor: Double?
+    private let isForNotifications: Bool, usesCurrentPorts: Bool
+    private var fallbackRecords = FlowLayoutSet()
+    /// One that nearly all samples of an earlier part lacked, such as the reason for a drop. It acts as a filter.
+    private var rareKey: TermEvaluator<UInt32>?
+
+    /// Replaces the code of a text so long that the other components of its key decide where it is truncated, and of
+    /// any text once the dictionary is full: the general path can make room within a part.
+    private static let needsGeneralPath = UInt32.max
+    private static let rowsPerRareKeyMin = 16
+
+    init(_ flow: CountedFlow, _ selection: Selection, _ context: ScanContext) {
+        let terms = FlowTerms(flow.compiled)
+        let shared = TermContext(flow, termCount: terms.all.count, selection, context)
+        counter = flow.counter
+        inputs = shared.inputs
+        filter = FilterEvaluator(terms, shared)
+        let componentBytesMax = FlowLimits.packedKeyBytes / max(1, terms.keys.count)
+        let codes = counter.codes
+        let codeBytesMax = codes.byteCount + counter.cells.bytesMax
+        keys = terms.keys.map { term in
+            TermEvaluator(term, shared) { sample in
+                shared.interpreter.withKey(term, in: sample) {
+                    $0.byteCount <= componentBytesMax && codes.byteCount <= codeBytesMax
+                        ? codes.code(of: $0) : Self.needsGeneralPath
+                }
+            }
+        }
+        value = TermEvaluator(terms.value, shared) { shared.interpreter.operand(terms.value, in: $0) }
+        bytesFactor = FlowInputs(flow.compiled).bytesFactor
+        isForNotifications = flow.scan.definition.dropped
+        usesCurrentPorts = flow.scan.usesCurrentPorts
+        for term in terms.all { fallbackRecords.formUnion(term.fallbackRecords) }
+    }
+
+    /// - Returns: the indices of the datagrams that remain to be counted.
+    func count(_ part: ScannedPart) throws -> Vector {
+        let pathOfKind = part.stored.kinds.map(path)
+        guard !part.datagrams.agents.isEmpty, pathOfKind.contains(where: { $0 != .skipped }) else { return [] }
+        let paths = try pathOfDatagram(in: part, pathOfKind)
+        defer { counter.makeRoom() }
+        let hasCounted = try count(filter.apply(to: part.columnarSamples(byDatagram: paths, byKind: pathOfKind)))
+        if hasCounted { evaluatedCount += paths.reduce(0) { $0 &+ ($1 == .columnar ? 1 : 0) } }
+        guard !hasCounted || paths.contains(.general) else { return [] }
+        return Vector(indicesBelow: paths.count) { hasCounted ? paths[$0] == .general : paths[$0] != .skipped }
+    }
+
+    // MARK: Selection
+
+    private func path(of kind: SampleKind) -> Path {
+        let sample = kind.sample
+        guard sample.isRead(dropped: isForNotifications) else { return .skipped }
+        let hasAllFields = sample.isCommon && !sample.flags.contains(.hasUnusualHeader)
+        return hasAllFields && !isForNotifications && !kind.hasAny(of: fallbackRecords) ? .columnar : .general
+    }
+
+    private func path(of agent: AgentIdentity) -> Path {
+        guard counter.includes(agent) else { return .skipped }
+        return usesCurrentPorts && agent.isRenumbered ? .general : .columnar
+    }
+
+    /// The samples of a datagram stay together, because variances and `last:` depend on that.
+    private func pathOfDatagram(in part: ScannedPart, _ pathOfKind: [Path]) throws -> [Path] {
+        let identities = part.datagrams.agents
+        let pathOfAgent = [Path](count: identities.count) { path(of: identities[$0]) }
+        let (weights, agents) = (part.datagrams.weights, part.datagrams.agentIndices)
+        let takesAll = weights.zeroCount == 0 && pathOfAgent.allSatisfy { $0 == .columnar }
+        var paths =
+            takesAll
+            ? [Path](repeating: .columnar, count: weights.count)
+            : [Path](count: weights.count) { weights[$0] == 0 ? .skipped : pathOfAgent[code: agents[$0]] }
+        guard pathOfKind.contains(.general) else { return paths }
+        let kinds = try part.stored.column(.kind, of: nil)
+        let unusual = kinds.indices(selecting: pathOfKind.map { $0 == .general })
+        for datagram in part.datagrams(of: unusual) where paths[code: datagram] != .skipped {
+            paths[Int(datagram)] = .general
+        }
+        return paths
+    }
+
+    // MARK: Keys and values
+
+    /// - Returns: false if nothing was counted because a key needs the general path.
+    private func count(_ matching: PartRows) throws -> Bool {
+        guard matching.count > 0 else { return true }
+        var rows = matching.subset(try rareKey?.evaluate(matching).nonzeroIndices)
+        guard rows.count > 0 else { return true }
+        guard var keys = try keyColumns(of: rows) else { return false }
+        func retain(_ positions: Vector?) {
+            rows = rows.subset(positions)
+            keys = keys.subset(positions)
+        }
+        if !counter.skipsIncompleteKeys { retain(keys.completePositions) }
+        let (values, present) = try values(of: rows)
+        retain(present)
+
+        let stored = rows.part.stored
+        var hits = HitBatch(datagrams: rows.part.datagrams, datagramOfHit: rows.datagrams, keys: keys, values: values)
+        hits.scales = try stored.scales(of: rows.numbers)
+        if counter.readsSources { hits.sources = try stored.sources(of: rows.numbers) }
+        if counter.readsPackets { hits.packets = try PacketGroups(rows) }
+        counter.add(hits)
+        return true
+    }
+
+    /// nil if a text needs the general path.
+    private func keyColumns(of samples: PartRows) throws -> KeyColumns? {
+        let headers = keys.allSatisfy(\.term.dependsOnlyOnHeader) ? samples.fewerHeaders : nil
+        let rows = headers ?? samples
+        var columns: [Vector] = []
+        for key in keys where columns.count < keys.count {
+            if key.term.isField {
+                columns += try inputs.columns(of: key.term.inputs[0], rows)
+            } else {
+                let codes = try key.evaluate(rows)
+                guard codes.largest != Self.needsGeneralPath else { return nil }
+                let presentCount = codes.count - codes.zeroCount
+                if presentCount * Self.rowsPerRareKeyMin < codes.count { rareKey = key }
+                // Without this key, the others do not matter.
+                columns += repeatElement(codes, count: presentCount == 0 ? keys.count - columns.count : 1)
+            }
+        }
+        return KeyColumns(
+            columns: columns, rowCount: rows.count, rowOfHit: headers == nil ? nil : try samples.headers())
+    }
+
+    /// - Returns: the values of the rows that have one, and their positions or nil for all.
+    private func values(of rows: PartRows) throws -> (values: HitValues, positions: Vector?) {
+        if let bytesFactor {
+            let lengths = try rows.column(.frameLength)
+            if let factor = UInt8(exactly: bytesFactor),
+                lengths.allAre(below: HitValues.integerLimit / max(1, Int(factor)))
+            {
+                return (
+                    .integers(factor == 1 ? lengths : Vector(count: rows.count) { lengths[$0] &* UInt32(factor) }), nil
+                )
+            }
+            return (.numbers(Array(count: lengths.count) { Double(lengths[$0]) * bytesFactor }), nil)
+        }
+        let operands = try value.evaluate(rows)
+        let present = Vector(indicesBelow: operands.count) { operands[$0].isPresent }
+        return (.numbers(Array(count: present.count) { HitBatch.value(of: operands[code: present[$0]]) }), present)
+    }
+}

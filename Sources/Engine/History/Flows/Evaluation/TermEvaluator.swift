@@ -1,0 +1,135 @@
+// Evaluates one term of a definition for many rows. The interpreter runs once for each distinct combination of the
+// term's inputs, and all other rows look its result up.
+
+internal import Bytes
+internal import FlowLanguage
+internal import Labels
+internal import SFlow
+internal import Vectors
+internal import Workloads
+
+/// What the terms of one definition share.
+final class TermContext {
+    let inputs: InputColumns
+    let interpreter: TermInterpreter
+    /// For the results that one term retains.
+    fileprivate let bytesMax: Int
+    private let names: ScannedNames
+    private let table = SampleTable()
+    private var bytes = Buffer()
+
+    init(_ flow: CountedFlow, termCount: Int, _ selection: Selection, _ context: ScanContext) {
+        let periods = flow.compiled.usesWorkloads ? selection.bounds.flatMap(context.workloads.periods) : nil
+        inputs = InputColumns(codes: flow.counter.codes, periods: periods)
+        names = ScannedNames(context.topology, usesCurrentPorts: flow.scan.usesCurrentPorts)
+        interpreter = TermInterpreter(
+            flow.compiled.bound(to: names), routes: context.routes, workloads: context.workloads,
+            labels: context.labels ?? LabelTable())
+        bytesMax = flow.counter.cells.bytesMax / 4 / termCount
+    }
+
+    /// Sets the interpreter to each of these rows in turn, and calls `body` with its sample.
+    /// - Parameter columns: the term's inputs for all rows.
+    fileprivate func visit(
+        _ positions: Vector, of rows: PartRows, for term: FlowTerm, _ columns: [Vector], _ body: (RawSpan) -> Void
+    ) throws {
+        let readsDatagram = term.inputs.contains(.agent) || term.inputs.contains(.workloads)
+        let fields = term.inputs.indices.filter { term.inputs[$0].dependsOnlyOnHeader }
+        if !term.readsOnlyFields {
+            try rows.part.stored.load(
+                rows.samples(at: positions), into: table, withHeaders: term.readsPacket,
+                withRecords: term.inputs.contains(.records))
+        }
+        for (index, position) in positions.enumerated() {
+            if readsDatagram { begin(rows.part.datagrams[Int(rows.datagrams[code: position])]) }
+            if term.readsOnlyFields {
+                // Each input of such a term has one column.
+                for field in fields { set(field, of: term, to: columns[field][code: position]) }
+                body(RawSpan())
+            } else {
+                restore(index)
+                bytes.withBytes(body)
+            }
+        }
+    }
+
+    private func begin(_ datagram: ScannedDatagram) {
+        names.current = datagram.agent
+        interpreter.facts.beginDatagram(of: names.address(of: datagram.agent), arrival: datagram.entry.arrival)
+    }
+
+    private func set(_ input: Int, of term: FlowTerm, to code: UInt32) {
+        bytes.removeAll()
+        inputs.codes.append(code, to: &bytes)
+        bytes.withBytes { interpreter.setInput(input, of: term, to: $0) }
+    }
+
+    private func restore(_ index: Int) {
+        bytes.removeAll()
+        table.restoreSample(index, sequenceNumber: 0, to: &bytes)
+        interpreter.facts.beginPacketSample(table[index].flowSample)
+        var collector = RecordCollector(facts: interpreter.facts)
+        bytes.withBytes { decodeSample($0, at: 0, into: &collector) }
+    }
+}
+
+final class TermEvaluator<Result: BitwiseCopyable> {
+    let term: FlowTerm
+    private let context: TermContext
+    private let interpret: (_ sample: RawSpan) -> Result
+    private var known = TupleNumbering(width: 0)
+    /// By the number of the inputs.
+    private var results: [Result] = []
+    /// Of the codes in both.
+    private var generation: Int?
+
+    init(_ term: FlowTerm, _ context: TermContext, interpret: @escaping (_ sample: RawSpan) -> Result) {
+        self.term = term
+        self.context = context
+        self.interpret = interpret
+    }
+
+    /// One result for each row.
+    func evaluate(_ rows: PartRows) throws -> [Result] {
+        if term.dependsOnlyOnHeader, let headers = rows.fewerHeaders {
+            return try evaluate(headers).selected(rows.headers())
+        }
+        let columns = try term.inputs.flatMap { try context.inputs.columns(of: $0, rows) }
+        if generation != context.inputs.codes.generation { forget(width: columns.count) }
+        defer { if !isReusable { forget(width: columns.count) } }
+
+        let numbers = known.numbers(columns, count: rows.count)
+        let new = numbers.firstIndices(of: results.count..<known.count)
+        for start in stride(from: 0, to: new.count, by: HeaderBlock.countMax) {
+            let positions = Vector(new[start...].prefix(HeaderBlock.countMax))
+            try context.visit(positions, of: rows, for: term, columns) { results.append(interpret($0)) }
+        }
+        return results.gathered(numbers)
+    }
+
+    private var isReusable: Bool {
+        let byteCount = known.byteCount + results.count * MemoryLayout<Result>.stride
+        // A damaged part interrupts the evaluation.
+        let isComplete = results.count == known.count
+        return isComplete && byteCount <= context.bytesMax && !term.inputs.contains(where: \.isLocalToPart)
+    }
+
+    private func forget(width: Int) {
+        known = TupleNumbering(width: width)
+        results = []
+        generation = context.inputs.codes.generation
+    }
+}
+
+/// Gives the facts of a sample the positions of its records.
+private struct RecordCollector: FlowSampleVisitor {
+    let facts: SampleFacts
+
+    mutating func beginFlowSample(_ sample: FlowSample) -> Bool { true }
+    mutating func beginDiscardedPacket(_ sample: DiscardedPacket) -> Bool { true }
+    mutating func endFlowSample(in datagram: RawSpan) {}
+
+    mutating func flowRecord(_ layout: FlowLayoutID, at body: Range<Int>, in datagram: RawSpan) {
+        facts.record(layout, at: body)
+    }
+}

@@ -1,0 +1,100 @@
+// Gives each component of a flow key a 32-bit code that is valid across the parts of one scan. The code of an address
+// or a small number is that of its prefix plus its last 16 bits, so a column is translated without a hash table.
+
+internal import Bytes
+internal import FlowLanguage
+internal import Vectors
+
+final class ValueCodes {
+    private var prefixes = CellIndex(), others = CellIndex()
+    private var scratch = Buffer()
+    /// Changes whenever the codes become invalid.
+    private(set) var generation = 0
+
+    /// The code of an absent value.
+    static var absent: UInt32 { 0 }
+    /// That of 0. The numbers below 65,536 follow.
+    static var firstNumber: UInt32 { 1 << 16 }
+    private static var firstAddress: UInt32 { 2 << 16 }
+    private static var firstOther: UInt32 { 1 << 31 }
+    /// Further addresses are stored like texts.
+    static let prefixCountMax = Int(firstOther - firstAddress) >> 16
+
+    var byteCount: Int { prefixes.byteCount + others.byteCount }
+
+    func removeAll() {
+        prefixes = CellIndex()
+        others = CellIndex()
+        generation += 1
+    }
+
+    /// - Parameter component: packed; empty if it is absent.
+    func code(of component: RawSpan) -> UInt32 {
+        guard !component.isEmpty else { return Self.absent }
+        if PackedKey.isAddress(component), let first = firstCode(ofPrefix: component.extracting(droppingLast: 2)) {
+            return first | UInt32(component.bigEndianWord(at: component.byteCount - 2) >> 48)
+        }
+        if let number = PackedKey.number(component), number <= UInt16.max { return Self.firstNumber | UInt32(number) }
+        return Self.firstOther | UInt32(others.insert(component, CellOrigin()))
+    }
+
+    func codes(ofNumbers numbers: Vector) -> Vector {
+        if numbers.allAre(below: 1 << 16) { return Vector(count: numbers.count) { Self.firstNumber | numbers[$0] } }
+        return numbers.map { number in
+            scratch.removeAll()
+            Self.append(number: number, to: &scratch)
+            return scratch.withBytes(code)
+        }
+    }
+
+    /// - Parameter numbers: of each row's prefix.
+    func codes(ofAddresses dictionary: AddressPrefixes, numbers: Vector, suffixes: Vector) -> Vector {
+        func code(_ number: UInt32, suffix: UInt32) -> UInt32 {
+            dictionary.pack(number, suffix: suffix, into: &scratch)
+            return scratch.withBytes(self.code)
+        }
+        let hasRoom = prefixes.count + dictionary.count <= Self.prefixCountMax
+        guard hasRoom, dictionary.count < numbers.count else { return zip(numbers, suffixes).map(code) }
+        let firsts = Vector(count: dictionary.count) { code(UInt32($0), suffix: 0) }
+        return Vector(count: numbers.count) {
+            let first = firsts[code: numbers[$0]]
+            return first | suffixes[$0] & min(first, 0xFFFF)
+        }
+    }
+
+    /// Appends the packed component.
+    func append(_ code: UInt32, to key: inout Buffer) {
+        if code >= Self.firstOther {
+            others.withBytes(Int(code - Self.firstOther)) { key.append(bytes: $0) }
+        } else if code >= Self.firstAddress {
+            prefixes.withBytes(Int(code - Self.firstAddress) >> 16) { key.append(bytes: $0) }
+            key.append(UInt16(truncatingIfNeeded: code).bigEndian)
+        } else if code >= Self.firstNumber {
+            Self.append(number: code - Self.firstNumber, to: &key)
+        }
+    }
+
+    /// Appends the code of each of a key's components to its column.
+    func split(_ key: RawSpan, into columns: inout [Vector]) {
+        var start = 0
+        for index in columns.indices {
+            let rest = key.extracting(droppingFirst: start)
+            let length = index == columns.count - 1 ? rest.byteCount : PackedKey.firstComponentLength(rest)
+            columns[index].append(code(of: rest.extracting(first: length)))
+            start += length
+        }
+    }
+
+    private func firstCode(ofPrefix prefix: RawSpan) -> UInt32? {
+        let isFull = prefixes.count == Self.prefixCountMax
+        let number = isFull ? prefixes.number(of: prefix, CellOrigin()) : prefixes.insert(prefix, CellOrigin())
+        return number.map { Self.firstAddress + UInt32($0) << 16 }
+    }
+
+    private static func append(number: UInt32, to key: inout Buffer) {
+        let zeroBytes = number.leadingZeroBitCount / 8
+        key.append(PackedKey.numberTag(byteCount: 4 - zeroBytes))
+        key.append(word: number << (8 * zeroBytes))
+        key.removeAll(from: key.count - zeroBytes)
+    }
+}

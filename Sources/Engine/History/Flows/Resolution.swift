@@ -1,0 +1,42 @@
+// Decides whether a flow query is repeated with less downsampling. The first scan is cheap, and shows how many samples
+// the result needs.
+
+internal import FlowLanguage
+
+extension ScanPlan {
+    /// They give a total within about 1 %.
+    private static let sufficientSamples = 40_000
+    /// With fewer, its error exceeds 10 %.
+    private static let accurateSamples = 400
+    private static let errorMax = 0.1
+    /// The number of largest flows that should be that accurate.
+    static let accurateFlowCount = 10
+
+    /// For a filter that has matched too few samples; nil if there is no need, or no affordable plan.
+    func refined(forFilterOf definition: FlowDefinition, after cells: FlowCells) -> ScanPlan? {
+        let isSelective = definition.dropped || RequiredAddresses(filter: definition.filter) != nil
+        let isRough = definition.filter != nil && cells.samples < Self.accurateSamples
+        guard isSelective || isRough else { return nil }
+        let shortfall = Double(Self.sufficientSamples) / Double(max(1, cells.samples))
+        return refined(byFactor: shortfall, costMax: isSelective ? Self.selectiveCostMax : Self.filteredCostMax)
+    }
+
+    /// For the largest rates, if downsampling has made one of them inaccurate; nil as above.
+    /// - Parameter report: of the scan that has counted them.
+    func refined(forLargest rates: [Tally], _ report: ScanReport) -> ScanPlan? {
+        // Chance seldom leaves a flow less than a quarter of its expected samples.
+        let improvable = rates.filter {
+            4 * Double($0.samples) * Double(report.coarsest) >= Double(Self.accurateSamples)
+        }
+        guard let error = improvable.compactMap(\.error).max() else { return nil }
+        let excess = error / Self.errorMax
+        // Rows, such as those of earlier releases, take ten times as long as columns.
+        let costMax = report.columnarSurplus > 0 ? Self.accurateCostMax : Self.filteredCostMax
+        return refined(byFactor: excess * excess, costMax: costMax)
+    }
+
+    /// - Parameter factor: by which the number of samples should grow.
+    private func refined(byFactor factor: Double, costMax: Int) -> ScanPlan? {
+        refined(by: Layer.ranks.count { Double(Layer.oneIn(level: $0, rarity: 0)) < factor }, costMax: costMax)
+    }
+}
