@@ -7,6 +7,7 @@ import PacketBuilding
 import Queries
 import SeededRandom
 import Testing
+import Wire
 
 @testable import History
 @testable import HistoryStorage
@@ -45,6 +46,9 @@ extension RecordedHistory {
         let history = history(seed: seed)
         let all = Selection(agents: .all, times: [Intervals(start..<start + 1000 * second)])
         #expect(history.withThreeThreads.context.threads(for: all).threadCount == 3)
+        // The older format has no counting rules.
+        let serial = RecordedHistory.coordinator([history], format: .tagged)
+        let parallel = RecordedHistory.coordinator([history.withThreeThreads], format: .tagged)
         var rules = CountingRules.unknown
         rules.byClass = rules.byClass.map { _ in CountingVerdict(isCounted: true, uncertainty: 0.3) }
         for mode in [HistoryFlowsQuery.Mode.sum, .max, .min, .avg, .agent, .ports, .dedup] {
@@ -55,8 +59,8 @@ extension RecordedHistory {
                     query.count = 7
                     query.schedule.periods = [CountingPeriod(query.interval, rules)]
                     query.step = step
-                    let expected = try await history.flows(query)
-                    let isEqual = try await history.withThreeThreads.flows(query).isIdentical(to: expected)
+                    let expected = try await serial.flows(query)
+                    let isEqual = try await parallel.flows(query).isIdentical(to: expected)
                     #expect(isEqual && expected.flows.count == 7, "\(mode) \(value)")
                 }
             }

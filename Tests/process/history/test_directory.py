@@ -11,7 +11,7 @@ from history.test_flows import START, incompressible, packet, replayed, steady, 
 from history.test_ports import polls
 
 # The first bytes of a batch in a segment (SegmentFormat.swift).
-CHECKPOINT, ORIGINALS, SAMPLES, POLLS = b"WHS0", b"WHS2", b"WHS3", b"WHS4"
+CHECKPOINT, ORIGINALS, SAMPLES, POLLS = b"WHS0", b"WHS2", b"WHS8", b"WHS4"
 
 
 class Batch(NamedTuple):
