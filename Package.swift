@@ -166,7 +166,9 @@ let package = Package(
             ],
             pure + busy + quicklyOptimized),
 
-        module("Engine/FabricHealth", ["Bytes", "JSON", "Labels", "NetworkModel", "NetworkTopology", "Packets", "ShardEngine"], pure),
+        module(
+            "Engine/FabricHealth", ["Bytes", "FlowLanguage", "JSON", "Labels", "NetworkModel", "NetworkTopology", "Packets", "ShardEngine"],
+            pure),
         module("Engine/GPUJobs", ["Bytes", "FabricHealth", "History", "JSON", "NetworkModel", "Workloads"], pure),
 
         module("Cluster/Membership", ["Bytes", "Wire"], pure + requests, exclude: ["README.md"]),
@@ -228,6 +230,12 @@ let package = Package(
                 logging,
             ], common + requests),
         module(
+            "Services/TrafficQueries",
+            [
+                "Alerts", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "JSON", "Labels",
+                "Monitors", "NetworkModel", "Queries", "QueryDistribution", "SFlow", "ShardEngine", "Supervision",
+            ], common + requests),
+        module(
             "Services/ClusterLeadership",
             [
                 "ActiveDefinitions", "BGP", "BGPSpeaker", "Bytes", "Clocks", "ClusterRPC", "ClusterStore", "DataFiles", "Datagrams",
@@ -241,7 +249,7 @@ let package = Package(
                 "Alerts", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "JSON", "Labels",
                 "Monitors",
                 "NetworkTopology", "Notifications", "Protection", "Queries", "QueryDistribution", "RecordStorage",
-                "ShardEngine", "Supervision", logging,
+                "ShardEngine", "Supervision", logging, "TrafficQueries",
             ], common + requests),
         module(
             "Services/ProtectionService",
@@ -294,7 +302,7 @@ let package = Package(
                 "NetBox", "Notifications",
                 "OutboundHTTP", "Packets", "Protection", "ProtectionService", "Queries", "QueryDistribution", "RecordStorage", "SFlow",
                 "ShardEngine", "SNMP", "SNMPPolling", "Supervision", "Timestamps", "TopologyImport", "Transport", "Workloads",
-                "WorkloadService", nioCore, logging,
+                "WorkloadService", nioCore, logging, "TrafficQueries",
             ], common + requests),
         module(
             "API/Prometheus",
@@ -303,7 +311,7 @@ let package = Package(
                 "Definitions", "FabricHealth", "FlowLanguage", "GPUJobs", "History", "HTTPRouter", "Ingest", "JSON", "Labels", "Membership",
                 "Monitors", "Notifications",
                 "Packets", "Protection", "ProtectionService", "Queries", "QueryDistribution", "RestAPI", "ShardEngine", "Transport",
-                nioCore,
+                nioCore, "TrafficQueries",
             ], common + requests),
         module(
             "API/Applications",
@@ -337,7 +345,7 @@ let package = Package(
                 "JSON", "Membership", "Monitors", "NetBox", "NetworkTopology", "Notifications", "OutboundHTTP", "Prometheus",
                 "ProtectionService", "Queries", "QueryDistribution", "RecordStorage", "Resolver", "RestAPI", "ScriptRuntime", "Secrets",
                 "Settings", "SFlow", "ShardEngine", "Simulator", "SNMP", "SNMPPolling", "Supervision", "Timestamps", "Transport", "WebUI",
-                "Wire", "Worker", "Workloads", "WorkloadService", "YAML", nioCore, nioPosix, logging,
+                "Wire", "Worker", "Workloads", "WorkloadService", "YAML", nioCore, nioPosix, logging, "TrafficQueries",
             ]),
 
         .testTarget(
@@ -360,7 +368,7 @@ let package = Package(
             dependencies: [
                 "ActiveDefinitions", "Alerts", "AlertService", "Bytes", "Clocks", "DatagramBuilding", "Definitions", "EventLogs",
                 "FabricHealth", "FairWaiting", "Ingest", "JSON", "Monitors", "Notifications", "QueryDistribution", "RecordStorage", "SFlow",
-                "ShardEngine", "SimulatedTime", "Supervision", "Worker", logging,
+                "ShardEngine", "SimulatedTime", "Supervision", "Worker", logging, "TrafficQueries",
             ], swiftSettings: common),
         .testTarget(
             name: "SupervisionTests", dependencies: ["Clocks", "FairWaiting", "SimulatedTime", "Supervision", logging, memoryLog],
@@ -464,7 +472,7 @@ let package = Package(
                 "ActiveDefinitions", "Alerts", "AlertService", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth",
                 "FlowLanguage", "GPUJobs", "History", "JSON", "Monitors", "NetworkTopology", "Notifications", "Queries",
                 "QueryDistribution", "RecordStorage", "SeededRandom", "ShardEngine", "Simulator", "Supervision", "Wire", "Workloads",
-                logging,
+                logging, "TrafficQueries",
             ],
             path: "Tests/IncidentBench", exclude: ["README.md"], swiftSettings: common),
         .target(name: "PacketBuilding", path: "Tests/PacketBuilding", swiftSettings: common + busy),

@@ -113,6 +113,7 @@ LONGEST = ["HistoryTests", "ShardEngineTests", "WorkerTests"]
 # The options of each run of the incident bench.
 BENCH_RUNS = [
     "--seeds 0..<100",
+    "--seeds 0..<30 --overlay",
     "--properties 0..<10",
     # Rare cases: Linux routers that a new shard takes for servers, and a single damaged frame.
     "--seed 9100367",
@@ -124,7 +125,7 @@ BENCH_RUNS = [
     "--gpu-seeds 11..<12",
     "--gpu-seeds 58..<59",
 ]
-EXHAUSTIVE_BENCH_RUNS = ["--seeds 100..<300", "--properties 10..<30"]
+EXHAUSTIVE_BENCH_RUNS = ["--seeds 100..<300", "--seeds 30..<300 --overlay", "--properties 10..<30"]
 
 
 def in_parallel(jobs: Iterable[Callable[[], object]], at_once: int) -> None:

@@ -21,9 +21,23 @@ if_there_is_news() {
     [[ $held == *"complete!"* ]] || { printf %s "$held" && cat; }
 }
 
+# The package manager's own counter seems to be near its end all the time, because it discovers its steps on the way.
+with_progress() {
+    local line compiled=0 modules
+    modules=$(find "$top/Sources" -mindepth 3 -name '*.swift' -printf '%P\n' | cut -d/ -f2 | sort -u)
+    while IFS= read -r line; do
+        if [[ $line =~ ^\[[0-9/]+\]\ Compiling\ ([A-Za-z0-9]+)\  ]] && grep -qx "${BASH_REMATCH[1]}" <<<"$modules"; then
+            echo "[$((++compiled)) of $(wc -l <<<"$modules") modules, $((SECONDS / 60)) min] ${BASH_REMATCH[1]}"
+        elif [[ ! $line =~ ^\[[0-9/]+\] ]]; then
+            printf '%s\n' "$line"
+        fi
+    done
+}
+
 if [ ! -x "$program" ]; then
-    echo "Building weir and its dependencies. The first build takes several minutes."
-    build
+    echo "Building weir and its dependencies. The first build takes 8 to 20 minutes on two cores."
+    build | with_progress
+
 elif [ -t 2 ]; then
     build
 else

@@ -22,6 +22,7 @@ import SFlow
 import ShardEngine
 import SimulatedTime
 import Supervision
+import TrafficQueries
 import Synchronization
 import Testing
 import Worker
@@ -144,7 +145,8 @@ struct SimulatedServer {
         self.monitor = monitor
         let sources = AlertSources(
             queries: queries, events: events,
-            fabricThresholds: FabricThresholds(queries: queries, events: events, leader: leader) { _ in },
+            fabricThresholds: FabricThresholds(traffic: TrafficService(queries), events: events, leader: leader) { _ in
+            },
             fabricMonitor: monitor
         ) { environment.with { $0.attacks } }
         alerts = AlertService(

@@ -123,6 +123,19 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
             bench.log == ["firing 1", "resolved 1"] && bench.incidents[0].reason == "its state was unknown for 30 days")
     }
 
+    @Test func aClockThatStartsIn1970AndIsCorrectedResolvesNothing() throws {
+        var bench = Bench()
+        bench.run([condition(1, 1)], seconds: 5)
+        bench.hasEvidence = false
+        let today = bench.now
+        bench.now = 0
+        try bench.failOver()
+        bench.run([], seconds: 5)
+        bench.now = today
+        bench.run([], seconds: 2 * 86_400, step: 3600)
+        #expect(bench.incidents.map(\.state) == [.unknown])
+    }
+
     @Test func aRiseOfSeverityIsSentAtOnceAndAFallAfterFiveMinutes() {
         var bench = Bench()
         bench.rule = AlertRule(.problem, name: "errors", destinations: ["chat": .warning, "pager": .critical])

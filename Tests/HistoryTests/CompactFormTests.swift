@@ -157,7 +157,12 @@ extension RecordedHistory {
         summarized.history.ingestUntidySamples(seed: seed)
         summarized.summarize(at: midnight + hour)
         let interval = midnight - day..<midnight
-        let keys = FlowKeys.all.map(\.name) + ["ipsource.1", "macsource.1", SummaryInputs.serviceKey]
+        let keys =
+            FlowKeys.all.map(\.name) + [
+                "ipsource.1", "macsource.1", PacketKey.service.required(readsTunnels: false),
+                PacketKey.service.required(readsTunnels: true), "ipsource.inner", "ip6source.inner", "ipsource.tunnel",
+                "ip6ttl.tunnel", "udpsourceport.tunnel", "ipprotocol.inner",
+            ]
         var queries = keys.map { HistoryFlowsQuery([$0], in: interval) }
         queries += ["frames", "bps"].map { HistoryFlowsQuery(["agent"], value: $0, in: interval) }
         queries += ["tcpsourceport=443", "udpdestinationport!=53,2", "tcpdestinationport=51000"].map {
@@ -203,6 +208,19 @@ extension RecordedHistory {
         let restored = history.payloads(of: DatagramForm.compact.layers)
         #expect(restored.count == 120 && !restored.contains { $0.contains(secret.prefix(4)) })
         #expect(history.payloads(of: DatagramForm.original.layers).count { $0.contains(secret) } > 100)
+    }
+
+    @Test func restoredDatagramsHaveTheirUptime() throws {
+        let history = RecordedHistory(seed: 2)
+        history.store.compact()
+        let uptimes = try [DatagramForm.compact, .original].map { form in
+            try history.payloads(of: form.layers).map { payload in
+                let bytes = payload.span.bytes
+                let datagram = bytes.extracting(RecordedDatagram.datagram(in: bytes))
+                return try DatagramHeader(datagram, udpSource: IPAddress(v4: 1)).uptimeMilliseconds
+            }.sorted()
+        }
+        #expect(uptimes[0].count == 120 && uptimes[0] == uptimes[1])
     }
 
     @Test func portCountersAreLossless() {

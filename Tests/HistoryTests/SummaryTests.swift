@@ -157,7 +157,10 @@ extension HistoryFlow {
         let collected = try await history.coordinator.countingEvidence(of: .all, source: nil, in: days(0))
         let first = try #require(try collected.merged().points.map(\.id).min())
         var known = KnownPorts()
-        known.neighbor = { agent, _ in agent == first.agent ? nil : first.agent }
+        for id in try collected.merged().points.map(\.id) where id.agent != first.agent {
+            known.neighbors[id.agent, default: [:]][id.source.index] = first.agent
+        }
+        known.monitoredPorts.ifIndexes = [first.agent: Array(1...64)]
         if hasStatedKinds { known.statedKinds = [first.agent: [first.source.index: .fabric]] }
         var options = InferenceOptions()
         options.needsRoles = true

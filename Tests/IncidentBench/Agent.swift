@@ -225,6 +225,16 @@ final class Agent {
         writer.end(sample)
     }
 
+    /// From the outer EtherType to the inner MAC addresses.
+    private func tunnelHeaders(from sender: Int) -> [UInt8] {
+        let isLeaf = fabric.switches[fabric.ports[sender].node].ports.contains {
+            fabric.ports[$0].speed != Fabric.uplinkSpeed
+        }
+        let ip: [UInt8] = [8, 0, 0x45, 0, 5, 2, 0, 0, 0, 0, isLeaf ? 64 : 63, 17, 0, 0, 10, 255, 0, 1, 10, 255, 0, 2]
+        let udpAndVXLAN: [UInt8] = [192, 0, 18, 181, 4, 238, 0, 0, 8, 0, 0, 0, 0, 39, 16, 0]
+        return ip + udpAndVXLAN + [6, 0, 0, 0, 0, 2, 6, 0, 0, 0, 0, 1]
+    }
+
     /// A routed packet, or an LLDP frame.
     /// - Parameter peer: nil for a host.
     private func writeFrame(at port: Int, peer: Int?, isSent: Bool, sequence: UInt32) {
@@ -249,6 +259,7 @@ final class Agent {
             let beyond: [UInt8] = [10, 1, 0, UInt8(truncatingIfNeeded: ifIndex)]
             let other: [UInt8] = [10, 1, 0, ((beyond[3] &- 1) ^ 1) &+ 1]
             frame = mac(isSent ? peer : port) + mac(sender)
+            if fabric.hasOverlay, let sender, peer != nil, !capturesPackets { frame += tunnelHeaders(from: sender) }
             frame += [8, 0, 0x45, 0, 4, 208, 0, 0, 0, 0, sender == nil ? 63 : 62, 17, 0, 0]
             frame += isSent ? other + beyond : beyond + other
             frame += [15, 160, 19, 136, 4, 188, 0, 0]

@@ -35,6 +35,7 @@ struct Bench {
                 """
                 Usage: incident-bench --seeds A..<B | --seed N [--trace] | --gpu-seeds A..<B | --gpu-seed N [--trace] \
                 | --properties A..<B | --week | --days N
+                --overlay after --seeds or --seed puts the sampled traffic into tunnels
                 """
             )
             exit(2)
@@ -44,7 +45,8 @@ struct Bench {
     }
 
     private mutating func run(_ seed: Int, isTraced: Bool) throws {
-        let scenario = Scenario(seed: seed)
+        var scenario = Scenario(seed: seed)
+        scenario.fabric.hasOverlay = CommandLine.arguments.contains("--overlay")
         let simulation = try Simulation(scenario)
         if isTraced {
             for line in scenario.lines { print(line) }

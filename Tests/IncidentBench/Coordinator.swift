@@ -16,6 +16,7 @@ import QueryDistribution
 import RecordStorage
 import ShardEngine
 import Supervision
+import TrafficQueries
 import Workloads
 
 final class Coordinator: @unchecked Sendable {
@@ -49,7 +50,7 @@ final class Coordinator: @unchecked Sendable {
         let monitor = FabricMonitor(
             queries: queries, records: records, leader: leader, collector: { collector.status }, logger: logger,
             pfcReversed: reversed)
-        let thresholds = FabricThresholds(queries: queries, events: events, leader: leader) { _ in }
+        let thresholds = FabricThresholds(traffic: TrafficService(queries), events: events, leader: leader) { _ in }
         let sources = AlertSources(
             queries: queries, events: events, fabricThresholds: thresholds, fabricMonitor: monitor
         ) { ([], true) }

@@ -65,6 +65,8 @@ struct Fabric {
     let spineCount: Int
     /// Whether ordinary packets are sampled. Otherwise only LLDP frames are, and most datagrams have counters.
     let samplesTraffic: Bool
+    /// Whether that traffic is in VXLAN tunnels between the leaves.
+    var hasOverlay = false
     let reportsOpticsAndPFC: Bool
     let isTopologyConfigured: Bool
     private(set) var quirks: [Quirk] = []

@@ -141,6 +141,60 @@ private func bounds(_ samples: [Sample]) -> ClosedRange<Double> {
     }
 }
 
+@Suite struct CountingByTheGraphTests {
+    private let leaves: Range<UInt32> = 1..<126, spines: Range<UInt32> = 1_000..<1_008
+
+    /// Half of the packets are from containers, and reach their leaf with the TTL that the others have at the spine.
+    private func samples(seed: UInt64) -> [Sample] {
+        var random = SeededGenerator(seed: seed)
+        return (1...8_000).map { (flow: UInt32) in
+            let host = UInt32.random(in: 40..<5_040, using: &random)
+            let container = Bool.random(using: &random) ? UInt32.random(in: 1...16, using: &random) : 0
+            let (leaf, source) = (host / 40, host + container << 16)
+            let ttl: UInt8 = container > 0 ? 63 : 64
+            return flow.isMultiple(of: 2)
+                ? Sample(agent: leaf, port: 1 + host % 40, source: source, ttl: ttl, flow: flow, mac: host)
+                : Sample(
+                    agent: 1_000 + flow / 2 % 8, port: leaf, source: source, ttl: ttl - 1, flow: flow,
+                    mac: 20_000 + leaf)
+        }
+    }
+
+    private var known: KnownPorts {
+        var known = KnownPorts()
+        for agent in [leaves, spines].joined() { known.monitoredPorts.ifIndexes[IPAddress(v4: agent)] = Array(leaves) }
+        for spine in spines {
+            for leaf in leaves { known.neighbors[IPAddress(v4: spine), default: [:]][leaf] = IPAddress(v4: leaf) }
+        }
+        return known
+    }
+
+    @Test func containersCountAtTheirLeafAlsoInOtherSamples() throws {
+        let rules = CountingRules(inferredFrom: evidence(samples(seed: 1)), known)
+        let mixes = rules.verdicts(at: evidence(samples(seed: 2)))
+        #expect(mixes.reduce(0) { $0 + $1.low } == 4_000_000 && mixes.reduce(0) { $0 + $1.high } == 4_000_000)
+        #expect(rules.byAgent.isEmpty && rules.encoded(.tagged).count < 300)
+        #expect(try CountingRules(wireBytes: rules.encoded(.tagged), .tagged) == rules)
+    }
+
+    @Test(arguments: [false, true]) func aSwitchWithoutSamplesHasNotCountedUnlessTheyWereDownsampled(
+        isDownsampled: Bool
+    ) {
+        var partial = evidence(samples(seed: 1).filter { $0.agent != 7 })
+        partial.isDownsampled = isDownsampled
+        let ports = CountingRules(inferredFrom: partial, known).transitPorts[IPAddress(v4: 1_000)]
+        #expect(ports == leaves.filter { isDownsampled || $0 != 7 })
+    }
+
+    @Test func aStatedKindOverridesALink() {
+        var known = known
+        known.statedKinds[IPAddress(v4: 1_000)] = [7: .external]
+        #expect(
+            !CountingRules(inferredFrom: evidence(samples(seed: 1)), known).transitPorts[IPAddress(v4: 1_000)].contains(
+                7))
+    }
+}
+
 @Suite struct CountingTimelineTests {
     @Test(arguments: [0, 1, CountingTimeline.epoch, 1_700_000_000_000_000_000, Int64.max - 1])
     func windowsDivideAllTime(now: Int64) {

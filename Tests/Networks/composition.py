@@ -15,10 +15,14 @@ def internet_address(random: Random) -> int:
 
 
 class Network:
+    fabrics: tuple[str, ...] = ("collapsed", "bridged", "routed", "routed", "evpn", "host-overlay")
+    rack_counts = (2, 4)
+    paths_of_short_flows = 4
+
     def __init__(self, random: Random) -> None:
         self.random = random
         self.tidy = random.random() < 0.5
-        self.fabric = random.choice(["collapsed", "bridged", "routed", "routed", "evpn", "host-overlay"])
+        self.fabric = random.choice(self.fabrics)
         self.parts = {self.fabric}
         self.devices: list[Device] = []
         self.hosts: list[Endpoint] = []
@@ -38,6 +42,10 @@ class Network:
         if is_included:
             self.parts.add(part)
         return is_included
+
+    def choose_server(self, client: Endpoint) -> Endpoint:
+        others = [host for host in self.hosts if host is not client]
+        return self.random.choices(others, [host.weight for host in others])[0]
 
     def add_tier(self, role: str, count: int = 1, routes: bool = False) -> Tier:
         per_port_macs = role in ("firewall", "border", "provider")
@@ -65,7 +73,7 @@ class Network:
         else:
             pods = [[self.add_tier("spine", self.random.randint(1, 3), routes=True)]]
         racks = []
-        for number in range(self.random.randint(2, 4)):
+        for number in range(self.random.randint(*self.rack_counts)):
             leaves = self.add_switches("leaf", is_routed, mlag)
             if self.fabric == "evpn":
                 for leaf in leaves:

@@ -23,6 +23,8 @@ class Device:
     # Empty for a device without an agent.
     directions: tuple[str, ...] = ()
     sampling_rate: int = 0
+    # Ports to other switches are faster, and sample so many times less often.
+    uplink_factor: int = 1
     samples_only_edge_ports: bool = False
     samples_after_rewrite: bool = False
     describes_itself: bool = False
@@ -55,9 +57,16 @@ class Port:
     neighbor: Device
     mac: bytes
 
+    @property
+    def is_edge(self) -> bool:
+        return self.neighbor.role in ("server", "vm", "hypervisor", "access", "provider")
+
+    @property
+    def sampling_rate(self) -> int:
+        return self.device.sampling_rate * (1 if self.is_edge else self.device.uplink_factor)
+
     def samples(self, direction: str) -> bool:
-        is_edge = self.neighbor.role in ("server", "vm", "hypervisor", "access", "provider")
-        is_enabled = is_edge or not self.device.samples_only_edge_ports
+        is_enabled = self.is_edge or not self.device.samples_only_edge_ports
         return is_enabled and direction in self.device.directions
 
 

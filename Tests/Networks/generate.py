@@ -13,9 +13,12 @@ from typing import TypedDict
 
 import sflow_encoding as sflow
 from composition import Network, internet_address
+from data_center import DataCenter
 from devices import BOTH, EGRESS, INGRESS, Device, Port
 from traffic import SECONDS, Flow, SamplingPoint, make_flows
 
+# Lower seeds give small sites.
+FIRST_DATA_CENTER_SEED = 1_000_000
 POLLING_SECONDS = 20
 SAMPLES_PER_DATAGRAM = 8
 Sample = tuple[float, Flow, SamplingPoint]
@@ -77,7 +80,7 @@ class Capture:
         """Every sampling point is an independent Poisson process."""
         for point in flow.points:
             self.pools[point.port].add(flow.seconds, flow.packets_per_second)
-            rate = flow.packets_per_second / point.port.device.sampling_rate
+            rate = flow.packets_per_second / point.port.sampling_rate
             time = float(flow.seconds.start)
             while (time := time + self.random.expovariate(rate)) < flow.seconds.stop:
                 self.samples[point.port].append((time, flow, point))
@@ -87,7 +90,7 @@ class Capture:
         for sequence, (time, flow, point) in enumerate(sorted(self.samples[port], key=itemgetter(0)), 1):
             second = int(time)
             pool = pools[second] + int((pools[second + 1] - pools[second]) * (time - second))
-            sample = pack(">8I", sequence, port.index, port.device.sampling_rate, pool, 0, point.input, point.output, 1)
+            sample = pack(">8I", sequence, port.index, port.sampling_rate, pool, 0, point.input, point.output, 1)
             sample += sflow.header_record(flow, point.seen, internet_address(self.random), self.random.getrandbits(32))
             self.queues[second][port.device].append(sflow.record(1, sample))
 
@@ -131,7 +134,7 @@ def describe_ports(flows: list[Flow]) -> list[dict[str, object]]:
             "port": port.index,
             "direction": direction,
             "leadsTo": port.neighbor.name,
-            "samplingRate": port.device.sampling_rate,
+            "samplingRate": port.sampling_rate,
             "afterRewrite": direction == EGRESS and port.device.samples_after_rewrite,
             **counts[port, direction],
         }
@@ -140,14 +143,14 @@ def describe_ports(flows: list[Flow]) -> list[dict[str, object]]:
 
 
 def generate(seed: int) -> tuple[bytes, Truth]:
-    network = Network(Random(seed))
+    network = DataCenter(Random(seed)) if seed >= FIRST_DATA_CENTER_SEED else Network(Random(seed))
     flows = make_flows(network)
     capture = Capture(network, flows)
     samples = [sample for samples in capture.samples.values() for sample in samples]
     return capture.pcap(), Truth(
         packets=sum(flow.packets for flow in flows if flow.points),
-        firstSampled=sum(point.port.device.sampling_rate for _, flow, point in samples if point is flow.points[0]),
-        allSampled=sum(point.port.device.sampling_rate for _, _, point in samples),
+        firstSampled=sum(point.port.sampling_rate for _, flow, point in samples if point is flow.points[0]),
+        allSampled=sum(point.port.sampling_rate for _, _, point in samples),
         tidy=network.tidy,
         parts=sorted(network.parts),
         devices={str(IPv4Address(device.agent)): device.name for device in network.devices if device.directions},

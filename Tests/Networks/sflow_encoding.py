@@ -32,6 +32,13 @@ def ipv4(header: Header, protocol: int, size: int, remote: int = 0, identifier: 
     return pack(">12s7HII", macs, 0x0800, *words, checksum, source, destination)
 
 
+def ipv6(header: Header, size: int) -> bytes:
+    """Each IPv4 /16 becomes a /48."""
+    macs, source, destination, ttl = header
+    addresses = b"".join(pack(">IH6xI", 0x20010DB8, address >> 16, address) for address in (source, destination))
+    return pack(">12sHIHBB", macs, 0x86DD, 6 << 28, size - ETHERNET_BYTES - 40, TCP, ttl) + addresses
+
+
 def udp(header: Header, source_port: int, destination_port: int, payload_bytes: int) -> bytes:
     return ipv4(header, UDP, 42 + payload_bytes) + pack(">4H", source_port, destination_port, 8 + payload_bytes, 0)
 
@@ -44,7 +51,7 @@ def header_record(flow: Flow, hop: Hop, remote: int, sequence: int) -> bytes:
     """`remote` replaces ANY_ADDRESS. The random TCP `sequence` also gives the IP ID and a short connection's port."""
     client_port = flow.client_port or 0x8000 | sequence >> 17
     ports = (HTTPS_PORT, client_port) if flow.is_reply else (client_port, HTTPS_PORT)
-    frame = ipv4(hop.inner, TCP, flow.size, remote, sequence & 0xFFFF)
+    frame = ipv6(hop.inner, flow.size) if flow.is_ipv6 else ipv4(hop.inner, TCP, flow.size, remote, sequence & 0xFFFF)
     frame += pack(">HHIIHH4x", *ports, sequence, 1, 0x5010, 0xFFFF)
     if hop.outer:
         vxlan = pack(">II", 0x08000000, 5000 << 8)

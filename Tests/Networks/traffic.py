@@ -4,14 +4,13 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from composition import Network
+from composition import EXTERNAL_SUBNET, Network
 from devices import ANY_ADDRESS, EGRESS, INGRESS, Endpoint, Port
 from forwarding import Hop, forward
 
 SECONDS = 120
 SAMPLES = 13_000
 CONVERSATIONS = 90
-PATHS_OF_SHORT_FLOWS = 4
 # sFlow's interface number for the device itself.
 INTERNAL = 0x3FFFFFFF
 
@@ -37,6 +36,7 @@ class Flow:
     is_reply: bool
     size: int
     weight: float
+    is_ipv6: bool
     packets_per_second: int = 0
 
     @property
@@ -61,14 +61,15 @@ def conversation(network: Network, client: Endpoint, server: Endpoint, is_short:
     if random.random() < 0.25:
         seconds = range(*sorted(random.sample(seconds, 2)))
     client_port = None if is_short else random.randrange(32768, 65536)
-    paths = PATHS_OF_SHORT_FLOWS if is_short else 1
+    paths = network.paths_of_short_flows if is_short else 1
+    is_ipv6 = "dual-stack" in network.parts and server.subnet != EXTERNAL_SUBNET and random.random() < 0.5
     volume = random.lognormvariate(0, 1) / paths
     for source, destination in (client, server), (server, client):
-        size = random.choice([66, 300, 1000, 1450])
+        size = random.choice([66, 300, 1000, 1450]) + (20 if is_ipv6 else 0)
         weight = volume * random.uniform(0.2, 1)
         for _ in range(paths):
             hops = forward(network, source, destination)
-            yield Flow(hops, list(sampling_points(hops)), seconds, client_port, source is server, size, weight)
+            yield Flow(hops, list(sampling_points(hops)), seconds, client_port, source is server, size, weight, is_ipv6)
 
 
 def make_flows(network: Network) -> list[Flow]:
@@ -83,13 +84,10 @@ def make_flows(network: Network) -> list[Flow]:
         if random.random() < internet_share:
             server = random.choice(random.choice(network.remotes))
         else:
-            others = [host for host in network.hosts if host is not client]
-            (server,) = random.choices(others, [host.weight for host in others])
+            server = network.choose_server(client)
         is_short = server.address == ANY_ADDRESS or random.random() < short_share
         flows += conversation(network, client, server, is_short)
-    samples = sum(
-        flow.weight * len(flow.seconds) / point.port.device.sampling_rate for flow in flows for point in flow.points
-    )
+    samples = sum(flow.weight * len(flow.seconds) / point.port.sampling_rate for flow in flows for point in flow.points)
     for flow in flows:
         flow.packets_per_second = max(1, round(flow.weight * SAMPLES / samples))
     return flows

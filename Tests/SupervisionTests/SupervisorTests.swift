@@ -109,6 +109,18 @@ private final class Election: Sendable {
         #expect(states == [.idle, .idle, .standby, .idle, .idle])
     }
 
+    @Test func aJobThatFollowsTheDataWaitsForItsTime() async throws {
+        let capture = StateClock(.capture)
+        let supervisor = Supervisor(clock: time.clock.following(capture), logger: Logger(label: "test") { _ in log })
+        supervisor.start([Job("check", every: .seconds(1), .followsData) { trace.add("\($0.dataTime())") }])
+        try #require(try await comesTrue { time.sleepers.count == 1 })
+        capture.advance(to: 7)
+        time.advance(seconds: 1)
+        try #require(try await comesTrue { !trace.all.isEmpty })
+        #expect(trace.all == ["7"])
+        await supervisor.stop()
+    }
+
     @Test func stepsFollowTheScheduleAndThenTheClockDoes() async throws {
         let supervisor = supervisor(isStepping: true)
         supervisor.start(

@@ -10,6 +10,7 @@ internal import Queries
 internal import QueryDistribution
 package import RestAPI
 internal import ShardEngine
+internal import TrafficQueries
 
 package enum ExportRoutes {
     private static let path = "/app/prometheus/scripts/export.js"
@@ -56,7 +57,7 @@ package enum ExportRoutes {
             let scrape = try FlowScrape(request, agents: try await context.agents(of: request))
             let query = scrape.query(try await scraped.nameOrProblem(of: scrape.definition))
             await context.warnAboutAccuracy(of: query, scrape.definition, in: request)
-            guard let answer = try await context.activeFlows(query, at: context.queries.now) else { return .text("") }
+            guard let answer = try await readingHistory({ try await context.traffic.activeFlows(query, at: context.queries.now) }) else { return .text("") }
             return request.reporting(
                 query.mode.uncertainty(of: answer.flows), in: .text(scrape.text(answer, showsType: configuration.showsTypes))
             )
@@ -105,7 +106,7 @@ package enum ExportRoutes {
                     terms: try MetricTerm.list(request.parameter("metrics"), in: context.names),
                     filter: try context.filter(request))
             }
-            let query = context.countingLAGsOnce(requested, selectedBy: try request.labelSelector())
+            let query = context.traffic.countingLAGsOnce(requested, selectedBy: try request.labelSelector())
             context.warnIfUnknown(metrics: query.terms.map(\.reference.metric.name), in: request)
             await context.warnAboutFilters(in: request)
             await context.warnAboutAccuracy(of: query, in: request)

@@ -25,6 +25,7 @@ package struct IncidentTracker: Sendable {
     var pastOutages: [String: Range<Int64>] = [:]
     var candidates: [AlertRule.Key: Candidates] = [:]
     private var recurrences = Recurrences()
+    private var lastUpdate: Int64?
 
     /// For each rule and urgency class. They bound the stored state.
     package static let openMax = 500, conditionsMax = 5000
@@ -56,6 +57,7 @@ package struct IncidentTracker: Sendable {
         }
         candidates = candidates.filter { byKey[$0.key] != nil }
         suppressedCount = 0
+        followClock(to: now)
         var index = OpenIndex()
         for position in active.indices where active[position].end == nil {
             guard byKey[active[position].rule] != nil else {
@@ -142,6 +144,16 @@ package struct IncidentTracker: Sendable {
             }
         }
         archiveFinished()
+    }
+
+    /// The years that a corrected clock skips are no time in which an incident was unknown.
+    private mutating func followClock(to now: Int64) {
+        defer { lastUpdate = now }
+        guard let lastUpdate, now - IncidentTracker.unknownMax > lastUpdate else { return }
+        for position in active.indices where active[position].end == nil {
+            active[position].lastConfirmed = now
+            changed.insert(active[position].id)
+        }
     }
 
     /// Not in the first hour after it was restored, because a machine may boot with a wrong clock.

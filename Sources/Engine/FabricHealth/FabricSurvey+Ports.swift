@@ -21,12 +21,23 @@ extension FabricSurvey {
 
     package var statedKinds: [IPAddress: [UInt32: PortKind]] { graph.statedKinds }
 
+    /// The switches whose samples have never named an output port.
+    package var switchesWithoutOutputs: [IPAddress] {
+        inventory.devices.filter { device in
+            !device.isHost && !device.ports.contains(where: \.isOutput)
+                && device.ports.contains { $0.frames.samples >= Self.outputlessSamplesMin }
+        }.map(\.agent)
+    }
+
+    /// A few packets may have been flooded, or sent to the switch itself.
+    private static let outputlessSamplesMin = 4
+
     /// The ports whose packet counts are compared with no others, because they face a host or belong to one.
     package func uncomparedPorts(of agents: [IPAddress]) -> [IPAddress: [UInt32]] {
         var found: [IPAddress: [UInt32]] = [:]
         for index in agents.compactMap({ inventory.indexOfAgent[$0] }) {
             let device = inventory.devices[index]
-            let edge = device.ports.filter { device.isHost || $0.frames.comeFromOneHost }.map(\.ifIndex)
+            let edge = device.ports.filter { device.isHost || $0.frames.cannotBeOfLink }.map(\.ifIndex)
             found[device.agent] = edge.filter { ifIndex in
                 let end = Endpoint(device: index, ifIndex: ifIndex)
                 return linkAt[end] == nil && confirmedLink(at: end) == nil

@@ -89,6 +89,9 @@ public final class LayerStack {
     /// The index in the stack of the `occurrence`-th header of a family.
     package func index(of family: LayerKindSet, _ occurrence: Int = 0) -> Int? {
         guard !kinds.isDisjoint(with: family) else { return nil }
+        if occurrence == TunnelOccurrence.inner || occurrence == TunnelOccurrence.tunnel {
+            return indices(of: occurrence).first { family.contains(layers[$0].kind) }
+        }
         var left = occurrence
         for index in 0..<count where family.contains(layers[index].kind) {
             if left == 0 { return index }

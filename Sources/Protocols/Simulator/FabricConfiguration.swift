@@ -30,6 +30,8 @@ package struct FabricConfiguration: Hashable, Sendable {
     package var hasOptics = false
     /// Whether hosts exchange RoCEv2 traffic, and switches report PFC counters.
     package var hasRoCE = false
+    /// Whether leaves route into VXLAN tunnels.
+    package var hasOverlay = false
 
     // A fault enables the feature that it needs.
     var linkMembers: Int { max(lagMembers, has(.lagImbalance) ? 2 : 1) }

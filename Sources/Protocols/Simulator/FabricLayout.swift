@@ -12,12 +12,14 @@ struct FabricLayout: Sendable {
     let hostsPerLeaf: Int
     /// Cables between a leaf and a spine.
     let members: Int
+    let hasOverlay: Bool
 
     init(_ configuration: FabricConfiguration) {
         spines = configuration.spines
         leaves = configuration.leaves
         hostsPerLeaf = configuration.hostsPerLeaf
         members = configuration.linkMembers
+        hasOverlay = configuration.hasOverlay
     }
 
     enum Role: Sendable {

@@ -28,17 +28,18 @@ extension FabricSimulator {
         var count = ports[origin].reserve(due, octetsEach: octets, tick: tick)
         ports[origin].sent.add(count, octetsEach: octets)
         flows[index].packetsSent += count
-        for hop in flow.hops {
-            count = ports[hop.input].receive(count, octetsEach: octets)
+        for (position, hop) in flow.hops.enumerated() {
+            let sentOctets = octets + (flow.hops.dropFirst(position + 1).first?.overheadOctets ?? 0)
+            count = ports[hop.input].receive(count, octetsEach: octets + hop.overheadOctets)
             guard count > 0 else { return }
             let hasNoRoute = flow.isBlackholed && nodes[hop.node].role == .spine || isDown(hop.output)
             let reason: DropReason = flow.isDenied ? .accessList : hasNoRoute ? .blackholeRoute : .noBufferSpace
-            let forwarded = reason != .noBufferSpace ? 0 : ports[hop.output].reserve(count, octetsEach: octets, tick: tick)
+            let forwarded = reason != .noBufferSpace ? 0 : ports[hop.output].reserve(count, octetsEach: sentOctets, tick: tick)
             let crossing = Crossing(
                 flow: flow, hop: hop, firstPacket: flow.packetsSent, count: count, forwarded: forwarded, dropReason: reason)
             takeSamples(crossing)
             if forwarded < count { drop(crossing) }
-            ports[hop.output].sent.add(forwarded, octetsEach: octets)
+            ports[hop.output].sent.add(forwarded, octetsEach: sentOctets)
             count = forwarded
         }
         ports[layout.hostPort(flow.destinationHost)].received.add(count, octetsEach: octets)

@@ -105,7 +105,7 @@ extension [UInt8] {
     mutating func appendHeader(of flow: SimulatedFlow, at hop: Hop, packet: Int) {
         let record = open(FlowTag.sampledHeader)
         append32(1)  // Ethernet
-        append32(UInt32(flow.frameOctets))
+        append32(UInt32(flow.frameOctets + hop.overheadOctets))
         append32(4)  // the FCS was taken off
         let length = count
         append32(0)

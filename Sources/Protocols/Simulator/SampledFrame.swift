@@ -16,6 +16,7 @@ extension SimulatedFlow {
         let isIPv6 = tuple.source.isIPv6
         bytes.append(hop.destinationMAC)
         bytes.append(hop.sourceMAC)
+        hop.tunnel?.appendHeaders(of: self, at: hop, to: &bytes)
         if let vlan {
             bytes.append16(0x8100)
             bytes.append16(SimulatedFlow.tagPriority << 13 | vlan)
@@ -24,11 +25,11 @@ extension SimulatedFlow {
         let segmentOctets = packetOctets - IPHeader.lengthBytes(isIPv6: isIPv6)
         IPHeader(
             source: tuple.source, destination: tuple.destination, transport: tuple.transport,
-            payloadBytes: segmentOctets, hopLimit: hop.hopLimit, identification: UInt16(truncatingIfNeeded: packet),
+            payloadBytes: segmentOctets, hopLimit: hop.innerHopLimit, identification: UInt16(truncatingIfNeeded: packet),
             trafficClass: trafficClass(at: hop, packet: packet), fragmentOffset: isFragment ? 185 : 0
         ).append(to: &bytes)
         if !isFragment { appendTransport(packet: packet, segmentOctets: segmentOctets, to: &bytes) }
-        let length = min(SimulatedFlow.sampledBytesMax, frameOctets - 4)
+        let length = min(SimulatedFlow.sampledBytesMax, frameOctets + hop.overheadOctets - 4)
         let fillerCount = max(0, length - (bytes.count - start))
         bytes += (0..<fillerCount).lazy.map { UInt8(truncatingIfNeeded: packet &+ $0) }
         bytes.removeLast(bytes.count - start - length)

@@ -45,6 +45,8 @@ struct Hop: Sendable {
     let destinationVLAN: UInt32
     /// Nil where the frame is bridged.
     let nextHop: IPAddress?
+    /// Set where the frame arrives encapsulated.
+    var tunnel: LeafTunnel?
 }
 
 struct SimulatedFlow: Sendable {
@@ -119,6 +121,7 @@ extension FabricLayout {
         }
         let (spine, up, back) = path(from: sourceRack, to: destinationRack, hash: flow.tuple.hash(seed: seed), avoiding: down)
         let isIPv6 = flow.tuple.source.isIPv6
+        let tunnel = hasOverlay ? LeafTunnel(sourceLeaf: sourceLeaf, destinationLeaf: destinationLeaf) : nil
         return [
             Hop(
                 node: sourceLeaf, input: leafPort(toHost: source), output: leafPort(sourceRack, toSpine: spine, member: up),
@@ -130,12 +133,12 @@ extension FabricLayout {
                 output: spinePort(spine, toLeaf: destinationRack, member: back),
                 sourceMAC: firstMAC, destinationMAC: mac(ofNode: spine), hopLimit: 63, sourceVLAN: 0,
                 destinationVLAN: 0,
-                nextHop: isIPv6 ? ipv6(ofNode: destinationLeaf) : ipv4(ofNode: destinationLeaf)),
+                nextHop: isIPv6 ? ipv6(ofNode: destinationLeaf) : ipv4(ofNode: destinationLeaf), tunnel: tunnel),
             Hop(
                 node: destinationLeaf, input: leafPort(destinationRack, toSpine: spine, member: back),
                 output: leafPort(toHost: destination),
                 sourceMAC: mac(ofNode: spine), destinationMAC: mac(ofNode: destinationLeaf), hopLimit: 62,
-                sourceVLAN: 0, destinationVLAN: destinationVLAN, nextHop: flow.tuple.destination),
+                sourceVLAN: 0, destinationVLAN: destinationVLAN, nextHop: flow.tuple.destination, tunnel: tunnel),
         ]
     }
 

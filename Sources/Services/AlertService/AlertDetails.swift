@@ -1,5 +1,6 @@
 // What a notification says beyond its conditions: names of switches and ports, and the largest flows.
 
+internal import FabricHealth
 internal import Alerts
 internal import Bytes
 internal import Definitions
@@ -12,12 +13,6 @@ internal import ShardEngine
 struct AlertDetails: Sendable {
     let queries: QueryCoordinator
 
-    private static let pairKeys = ["or:ipsource:ip6source", "or:ipdestination:ip6destination"]
-    private static let flowKeys =
-        pairKeys + [
-            "or:ipprotocol:ip6nexthdr", "null:[or:tcpsourceport:udpsourceport]:none",
-            "null:[or:tcpdestinationport:udpdestinationport]:none",
-        ]
     /// How long before an alert's start its flows are counted. Unit: nanoseconds.
     private static let flowWindow: Int64 = 20_000_000_000
 
@@ -72,19 +67,16 @@ struct AlertDetails: Sendable {
         // Counters describe the last polling interval, and a spike may be over by now.
         let end = instant.nanoseconds + 1
         let start = max(end - 2 * AlertDetails.flowWindow, min(end, alert.start) - AlertDetails.flowWindow)
-        let definition = FlowDefinition(keys: AlertDetails.flowKeys, value: "bytes", filter: filter, dropped: false)
+        let definition = FlowDefinition(
+            keys: FlowTuple.keys(readsTunnels: await queries.history.readsTunnels), value: "bytes", filter: filter,
+            dropped: false)
         var query = HistoryFlowsQuery(definition, agents: AgentSelector(listing: [agent]), interval: start..<end)
         query.count = 3
         query.needsOther = false
         return ((try? await queries.history.flows(query))?.flows ?? []).compactMap { flow in
             let keys = flow.key.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
-            guard keys.count == 5, let rate = flow.rate else { return nil }
-            func end(_ address: String, _ port: String) -> String {
-                port == "none" ? address : address.contains(":") ? "[\(address)]:\(port)" : "\(address):\(port)"
-            }
-            let transport = ["1": "icmp", "6": "tcp", "17": "udp", "58": "icmpv6"][keys[2]] ?? "protocol \(keys[2])"
-            return Incident.Flow(
-                key: "\(end(keys[0], keys[3])) -> \(end(keys[1], keys[4])) \(transport)", bitsPerSecond: 8 * rate)
+            guard let text = FlowTuple(keys).text, let rate = flow.rate else { return nil }
+            return Incident.Flow(key: text, bitsPerSecond: 8 * rate)
         }
     }
 }

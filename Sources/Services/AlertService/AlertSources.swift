@@ -1,6 +1,7 @@
 // Collects what is wrong, as the conditions of rules, and the evidence that it is over: for thresholds, fabric problems
 // and attacks.
 
+package import TrafficQueries
 package import Alerts
 internal import Bytes
 internal import Definitions

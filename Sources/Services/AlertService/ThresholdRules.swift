@@ -1,6 +1,7 @@
 // The conditions of thresholds that have destinations. The shards' triggered states say what is exceeded; events add
 // the values, and the crossings that began and ended between two polls.
 
+internal import TrafficQueries
 internal import Alerts
 internal import Bytes
 internal import Definitions

@@ -29,7 +29,8 @@ package final class ScanThreads: Sendable {
     private let generation = Atomic(0)
 
     /// From all coordinators together.
-    private static let countMax = 2 * HistoryCoordinator.queriesMax
+    private static let countMax = (QueryClass.allCases.count + 1) * HistoryCoordinator.queriesMax
+    private static let slotsMax = 16
     /// With the default history, the table of a scan takes up to 100 MB. Few scans fill it.
     private static let memoryPerScan = 256 << 20
     /// How long the result of a scan stays in memory while its response is written. Unit: nanoseconds.
@@ -40,7 +41,7 @@ package final class ScanThreads: Sendable {
 
     /// - Parameter processMemoryMax: the limit of the process in bytes.
     init(processMemoryMax: Int, cores: Int) {
-        let slotCount = min(max(1, processMemoryMax / ScanThreads.memoryPerScan), ScanThreads.countMax)
+        let slotCount = min(max(1, processMemoryMax / ScanThreads.memoryPerScan), ScanThreads.slotsMax)
         lendingLimit = min(cores, slotCount / 2)
         for _ in 0..<slotCount { slots.signal() }
     }

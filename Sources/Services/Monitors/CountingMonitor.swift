@@ -4,7 +4,7 @@
 
 package import Bytes
 internal import Clocks
-internal import ClusterStore
+
 internal import Definitions
 internal import FabricHealth
 package import History
@@ -17,7 +17,6 @@ package import QueryDistribution
 package import RecordStorage
 internal import ShardEngine
 package import Supervision
-internal import Wire
 
 package actor CountingMonitor: PersistentService {
     private struct Request: Equatable {
@@ -25,6 +24,7 @@ package actor CountingMonitor: PersistentService {
         let window: Range<Int64>
         let topologyVersion: UInt64
         let identities: IdentityHistory
+        let supportsTransitPorts: Bool
 
         var includesPresent: Bool { window.upperBound == .max }
     }
@@ -100,6 +100,18 @@ package actor CountingMonitor: PersistentService {
         prepared.flatMap { (0..<CountingTimeline.epoch / 2).contains(dataTime - $0) ? $0 : nil }
     }
 
+    private nonisolated var supportsTransitPorts: Bool {
+        get async { await queries.history.allNodesSupport(CountingRules.transitPortsVersion) }
+    }
+
+    /// Without the periods that a worker cannot apply, because it was rolled back to an earlier release.
+    private var usableTimeline: CountingTimeline {
+        get async {
+            await supportsTransitPorts
+                ? timeline : CountingTimeline(stored: timeline.periods.filter { !$0.rules.hasTransitPorts })
+        }
+    }
+
     // MARK: Queries
 
     /// The rules for an interval, and the roles that replace them on workers of release 0.3.
@@ -110,7 +122,7 @@ package actor CountingMonitor: PersistentService {
         let now = now
         if scope == .network { try await updateTimeline(at: now) }
         let identities = await queries.history.identities()
-        let known = scope == .network ? timeline : CountingTimeline()
+        let known = scope == .network ? await usableTimeline : CountingTimeline()
         var schedule = CountingSchedule()
         var roles = PortRoles()
         schedule.periods = known.periods.filter { $0.interval.overlaps(interval) }.map {
@@ -131,10 +143,7 @@ package actor CountingMonitor: PersistentService {
     {
         let report = await fabric.report
         let stored = report.liveness.inventory
-        let needsNode = [.topology, .edge, .core].contains(agents.base)
-        func isSelected(_ agent: IPAddress) -> Bool {
-            agents.mayInclude(agent) && (!needsNode || stored.switches[agent]?.node != nil)
-        }
+        func isSelected(_ agent: IPAddress) -> Bool { agents.selects(agent, in: stored) }
         let absence = stored.samplingAbsence(overlapping: interval, isSelected: isSelected)
         guard !absence.isEmpty else { return nil }
         searches.removeAll { $0.expiry < .now }
@@ -176,7 +185,8 @@ package actor CountingMonitor: PersistentService {
     {
         let moves = await queries.history.identities().filter { $0.hasMoved && $0.affects(window) }
         let request = Request(
-            scope: scope, window: window, topologyVersion: queries.definitions().topology.version, identities: moves)
+            scope: scope, window: window, topologyVersion: queries.definitions().topology.version, identities: moves,
+            supportsTransitPorts: await supportsTransitPorts)
         if !isCurrent(request) {
             let isUsable = inferences.contains { $0.request == request && $0.usableUntil > .now }
             let queue = request.includesPresent ? presentComputations : computations
@@ -235,18 +245,7 @@ package actor CountingMonitor: PersistentService {
         try await Completeness.$current.withValue(nil) {
             let collected = try await queries.history.countingEvidence(
                 of: scope.agents, source: scope.source, in: window)
-            var known = KnownPorts()
-            known.isSubset = scope != .network
-            // The other end of a link counts its packets only if all its ports are selected.
-            let hasAllPorts = scope.source == nil && scope.agents.selectsAllSources
-            if hasAllPorts, collected.count > 0 {
-                let survey = await fabric.current().survey(during: window)
-                // The evidence has the ifIndexes that were sent.
-                let renumbered = await queries.history.identities().renumbered(since: window.lowerBound)
-                known.neighbor = { renumbered.contains($0) ? nil : survey.neighbor(of: $0, $1) }
-                // In a part of the network, packets also enter at fabric ports.
-                if scope == .network { known.statedKinds = survey.statedKinds.filter { !renumbered.contains($0.key) } }
-            }
+            let known = collected.count > 0 ? await knownPorts(in: scope, during: window) : KnownPorts()
             let isPresent = window.upperBound == .max
             var options = InferenceOptions()
             options.previousRules = previous
@@ -254,6 +253,27 @@ package actor CountingMonitor: PersistentService {
             if isPresent { options.unsampledPorts = await unsampledPorts(since: collected.start) }
             return (collected, try await queries.history.inferRules(of: window, collected, known, options))
         }
+    }
+
+    private nonisolated func knownPorts(in scope: CountingScope, during window: Range<Int64>) async -> KnownPorts {
+        var known = KnownPorts()
+        known.isSubset = scope != .network
+        // The other end of a link counts its packets only if all its ports are selected.
+        guard scope.source == nil, scope.agents.selectsAllSources else { return known }
+        let report = await fabric.current()
+        let graph = report.survey(during: window).graph
+        let stored = report.liveness.inventory
+        func isSelected(_ agent: IPAddress) -> Bool { scope.agents.selects(agent, in: stored) }
+        // The evidence has the ifIndexes that were sent.
+        let renumbered = await queries.history.identities().renumbered(since: window.lowerBound)
+        known.addLinks(of: graph) { scope.agents.mayInclude($0) && !renumbered.contains($0) }
+        if await supportsTransitPorts {
+            known.addSamplingSwitches(
+                of: graph, stored.samplingAbsence(overlapping: window, isSelected: isSelected), among: isSelected)
+        }
+        // In a part of the network, packets also enter at fabric ports.
+        if scope == .network { known.statedKinds = graph.statedKinds.filter { !renumbered.contains($0.key) } }
+        return known
     }
 
     // MARK: The timeline
@@ -320,7 +340,7 @@ package actor CountingMonitor: PersistentService {
         defer { if timeline.periods != stored { writeBehind() } }
         for epoch in unexaminedEpochs(at: now) {
             let identities = await queries.history.identities()
-            let previous = timeline.periods.last { $0.interval.upperBound == epoch.lowerBound }
+            let previous = await usableTimeline.periods.last { $0.interval.upperBound == epoch.lowerBound }
             let periods = try await lastingPeriods(
                 of: epoch, previous: previous?.withCurrentAddresses(identities).rules)
             // The evidence may have the addresses from before or after a move that was recognized meanwhile.
@@ -350,9 +370,7 @@ package actor CountingMonitor: PersistentService {
     package func readStored() async throws -> () -> Void {
         var periods: [CountingPeriod] = []
         for (id, value) in try await store.load() {
-            guard case .string(let text) = value, let bytes = Base64.bytes(text),
-                let period = try? CountingPeriod(wireBytes: bytes)
-            else {
+            guard let period = CountingPeriod(record: value) else {
                 logger.error(
                     "Skipped damaged counting rules; they are inferred from the history", metadata: ["id": "\(id)"])
                 continue
@@ -375,9 +393,16 @@ package actor CountingMonitor: PersistentService {
         let new = byStart(timeline.periods)
         let changed = Set(old.keys).union(new.keys).filter { old[$0] != new[$0] }.ordered()
         stored = timeline.periods
-        await store.apply(changed.map { ("\($0)", new[$0].map { .string(Base64.text($0.wireBytes)) }) })
+        await store.apply(changed.map { ("\($0)", new[$0]?.record) })
         try await store.flush()
     }
 
     package func unloadStorage() async { await store.unload() }
+}
+
+extension AgentSelector {
+    fileprivate func selects(_ agent: IPAddress, in stored: StoredInventory) -> Bool {
+        let needsNode = [.topology, .edge, .core].contains(base)
+        return mayInclude(agent) && (!needsNode || stored.switches[agent]?.node != nil)
+    }
 }

@@ -20,27 +20,38 @@ extension FabricMonitor {
     private static let floodedShareMin = 0.5
 
     package nonisolated var trafficJob: Job {
-        Job("traffic-check", every: .seconds(2), [.leaderOnly, .followsData]) { _ in await self.checkTraffic() }
+        Job("traffic-check", every: .seconds(2), [.leaderOnly, .followsData]) { _ in try await self.checkTraffic() }
     }
 
     /// Without the history, the counters alone decide.
-    private func checkTraffic() async {
+    private func checkTraffic() async throws {
+        var failures = CheckFailures()
         // After a failed query they remain unread.
-        let overloads = try? await dominantTraffic(at: report.unreadOverloads)
+        let overloads = await failures.attempt("the causes of overloads") {
+            try await dominantTraffic(at: report.unreadOverloads)
+        }
         tracker.note(overloads: overloads ?? [:])
         if abs(report.time - report.blackHoles.lastRead) >= Self.blackHolePeriod {
-            let forwarded = try? await forwardedTraffic(of: report.blackHoles.candidates)
+            let forwarded = await failures.attempt("black holes") {
+                try await forwardedTraffic(of: report.blackHoles.candidates)
+            }
             tracker.note(forwarded: forwarded ?? [:])
-            let arrivals = try? await arrivals(at: report.cutOff.candidates)
+            let arrivals = await failures.attempt("isolated switches") {
+                try await self.arrivals(at: report.cutOff.candidates)
+            }
             tracker.note(arrivals: arrivals ?? [:])
         }
         if abs(report.time - report.bursts.lastRead) >= Self.burstPeriod {
             let ports = report.bursts.candidates(in: report.survey.inventory)
             let interval = latest(Self.burstPeriod + 2 * pollingCycle(of: ports))
-            let bursts = try? await RecordedBursts(history: queries.history, interval: interval)
-                .read(at: ports, report.survey)
+            let bursts =
+                await failures.attempt("bursts") {
+                    try await RecordedBursts(history: queries.history, interval: interval).read(
+                        at: ports, report.survey)
+                } ?? nil
             tracker.note(bursts: bursts ?? [:], readAt: bursts == nil ? [] : ports)
         }
+        try failures.report()
     }
 
     private func pollingCycle(of ports: [SwitchPort]) -> Int64 {
@@ -61,9 +72,10 @@ extension FabricMonitor {
             let portKey = isOutput ? "outputifindex" : "inputifindex"
             let ports = overloads.flatMap { withLAG($0.port) }
             let filter = "\(portKey)=" + Set(ports.map { String($0.ifIndex) }).ordered().joined(separator: ",")
-            for end in ["source", "destination"] {
+            for end in PacketEnd.allCases {
+                let address = end.key.required(readsTunnels: await queries.history.readsTunnels)
                 let query = query(
-                    by: [portKey, "or:ip\(end):ip6\(end)"], filter: filter, in: latest(pollingCycle(of: ports)))
+                    by: [portKey, address], filter: filter, in: latest(pollingCycle(of: ports)))
                 let flows = try await largestFlows(query, at: ports.map(\.agent)).byPort
                 for overload in overloads {
                     let own = withLAG(overload.port).flatMap { flows[$0] ?? [] }
@@ -140,18 +152,5 @@ extension FabricMonitor {
         query.count = HistoryFlowsQuery.countMax
         query.needsOther = false
         do { return try await queries.history.flows(query).flows } catch HistoryError.disabled { return [] }
-    }
-}
-
-extension [HistoryFlow] {
-    /// For keys that begin with an agent and an ifIndex.
-    fileprivate var byPort: [SwitchPort: [HistoryFlow]] {
-        var found: [SwitchPort: [HistoryFlow]] = [:]
-        for flow in self {
-            let fields = flow.key.split(separator: ",").map(String.init)
-            guard fields.count > 1, let agent = IPAddress(fields[0]), let ifIndex = UInt32(fields[1]) else { continue }
-            found[SwitchPort(agent, ifIndex), default: []].append(flow)
-        }
-        return found
     }
 }

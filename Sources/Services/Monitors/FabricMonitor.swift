@@ -260,17 +260,21 @@ package actor FabricMonitor: PersistentService {
     // MARK: Drops
 
     package nonisolated var dropReasonsJob: Job {
-        Job("drop-reasons", every: .seconds(4), [.leaderOnly, .followsData]) { _ in await self.readDropReasons() }
+        Job("drop-reasons", every: .seconds(4), [.leaderOnly, .followsData]) { _ in try await self.readDropReasons() }
     }
 
-    private func readDropReasons() async {
+    private func readDropReasons() async throws {
+        var failures = CheckFailures()
         let drops = ReportedDrops(history: queries.history, report: report)
         let completeness = Completeness()
-        let filtering = try? await Completeness.$current.withValue(completeness) { try await drops.filteringPorts() }
+        let filtering = await failures.attempt("access lists") {
+            try await Completeness.$current.withValue(completeness) { try await drops.filteringPorts() }
+        }
         let isComplete = filtering != nil && completeness.share?.isComplete != false
         let examined = isComplete ? drops.report.portsWithSustainedInputDiscards : nil
-        let latest = try? await drops.latestDrops()
+        let latest = await failures.attempt("recent drops") { try await drops.latestDrops() }
         tracker.note(filtering: filtering ?? [], examined: examined, latestDrops: latest ?? [:])
+        try failures.report()
     }
 
     // MARK: Coverage

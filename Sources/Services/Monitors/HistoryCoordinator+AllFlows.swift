@@ -1,5 +1,6 @@
 // Reads all rows of a query whose number grows with the agents, such as one for each port.
 
+internal import NetworkModel
 internal import Bytes
 internal import History
 internal import Queries
@@ -28,6 +29,19 @@ extension HistoryCoordinator {
             }
             found += rows
             remaining.removeFirst(batch.count)
+        }
+        return found
+    }
+}
+
+extension [HistoryFlow] {
+    /// For keys that begin with an agent and an ifIndex.
+    var byPort: [SwitchPort: [HistoryFlow]] {
+        var found: [SwitchPort: [HistoryFlow]] = [:]
+        for flow in self {
+            let fields = flow.key.split(separator: ",").map(String.init)
+            guard fields.count > 1, let agent = IPAddress(fields[0]), let ifIndex = UInt32(fields[1]) else { continue }
+            found[SwitchPort(agent, ifIndex), default: []].append(flow)
         }
         return found
     }

@@ -132,6 +132,12 @@ package actor HostMonitor {
             recording.isTruncated = recording.isTruncated || found.isTruncated
             return found.all
         }
+        if known.isEmpty, searched.isEmpty, case .address(let address) = host {
+            let search = DeliverySearch(history: queries.history, survey: survey)
+            return (
+                try await search.attachments(where: "\(DeliverySearch.addressKey)=\(address)", in: interval), recording
+            )
+        }
         let mayHaveMissedHost = recording.oneIn > 1 || !recording.gaps.isEmpty
         let lacksPort = !searched.contains { $0.isDirect }
         return (isAttached && lacksPort && mayHaveMissedHost ? known : searched, recording)

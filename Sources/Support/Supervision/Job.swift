@@ -25,7 +25,7 @@ package struct Job: Sendable {
     package var onStop: @Sendable () async -> Void = {}
     /// Whether a run would certainly do nothing. A replay then omits it, and saves the switches between threads.
     package var isIdle: @Sendable () -> Bool = { false }
-    package let run: @Sendable (JobClock) async throws -> Void
+    package var run: @Sendable (JobClock) async throws -> Void
 
     /// A job that runs at the start and then after each pause, also if it has failed.
     package init(

@@ -138,6 +138,9 @@ package final class Supervisor: Sendable {
     private func runOnce(_ index: Int, on clock: JobClock) async {
         let job = change(index) { $0.job }
         if job.options.contains(.leaderOnly), await !confirmLeadership(index, job) { return }
+        // A cluster learns the time of a replay at its end. Until then, a job would date its findings 1970.
+        let hasDataTime = clock.isStepped || clock.dataTime() != 0
+        if job.options.contains(.followsData), !hasDataTime { return }
         let begin = clock.elapsed()
         let now = clock.now()
         change(index) { entry in

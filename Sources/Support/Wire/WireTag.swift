@@ -46,4 +46,9 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case extrapolatesEdges = 163
     case extrapolatedEdges = 164
     case columnarSurplus = 165
+    case portHasTunnels = 166
+    case transitPorts = 167
+    case hasAddressTranslation = 168
+    case samplingSwitches = 169
+    case evidenceIsDownsampled = 170
 }

@@ -422,6 +422,8 @@ package final class SettingKeys: Sendable {
         "optics", .boolean, default: false, for: [.simulate], help: "Report the optical modules of links between switches")
     package let roce = SettingKey<Bool>(
         "roce", .boolean, default: false, for: [.simulate], help: "Add RoCEv2 traffic with ECN marks, CNPs and PFC counters")
+    package let overlay = SettingKey<Bool>(
+        "overlay", .boolean, default: false, for: [.simulate], help: "Carry the traffic between leaves in VXLAN tunnels, as with EVPN")
 
     package let attack = SettingKey<String?>(
         "attack", .optional(.text), default: nil, for: [.serve, .ingest, .simulate],

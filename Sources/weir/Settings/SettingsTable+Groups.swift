@@ -64,7 +64,7 @@ extension SettingsTable {
                 "Simulated fabric", keys.pods, keys.leaves, keys.spines, keys.hosts, keys.elephants, keys.mice,
                 keys.drops,
                 keys.seed,
-                keys.attack, keys.fault, keys.lag, keys.optics, keys.roce),
+                keys.attack, keys.fault, keys.lag, keys.optics, keys.roce, keys.overlay),
             GPUSimulationKeys.shared.group,
             SettingGroup(
                 "General", keys.logLevel, keys.logFormat, keys.config, keys.check, keys.dump, keys.help, keys.version),

@@ -88,6 +88,7 @@ HARD_SEEDS = {
     "a guest that resembles a NAT": [30043],
     "egress samples after decapsulation": [20811],
     "a border router that samples only its provider's port": [10207],
+    "a data center with rarely sampled hosts": [1000001, 1000036],
 }
 
 

@@ -267,7 +267,7 @@ def test_many_keys(directory):
     agent = "10.0.0.1"
     datagrams = [
         (n / 100, agent, datagram(agent, n, packet(8 * n, 1), *(packet(8 * n + i, 8 * n + i) for i in range(1, 8))))
-        for n in range(1, 3001)
+        for n in range(1, 24_001)
     ]
     with replayed(capture(directory / "a.pcap", datagrams), "--history-memory", "16M") as server:
         result = server.json("/history/flows/ALL/json?keys=ipsource&aggMode=sum&n=1")
@@ -275,13 +275,14 @@ def test_many_keys(directory):
         equal(
             "the largest flow and the rest are exact",
             (result["flows"][0]["key"], result["flows"][0]["total"], result["other"]["total"]),
-            ("10.0.0.1", 3e9, 21e9),
+            ("10.0.0.1", 24e9, 168e9),
         )
-        result = server.json("/history/flows/ALL/json?keys=ipsource&aggMode=max&n=1")
+        # These 21,001 keys are more than a worker sends at once.
+        result = server.json(f"/history/flows/ALL/json?keys=ipsource&aggMode=max&n=1&from={START}&to={START + 30_005}")
         equal("a rest that depends on all keys", (result["truncated"], result["other"]["total"]), (False, 21e9))
         check(
             "distinct values are estimated",
-            math.isclose(totals(server, "value=count:ipsource")[""], 21_001, rel_tol=0.1),
+            math.isclose(totals(server, "value=count:ipsource")[""], 168_001, rel_tol=0.1),
         )
 
 
@@ -371,11 +372,13 @@ def test_concurrent_queries_are_limited(directory):
                 client.connect(("127.0.0.1", server.http))
                 client.sendall(b"GET /history/capture/ALL/pcapng HTTP/1.1\r\nHost: localhost\r\n\r\n")
                 check("a download begins", client.recv(12).endswith(b"200"))
-            response = server.ask("/history/flows/ALL/json")
-            equal("the ninth query", (response.status, response.headers["retry-after"]), (429, "1"))
+            equal("queries have slots of their own", server.ask("/history/flows/ALL/json").status, 200)
+            response = server.ask("/history/capture/ALL/pcapng")
+            equal("the ninth download", (response.status, response.headers["retry-after"]), (429, "1"))
             equal("live queries go on", server.ask("/agents/json").status, 200)
         wait_until(
-            "the clients' leaving frees their slots", lambda: server.ask("/history/flows/ALL/json").status == 200
+            "the clients' leaving frees their slots",
+            lambda: server.ask("/history/capture/ALL/pcapng?from=-1s").status == 200,
         )
 
 

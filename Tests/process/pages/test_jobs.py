@@ -1,5 +1,5 @@
 """What an engineer on call needs. Each job starts at the first page, takes at most three clicks and no query syntax,
-and must name the cause that the simulator has planted: on the demo's fabric, and on one with 264 switches."""
+and must name the cause that the simulator has planted: on the demo's fabric, with an overlay, and with 264 switches."""
 
 import json
 import os
@@ -19,6 +19,7 @@ SECONDS = 720
 FAULTS = "ecmp-imbalance:start=600,discards:start=600,saturation:start=600,link-down:start=600,saturation:start=60:duration=120"
 FABRICS = {
     "demo": {"leaves": 4, "spines": 2, "hosts": 4, "rate": 4000},
+    "overlay": {"leaves": 4, "spines": 2, "hosts": 4, "rate": 4000, "overlay": "yes"},
     # 10,240 ports of switches and servers
     "264 switches": {"leaves": 256, "spines": 8, "hosts": 12, "rate": 4000},
 }
@@ -264,7 +265,7 @@ def responsiveness(console, spine):
 @pytest.mark.parametrize("fabric", FABRICS)
 def test_jobs(fabric, browser, directory):
     path, size = directory / "fabric.pcap", FABRICS[fabric]
-    options = [word for name, value in size.items() for word in (f"--{name}", value)]
+    options = [f"--{name}={value}" for name, value in size.items()]
     collision, blackhole, full, down, past = map(
         Fault, simulate_faults(path, "--fault", FAULTS, "--duration", SECONDS, *options)
     )

@@ -13,6 +13,7 @@ internal import Queries
 internal import QueryDistribution
 internal import SFlow
 internal import ShardEngine
+internal import TrafficQueries
 
 enum EventRoutes {
     static func routes(_ context: APIContext) -> [Route] { [events(context), triggered(context), flows(context)] }

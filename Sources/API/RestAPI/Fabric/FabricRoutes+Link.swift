@@ -9,6 +9,7 @@ internal import Monitors
 internal import Queries
 internal import QueryDistribution
 internal import ShardEngine
+internal import TrafficQueries
 
 extension FabricRoutes {
     var link: Route {

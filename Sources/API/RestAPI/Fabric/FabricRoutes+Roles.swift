@@ -11,6 +11,7 @@ internal import Queries
 internal import QueryDistribution
 internal import SFlow
 internal import ShardEngine
+internal import TrafficQueries
 
 struct TopologyCoverage {
     private struct Ports {
@@ -75,7 +76,8 @@ extension FabricRoutes {
             .get, "/fabric/roles/json", needs: .read, group: FabricRoutes.group, summary: "List the port roles",
             details:
                 "Weir extension. The `role` of each port and direction with samples in the last minutes, as "
-                + "`aggMode=dedup` uses it: `edge`, `transit` or `unknown`. `coverage` shows how many ports with "
+                + "`aggMode=dedup` uses it: `edge`, `transit` or `unknown`, and its `reason`. "
+                + "`coverage` shows how many ports with "
                 + "transit traffic have a link in the configured and in the discovered topology.",
             queryParameters: [Route.Parameter("role", "Only ports with this role.", example: "unknown")]
                 + Route.Parameter.paging(searching: "the name or address of a device"),
@@ -83,7 +85,7 @@ extension FabricRoutes {
         ) { request in
             let wanted: PortRole? = try request.text("role").map { try choice($0, for: "role") }
             let survey = await monitor.current().survey
-            let roles = try await readingHistory { try await context.countingMonitor().roles() }
+            let roles = try await readingHistory { try await context.traffic.countingMonitor().roles() }
             if let gap = roles.gap {
                 Completeness.current?.note(answered: gap.neededCount - gap.shardCount, of: gap.neededCount, warming: 0)
             }
@@ -104,6 +106,7 @@ extension FabricRoutes {
                     "port": location.port.map(JSONValue.string),
                     "direction": .string(point.id.isIngress ? "ingress" : "egress"),
                     "role": .string(point.role.rawValue), "packets": .number(point.packets),
+                    "reason": .string(point.reason(in: survey.graph)),
                 ])
             }
             let coverage = JSONValue.members([

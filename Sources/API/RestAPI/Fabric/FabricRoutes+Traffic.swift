@@ -13,6 +13,7 @@ internal import Queries
 internal import QueryDistribution
 internal import SFlow
 internal import ShardEngine
+internal import TrafficQueries
 
 extension FabricRoutes {
     private static let selection = [
@@ -55,7 +56,8 @@ extension FabricRoutes {
             let node = request.text("node")
             let survey = await monitor.current().survey
             let found = survey.groups(of: node, try await context.page(of: request, size: limit))
-            var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 30))
+            var traffic = await RecordedTraffic(
+                context.traffic, try request.interval(now: context.queries.now, default: 30))
             var groups: [JSONValue] = []
             for group in found.listed {
                 let namesFlows = group.problem != nil && groups.count < 10
@@ -67,7 +69,7 @@ extension FabricRoutes {
                     "imbalancedCount": .count(found.imbalanced),
                     "groups": .array(groups),
                 ]))
-        }
+        }.convertingHistoryErrors
     }
 
     var drops: Route {
@@ -92,7 +94,8 @@ extension FabricRoutes {
             let listed = try request.agentAddresses()
             let named: AgentSelector = listed.isEmpty ? .all : .listed(addresses: listed, names: [])
             let agents = try await context.restrict(named, toLabelsOf: request)
-            var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 60))
+            var traffic = await RecordedTraffic(
+                context.traffic, try request.interval(now: context.queries.now, default: 60))
             // All pages must rank the same ports.
             let isPaged = page.hasSearch || request.text("offset") != nil
             let neededRows = isPaged ? Self.dropRowsMax : page.positions.count
@@ -102,7 +105,7 @@ extension FabricRoutes {
                 counters = try await traffic.discardRates(of: agents, count: traffic.discardingPortsMax)
             }
             if counters == nil, request.text("to") == nil {
-                counters = try await latestDiscardRates(of: agents, count: traffic.discardingPortsMax)
+                counters = try await context.traffic.latestDiscardRates(of: agents, count: traffic.discardingPortsMax)
             }
             let drops = try await traffic.drops(filter: filter, agents: agents, counters: counters ?? [])
             let others = try await traffic.dropsAtOtherPorts(than: drops, filter: filter, agents: agents)
@@ -117,7 +120,7 @@ extension FabricRoutes {
                     "ports": ports.rows, "portCount": lacksPorts ? .null : .count(ports.count),
                     "flows": flows.rows, "flowCount": lacksFlows ? .null : .count(flows.count),
                 ]))
-        }
+        }.convertingHistoryErrors
     }
 
     var path: Route {
@@ -135,7 +138,8 @@ extension FabricRoutes {
             guard let filter = try await request.trafficFilter(context) else {
                 throw HTTPProblem.badRequest("missing parameter: add source=…, destination=… or filter=…")
             }
-            var traffic = RecordedTraffic(context, try request.interval(now: context.queries.now, default: 30))
+            var traffic = await RecordedTraffic(
+                context.traffic, try request.interval(now: context.queries.now, default: 30))
             traffic.branchesMax = try request.branchesMax()
             let hosts = ["source", "destination"].compactMap { request.text($0).flatMap { IPAddress($0) } }
             let ends = await context.hostDirectory?.read { table in hosts.flatMap(table.observations.agents) } ?? []
@@ -143,29 +147,9 @@ extension FabricRoutes {
             let path = try await traffic.path(filter: filter, ends: ends, request.survey(of: report, context))
             let hops = path.json(problems: request.text("to") == nil ? report.problems : [])
             return response(.members(["history": traffic.status, "hops": hops]))
-        }
+        }.convertingHistoryErrors
     }
 
-    /// The ports with the most input discards, and those with the most output discards.
-    private func latestDiscardRates(of agents: AgentSelector, count: Int) async throws -> [DiscardRates] {
-        var found: [DiscardRates] = []
-        let instant = context.queries.now
-        let count = max(count, 1)
-        for columns in [
-            "sort:ifindiscards:-\(count),null:ifoutdiscards", "null:ifindiscards,sort:ifoutdiscards:-\(count)",
-        ] {
-            var rows = try await context.queries.rows(
-                RowQuery.table(agents: agents, columns: columns, filter: RowFilter(conditions: [])), at: instant)
-            while let row = try await rows.next() {
-                guard let ifIndex = row.place.ifIndex else { continue }
-                let rates = row.cells.map { cell in
-                    if case .number(let rate)? = cell?.reading.value { rate } else { Double?.none }
-                }
-                found.append(DiscardRates(agent: row.place.agent, ifIndex: ifIndex, input: rates[0], output: rates[1]))
-            }
-        }
-        return found
-    }
 }
 
 extension RouteRequest {
@@ -173,15 +157,19 @@ extension RouteRequest {
     fileprivate func trafficFilter(_ context: APIContext) async throws -> String? {
         // Rejects misspelled keys, which would otherwise match nothing.
         if text("filter") != nil { _ = try await HistoryRoutes.definition(self, context) }
-        var terms = try ["source", "destination"].compactMap { name -> String? in
+        var terms = try PacketEnd.allCases.compactMap { end -> String? in
+            let name = end.rawValue
             guard let text = text(name) else { return nil }
             let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
-            guard let address = IPAddress(String(parts[0])), parts.count == 1 || UInt8(parts[1]) != nil else {
+            guard IPAddress(String(parts[0])) != nil, parts.count == 1 || UInt8(parts[1]) != nil else {
                 throw HTTPProblem.badRequest("\(name)=\(text): expected an IP address or a prefix")
             }
-            return "\(address.isIPv6 ? "ip6" : "ip")\(name)=\(text)"
+            return end.condition([text])
         }
-        if let filter = text("filter") { terms.append(terms.isEmpty ? filter : "(\(filter))") }
+        if let given = text("filter") {
+            let filter = await context.traffic.pathFilter(given)
+            terms.append(terms.isEmpty ? filter : "(\(filter))")
+        }
         return terms.isEmpty ? nil : terms.joined(separator: "&")
     }
 }

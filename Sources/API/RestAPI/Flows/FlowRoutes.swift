@@ -11,6 +11,7 @@ internal import NetworkTopology
 internal import Queries
 internal import QueryDistribution
 internal import ShardEngine
+internal import TrafficQueries
 internal import Transport
 
 enum FlowRoutes {
@@ -85,7 +86,7 @@ enum FlowRoutes {
             if context.queries.isFabricWide(query.flow), query.mode != .dedup, context.definitions().topology.isEmpty {
                 request.warnings.add("flow '\(query.flow)' has aggMode edge, which needs a topology; see /topology/json")
             }
-            let instant = context.queries.now, answer = try await context.activeFlows(query, at: instant)
+            let instant = context.queries.now, answer = try await readingHistory({ try await context.traffic.activeFlows(query, at: instant) })
             if answer?.isTruncated == true, query.maxFlows == ActiveFlowsQuery.maxFlowsMax {
                 request.warnings.add("only the \(query.maxFlows) largest flows are listed; select fewer agents, or add a filter")
             }

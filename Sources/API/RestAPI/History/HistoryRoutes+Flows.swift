@@ -15,6 +15,7 @@ internal import QueryDistribution
 internal import SFlow
 internal import ShardEngine
 internal import Timestamps
+internal import TrafficQueries
 
 extension HistoryRoutes {
     static let flowParameters =
@@ -64,9 +65,8 @@ extension HistoryRoutes {
         ) { request in
             let (query, result) = try await flows(request, context, hasPoints: true)
             request.warnAboutUnreadData(in: result.gaps)
-            return request.reporting(
-                result.uncertainty,
-                in: .json(indent: context.indent) { json in json.object { $0.members(of: result, query) } })
+            return .json(indent: context.indent) { json in json.object { $0.members(of: result, query) } }.stating(
+                result.uncertainty)
         }
         let csv = Route(
             .get, "/history/flows/{agents}/csv", needs: .read, group: group,
@@ -82,7 +82,7 @@ extension HistoryRoutes {
             if result.sources.hasSummaries {
                 request.warnings.add("the result is based on summaries of up to \(result.sources.periodText)")
             }
-            return request.reporting(result.uncertainty, in: table(result, query).response)
+            return table(result, query).response.stating(result.uncertainty)
         }
         return [json, csv]
     }
@@ -96,49 +96,10 @@ extension HistoryRoutes {
             query.step = RateStatistic.step(for: query)
             query.isStepFixed = true
         }
-        if query.mode == .dedup, query.source == nil, !query.definition.dropped {
-            query.unsampled = try await readingHistory { [query] in
-                try await context.counting?.unsampledTraffic(among: query.agents, in: query.interval)
-            }
-        }
-        var result = try await run(query, request, context)
-        statistic?.apply(to: &result, request)
-        return (query, result)
-    }
-
-    private static func run(_ query: HistoryFlowsQuery, _ request: RouteRequest, _ context: APIContext) async throws
-        -> HistoryFlows
-    {
-        var result = try await readingHistory { try await context.queries.history.flows(query) }
-        result.markUnknown(context.silence(of: query.agents), query)
-        if let warning = result.coverage.warning { request.warnings.add(warning) }
-        if result.range != nil, result.lacksShards {
-            result.removeUpperBounds()
-            request.warnings.add("values may be too low: the history of some shards is missing; see gaps")
-        }
-        if let agent = result.unsampledAgents.first {
-            let others = result.unsampledAgents.count > 1 ? " and others" : ""
-            request.warnings.add(
-                "values may be too low: \(agent)\(others) forwarded traffic but sent no packet samples")
-        }
-        if let port = result.unsampledPort {
-            request.warnings.add(
-                "values may be too low: ports without sampling, such as \(port), forwarded traffic; "
-                    + "enable sampling there, or add their links to the topology")
-        }
-        for warning in result.sourceWarnings(for: query) { request.warnings.add(warning) }
-        if result.matchesOnlyRepeats {
-            request.warnings.add("samples match only after the port at which their packets count; use aggMode=max")
-        }
-        if result.lacksPayload {
-            request.warnings.add(
-                """
-                the query reads packet payload, which the history lacks in some gaps; see payloadTiers in \
-                /history/json
-                """
-            )
-        }
-        return result
+        var found = try await readingHistory { try await context.traffic.flows(query) }
+        request.warn(about: found.caveats)
+        statistic?.apply(to: &found.result, request)
+        return (query, found.result)
     }
 
     static func flowsQuery(
@@ -174,7 +135,7 @@ extension HistoryRoutes {
         }
         query.isStepFixed = request.text("step") != nil
         if hasPoints { query.step = try request.step(for: query.interval, seriesCount: query.count) }
-        return try await context.withCountingRules(query)
+        return query
     }
 
     /// Checked like a definition that is stored.

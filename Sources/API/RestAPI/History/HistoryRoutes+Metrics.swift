@@ -8,6 +8,7 @@ internal import Queries
 internal import QueryDistribution
 internal import ShardEngine
 internal import Timestamps
+internal import TrafficQueries
 
 extension HistoryRoutes {
     static func metrics(_ context: APIContext) -> [Route] {
@@ -76,7 +77,7 @@ extension HistoryRoutes {
                 for: interval, seriesCount: min(max(0, query.count), HistoryMetricsQuery.countMax) * terms.count)
             query.filter = try await PortParameters(request: request, context: context, known: parameters).filter(
                 of: query.agents)
-            query = context.countingLAGsOnce(query, selectedBy: try request.labelSelector())
+            query = context.traffic.countingLAGsOnce(query, selectedBy: try request.labelSelector())
             var result = try await context.queries.history.metrics(query)
             if terms.contains(where: { $0.aggregation != nil }), let cause = result.agentGaps.text() {
                 request.warnings.add("aggregations may lack some ports: \(cause)")

@@ -64,7 +64,7 @@ package enum HistoryRoutes {
 }
 
 /// Runs a query of the history, and converts its errors to responses.
-func readingHistory<Result>(_ body: () async throws -> Result) async throws -> Result {
+package func readingHistory<Result>(_ body: () async throws -> Result) async throws -> Result {
     do {
         return try await body()
     } catch let error as QueryError {
@@ -89,6 +89,15 @@ func readingHistory<Result>(_ body: () async throws -> Result) async throws -> R
             503, "a worker runs an earlier release, which does not support this query; upgrade all workers")
     } catch let error as HostUnavailable {
         throw HTTPProblem(503, "a worker failed during the query (\(error)); try again")
+    }
+}
+
+extension Route {
+    /// For a handler that runs many queries.
+    var convertingHistoryErrors: Route {
+        var route = self
+        route.handler = { [handler] request in try await readingHistory { try await handler(request) } }
+        return route
     }
 }
 

@@ -8,6 +8,7 @@ internal import NIOCore
 internal import Queries
 internal import QueryDistribution
 internal import ShardEngine
+internal import TrafficQueries
 
 enum MetricRoutes {
     static func routes(_ context: APIContext) -> [Route] { [names(context), agent(context), statistics(context)] }
@@ -70,7 +71,7 @@ enum MetricRoutes {
                     agents: agents,
                     terms: try MetricTerm.list(request.parameter("metrics"), in: context.names), filter: try context.filter(request))
             }
-            let query = context.countingLAGsOnce(requested, selectedBy: try request.labelSelector())
+            let query = context.traffic.countingLAGsOnce(requested, selectedBy: try request.labelSelector())
             context.warnIfUnknown(metrics: query.terms.map(\.reference.metric.name), in: request)
             await context.warnAboutFilters(in: request)
             await context.warnAboutAccuracy(of: query, in: request)

@@ -69,7 +69,7 @@ extension APIContext {
     private func warnAboutFlow(_ definition: FlowDefinition, at agents: AgentSelector, in request: RouteRequest) async {
         await warnAboutStaleRoutes(for: definition, in: request)
         await warnAboutSamples(of: agents, before: .max, in: request)
-        guard definition.readsWorkloads else { return }
+        guard workloads.table.count > 0, definition.readsWorkloads else { return }
         let now = queries.now.nanoseconds
         let isShared = await accuracyChecks.result(for: .sharedHost) {
             workloads.table.hasSharedHost(in: now..<now + 1)
@@ -165,11 +165,7 @@ extension RouteRequest {
 }
 
 extension FlowDefinition {
-    private var words: [Substring] { (keys + [filter ?? ""]).flatMap { $0.split { !$0.isLetter } } }
+    fileprivate var readsWorkloads: Bool { inputs.contains(.workloads) }
 
-    fileprivate var readsWorkloads: Bool { words.contains("workload") }
-
-    fileprivate var readsRoutes: Bool {
-        words.contains { $0.hasPrefix("bgp") || $0.hasSuffix("sourceprefix") || $0.hasSuffix("destinationprefix") }
-    }
+    fileprivate var readsRoutes: Bool { !inputs.isDisjoint(with: [.bgpAttributes, .routePrefixes]) }
 }

@@ -15,6 +15,7 @@ internal import Queries
 package import QueryDistribution
 package import ShardEngine
 package import Supervision
+package import TrafficQueries
 package import Transport
 package import Workloads
 
@@ -56,7 +57,7 @@ package struct APIContext: Sendable {
     package var alerts: AlertService?
     package var labels: LabelMonitor?
     /// Whether all nodes have a version of the node protocol.
-    package var allNodesSupport: @Sendable (Int) async -> Bool = { _ in true }
+    package var allNodesSupport: @Sendable (Int) async -> Bool { history.allNodesSupport }
     package var history: HistoryCoordinator {
         get { queries.history }
         set { queries.history = newValue }
@@ -81,6 +82,15 @@ package struct APIContext: Sendable {
 extension APIContext {
     /// The metrics that queries may use.
     package var names: Catalogue { queries.catalogue }
+
+    package var traffic: TrafficService {
+        var traffic = TrafficService(queries)
+        traffic.fabric = fabricMonitor
+        traffic.counting = counting
+        traffic.labels = labels
+        traffic.silences = { [alerts] in alerts?.silences ?? [:] }
+        return traffic
+    }
 
     /// What has been forwarded to each collector and tenant.
     package var forwarding: [ForwardingStatistics] {

@@ -4,29 +4,6 @@ package import Bytes
 package import JSON
 package import NetworkModel
 
-/// The addresses, protocol and ports of a flow; empty where a packet has none.
-package struct FlowTuple: Hashable, Sendable {
-    let fields: [String]
-
-    /// The flow keys of `fields`.
-    package static let keys = [
-        "ipsource:ip6source", "ipdestination:ip6destination", "ipprotocol:ip6nexthdr", "tcpsourceport:udpsourceport",
-        "tcpdestinationport:udpdestinationport",
-    ].map { "null:[or:\($0)]:-" }
-
-    /// Stands for all flows that are not listed.
-    package static let unknown = FlowTuple([])
-
-    package init(_ fields: some Sequence<String>) { self.fields = Array(fields) }
-
-    package var json: JSONObject {
-        zip(["source", "destination", "protocol", "sourcePort", "destinationPort"], fields).reduce(into: JSONObject()) {
-            object, field in
-            if field.1 != "-" { object.set(field.0, UInt16(field.1).map { .number(Double($0)) } ?? .string(field.1)) }
-        }
-    }
-}
-
 /// The drops of one flow at one port, for one reason.
 package struct Drop: Sendable {
     package let agent: IPAddress

@@ -29,6 +29,22 @@ extension FabricSurvey {
 
     package func locator(of host: ObservationFilter) -> HostLocator { HostLocator(host) { hostPort(of: $0) } }
 
+    /// Whether the destinations of the packets that a port sends are attached to it.
+    package func deliversToHost(_ output: SwitchPort) -> Bool {
+        guard let end = inventory.endpoint(output.agent, output.ifIndex), let port = inventory[end] else {
+            return false
+        }
+        let device = inventory.devices[end.device]
+        guard !device.isHost, neighbor(of: output.agent, output.ifIndex) == nil else { return false }
+        let kind = graph.kind(of: end)
+        if kind == .host { return !port.frames.traits.contains(.tunneled) }
+        // A host may send too little to be sampled. So may a switch, or its port may not sample.
+        let isQuiet = port.frames.samples == 0 && device.facts?.unsampledPorts.isEmpty == true
+        guard kind == .unknown, isQuiet, link(at: output) == nil else { return false }
+        return device.ports.contains { $0.frames.cannotBeOfLink }
+            && device.ports.contains { neighbor(of: device.agent, $0.ifIndex) != nil }
+    }
+
     private func hostPort(of key: HostObservation.Key) -> HostPort? {
         guard key.source != 0 else { return nil }
         // In a large fabric, a switch may be newer than the survey.
@@ -54,7 +70,8 @@ extension FabricSurvey {
         return .members([
             "location": inventory.location(agent: attachment.port.agent, ifIndex: attachment.port.ifIndex).json,
             "attached": .bool(attachment.isDirect),
-            (attachment.isBehindRouter ? "routerMac" : "mac"): .string(key.mac.description),
+            (attachment.isBehindRouter ? "routerMac" : "mac"): key.evidence == .destination
+                ? nil : .string(key.mac.description),
             "vlan": key.vlan.map { .count(Int($0)) },
             "address": isOwnAddress ? key.address.map { .string($0.description) } : nil,
             "name": (name ?? neighborName).map(JSONValue.string),

@@ -3,6 +3,7 @@
 // Hops are ordered by TTL, and by the links where no router is between them. So a path needs no topology, and a switch
 // that sends no sFlow leaves a gap in the hop numbers.
 
+package import NetworkModel
 internal import Bytes
 package import JSON
 
@@ -27,13 +28,15 @@ package struct FlowPath: Sendable {
     let drops: [Drop]
     /// Whether branches were left out. A switch that it lacks may then have samples.
     package var isTruncated = false
+    /// Those in which each port has received the traffic, the busiest first.
+    package var tunnels: [SwitchPort: [Tunnel]] = [:]
 
     /// Ends the search in a forwarding loop.
     private static let hopsMax = 32
 
     package init(_ samples: [PathSamples], drops: [Drop], _ survey: FabricSurvey) {
         (self.survey, self.drops) = (survey, drops)
-        let groups = Dictionary(grouping: PathSamples.joiningHalves(samples)) {
+        let groups = Dictionary(grouping: PathSamples.joiningHalves(PathSamples.flatteningTunnels(samples))) {
             Ports(agent: $0.agent, input: $0.input, output: $0.output)
         }
         branches = groups.ordered { $0.key < $1.key }.map { ports, all in
@@ -132,6 +135,7 @@ package struct FlowPath: Sendable {
             "input": port(branch.ports.input), "output": port(branch.ports.output),
             "bitsPerSecond": .number(branch.bitsPerSecond),
             "samples": .count(branch.samples),
+            "tunnels": tunnels[SwitchPort(branch.ports.agent, branch.ports.input)].map { .array($0.map(\.json)) },
         ])
     }
 }

@@ -1,18 +1,21 @@
 // The samples from which a path is built. An agent that captures packets at each interface reports only the input port
 // of a received packet and only the output port of a sent one; these halves are joined here.
 
+internal import NetworkModel
 package import Bytes
 internal import Packets
 
 /// The samples with the same agent, ports, direction and TTL.
 package struct PathSamples: Sendable {
-    let agent: IPAddress
+    package let agent: IPAddress
     /// 0 if unknown.
     private(set) var input: UInt32, output: UInt32
     private(set) var isIngress: Bool
     private(set) var ttl: Int?
     package private(set) var bitsPerSecond: Double
     let samples: Int
+    /// The TTL of the outer header, if `ttl` is that of an encapsulated packet.
+    package var tunnelTTL: Int?
 
     package init(
         agent: IPAddress, input: UInt32, output: UInt32, isIngress: Bool, ttl: Int?, bitsPerSecond: Double, samples: Int
@@ -27,7 +30,35 @@ package struct PathSamples: Sendable {
     }
 
     /// Number of routers that the packets have passed, assuming one of the usual initial TTLs.
-    var routers: Int? { ttl.flatMap { UInt8(exactly: $0) }.map(InitialTTL.routersPassed) }
+    var routers: Int? { Self.routers(before: ttl) }
+
+    private static func routers(before ttl: Int?) -> Int? {
+        ttl.flatMap { UInt8(exactly: $0) }.map(InitialTTL.routersPassed)
+    }
+
+    /// Gives all samples the TTL that they would have if the routers of tunnels decremented the inner one.
+    static func flatteningTunnels(_ all: [PathSamples]) -> [PathSamples] {
+        let native = all.filter { $0.tunnelTTL == nil }
+        let tunneled = all.filter { $0.tunnelTTL != nil }
+        guard !tunneled.isEmpty else { return all }
+        // The traffic of a hypervisor has both kinds of packets all along its path.
+        let nativeInputs = Set(native.filter(\.isIngress).map { SwitchPort($0.agent, $0.input) })
+        let areFromHosts =
+            native.isEmpty
+            || tunneled.contains { $0.isIngress && nativeInputs.contains(SwitchPort($0.agent, $0.input)) }
+        // A leaf that bridges into a tunnel is a hop, although it decrements no TTL.
+        let bridged = Set(native.map(\.routers))
+        func hops(inTunnel one: PathSamples) -> Int {
+            routers(before: one.tunnelTTL).map { $0 + (bridged.contains(one.routers) ? 1 : 0) } ?? 0
+        }
+        let lengths = Dictionary(tunneled.map { ($0.routers ?? 0, hops(inTunnel: $0)) }, uniquingKeysWith: max)
+        return all.map { one in
+            let earlier = lengths.reduce(0) { $0 + ($1.key < one.routers ?? 0 ? $1.value : 0) }
+            var flat = one
+            flat.ttl = areFromHosts ? one.tunnelTTL ?? one.ttl : one.ttl.map { $0 - earlier - hops(inTunnel: one) }
+            return flat
+        }
+    }
 
     /// Gives sent packets the TTL with which they arrived, and joins the halves if there is only one input or one
     /// output port.

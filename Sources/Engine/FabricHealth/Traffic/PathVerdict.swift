@@ -112,7 +112,9 @@ package struct PathVerdict: Sendable {
                     let device = inventory.devices[peer.device]
                     if !device.isHost, !agents.contains(device.agent) {
                         unsampled.append(inventory.names[peer.device])
-                        if isOutput, step.samples >= PathVerdict.samplesMin { deadEnd = inventory.names[peer.device] }
+                        if isOutput, step.samples >= PathVerdict.samplesMin, !survey.lacksSampling(at: peer) {
+                            deadEnd = inventory.names[peer.device]
+                        }
                     }
                 }
                 if !isOutput, !isServer, step.hop > 1,
@@ -137,7 +139,9 @@ package struct PathVerdict: Sendable {
                 add(end, isOutput: isOutput)
                 guard !agents.contains(inventory.devices[end.device].agent) else { continue }
                 unsampled.append(inventory.names[end.device])
-                if isOutput, steps.contains(where: { $0.samples >= PathVerdict.samplesMin }) {
+                if isOutput, !inventory.devices[end.device].lacksSampling,
+                    steps.contains(where: { $0.samples >= PathVerdict.samplesMin })
+                {
                     deadEnd = deadEnd ?? inventory.names[end.device]
                 }
             }
@@ -355,4 +359,17 @@ package struct PathVerdict: Sendable {
     package var hasHops: Bool { !switchesOfHops.isEmpty }
 
     package var findingsJSON: JSONValue { .array(findings.map(\.json)) }
+}
+
+extension DeviceState {
+    /// Whether it is known to forward packets that it cannot have sampled.
+    fileprivate var lacksSampling: Bool { facts.map { !$0.hasPacketSamples || !$0.unsampledPorts.isEmpty } ?? false }
+}
+
+extension FabricSurvey {
+    fileprivate func lacksSampling(at end: Endpoint) -> Bool {
+        guard let facts = inventory.devices[end.device].facts else { return false }
+        return !facts.hasPacketSamples
+            || inventory.physicalPorts(end).contains { facts.unsampledPorts.contains($0.ifIndex) }
+    }
 }

@@ -1,6 +1,7 @@
 // Where common samples have a flow key, so that it can be read without their facts. `BatchEvaluatorTests` compares
 // every key with the interpreter.
 
+internal import Packets
 internal import Bytes
 internal import SFlow
 
@@ -70,6 +71,8 @@ struct CommonKey: BitwiseCopyable {
     private init(_ origin: KeyOrigin, occurrence: UInt8) {
         self = .absent
         switch origin {
+        case _ where occurrence == TunnelOccurrence.inner: self = .interpreted
+        case _ where occurrence == TunnelOccurrence.tunnel: self = .inFurtherLayer
         case .record(let field): records.insert(field.layout)
         case .routing(let attribute) where !attribute.isLearned: records.insert(attribute.layout.index)
         case .routing, .socket: self = .interpreted

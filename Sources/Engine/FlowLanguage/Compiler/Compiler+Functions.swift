@@ -92,11 +92,11 @@ extension Compiler {
             return Compiled(place: append(Op(code: .key, table: place)), form: nil)
         }
         var next: Int32 = -1
-        for origin in key.origins(occurrence: occurrence).reversed() {
+        for (rank, origin) in key.origins(occurrence: occurrence).enumerated().reversed() {
             note(origin)
             next = append(
                 Op(
-                    code: .key, occurrence: UInt8(truncatingIfNeeded: occurrence), origin: origin, table: place,
+                    code: .key, occurrence: rank == 0 ? UInt8(truncatingIfNeeded: occurrence) : 0, origin: origin, table: place,
                     next: next))
         }
         return Compiled(place: next, form: key.form, readings: [key.reading])

@@ -1,11 +1,14 @@
 // Which nodes of a cluster can evaluate a definition. Earlier releases reject a function that they do not know, and
 // take an unknown key for a field of custom flows, so they would count nothing.
 
+internal import Packets
+
 extension FlowDefinition {
     /// The first version of the node protocol that has all keys and functions of the definition; 0 if all do, or if it
     /// is invalid.
     package var protocolVersion: Int {
         guard let program = try? Compiler.compile(self, seed: 0) else { return 0 }
+        if program.ops.contains(where: { $0.occurrence >= TunnelOccurrence.tunnel }) { return PacketKey.tunnelsVersion }
         if program.usesHostAddresses || !program.labelNames.isEmpty { return 6 }
         let hasNewKey = program.ops.contains {
             if case .fabric = $0.origin { true } else { [.microSIDs, .workload].contains($0.code) }

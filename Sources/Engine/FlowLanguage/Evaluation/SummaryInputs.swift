@@ -10,16 +10,11 @@ package struct SummaryInputs: Sendable {
     /// Summaries do not distinguish the ports from this one on, except as a service.
     package static let ephemeralPortMin: UInt16 = 32_768
 
-    /// The destination port, or the source port if that one is ephemeral.
-    package static let serviceKey: String = {
-        let from = "[or:tcpsourceport:udpsourceport]"
-        let to = "[or:tcpdestinationport:udpdestinationport]"
-        return "if:[range:\(to):0:\(ephemeralPortMin - 1)]:true:\(to):\(from)"
-    }()
-
-    /// It reads a port only where summaries retain it.
-    private static let service = signature(of: serviceKey)
-    private static let source = signature(of: "or:ipsource:ip6source:macsource")
+    /// They read a port only where summaries retain it.
+    private static let services = [false, true].map { signature(of: PacketKey.service.required(readsTunnels: $0)) }
+    private static let sources = [false, true].map {
+        signature(of: PacketKey.source.required(readsTunnels: $0) + ":macsource")
+    }
 
     private static func signature(of key: String) -> [UInt8]? {
         let program = try? Compiler.compile(FlowDefinition(keys: [key], value: "bytes"), seed: 0)
@@ -51,8 +46,8 @@ package struct SummaryInputs: Sendable {
         let operands = program.operands(of: op)
         let isPortRange =
             op.code == .range && op.secondNumber < Self.ephemeralPortMin && operands.allSatisfy(program.isPort)
-        if signature == Self.source { return true }
-        if signature == Self.service || isPortRange {
+        if Self.sources.contains(signature) { return true }
+        if Self.services.contains(signature) || isPortRange {
             readsOnlySource = false
             return true
         }

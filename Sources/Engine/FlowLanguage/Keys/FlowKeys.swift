@@ -1,5 +1,6 @@
 // Flow keys and their look-up by name. The `FlowKeys+…` tables define the keys.
 
+internal import Packets
 internal import SFlow
 
 /// A named attribute of samples.
@@ -51,7 +52,17 @@ package struct FlowKey: Sendable {
     }
 
     /// Further headers and records have only the first source: the others describe the outermost packet.
-    func origins(occurrence: Int) -> [KeyOrigin] { occurrence == 0 ? origins : Array(origins.prefix(1)) }
+    func origins(occurrence: Int) -> [KeyOrigin] {
+        occurrence == 0 || occurrence == TunnelOccurrence.inner ? origins : Array(origins.prefix(1))
+    }
+
+    /// Whether it takes the suffixes `.inner` and `.tunnel`.
+    fileprivate var hasTunnelSuffixes: Bool {
+        switch origins.first {
+        case .ipv4, .ipv6, .transport: isNumbered
+        default: false
+        }
+    }
 }
 
 /// All keys, in one table.
@@ -66,6 +77,8 @@ package enum FlowKeys {
         ("Switching, users, MPLS and wireless", forwarding), ("Tunnel records", tunnels),
         ("Routing, BGP and NAT", routing), ("Sockets and applications", applications),
     ]
+
+    private static let tunnelSuffixes: [Substring: Int] = [".inner": TunnelOccurrence.inner, ".tunnel": TunnelOccurrence.tunnel]
 
     private static let places: [String: Int] = {
         var places: [String: Int] = [:]
@@ -83,6 +96,9 @@ package enum FlowKeys {
     static func find(_ name: String) -> (key: FlowKey, occurrence: Int)? {
         if let key = key(named: name) { return (key, 0) }
         guard let dot = name.utf8.lastIndex(of: UInt8(ascii: ".")) else { return nil }
+        if let occurrence = tunnelSuffixes[name[dot...]], let key = key(named: String(name[..<dot])) {
+            return key.hasTunnelSuffixes ? (key, occurrence) : nil
+        }
         let digits = name.utf8[name.utf8.index(after: dot)...]
         guard (1...2).contains(digits.count), digits.allSatisfy(\.isDigit), digits.first != UInt8(ascii: "0"),
             let occurrence = Int(String(digits) ?? ""), let key = key(named: String(name[..<dot])), key.isNumbered

@@ -14,7 +14,7 @@ package struct PacketField: Hashable, Sendable {
 
     package let attribute: Attribute
     package let layer: LayerKind
-    /// The number of headers of the same kind that precede the field's.
+    /// The number of headers of the same kind that precede the field's, or a `TunnelOccurrence`.
     package let occurrence: Int
 
     /// nil for any other key or function.

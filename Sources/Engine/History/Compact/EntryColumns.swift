@@ -31,6 +31,8 @@ struct EntryColumns {
     /// - Parameter withHeaders: whether the fields of the datagrams' headers are needed.
     init(_ reader: ColumnReader, withHeaders: Bool) throws {
         var microseconds = Int64(clamping: try reader.number()) / 1000
+        // The first entry follows an imaginary one with the same arrival and an uptime of 0.
+        let firstBoot = UInt32(truncatingIfNeeded: microseconds / 1000)
         var agentRows = Buffer()
         try reader.read(table: &agentRows, width: MemoryLayout<EntryTable.AgentRow>.size)
         let count = try reader.readColumns(width: MemoryLayout<EntryTable.EntryRow>.size) {
@@ -50,7 +52,7 @@ struct EntryColumns {
         if withHeaders {
             subAgents = column(.subAgent)
             sequenceNumbers = column(.sequenceNumber).sumsOfDifferences
-            boots = column(.boot).sumsOfDifferences
+            boots = column(.boot).sumsOfDifferences.map { $0 &+ firstBoot }
         }
         var end = 0
         agents = Array(count: agentRows.count / MemoryLayout<EntryTable.AgentRow>.size) {

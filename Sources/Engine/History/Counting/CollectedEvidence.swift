@@ -11,6 +11,7 @@ package struct CollectedEvidence: Sendable {
     /// See `CoverageSummary.lostShare`.
     var lostShare = 0.0
     var hasDrawnRows = false
+    var isDownsampled = false
     /// Set if some shards are missing all the time.
     package var gap: HistoryGap?
 
@@ -31,6 +32,7 @@ package struct CollectedEvidence: Sendable {
             evidence.merge(decoded)
         }
         evidence.hasDrawnRows = hasDrawnRows
+        evidence.isDownsampled = isDownsampled
         return evidence
     }
 
@@ -42,6 +44,7 @@ package struct CollectedEvidence: Sendable {
         writer.write(interval: slots.interval)
         writer.write(number: lostShare)
         writer.write(hasDrawnRows)
+        writer.write(flag: isDownsampled, tag: .evidenceIsDownsampled)
     }
 }
 
@@ -51,6 +54,7 @@ extension CollectedEvidence {
         slots = TimeSlots(covering: try reader.interval().clamped(to: 0..<historyTimeMax))
         lostShare = try reader.finiteNumber()
         hasDrawnRows = try reader.value()
+        isDownsampled = try reader.flag(tag: .evidenceIsDownsampled)
     }
 }
 

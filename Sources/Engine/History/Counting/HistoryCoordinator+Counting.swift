@@ -49,6 +49,7 @@ extension ScanPlan {
             collected.add($0)
         }
         collected.hasDrawnRows = report.summaries.threshold > 0
+        collected.isDownsampled = report.coarsest > 1 || collected.hasDrawnRows
         if let bounds = held.bounds {
             collected.lostShare = try await agentCoverage(Steps(bounds, step: nil)).lostShare
         }

@@ -45,9 +45,7 @@ extension HistoryCoordinator {
 struct InferenceRequest: HistoryRequest {
     private let window: Range<Int64>
     private let collected: CollectedEvidence
-    private var neighbors: [(port: SwitchPort, neighbor: IPAddress)] = []
-    private let statedKinds: [IPAddress: [UInt32: PortKind]]
-    private let isSubset: Bool
+    private var known = KnownPorts()
     private var options = InferenceOptions()
 
     static let number: UInt8 = 111
@@ -57,21 +55,14 @@ struct InferenceRequest: HistoryRequest {
         self.window = window
         self.collected = collected
         self.options = options
-        statedKinds = known.statedKinds
-        isSubset = known.isSubset
-        for (agent, ifIndexes) in collected.parts.flatMap(\.inputPorts) {
-            for ifIndex in ifIndexes {
-                guard let neighbor = known.neighbor(agent, ifIndex) else { continue }
-                neighbors.append((SwitchPort(agent, ifIndex), neighbor))
-            }
-        }
+        self.known = known
     }
 
     func respond(_ context: ScanContext) throws(HistoryError) -> InferredRules { try infer() }
 
     func infer() throws(HistoryError) -> InferredRules {
         let evidence = try collected.merged()
-        let phases = CountingPhases(of: window, evidence, collected.slots, knownPorts)
+        let phases = CountingPhases(of: window, evidence, collected.slots, known)
         let uplinks = UplinkEvidence(evidence, collected.slots, ports: options.unsampledPorts)
         var result = InferredRules(periods: phases.periods, uplinks: uplinks)
         if options.needsRoles { result.roles = RoleSurvey(evidence, phases.overall, lostShare: collected.lostShare) }
@@ -82,25 +73,10 @@ struct InferenceRequest: HistoryRequest {
         return result
     }
 
-    private var knownPorts: KnownPorts {
-        var known = KnownPorts()
-        let byPort = Dictionary(neighbors.map { ($0.port, $0.neighbor) }) { first, _ in first }
-        known.neighbor = { byPort[SwitchPort($0, $1)] }
-        known.statedKinds = statedKinds
-        known.isSubset = isSubset
-        return known
-    }
-
     func encode(into writer: inout WireWriter) {
         writer.write(window.lowerBound)
         writer.write(window.upperBound)
-        writer.write(unsigned: UInt64(neighbors.count))
-        for (port, neighbor) in neighbors {
-            writer.write(port)
-            writer.write(neighbor)
-        }
-        writer.write(statedKinds.mapValues { $0.mapValues(\.rawValue) })
-        writer.write(isSubset)
+        writer.write(known)
         writer.write(options.needsRoles)
         writer.write(options.unsampledPorts.mapValues { $0.ordered() })
         writer.write(options.previousRules)
@@ -112,10 +88,7 @@ struct InferenceRequest: HistoryRequest {
         let end = try reader.signed()
         guard start >= 0, start < end else { throw reader.fault(.badValue) }
         window = start..<end
-        for _ in 0..<(try reader.count(minimumBytes: 5)) { neighbors.append((try reader.value(), try reader.value())) }
-        let kinds: [IPAddress: [UInt32: String]] = try reader.value()
-        statedKinds = kinds.mapValues { $0.compactMapValues(PortKind.init(rawValue:)) }
-        isSubset = try reader.value()
+        known = try reader.value()
         options.needsRoles = try reader.value()
         options.unsampledPorts = try reader.value([IPAddress: [UInt32]].self).mapValues(Set.init)
         options.previousRules = try reader.value(CountingRules?.self)

@@ -84,7 +84,11 @@ extension HistoryCoordinator {
         case .address(let ip):
             let condition = ip.isIPv6 ? "ip6source=\(ip)" : "(ipsource=\(ip)|arpipsender=\(ip))"
             let key = ip.isIPv6 ? "ip6source" : "or:ipsource:arpipsender"
-            return try await observations(where: "direction=ingress&\(condition)", addressKey: key, in: interval)
+            let found = try await observations(where: "direction=ingress&\(condition)", addressKey: key, in: interval)
+            guard found.all.isEmpty, await readsTunnels else { return found }
+            // A guest whose hypervisor adds the tunnel.
+            let inner = PacketKey.source.required(readsTunnels: true)
+            return try await observations(where: "direction=ingress&\(inner)=\(ip)", addressKey: inner, in: interval)
         case .macs(let macs):
             return try await observations(where: "direction=ingress&macsource=\(list(macs))", in: interval)
         case .ports(let agents, let inputs):
@@ -96,7 +100,7 @@ extension HistoryCoordinator {
             let macs = macs.ordered()
             var result = RecordedObservations()
             for first in stride(from: 0, to: macs.count, by: Self.macsPerQuery) {
-                for side in [PacketSide.source, .destination] {
+                for side in PacketEnd.allCases {
                     let condition = "mac\(side.rawValue)=\(list(macs[first...].prefix(Self.macsPerQuery)))"
                     let outermost = "if:[first:stack:.:ip:ip6]:ip:ip\(side.rawValue):ip6\(side.rawValue)"
                     result.merge(
@@ -108,10 +112,11 @@ extension HistoryCoordinator {
     }
 
     private func observations(
-        of side: PacketSide = .source, where filter: String, addressKey: String = "or:ipsource:ip6source:arpipsender",
+        of side: PacketEnd = .source, where filter: String, addressKey: String = "or:ipsource:ip6source:arpipsender",
         at agents: AgentSelector = .all, in interval: Range<Int64>
     ) async throws -> RecordedObservations {
-        let details = ["or:ipttl:ip6ttl", "direction", "inputifindex", "vlan", "vlansource"]
+        let tunnelSource = PacketKey.tunnelSource.required(readsTunnels: await readsTunnels)
+        let details = ["or:ipttl:ip6ttl", "direction", "inputifindex", "vlan", "vlansource", tunnelSource]
         let optionalKeys = [addressKey] + (side == .source ? details : [])
         let keys = ["mac\(side.rawValue)"] + optionalKeys.map { "null:[\($0)]:-" }
         let definition = FlowDefinition(keys: keys, value: "frames", filter: filter, dropped: false)
@@ -127,7 +132,7 @@ extension HistoryCoordinator {
             isTruncated: result.isTruncated || result.flows.count == query.count)
     }
 
-    private func observation(in flow: HistoryFlow, of side: PacketSide, keyCount: Int) -> HostObservation? {
+    private func observation(in flow: HistoryFlow, of side: PacketEnd, keyCount: Int) -> HostObservation? {
         let fields = flow.key.split(separator: ",").map(String.init)
         guard fields.count == keyCount, let place = flow.place, let mac = UInt64(fields[0], radix: 16) else {
             return nil
@@ -137,7 +142,8 @@ extension HistoryCoordinator {
         key.evidence = .destination
         if side == .source {
             let vlans = fields[5...6].map { UInt32($0).flatMap(FrameAddresses.vlan(_:)) }
-            key.evidence = HostObservation.Evidence(ttl: UInt8(fields[2]))
+            let isEncapsulated = key.address != nil && IPAddress(fields[7]) ?? key.address != key.address
+            key.evidence = isEncapsulated ? .routed : HostObservation.Evidence(ttl: UInt8(fields[2]))
             key.isIngress = fields[3] == "ingress"
             key.input = UInt32(fields[4]) ?? 0
             key.isTagged = vlans[0] != nil
@@ -148,5 +154,3 @@ extension HistoryCoordinator {
         return HostObservation(key, at: flow.lastArrival, samples: UInt32(clamping: flow.samples), samplingRate: rate)
     }
 }
-
-private enum PacketSide: String { case source, destination }

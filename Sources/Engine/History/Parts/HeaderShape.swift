@@ -109,8 +109,23 @@ struct HeaderShape: Hashable, BitwiseCopyable {
 
     /// nil if the packet lacks the field.
     func column(of field: PacketField) -> FieldColumn? {
-        let depths = Self.depths.filter { header(Family(field.attribute), depth: $0)?.kind == field.layer }
-        return depths.dropFirst(field.occurrence).first.map { FieldColumn(attribute: field.attribute, depth: $0) }
+        let offsets = offsets(of: field.occurrence)
+        let depths = Self.depths.filter { depth in
+            guard let (kind, offset) = header(Family(field.attribute), depth: depth) else { return false }
+            return kind == field.layer && offsets?.contains(offset) ?? true
+        }
+        let skipped = offsets == nil ? field.occurrence : 0
+        return depths.dropFirst(skipped).first.map { FieldColumn(attribute: field.attribute, depth: $0) }
+    }
+
+    /// Of the headers that a `TunnelOccurrence` selects; nil for a number.
+    private func offsets(of occurrence: Int) -> Range<Int>? {
+        let inner = header(.ip, depth: 1)?.offset ?? 0
+        switch occurrence {
+        case TunnelOccurrence.inner: return inner..<Int.max
+        case TunnelOccurrence.tunnel: return 0..<inner
+        default: return nil
+        }
     }
 
     /// Of a number, or of the last 16 bits of an address. RFC 791 section 3.1, RFC 8200 section 3.

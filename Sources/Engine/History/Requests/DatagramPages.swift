@@ -109,7 +109,7 @@ extension HistoryCoordinator {
         async throws -> DatagramPages
     {
         let steps = try Steps(interval, step: nil)
-        let admission = try admit()
+        let admission = try admit(as: .download)
         let survey = SurveyRequest(agents: agents, interval: interval, reading: .datagrams, needsPayload: needsPayload)
         let plan = try await plan(survey, isExact: bytesMax == nil, costMax: bytesMax ?? 0)
         return DatagramPages(plan, steps, admission, needsPayload: needsPayload)

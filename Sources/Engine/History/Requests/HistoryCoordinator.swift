@@ -1,15 +1,23 @@
 // Queries the history of all hosts and merges the results: the only path for such queries, in one process and in a
 // cluster.
 
+internal import FlowLanguage
 package import Bytes
 package import NetworkModel
 internal import Queries
 internal import Synchronization
 
+/// Each class has its own slots, so that neither slow downloads nor dashboards keep the detectors from running.
+package enum QueryClass: CaseIterable, Sendable {
+    case request, download, job
+
+    @TaskLocal package static var current = QueryClass.request
+}
+
 package final class HistoryCoordinator: Sendable {
     let hosts: @Sendable () -> [any HistoryHost]
     private let now: @Sendable () -> Int64
-    private let running = Mutex(0)
+    private let running = Mutex<[QueryClass: Int]>([:])
     private let sources = Mutex(Sources())
     /// The ID that the workers reported last, which a new worker gets even if all others have just left.
     let clusterID = Mutex<UInt64?>(nil)
@@ -18,6 +26,7 @@ package final class HistoryCoordinator: Sendable {
     private struct Sources {
         var outages: @Sendable () async -> [Range<Int64>] = { [] }
         var identities: @Sendable () async -> IdentityHistory = { IdentityHistory() }
+        var allNodesSupport: @Sendable (Int) async -> Bool = { _ in true }
     }
 
     /// The intervals in which not all datagrams could be received, which results report as gaps. A current outage ends
@@ -32,7 +41,16 @@ package final class HistoryCoordinator: Sendable {
         set { sources.withLock { $0.identities = newValue } }
     }
 
-    /// Number of concurrent queries.
+    /// Whether all nodes have a version of the node protocol.
+    package var allNodesSupport: @Sendable (Int) async -> Bool {
+        get { sources.withLock { $0.allNodesSupport } }
+        set { sources.withLock { $0.allNodesSupport = newValue } }
+    }
+
+    /// The argument for the expressions of a `PacketKey`.
+    package var readsTunnels: Bool { get async { await allNodesSupport(PacketKey.tunnelsVersion) } }
+
+    /// Number of concurrent queries of each class.
     package static let queriesMax = 8
     /// A query is repeated with the remaining hosts if one fails between its scans.
     private static let attemptsMax = 3
@@ -78,20 +96,24 @@ package final class HistoryCoordinator: Sendable {
     var past: Range<Int64> { 0..<min(max(0, now()), historyTimeMax - 1) + 1 }
 
     /// Counts a query as running until the result is released.
-    func admit() throws -> Admission {
-        try running.withLock { count in
-            guard count < HistoryCoordinator.queriesMax else { throw HistoryError.busy }
-            count += 1
+    func admit(as queryClass: QueryClass = .current) throws -> Admission {
+        try running.withLock { counts in
+            guard counts[queryClass, default: 0] < HistoryCoordinator.queriesMax else { throw HistoryError.busy }
+            counts[queryClass, default: 0] += 1
         }
-        return Admission(coordinator: self)
+        return Admission(queryClass, of: self)
     }
 
     final class Admission: Sendable {
+        private let queryClass: QueryClass
         private let coordinator: HistoryCoordinator
 
-        fileprivate init(coordinator: HistoryCoordinator) { self.coordinator = coordinator }
+        fileprivate init(_ queryClass: QueryClass, of coordinator: HistoryCoordinator) {
+            self.queryClass = queryClass
+            self.coordinator = coordinator
+        }
 
-        deinit { coordinator.running.withLock { $0 -= 1 } }
+        deinit { coordinator.running.withLock { $0[queryClass]? -= 1 } }
     }
 
     func admitted<Result>(_ body: () async throws -> Result) async throws -> Result {

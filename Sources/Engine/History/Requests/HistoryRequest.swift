@@ -65,6 +65,19 @@ package enum HistoryError: UInt8, Error, WireCodable {
     case labelsNotLoaded
 }
 
+extension HistoryError: CustomStringConvertible {
+    package var description: String {
+        switch self {
+        case .disabled: "the history is disabled"
+        case .busy: "too many concurrent history queries, or too little memory"
+        case .invalidResponse: "a worker has sent an invalid response"
+        case .unsupported: "a worker runs an earlier release, which does not support this query"
+        case .workloadsNotLoaded: "a node has not loaded the workloads yet"
+        case .labelsNotLoaded: "a node has not loaded the labels yet"
+        }
+    }
+}
+
 /// A request of any type, as a message.
 package struct AnyHistoryRequest: WireCodable, Sendable {
     package let request: any HistoryRequest

@@ -161,10 +161,3 @@ enum SummaryHeader {
         return RowEndpoints(source: source, destination: mix(destination, isFirstHop ? 1 : 0), isFirstHop: isFirstHop)
     }
 }
-
-extension LayerStack {
-    fileprivate func hasAddresses(at index: Int) -> Bool {
-        let layer = self[index]
-        return layer.kind == .ipv4 && layer.length >= 20 || layer.kind == .ipv6 && layer.length >= 40
-    }
-}

@@ -29,6 +29,8 @@ package final class AgentRules {
     private let multiplier = AgentRules.seed
     private let exceptions: CountingRules.Exceptions
 
+    /// Stands for all that a port receives.
+    private static let transitClass = UInt8.max
     /// Agents choose their ports, and must not be able to choose colliding ones.
     private static let seed = UInt64.random(in: .min ... .max) | 1
 
@@ -53,6 +55,9 @@ package final class AgentRules {
                 byPort[byPort.count - 1].dependsOnSource = true
             }
         }
+        byPort += exceptions.transitPorts.map {
+            PortRule(port: UInt64($0), classNumber: Self.transitClass, verdict: .repeated)
+        }
         self.byClass = byClass
         slots = Array(repeating: nil, count: 4 * byPort.count + 1)
         for rule in byPort { slots[slot(port: rule.port, classNumber: rule.classNumber)] = rule }
@@ -67,6 +72,8 @@ package final class AgentRules {
 
     /// - Parameter identity: is called only if the port has rules for single sources.
     package func verdict(for packet: PacketClass, at inlet: Inlet, identity: () -> PacketIdentity) -> CountingVerdict {
+        let mayBeTransit = inlet.sampling != .egress && !exceptions.transitPorts.isEmpty
+        if mayBeTransit, slots[slot(port: inlet.port, classNumber: Self.transitClass)] != nil { return .repeated }
         let number = TrafficClass(sampling: inlet.sampling, origin: packet.origin, tunnel: packet.tunnel).number
         let rule = slots[slot(port: inlet.port, classNumber: UInt8(truncatingIfNeeded: number))]
         var verdict = rule?.verdict ?? byClass[number]

@@ -87,6 +87,8 @@ package struct CountingEvidence: Sendable {
 
     /// Whether a part is from summaries that left rows out. Not part of the encoding.
     package var hasDrawnRows = false
+    /// Whether an agent that has sent samples may have none here. Not part of the encoding.
+    package var isDownsampled = false
     /// Set for the slots in which a switch may have stopped or resumed sampling.
     var isNearInterruption = false
 
@@ -122,7 +124,7 @@ package struct CountingEvidence: Sendable {
         observations[index].amount.packets &+= packets
     }
 
-    /// The ifIndexes whose neighbors an inference reads, in ascending order.
+    /// The ifIndexes whose neighbors a coordinator of release 0.4 looks up, in ascending order.
     package var inputPorts: [IPAddress: [UInt32]] {
         var found: [IPAddress: Set<UInt32>] = [:]
         for (observation, _) in observations {
@@ -142,6 +144,7 @@ package struct CountingEvidence: Sendable {
     func restricted(toSlots slots: Set<UInt32>) -> CountingEvidence {
         var part = CountingEvidence()
         part.hasDrawnRows = hasDrawnRows
+        part.isDownsampled = isDownsampled
         for (var observation, amount) in observations where slots.contains(observation.slot) {
             let point = points[Int(observation.point)]
             observation.point = part.index(of: point.id, scale: point.scale, point)

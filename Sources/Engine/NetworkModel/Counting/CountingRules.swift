@@ -1,5 +1,6 @@
-// The rules that decide for each sample whether it counts. The most specific one applies: that for its source at its
-// port, for its port, for its agent, or for its class. An ordinary routed fabric of any size needs only the last kind.
+// The rules that decide for each sample whether it counts. None counts at a transit port. Elsewhere the most specific
+// rule applies: that for its source at its port, for its port, for its agent, or for its class. An ordinary routed
+// fabric of any size needs only the last kind.
 
 internal import Bytes
 package import Wire
@@ -28,12 +29,17 @@ package struct CountingRules: Equatable, Sendable {
     struct Exceptions: Sendable {
         var verdicts: [Selector: CountingVerdict] = [:]
         var doubledHairpins: [UInt64] = []
+        var transitPorts: [UInt32] = []
 
         func isSampledTwice(at inlet: Inlet, output: UInt32) -> Bool {
             inlet.isHairpin(output: output) && doubledHairpins.contains(inlet.port)
         }
     }
 
+    /// See ``TransitPorts``.
+    var transitPorts = PortsByAgent()
+    /// Whether some packets seem to have other addresses after the port at which they count.
+    package internal(set) var hasAddressTranslation = false
     var localNetworks: Set<UInt32> = []
     /// Those of their subnets that are not local. The size of the evidence bounds their number.
     var foreignSubnets: Set<UInt32> = []
@@ -48,7 +54,12 @@ package struct CountingRules: Equatable, Sendable {
     /// A smaller share of uncertain packets gets no rule of its own.
     package static let resolution = 0.015
 
+    /// Of the node protocol. Earlier releases would ignore the transit ports.
+    package static let transitPortsVersion = 7
+
     init() {}
+
+    package var hasTransitPorts: Bool { !transitPorts.ifIndexes.isEmpty }
 
     /// Every sample counts, as for drop notifications.
     package static var countingAll: CountingRules {
@@ -68,10 +79,12 @@ package struct CountingRules: Equatable, Sendable {
         var exceptions = Exceptions()
         exceptions.verdicts = byAgent[agent] ?? [:]
         exceptions.doubledHairpins = doubledHairpins[agent] ?? []
+        exceptions.transitPorts = transitPorts[agent]
         return exceptions
     }
 
     func verdict(for packet: PacketIdentity, at inlet: Inlet, _ exceptions: Exceptions) -> CountingVerdict {
+        if let input = inlet.input, exceptions.transitPorts.includes(input) { return .repeated }
         let verdict = mostSpecificRule(for: packet, at: inlet, exceptions)
         return packet.isMulticast ? verdict.forMulticast(at: inlet) : verdict
     }
@@ -119,6 +132,7 @@ extension CountingRules {
 
     /// Whether both count the samples of this evidence alike.
     package func agree(with other: CountingRules, on evidence: CountingEvidence) -> Bool {
+        guard hasAddressTranslation == other.hasAddressTranslation else { return false }
         var total = 0.0
         var miscounted = 0.0
         var shift = 0.0
@@ -169,6 +183,8 @@ extension CountingRules: WireCodable {
         writer.write(byAgent)
         writer.write(doubledHairpins)
         writer.write(foreignSubnets.ordered())
+        if hasTransitPorts { writer.write(transitPorts, tag: .transitPorts) }
+        writer.write(flag: hasAddressTranslation, tag: .hasAddressTranslation)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -177,6 +193,8 @@ extension CountingRules: WireCodable {
         byAgent = try reader.value()
         doubledHairpins = try reader.value()
         foreignSubnets = Set(try reader.value([UInt32].self))
+        transitPorts = try reader.value(PortsByAgent.self, tag: .transitPorts) ?? PortsByAgent()
+        hasAddressTranslation = try reader.flag(tag: .hasAddressTranslation)
         guard byClass.count == TrafficClass.all.count else { throw reader.fault(.badValue) }
     }
 }
@@ -186,10 +204,12 @@ extension CountingRules {
     func readdressed(_ moves: [IPAddress: IPAddress]) -> CountingRules {
         var rules = self
         for old in moves.keys {
+            rules.transitPorts.ifIndexes[old] = nil
             rules.byAgent[old] = nil
             rules.doubledHairpins[old] = nil
         }
         for (old, new) in moves {
+            rules.transitPorts.ifIndexes[new] = transitPorts.ifIndexes[old]
             rules.byAgent[new] = byAgent[old]
             rules.doubledHairpins[new] = doubledHairpins[old]
         }

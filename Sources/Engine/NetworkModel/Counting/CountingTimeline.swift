@@ -72,10 +72,10 @@ package struct CountingTimeline: Sendable {
             periods[index - 1].interval = periods[index - 1].interval.lowerBound..<period.interval.upperBound
             return
         }
-        guard period.wireBytes.count <= Self.periodBytesMax else { return }
+        guard period.encoded(.tagged).count <= Self.periodBytesMax else { return }
         periods.insert(period, at: index)
-        var bytes = periods.wireBytes.count
-        while bytes > Self.bytesMax { bytes -= periods.removeFirst().wireBytes.count }
+        var bytes = periods.encoded(.tagged).count
+        while bytes > Self.bytesMax { bytes -= periods.removeFirst().encoded(.tagged).count }
     }
 
     package mutating func forget(from time: Int64) {

@@ -19,6 +19,9 @@ package struct Inlet: Hashable, Sendable, BitwiseCopyable {
 
     var ifIndex: UInt32? { UInt32(exactly: port) }
 
+    /// The ifIndex at which the packets have arrived.
+    var input: UInt32? { sampling == .egress ? nil : ifIndex }
+
     /// Whether the packet leaves where it has arrived.
     func isHairpin(output: UInt32) -> Bool { sampling == .ingress && output != 0 && output == ifIndex }
 }

@@ -10,6 +10,8 @@ package struct SamplingAbsence: Equatable, Sendable {
 
     package var isEmpty: Bool { switches.isEmpty && ports.isEmpty }
     package var hasPorts: Bool { !ports.isEmpty }
+
+    func concerns(_ agent: IPAddress) -> Bool { switches[agent] != nil || ports[agent] != nil }
 }
 
 extension StoredInventory {

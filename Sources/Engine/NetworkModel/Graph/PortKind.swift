@@ -11,4 +11,7 @@ package enum PortKind: String, CaseIterable, Sendable {
     /// The aggregate of a LAG. Its members have the kind of what they lead to.
     case lag
     case unused, unknown
+
+    /// Whether packets enter the network there.
+    package var isEdge: Bool { self == .host || self == .external }
 }

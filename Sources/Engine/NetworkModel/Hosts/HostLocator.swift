@@ -29,6 +29,18 @@ package struct HostAttachment: Sendable {
     fileprivate var last: Int64 { observation.last }
 }
 
+extension HostAttachment {
+    /// For a host that is known only by the packets that a port has delivered to it. Its MAC address is 0.
+    package init(of address: IPAddress, deliveredAt output: SwitchPort, time: Int64) {
+        var key = HostObservation.Key(mac: MACAddress(0), agent: output.agent, source: output.ifIndex)
+        key.address = address
+        key.evidence = .destination
+        self.init(
+            observation: HostObservation(key, at: time),
+            port: HostPort(agent: output.agent, ifIndex: output.ifIndex, leadsToSwitch: false), isBehindRouter: false)
+    }
+}
+
 package struct HostLocator: Sendable {
     package typealias Reader = (ObservationFilter, Range<Int64>) async throws -> [HostObservation]
 
@@ -42,6 +54,8 @@ package struct HostLocator: Sendable {
     private static let samplesAfterMove = 8.0
     /// The numbers of other MAC addresses that are followed, of one port and of all.
     private static let witnessesPerPort = 8, witnessesMax = 256
+    /// A gateway sends from at least this many times as many addresses as a host behind it.
+    private static let gatewayFactor = 4
     /// Samples within this time are simultaneous. Unit: nanoseconds.
     fileprivate static let simultaneity: Int64 = 60_000_000_000
     /// Of ports that receive the host within this time, one with tagged frames is more likely a trunk.
@@ -57,13 +71,18 @@ package struct HostLocator: Sendable {
     /// first.
     package func locate(in interval: Range<Int64>, reading read: Reader) async throws -> [HostAttachment] {
         var candidates = nearest(try await read(host, interval))
+        var gateways: Set<MACAddress> = []
+        if let macs = rivalMACs(of: candidates) {
+            gateways = self.gateways(among: candidates, try await read(.macs(macs), interval), in: interval)
+            candidates.removeAll { gateways.contains($0.mac) }
+        }
         var found = try await withoutTrunks(candidates, in: interval, read)
         for _ in 0..<Self.movesMax {
             guard let last = found.map(\.last).max(), last + 1 < interval.upperBound,
                 candidates.contains(where: { $0.isDirect && $0.last > last })
             else { break }
             let later = last + 1..<interval.upperBound
-            candidates = nearest(try await read(host, later)).filter(\.isDirect)
+            candidates = nearest(try await read(host, later)).filter { $0.isDirect && !gateways.contains($0.mac) }
             let formerRate = found.map(\.observation.samplingRate).max() ?? 1
             let moves = try await withoutTrunks(candidates, in: later, read).filter {
                 let rate = Double($0.observation.samplingRate)
@@ -80,6 +99,43 @@ package struct HostLocator: Sendable {
         let all = attachments(observations)
         let least = all.map(\.distance).min()
         return latestFirst(all.filter { $0.distance == least })
+    }
+
+    /// The same from the directory, without gateways.
+    package func nearest(in index: ObservationIndex, during interval: Range<Int64>) -> [HostAttachment] {
+        let candidates = nearest(index.matching(host, in: interval))
+        guard let macs = rivalMACs(of: candidates) else { return candidates }
+        let gateways = gateways(among: candidates, index.matching(.macs(macs), in: interval), in: interval)
+        return candidates.filter { !gateways.contains($0.mac) }
+    }
+
+    /// nil unless several MAC addresses seem to own the host's IP address.
+    private func rivalMACs(of candidates: [HostAttachment]) -> Set<MACAddress>? {
+        guard case .address = host, candidates.count > 1 else { return nil }
+        let macs = Set(candidates.filter(\.isDirect).map(\.mac))
+        return (2...Self.witnessesMax).contains(macs.count) ? macs : nil
+    }
+
+    /// A firewall that routes without decrementing the TTL sends from many addresses while their owners do so too.
+    /// - Parameter sent: all that the candidates' MAC addresses have sent.
+    private func gateways(among candidates: [HostAttachment], _ sent: [HostObservation], in interval: Range<Int64>)
+        -> Set<MACAddress>
+    {
+        let originated = Dictionary(grouping: sent.filter { $0.key.evidence == .initialTTL }, by: \.key.mac)
+        let addressCounts = originated.mapValues { Set($0.compactMap(\.key.address)).count }
+        func forwards(_ gateway: HostAttachment, for owner: HostAttachment) -> Bool {
+            // The history has only the time of the last sample, so a pause of the usual length is no move.
+            let isFromHistory = gateway.observation.resumed == gateway.last
+            let usualPause = Int64(interval.count) / Int64(max(1, owner.observation.samples))
+            let tolerance =
+                isFromHistory ? Int64(min(Self.samplesAfterMove * Double(usualPause), Double(Self.simultaneity))) : 0
+            let areSimultaneous = owner.last + tolerance >= gateway.observation.resumed
+            return areSimultaneous
+                && addressCounts[gateway.mac, default: 0] >= Self.gatewayFactor
+                    * max(1, addressCounts[owner.mac, default: 0])
+        }
+        let owners = candidates.prefix(Self.witnessesMax)
+        return Set(candidates.filter { one in owners.contains { forwards(one, for: $0) } }.map(\.mac))
     }
 
     private func attachments(_ observations: [HostObservation]) -> [HostAttachment] {

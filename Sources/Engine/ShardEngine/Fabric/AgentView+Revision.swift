@@ -63,7 +63,7 @@ extension AgentView {
         var links = Digest()
         for (source, frames) in agent.fabric.frames.enumerated() where frames.samples > 0 {
             let word = frames.revision &+ UInt64(source) << 32
-            if frames.comeFromOneHost { hosts.add(word) } else { links.add(word) }
+            if frames.cannotBeOfLink { hosts.add(word) } else { links.add(word) }
         }
         for adapter in agent.fabric.adapters { digest.add(adapter.mac.bits) }
         digest.add(neighborsRevision)
@@ -93,6 +93,9 @@ extension AgentView {
 }
 
 extension PortFrames {
+    /// A tunnel endpoint may be a hypervisor or a switch.
+    package var cannotBeOfLink: Bool { comeFromOneHost && !traits.contains(.tunneled) }
+
     /// Constant once further samples add nothing: they suffice for a link, or have shown several neighbors.
     package var revision: UInt64 {
         guard isPointToPoint else { return samples > 0 ? 1 : 0 }
@@ -101,7 +104,7 @@ extension PortFrames {
         digest.add(pair.local.bits)
         digest.add(UInt64(traits.rawValue))
         // Most ports face hosts and are sampled rarely. Their first samples would be news for a long time.
-        let progress = comeFromOneHost ? 1 : UInt64(samples)
+        let progress = cannotBeOfLink ? 1 : UInt64(samples)
         digest.add(isSettled ? 0 : progress)
         return digest.value
     }

@@ -88,6 +88,7 @@ extension FabricInspection {
             {
                 traits.insert(isIngress ? .decrementedTTL : .sentDecrementedTTL)
             }
+            if isIngress, !traits.contains(.decrementedTTL), LayerStack.isTunneled(frame) { traits.insert(.tunneled) }
             if RDMAPacket.isCarried(by: frame) { traits.insert(.rdma) }
             let pair = PortFrames.Pair(remote: source, local: destination)
             agent.fabric.frames.open(port, of: agent.sources.count, with: PortFrames())

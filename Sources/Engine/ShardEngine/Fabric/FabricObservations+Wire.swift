@@ -163,9 +163,10 @@ extension PortFrames: WireCodable {
         for mac in [pair.remote, pair.local, previous.remote, previous.local] { writer.write(mac: mac) }
         for time in [seen, changed] { writer.write(time) }
         writer.write(isAlternating)
-        let sent = writer.format == .positional ? packed : self
-        writer.write(byte: sent.traits.rawValue)
+        let sent = writer.format == .positional ? packed.traits : traits.subtracting(.tunneled)
+        writer.write(byte: sent.rawValue)
         if initialTTLScore > 0 { writer.write(UInt32(initialTTLScore), tag: .portInitialTTLScore) }
+        writer.write(flag: traits.contains(.tunneled), tag: .portHasTunnels)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -180,6 +181,7 @@ extension PortFrames: WireCodable {
         let score = try reader.value(UInt32.self, tag: .portInitialTTLScore) ?? 0
         guard score <= PortFrames.initialTTLScoreMax else { throw reader.fault(.badValue) }
         initialTTLScore = UInt8(score)
+        if try reader.flag(tag: .portHasTunnels) { traits.insert(.tunneled) }
         if reader.format == .positional { unpack() }
     }
 }

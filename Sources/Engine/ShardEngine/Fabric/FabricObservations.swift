@@ -72,6 +72,8 @@ package struct NetworkAdapter: Hashable, Sendable {
         @inlinable package static var routed: Traits { Traits(rawValue: 2) }
         /// A packet left in the VLAN in which it arrived.
         @inlinable package static var sameVLAN: Traits { Traits(rawValue: 4) }
+        /// A received packet came straight from a tunnel endpoint.
+        @inlinable package static var tunneled: Traits { Traits(rawValue: 8) }
         /// A packet was RoCEv2 or Ultra Ethernet.
         @inlinable package static var rdma: Traits { Traits(rawValue: 64) }
         /// Like `decrementedTTL`, for a sent packet. A router's host ports have it too.

@@ -13,6 +13,7 @@ struct AccessPortSearch {
     private(set) var ports = AccessPorts()
     /// Those without a known port are last, and are searched first.
     private var pending: [IPAddress] = []
+    private var receiving = ReceivingHosts()
     private var nextPass = ContinuousClock.now
     /// Those that the current pass has found at no port, or at several.
     private var unsettled: [IPAddress] = []
@@ -38,10 +39,16 @@ struct AccessPortSearch {
         // Releases the capacity.
         if pending.isEmpty { pending = [] }
         let found = await directory.read { table in slice.map { survey.accessPort(of: $0, in: table) } }
-        for (address, (port, isOnlyPort)) in zip(slice, found) {
+        for (address, (sending, isOnlyPort)) in zip(slice, found) {
+            let port = sending ?? receiving[address]
             if ports[address] != port { ports[address] = port }
             if !isOnlyPort { unsettled.append(address) }
         }
+    }
+
+    /// Waits for the end of a pass, after which the hosts that send have their ports.
+    mutating func addReceivingHosts(by search: DeliverySearch, at now: Int64) async {
+        if pending.isEmpty { pending = await receiving.update(by: search, at: now) }
     }
 
     private mutating func beginPass(in directory: HostMonitor) async {
@@ -73,7 +80,8 @@ extension FabricSurvey {
             return (facesHost ? 0 : 1, port.agent, port.ifIndex)
         }
         let observations = table.observations.matching(.address(address), in: 0..<historyTimeMax)
-        let best = locator(of: .address(address)).nearest(observations).accessPorts.min { rank($0) < rank($1) }
+        let best = locator(of: .address(address)).nearest(in: table.observations, during: 0..<historyTimeMax)
+            .accessPorts.min { rank($0) < rank($1) }
         let port = best.map { LabelTable.AccessPort(agent: $0.agent, ifIndex: $0.ifIndex) }
         return (
             port,

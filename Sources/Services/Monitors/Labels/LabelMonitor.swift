@@ -155,7 +155,11 @@ package actor LabelMonitor: PersistentService {
         let polled = await polledNames()
         let report = await fabric.report
         var search = accessPorts
-        if !fabric.isCatchingUp, !fabric.yieldsToIngest { await search.advance(in: hosts, report.survey) }
+        if !fabric.isCatchingUp, !fabric.yieldsToIngest {
+            await search.advance(in: hosts, report.survey)
+            await search.addReceivingHosts(
+                by: DeliverySearch(history: queries.history, survey: report.survey), at: report.time)
+        }
         guard persistence.term == term else { return }
         accessPorts = search
         tracker.table.hosts = search.ports

@@ -1,6 +1,7 @@
 // Builds the services that watch the fabric and act on it, and lists their jobs. A single server and a coordinator have
 // the same ones.
 
+internal import TrafficQueries
 internal import ActiveDefinitions
 internal import AlertService
 internal import BGPSpeaker
@@ -87,6 +88,7 @@ struct ControlPlane: Sendable {
         let definitions = node.definitions
         var queries = QueryCoordinator(hosts: node.hosts, clock: node.clock, catalogue: standardCatalogue(settings))
         queries.history = HistoryCoordinator(hosts: node.historyHosts) { node.clock.now }
+        queries.history.allNodesSupport = node.allNodesSupport
         queries.definitions = { definitions.active }
         if let cluster = node.cluster { queries.hostChanges = cluster.mapChanges }
         self.queries = queries
@@ -120,8 +122,12 @@ struct ControlPlane: Sendable {
         counting = CountingMonitor(
             queries: queries, fabric: fabricMonitor, records: node.records, leader: leader, logger: logger,
             isReplay: { node.clock.isCapture })
+        var traffic = TrafficService(queries)
+        traffic.fabric = fabricMonitor
+        traffic.counting = counting
+        traffic.labels = labels
         fabricThresholds = FabricThresholds(
-            queries: queries, events: node.events, leader: leader, logEvents: node.logEvents)
+            traffic: traffic, events: node.events, leader: leader, logEvents: node.logEvents)
         let schedule = NetBoxSource.Schedule(
             pause: .seconds(settings.netboxInterval), includesCables: settings.netboxCables)
         netBox = try netBoxClient(settings).map { [fabricMonitor, labels] client in
@@ -167,7 +173,15 @@ struct ControlPlane: Sendable {
             fabricMonitor.samplingJob, fabricMonitor.coverageJob, gpuJobs.job, fabricThresholds.job, protector.job,
             fabricThresholds.aggregatesJob, alerts.job,
             EventPins(events: node.events, queries: queries).job, IncidentPins(alerts, history: queries.history).job,
-        ].compactMap(\.self)
+        ].compactMap { $0?.withReservedQueries }
+    }
+}
+
+extension Job {
+    fileprivate var withReservedQueries: Job {
+        var job = self
+        job.run = { [run] clock in try await QueryClass.$current.withValue(.job) { try await run(clock) } }
+        return job
     }
 }
 

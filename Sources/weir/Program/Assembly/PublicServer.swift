@@ -67,13 +67,11 @@ final class PublicServer: Sendable {
         context.hostDirectory = control.hosts
         context.alerts = control.alerts
         context.labels = control.labels
-        context.allNodesSupport = node.allNodesSupport
         context.speaker = node.speaker
         context.workloads = control.workloads.current
         context.changes = { access.audit.changes(in: $0) }
         context.jobs = { control.supervisor.statuses }
         context.scriptsAreHealthy = { applications.isHealthy }
-        control.fabricThresholds.computeAggregates(with: context.aggregates)
 
         let auditStorage = AuditStorage(access.audit, in: node.records, leader: control.supervisor.leader, logger: logger)
         auditJob = auditStorage.job

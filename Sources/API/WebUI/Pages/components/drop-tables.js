@@ -17,7 +17,7 @@ import {
   wide,
 } from './columns.js';
 import { element, notice } from './elements.js';
-import { valueText } from './mentions.js';
+import { tunnelText, valueText } from './mentions.js';
 
 /** @typedef {import('../data/fabric.js').Location} Location */
 /**
@@ -26,7 +26,7 @@ import { valueText } from './mentions.js';
  */
 /**
  * @typedef {Reason & {location: Location, source?: string, destination?: string, protocol?: number, destinationPort?:
- *   number}} DroppedFlow
+ *   number, tunnel?: import('./mentions.js').Tunnel}} DroppedFlow
  */
 /**
  * @typedef {{location: Location, reasons: Reason[], packetsPerSecond?: number, inputDiscardsPerSecond?: number | null,
@@ -126,7 +126,9 @@ export const dropFlowTable = (place, limit) =>
       ...hostColumns('Destination', (/** @type {DroppedFlow} */ row) => row.destination),
       wide({
         title: 'Service',
-        text: (row) => `${valueText('transport', String(row.protocol ?? ''))} ${row.destinationPort ?? ''}`.trim(),
+        text: (row) =>
+          `${valueText('transport', String(row.protocol ?? ''))} ${row.destinationPort ?? ''}`.trim() +
+          (row.tunnel ? ` in tunnel ${tunnelText(row.tunnel)}` : ''),
       }),
       locationColumn('Dropped at', (row) => row.location),
       reasonColumn,

@@ -7,7 +7,7 @@ import { clockTime, dateTime, scaled } from '../format.js';
 import { segment } from '../server.js';
 import { isIP } from '../data/addresses.js';
 import { get, unlessMissing } from '../data/api.js';
-import { allOf, unitOf } from '../data/flow-language.js';
+import { allOf, expandKey, innerKey, unitOf } from '../data/flow-language.js';
 import { definitionOf, modeOf, preferringHosts, symbolOf } from '../data/flows.js';
 import { groupedAddresses, hostText, loadHosts, pathEnd } from '../data/hosts.js';
 import { range } from '../data/time-range.js';
@@ -24,7 +24,7 @@ import {
   withBar,
 } from './columns.js';
 import { button, element, notice, sentence, verdict } from './elements.js';
-import { valueText } from './mentions.js';
+import { tunnelText, valueText } from './mentions.js';
 import { refresh } from './refresh.js';
 
 /** @typedef {import('../data/flows.js').FlowQuery} FlowQuery */
@@ -38,13 +38,14 @@ import { refresh } from './refresh.js';
 const interval = 120_000;
 const serviceText = (/** @type {Row} */ { values: [protocol, port] }) =>
   `${valueText('transport', protocol)} ${port === '-' ? '' : valueText('service', port)}`.trim();
+const subject = (/** @type {string} */ key) => current.hasTunnels ? innerKey(expandKey(key)) : key;
 const serviceURL = (/** @type {Row} */ { values: [protocol, port] }) =>
   pageURL('flows', {
     ...current.query,
     keys: undefined,
     count: undefined,
     dropped: current.query.dropped || undefined,
-    filter: allOf(current.query.filter, `transport=${protocol}&service=${port}`),
+    filter: allOf(current.query.filter, `${subject('transport')}=${protocol}&${subject('service')}=${port}`),
   });
 /** @param {string} title @param {number} index @returns {Column[]} */
 const hosts = (title, index) => hostColumns(title, (row) => row.values[index]);
@@ -65,6 +66,12 @@ const dimensions = {
       ))],
   },
   services: { columns: [nameColumn('Service', serviceText, serviceURL)] },
+  tunnels: {
+    columns: [{
+      title: 'Tunnel',
+      text: ({ values: [source, destination, vni] }) => tunnelText({ source, destination, vni }),
+    }],
+  },
   inputPorts: { columns: [locationColumn('Input port', (row) => row.location)] },
   outputPorts: { columns: [locationColumn('Output port', (row) => row.location)] },
 };
@@ -74,6 +81,7 @@ const ranked = (rows) => rows.toSorted((a, b) => Math.abs(b.change) - Math.abs(a
 
 /** @param {FlowQuery} query @param {any} response of `/history/compare` @returns {Promise<HTMLElement[]>} */
 async function comparison(query, { baseline, total, warnings, dimensions: found }) {
+  current.hasTunnels = 'tunnels' in found;
   const { scale } = unitOf(query.unit),
     unit = symbolOf(query),
     rate = (/** @type {number} */ value) => scaled(scale * value, unit);
@@ -137,7 +145,7 @@ async function comparison(query, { baseline, total, warnings, dimensions: found 
   ];
 }
 
-/** A page explains one chart at a time. @type {{query: FlowQuery, reload?: () => void}} */
+/** A page explains one chart at a time. @type {{query: FlowQuery, hasTunnels?: boolean, reload?: () => void}} */
 const current = { query: { keys: [] } };
 const content = element('div');
 const section = element(

@@ -73,3 +73,9 @@ export function valueText(key, value) {
 
 /** Whether the values of a key are addresses of hosts. @param {string} key */
 export const isHostKey = (key) => /^(ip6?|mac)?(source|destination)(\.\d+)?$/.test(key);
+
+/** @typedef {{source: string, destination: string, vni?: number | string}} Tunnel */
+
+/** @param {Tunnel} tunnel */
+export const tunnelText = ({ source, destination, vni = '-' }) =>
+  `${source} → ${destination}${vni === '-' ? '' : `, VNI ${vni}`}`;

@@ -5,12 +5,12 @@ import { scaled } from '../format.js';
 import { loadHostsOf } from '../data/hosts.js';
 import { incidentURL } from '../data/urls.js';
 import { element, muted, render, sentence, verdict } from './elements.js';
-import { hostLink, valueText } from './mentions.js';
+import { hostLink, tunnelText, valueText } from './mentions.js';
 import { problemURL } from './problem-table.js';
 
 /**
  * @typedef {{source?: string, destination?: string, protocol?: number, destinationPort?: number, bitsPerSecond:
- *   number}} Flow
+ *   number, tunnel?: import('./mentions.js').Tunnel}} Flow
  */
 /**
  * @typedef {import('../data/fabric.js').Problem & {incident?: string, packetsPerSecond?: number, flows?: Flow[]}}
@@ -23,7 +23,7 @@ const levels = { ok: 'good', problem: 'warn' };
 const findingsMax = 8, flowsMax = 5;
 
 /** @param {Flow} flow */
-const flowItem = ({ source = '', destination = '', protocol, destinationPort, bitsPerSecond }) =>
+const flowItem = ({ source = '', destination = '', protocol, destinationPort, bitsPerSecond, tunnel }) =>
   element(
     'li',
     {},
@@ -33,6 +33,7 @@ const flowItem = ({ source = '', destination = '', protocol, destinationPort, bi
     `, ${valueText('transport', String(protocol ?? ''))} ${valueText('service', String(destinationPort ?? ''))}: ${
       scaled(bitsPerSecond, 'bit/s')
     }`,
+    tunnel && muted(` (tunnel ${tunnelText(tunnel)})`),
   );
 
 /** @param {Finding} finding */

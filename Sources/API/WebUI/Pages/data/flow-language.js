@@ -38,6 +38,10 @@ export const shortKeys = new Map(Object.entries({
 /** @param {string} key */
 export const expandKey = (key) => shortKeys.get(key)?.expression ?? key;
 
+/** Reads the packets in tunnels instead of the tunnels. @param {string} expression */
+export const innerKey = (expression) =>
+  expression.replace(/\b(ip6?(source|destination)|ipprotocol|ip6nexthdr|(tcp|udp)\w+port)\b(?!\.)/g, '$&.inner');
+
 /** One value for all addresses of a host. @param {string} key */
 export const hostKey = (key) => key.startsWith('hostaddress:') ? key : `hostaddress:[${expandKey(key)}]`;
 
@@ -76,6 +80,12 @@ export function addressCondition(end, ...addresses) {
       `${family}${end}=${members.map(family === 'mac' ? macDigits : addressText).join(',')}`
     ),
   );
+}
+
+/** The same for an IP packet that may be in a tunnel. @param {string} end @param {string[]} addresses */
+export function tenantCondition(end, ...addresses) {
+  const outer = addressCondition(end, ...addresses);
+  return anyOf([outer, outer.replaceAll(`${end}=`, `${end}.1=`)]);
 }
 
 /** @param {string[]} conditions */

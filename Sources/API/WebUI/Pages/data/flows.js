@@ -7,6 +7,7 @@ import {
   allOf,
   expandKey,
   hostKey,
+  innerKey,
   loadTranslation,
   shortKey,
   splitValues,
@@ -20,7 +21,7 @@ import { range as timeRange } from './time-range.js';
 /** @typedef {import('./history.js').Points} Points */
 /**
  * @typedef {{keys: string[], agents?: string, filter?: string, unit?: string, mode?: string, dropped?: boolean, count?:
- *   number, byHost?: boolean, hasOneStep?: boolean, from?: number, to?: number}} FlowQuery
+ *   number, byHost?: boolean, isInner?: boolean, hasOneStep?: boolean, from?: number, to?: number}} FlowQuery
  */
 /**
  * @typedef {object} Flow
@@ -62,14 +63,14 @@ export const unknownShareMin = 0.05;
  * them.
  */
 const endToEndKey =
-  /\b(ip6?(source|destination|protocol|nexthdr|tos|dscp|dscpname)|(tcp|udp|sctp)(source|destination)port|tcpflags|icmp6?(type|code)|ibbt\w+|dns\w+)(?![\w.])/;
+  /\b(ip6?(source|destination|protocol|nexthdr|tos|dscp|dscpname)|(tcp|udp|sctp)(source|destination)port|tcpflags|icmp6?(type|code)|ibbt\w+|dns\w+)(\.inner)?(?![\w.])/;
 
 /** The flow definition of a query. @param {FlowQuery} query */
-export function definitionOf({ keys, filter, unit, dropped, byHost }) {
+export function definitionOf({ keys, filter, unit, dropped, byHost, isInner }) {
   /** @param {string} key */
   const expression = (key) => byHost && isGroupable(key, filter) ? hostKey(key) : expandKey(key);
   return {
-    keys: keys.map(expression).join(',') || undefined,
+    keys: keys.map(expression).map((key) => isInner ? innerKey(key) : key).join(',') || undefined,
     value: unitOf(unit).value,
     filter: translated(filter ?? '') || undefined,
     dropped: dropped || undefined,
@@ -93,8 +94,10 @@ export function modeOf(query) {
   if (query.dropped) return 'sum';
   const { value, filter = '' } = definitionOf(query);
   const filtered = filter.split(/[&|()]/).map((term) => term.replace(/[=~].*/s, '')).filter((key) => /\w/.test(key));
+  // A filter on both headers finds a packet with and without its tunnel.
+  const outermost = filtered.filter((key) => !key.endsWith('.1') || !filtered.includes(key.slice(0, -'.1'.length)));
   return /^(bytes|frames|bps|fps)$/.test(value) &&
-      [...query.keys.map(expandKey), ...filtered].every((key) => endToEndKey.test(key))
+      [...query.keys.map(expandKey), ...outermost].every((key) => endToEndKey.test(key))
     ? 'dedup'
     : 'max';
 }

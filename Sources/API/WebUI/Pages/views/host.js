@@ -7,7 +7,7 @@ import { showCurl } from '../frame.js';
 import { addressText, isIP, isMAC } from '../data/addresses.js';
 import { get, withQuery } from '../data/api.js';
 import { keyOf } from '../data/fabric.js';
-import { addressCondition } from '../data/flow-language.js';
+import { addressCondition, expandKey, innerKey, tenantCondition } from '../data/flow-language.js';
 import { flowsPath, flowsThrough, topFlows, withUnknownSilence } from '../data/flows.js';
 import { hostOf, loadHosts, loadHostsOf, namesOf } from '../data/hosts.js';
 import { lastPortTowards } from '../data/neighbors.js';
@@ -34,11 +34,14 @@ const { addresses, sampledAddresses = [] } = hostOf(address);
 /** Each takes a request. */
 const locatedMax = 16;
 const located = [...new Set([address, ...sampledAddresses].map(addressText))].slice(0, locatedMax);
-const sent = addressCondition('source', ...addresses),
-  received = addressCondition('destination', ...addresses),
-  either = `${sent}|${received}`;
+/** @param {string[]} ends @param {boolean} [mayBeInTunnel] */
+const filterAt = (ends, mayBeInTunnel) =>
+  ends.map((end) => (mayBeInTunnel ? tenantCondition : addressCondition)(end, ...addresses)).join('|');
+const bothEnds = ['source', 'destination'];
 /** @type {Observation[]} */
 let observations = [];
+/** Set once its packets were seen in a tunnel. @type {{endpoint: string, vni?: number} | undefined} */
+let overlay;
 /** @param {Observation} row */
 const rowKey = (row) => `${keyOf(row.location)} ${row.mac} ${row.vlan}`;
 
@@ -61,10 +64,10 @@ async function flowsBehind(switches, query, signal) {
 /**
  * @param {string} id
  * @param {string} label
- * @param {import('../data/flows.js').FlowQuery} query
+ * @param {string[]} keys
  * @param {{source?: string, destination?: string}} [ends]
  */
-function showFlows(id, label, query, ends) {
+function showFlows(id, label, keys, ends) {
   const panel = new FlowPanel({
     label,
     table: byId(`${id}-flows`),
@@ -73,15 +76,18 @@ function showFlows(id, label, query, ends) {
     limit: 6,
   });
   return refresh(byId(id), async (signal) => {
+    const isInner = overlay !== undefined;
+    const query = { keys, isInner, filter: filterAt(ends ? Object.keys(ends) : bothEnds, isInner) };
     const switches = observations.flatMap((row) => row.attached || !row.lastSeen ? row.location.agent ?? [] : []);
     // A packet of one NIC may also pass the switch of another.
     const hasOneNIC = new Set(observations.flatMap((row) => row.mac ?? [])).size <= 1;
     const result =
       await (switches.length > 0 && hasOneNIC ? flowsBehind(switches, query, signal) : topFlows(query, signal));
-    const { keys, filter, mode, agents } = result.query;
+    const { filter, mode, agents } = result.query;
+    const shown = isInner ? keys.map(expandKey).map(innerKey) : keys;
     render(
       byId(`${id}-note`),
-      element('a', { href: pageURL('flows', { keys: keys.join(','), filter, mode, agents }) }, 'Explore'),
+      element('a', { href: pageURL('flows', { keys: shown.join(','), filter, mode, agents }) }, 'Explore'),
     );
     await panel.show(result);
   }, { interval: 5_000 });
@@ -93,7 +99,9 @@ async function locate(signal) {
   const found = [];
   // In turn, because the server limits concurrent history queries.
   for (const address of located) {
-    found.push(...(await get('fabric/host/json', { address, ...range.parameters }, signal)).locations);
+    const response = await get('fabric/host/json', { address, tunnels: true, ...range.parameters }, signal);
+    found.push(...response.locations);
+    overlay = response.tunnels?.[0] ?? overlay;
   }
   const nearest = found.some((row) => row.attached) ? found.filter((row) => row.attached) : found;
   return [...Map.groupBy(nearest, rowKey).values()].map(([first]) => first);
@@ -138,23 +146,26 @@ function showLocation(dependents) {
         : null,
   );
   refresh(byId('location'), async (signal) => {
-    const ports = () => observations.map((row) => keyOf(row.location)).sort().join(), before = ports();
+    const ports = () => observations.map((row) => keyOf(row.location)).sort().join() + overlay?.endpoint,
+      before = ports();
     [observations] = await Promise.all([locate(signal), loadHosts([address])]);
     const port = observations.length === 0 && isIP(address) ? await lastPortTowards(address, signal) : undefined;
     if (port) observations = [{ location: port, attached: false }];
     locations.show(observations);
     if (ports() !== before) { for (const reload of [reloadIncidents, ...dependents]) reload(); }
     const known = namesOf(address) || observations.find((row) => row.name)?.name, { agent } = hostOf(address);
+
     const others = addresses.map(addressText).filter((other) => other !== addressText(address));
     render(
       byId('subtitle'),
       known && name(known),
       others.length > 0 && ` · includes ${others.join(', ')}`,
+      overlay && ` · behind tunnel endpoint ${overlay.endpoint}${overlay.vni ? `, VNI ${overlay.vni}` : ''}`,
       agent && [' · ', element('a', { href: switchURL(agent) }, 'interfaces and metrics')],
     );
     showCurl([['Location', withQuery('fabric/host/json', { address })], [
       'Sent',
-      flowsPath({ keys: ['destination'], filter: sent }),
+      flowsPath({ keys: ['destination'], filter: filterAt(['source']) }),
     ]]);
   }, { interval: 15_000 });
 }
@@ -163,13 +174,13 @@ if (isIP(address) || isMAC(address)) {
   setTitle(addressText(address));
   render(byId('title'), addressText(address));
   showLocation([
-    showFlows('sent', 'Sent to', { keys: ['destination'], filter: sent }, { source: address }),
-    showFlows('received', 'Received from', { keys: ['source'], filter: received }, { destination: address }),
-    showFlows('services', 'Services', { keys: ['transport', 'service'], filter: either }),
+    showFlows('sent', 'Sent to', ['destination'], { source: address }),
+    showFlows('received', 'Received from', ['source'], { destination: address }),
+    showFlows('services', 'Services', ['transport', 'service']),
   ]);
   const drops = dropFlowTable(byId('drop-flows'), 5);
   refresh(byId('drops'), async (signal) => {
-    const { flows } = await get('fabric/drops/json', { filter: either, ...range.parameters }, signal);
+    const { flows } = await get('fabric/drops/json', { filter: filterAt(bothEnds, true), ...range.parameters }, signal);
     await loadHostsOf(flows);
     drops.show(flows);
   }, { interval: 15_000 });

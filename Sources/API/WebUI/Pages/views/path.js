@@ -17,7 +17,7 @@ import { locationColumn, numberColumn, table, viewColumn, wide } from '../compon
 import { badge, byId, element, formById, link, notice, render, sentence, setTitle } from '../components/elements.js';
 import { FabricDrawing } from '../components/fabric-drawing.js';
 import { FlowPanel } from '../components/flow-panel.js';
-import { hostLink } from '../components/mentions.js';
+import { hostLink, tunnelText } from '../components/mentions.js';
 import { showVerdict } from '../components/path-verdict.js';
 import { showProblemsAt } from '../components/problem-table.js';
 import { refresh } from '../components/refresh.js';
@@ -26,7 +26,8 @@ import { refresh } from '../components/refresh.js';
 /** @typedef {{port?: string, label?: string, ifindex: string, link?: string}} BranchPort */
 /**
  * @typedef {{hop: number, node: string, agent: string, drops: {reason: string}[],
- *   branches: {input?: BranchPort, output?: BranchPort, bitsPerSecond: number, samples: number}[]}} Hop
+ *   branches: {input?: BranchPort, output?: BranchPort, bitsPerSecond: number, samples: number,
+ *   tunnels?: import('../components/mentions.js').Tunnel[]}[]}} Hop
  */
 /** @typedef {Hop & Hop['branches'][number]} Step */
 
@@ -36,6 +37,7 @@ const allNodesMax = 24;
 const entriesMax = 300;
 /** The traffic of a prefix can pass every link. */
 const maxBranches = 300;
+const tunnelsMax = 3;
 const source = parameter('source'), destination = parameter('destination'), filter = parameter('filter');
 const [form, fields] = formById('query');
 for (const [name, value] of Object.entries({ source, destination, filter })) fields[name].value = value;
@@ -200,16 +202,21 @@ function showPath() {
     const resolved = [response.source, response.destination].filter((host) =>
       host?.name && ![source, destination].includes(addressText(host.addresses[0] ?? ''))
     );
+    const tunnels = [...new Set(steps.flatMap((step) => step.tunnels ?? []).map(tunnelText))];
     render(
       byId('reverse'),
       resolved.map((host) => sentence(`${host.name} is ${host.addresses.join(', ')} · `)),
+      tunnels.slice(0, tunnelsMax).map((text) => `Tunnel ${text} · `),
+      tunnels.length > tunnelsMax && 'more tunnels · ',
       element('a', { href: pathURL(destination, source) }, 'Return path'),
       response.history?.truncated && ' · Only the largest branches are shown; select fewer hosts for the others.',
     );
     showCurl([['Path', path]]);
     const entries = hops.filter((hop) => hop.hop === hops[0].hop).map((hop) => hop.agent).slice(0, entriesMax);
     byId('traffic').hidden = entries.length === 0;
-    if (entries.length > 0) await connections.show(await flowsThrough(entries, query, signal));
+    if (entries.length > 0) {
+      await connections.show(await flowsThrough(entries, { ...query, isInner: tunnels.length > 0 }, signal));
+    }
   }, { interval: 30_000 });
 }
 

@@ -14,7 +14,6 @@ struct Conservation {
 
     /// Each network gets dozens of these tests, so an excess must be large unless it is expected.
     private static let deviations = (usual: 4.0, nearInterruption: 1.0)
-    private static let deliveryDeviations = 4.0
     private static let slotDeviations = 5.0
     /// The unsampled packets are spread over paths of different lengths, so the excess shows only a part of them.
     private static let safetyFactor = 2.0
@@ -37,51 +36,6 @@ struct Conservation {
     }
 
     private func isDelivered(_ row: SampledTraffic.Row) -> Bool { row.outputPort.map { isEdge[$0] } ?? false }
-
-    /// By agent: the packets for its hosts that no sampled port delivers, for each delivered one. The hosts then have a
-    /// second switch, which does not sample what they send either.
-    func bypassRatios(of agents: Set<Int>, _ verdicts: [CountingVerdict]) -> [Int: Double] {
-        let isExamined = traffic.agents.indices.map {
-            agents.contains($0) && traits.twins.peers[$0] == nil && !traits.hasUnsampledPorts[$0]
-        }
-        var hosts: [UInt32: Delivery] = [:]
-        for (row, isOutbound) in zip(traffic.rows, outbound.isOutbound) where !isOutbound && isDelivered(row) {
-            let agent = traffic.agent(of: row)
-            if isExamined[agent] { hosts[row.packet.destination] = Delivery(agent: agent) }
-        }
-        for (sighting, verdict) in zip(traffic.sightings, verdicts) {
-            let agent = traffic.agent(of: sighting)
-            for row in traffic.rows[sighting.rows] {
-                // A host that sends nothing over one of its links still receives there.
-                let mayBeDelivered = row.outputPort.map { !traits[$0].isInner } ?? !traits.hasUnsampledPorts[agent]
-                guard verdict == .first || mayBeDelivered else { continue }
-                guard let host = hosts.index(forKey: row.packet.destination) else { continue }
-                if verdict == .first { hosts.values[host].counted += row.volume }
-                if mayBeDelivered { hosts.values[host].delivered += row.volume }
-                if isDelivered(row), hosts.values[host].agent != agent { hosts.values[host].hasOtherAgents = true }
-            }
-        }
-        var byAgent: [Int: Delivery] = [:]
-        for host in hosts.values where !host.hasOtherAgents {
-            byAgent[host.agent, default: Delivery(agent: host.agent)].counted += host.counted
-            byAgent[host.agent]?.delivered += host.delivered
-        }
-        return byAgent.mapValues(\.bypassRatio)
-    }
-
-    /// The packets for the hosts of an agent.
-    private struct Delivery {
-        let agent: Int
-        var hasOtherAgents = false
-        var counted = Volume()
-        var delivered = Volume()
-
-        /// At most 1, because the switches of an MLAG share the load evenly.
-        var bypassRatio: Double {
-            let deviations = counted.deviations(above: delivered.packets, sampledAt: delivered.weightedScale)
-            return deviations > Conservation.deliveryDeviations ? min(1, counted.packets / delivered.packets - 1) : 0
-        }
-    }
 
     /// The packets that have entered without being counted, as far as conversations show them.
     /// - Parameter sources: the sightings of each.
@@ -127,22 +81,22 @@ struct Conservation {
     /// - Parameters:
     ///   - sightings: all of some sources.
     ///   - excess: what their conversations show.
-    ///   - bypassRatio: that of the agent at which they enter.
-    func check(_ sightings: [Int], excess: Double = 0, bypassRatio: Double = 0, _ verdicts: inout [CountingVerdict]) {
+    func check(_ sightings: [Int], excess: Double = 0, _ verdicts: inout [CountingVerdict]) {
         var bySlot: [UInt32: Balance] = [:]
         for index in sightings {
+            let mayHaveNewPackets = !traits[traffic.sightings[index].port].isTransit
             for number in traffic.sightings[index].rows {
                 let row = traffic.rows[number]
                 let isDelivered = isDelivered(row)
                 let depth = isAtRouter[number] ? row.packet.position.depth : nil
                 bySlot[row.slot, default: Balance()].add(
-                    row.volume, verdicts[index], isDelivered: isDelivered, depth: depth)
+                    row.volume, mayHaveNewPackets ? verdicts[index] : nil, isDelivered: isDelivered, depth: depth)
             }
         }
         let all = bySlot.values.reduce(into: Balance(), +=)
         // The rules must also hold for a part of the time, in which a switch may have stopped sampling.
         let worstSlot = bySlot.values.map { $0.missingShare(deviations: Self.slotDeviations) }.max() ?? 0
-        let missing = max(Self.safetyFactor * excess, bypassRatio * all.counted.packets)
+        let missing = Self.safetyFactor * excess
         let deviations = isNearInterruption ? Self.deviations.nearInterruption : Self.deviations.usual
         let share = max(all.missingShare(deviations: deviations), worstSlot, all.share(ofMissing: missing))
         for index in sightings where share > 0 && !verdicts[index].isCounted {
@@ -159,9 +113,10 @@ struct Conservation {
         private var allowed = 0.0
         private var excluded = 0.0
 
-        mutating func add(_ volume: Volume, _ verdict: CountingVerdict, isDelivered: Bool, depth: Int?) {
+        mutating func add(_ volume: Volume, _ verdict: CountingVerdict?, isDelivered: Bool, depth: Int?) {
             if isDelivered { delivered += volume }
             if let depth { byDepth[depth, default: Volume()] += volume }
+            guard let verdict else { return }
             guard !verdict.isCounted else {
                 counted += volume
                 return

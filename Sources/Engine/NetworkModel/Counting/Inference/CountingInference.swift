@@ -1,5 +1,6 @@
-// Derives the counting rules from the evidence. A source with enough samples is judged on its own. The others are
-// judged together, stream by stream, because the port at which one of them happened to be sampled means nothing.
+// Derives the counting rules from the graph and, for the ports that it does not decide, from the evidence. A source
+// with enough samples is judged on its own. The others are judged together, stream by stream, because the port at which
+// one of them happened to be sampled means nothing.
 
 internal import Bytes
 
@@ -10,7 +11,7 @@ extension CountingRules {
             return
         }
         let inference = CountingInference(evidence, known)
-        self = RuleCompiler(inference.traffic, verdicts: inference.verdicts, isFrequent: inference.isFrequent).rules
+        self = RuleCompiler(inference).rules
         allowForSparseSummaries(evidence)
     }
 }
@@ -22,18 +23,13 @@ struct CountingInference {
     private(set) var verdicts: [CountingVerdict]
     private(set) var isFrequent: [Bool]
     private let outbound: OutboundTraffic
-    private let translation: AddressTranslation
+    let translation: AddressTranslation
     private let recurrence: [FlowRecurrence]
     /// By stream.
     private var streamRecurrence: [FlowRecurrence]
 
     /// Frequent sources with this share of a stream stand for its rare ones.
     private static let representativeShare = 0.3
-    /// Less may be the traffic of the switches themselves.
-    private static let lateShareMin = 0.03
-    /// A detour through a firewall can take a packet over a link twice.
-    private static let passesMax = 2.0
-    private static let excessDeviations = 4.0
 
     init(_ evidence: CountingEvidence, _ known: KnownPorts) {
         traffic = SampledTraffic(evidence, isSubset: known.isSubset)
@@ -55,15 +51,19 @@ struct CountingInference {
 
         judgeFrequentSources()
         judgeRareSources()
-        allowForUnsampledEntries()
+        applyGraph()
         checkConservation(isNearInterruption: evidence.isNearInterruption)
         for (index, share) in translation.repeatedShares where verdicts[index].isCounted {
             verdicts[index] = verdicts[index].uncertain(byAtLeast: share)
         }
-        for (index, sighting) in traffic.sightings.enumerated() where !known.statedKinds.isEmpty {
-            if let stated = traits[sighting.port].statedVerdict { verdicts[index] = stated }
-        }
+        applyGraph()
         assert(traffic.sources.allSatisfy { traits.order[$0].ordered() == Array($0) }, "BUG: a path lacks a sighting")
+    }
+
+    private mutating func applyGraph() {
+        for (index, sighting) in traffic.sightings.enumerated() {
+            if let decided = traits[sighting.port].graphVerdict { verdicts[index] = decided }
+        }
     }
 
     private func stop(_ index: Int) -> PathStop {
@@ -97,7 +97,7 @@ struct CountingInference {
     /// - Parameter coarsestEdge: the largest sampling rate of a port at which it might enter.
     private func isEntryKnown(_ path: ArraySlice<Int>, coarsestEdge: Double) -> Bool {
         let first = traffic.sightings[path[path.startIndex]]
-        guard traffic.packet(of: first).hasHeader else { return false }
+        guard traffic.packet(of: first).hasHeader, !traits[first.port].isTransit else { return false }
         let isAttached = first.position.routersPassed <= 1 && !traits[first.port].isInner
         var volume = first.volume
         for index in path.dropFirst() where traffic.sightings[index].position == first.position {
@@ -119,13 +119,16 @@ struct CountingInference {
             frequent[sighting.stream].add(verdicts[index], packets: sighting.volume.packets)
         }
         let hosts = RareHosts(traffic, traits, isFrequent: isFrequent)
+        let routingHosts = RoutingHosts(traffic, traits, isFrequent: isFrequent)
         let isRemote = traffic.streams.indices.map(hosts.comesFromElsewhere)
         let nearby = pooledVerdicts { isRemote[traffic.sightings[$0].stream] && outbound.isFromSite[$0] }
         let distant = pooledVerdicts { isRemote[traffic.sightings[$0].stream] && !outbound.isFromSite[$0] }
         for (index, sighting) in traffic.sightings.enumerated() where !isFrequent[index] {
             let stream = sighting.stream
             var own: CountingVerdict { hosts.verdict(of: stream, flows: streamRecurrence[stream]) }
-            if frequent[stream].packets < Self.representativeShare * traffic.streams[stream].volume.packets {
+            if let entering = routingHosts.verdict(of: sighting) {
+                verdicts[index] = entering
+            } else if frequent[stream].packets < Self.representativeShare * traffic.streams[stream].volume.packets {
                 verdicts[index] = (outbound.isFromSite[index] ? nearby : distant)[stream] ?? own
             } else if !frequent[stream].verdict.isCounted, hosts.hasOwnHosts(stream) {
                 verdicts[index] = own.uncertain(byAtLeast: 1)
@@ -160,67 +163,11 @@ struct CountingInference {
             earlierFrames.formUnion(own)
         }
         var judge = PathJudge(traffic, traits, hasTranslation: translation.exits != nil)
-        let stopsInOrder = path.map(\.value)
-        let verdicts = countingLargest(of: stopsInOrder, judge.verdicts(for: stopsInOrder))
+        let verdicts = judge.verdicts(for: path.map(\.value))
         return Dictionary(uniqueKeysWithValues: zip(path.map(\.key), verdicts))
     }
 
-    /// If the border does not sample, a small port may be taken for it. An inner one then has far more packets than
-    /// any detour explains.
-    private func countingLargest(of stops: [PathStop], _ verdicts: [CountingVerdict]) -> [CountingVerdict] {
-        let counted = zip(stops, verdicts).reduce(into: Volume()) { if $1.1.isCounted { $0 += $1.0.volume } }
-        guard let largest = stops.indices.max(by: { stops[$0].volume.packets < stops[$1].volume.packets }) else {
-            return verdicts
-        }
-        let excess = stops[largest].volume.deviations(
-            above: Self.passesMax * counted.packets, sampledAt: Self.passesMax * counted.scale)
-        guard excess > Self.excessDeviations else { return verdicts }
-        var revised = verdicts.map { $0.uncertain(byAtLeast: 1) }
-        revised[largest] = .probablyFirst
-        return revised
-    }
-
     // MARK: Entries without sampling
-
-    /// Hosts that are first sampled inside the network are behind a switch without sampling. Other hosts may send a
-    /// part of their packets through that switch too, above all to the ports that receive from it.
-    private mutating func allowForUnsampledEntries() {
-        var all = 0.0
-        var late = Array(repeating: 0.0, count: traffic.streams.count)
-        let ofHosts = traffic.sightings.indices.filter { outbound.isFromSite[$0] }
-        for index in ofHosts where isFrequent[index] && verdicts[index].isCounted {
-            let sighting = traffic.sightings[index]
-            all += sighting.volume.packets
-            let isBetweenServers = traits[sighting.port].isReceiver && sighting.position.isInitial
-            if traits[sighting.port].isInner, !isBetweenServers { late[sighting.stream] += sighting.volume.packets }
-        }
-        allowForUnsampledBorders(late: late)
-        let lateShare = late.reduce(0, +) / max(1, all)
-        guard lateShare > Self.lateShareMin else { return }
-        for index in ofHosts where !verdicts[index].isCounted && !recurrence[index].isMatched {
-            let sighting = traffic.sightings[index]
-            guard traits[sighting.port].neighbor == nil else { continue }
-            guard traffic.sampling(at: sighting.port) != .egress else { continue }
-            let isBehindSwitch =
-                late[sighting.stream] > RareHosts.incidentalShare * traffic.streams[sighting.stream].volume.packets
-            verdicts[index] = verdicts[index].uncertain(byAtLeast: isBehindSwitch ? 1 : lateShare)
-        }
-    }
-
-    /// A switch without sampling may also connect a border router.
-    /// - Parameter late: by stream, the packets of hosts that are first sampled there.
-    private mutating func allowForUnsampledBorders(late: [Double]) {
-        let lateStreams = late.indices.filter {
-            late[$0] > Self.representativeShare * traffic.streams[$0].volume.packets
-        }
-        let ports = Set(lateStreams.map { traffic.streams[$0].port }.filter { traits[$0].neighbor == nil })
-        for (index, sighting) in traffic.sightings.enumerated() where ports.contains(sighting.port) {
-            guard !outbound.isFromSite[index], !verdicts[index].isCounted, !recurrence[index].isMatched else {
-                continue
-            }
-            verdicts[index] = .probablyRepeated
-        }
-    }
 
     /// Where the same flows come from a known sender, unequal amounts show inexact sampling and not another entry.
     private func mayHaveUnsampledEntry(_ index: Int) -> Bool {
@@ -241,14 +188,11 @@ struct CountingInference {
             if origin(of: first.stream) == .remote { remote += source } else { local += source }
             if isFrequent[source.lowerBound] { byEntryAgent[traffic.agent(of: first), default: []].append(source) }
         }
-        let bypassRatios = conservation.bypassRatios(of: Set(byEntryAgent.keys), verdicts)
-        for (agent, sources) in byEntryAgent {
+        for sources in byEntryAgent.values {
             let sightings = sources.flatMap { $0 }
             let unexplained = sightings.filter(mayHaveUnsampledEntry).map { traffic.sightings[$0].volume.packets }
             let excess = min(conservation.excess(ofSources: sources, verdicts), unexplained.reduce(0, +))
-            let counted = sightings.filter { verdicts[$0].isCounted }.map { traffic.sightings[$0].volume.packets }
-            let bypassRatio = min(bypassRatios[agent] ?? 0, unexplained.reduce(0, +) / max(1, counted.reduce(0, +)))
-            conservation.check(sightings, excess: excess, bypassRatio: bypassRatio, &verdicts)
+            conservation.check(sightings, excess: excess, &verdicts)
         }
         // Distant sources are compared together, by their destinations, which a NAT changes.
         if translation.exits == nil {

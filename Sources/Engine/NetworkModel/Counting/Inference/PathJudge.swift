@@ -37,8 +37,8 @@ struct PathJudge {
         entryPorts = [:]
         return stops.indices.map { index in
             let stop = stops[index]
-            var verdict = index == 0 ? .first : verdict(for: stop, after: stops[0])
-            if verdict.isCounted, areAcrossTranslation(stop, stops[0]) { verdict = .probablyFirst }
+            let verdict =
+                traits[stop.port].graphVerdict ?? (index == 0 ? .first : inferredVerdict(for: stop, after: stops[0]))
             earlierAgents.insert(agent(stop))
             if verdict.isCounted {
                 entryAgents.insert(agent(stop))
@@ -46,6 +46,11 @@ struct PathJudge {
             }
             return verdict
         }
+    }
+
+    private func inferredVerdict(for stop: PathStop, after entry: PathStop) -> CountingVerdict {
+        let verdict = verdict(for: stop, after: entry)
+        return verdict.isCounted && areAcrossTranslation(stop, entry) ? .probablyFirst : verdict
     }
 
     private func agent(_ stop: PathStop) -> Int { traffic.ports[stop.port].agent }
@@ -60,7 +65,7 @@ struct PathJudge {
 
     private func verdict(for stop: PathStop, after entry: PathStop) -> CountingVerdict {
         let port = traits[stop.port]
-        if let stated = port.statedVerdict { return stated }
+
         if isServer(stop) || isServer(entry) { return verdict(withServer: stop, entry) }
         // A NAT gives inbound flows another destination.
         let mayBeTranslated = mayBeTranslated(stop, after: entry)

@@ -1,19 +1,8 @@
 // What all sources together show about each port: whether other sampling ports lie before it, and in which order ports
 // come that a packet passes with the same TTL.
 
-package import Bytes
+internal import Bytes
 internal import SFlow
-
-/// What the graph knows about the ports.
-package struct KnownPorts: Sendable {
-    /// The switch at the other end of a port's link.
-    package var neighbor: @Sendable (IPAddress, UInt32) -> IPAddress? = { _, _ in nil }
-    package var statedKinds: [IPAddress: [UInt32: PortKind]] = [:]
-    /// Whether a query has selected them from a larger network.
-    package var isSubset = false
-
-    package init() {}
-}
 
 struct PortTraits {
     struct Port {
@@ -28,6 +17,8 @@ struct PortTraits {
         /// The agent that sends to it.
         var neighbor: Int?
         var statedKind: PortKind?
+        /// Whether it is one of the ``TransitPorts``.
+        var isTransit = false
         /// Whether it collects the sources of several smaller ports, with the TTLs that they have there.
         var isTrunk = false
         /// Whether it receives packets that an earlier port has sampled, or sends packets that a later one samples.
@@ -43,9 +34,13 @@ struct PortTraits {
         /// Whether it is an interface of a server, where paths end.
         var isReceiver = false
 
-        var isStatedEdge: Bool { statedKind == .host || statedKind == .external }
-        var statedVerdict: CountingVerdict? { isStatedEdge ? .first : statedKind == .fabric ? .repeated : nil }
-        var isInner: Bool { !isStatedEdge && (neighbor != nil || isTrunk || facesSampling || statedKind == .fabric) }
+        var isStatedEdge: Bool { statedKind?.isEdge == true }
+        /// nil for a port that is left to the inference.
+        var graphVerdict: CountingVerdict? {
+            if isStatedEdge { return .first }
+            return isTransit || statedKind == .fabric ? .repeated : nil
+        }
+        var isInner: Bool { graphVerdict.map { !$0.isCounted } ?? (neighbor != nil || isTrunk || facesSampling) }
         /// A host has a few addresses and initial TTLs.
         var hasOneHost: Bool { macCount == 1 && sourceCount <= 4 }
         /// As the port of a hypervisor. Ports with more sources are ordered by their sizes.
@@ -56,6 +51,7 @@ struct PortTraits {
 
     private let traffic: SampledTraffic
     let segments: EthernetSegments
+    let transit: PortsByAgent
     var ports: [Port]
     private(set) var twins = TwinPorts()
     /// By agent: whether it forwards much to ports whose input it does not sample.
@@ -80,6 +76,7 @@ struct PortTraits {
         self.traffic = traffic
         ports = Array(repeating: Port(), count: traffic.ports.count)
         segments = EthernetSegments(traffic)
+        transit = TransitPorts(known, traffic, isDownsampled: evidence.isDownsampled).ports
         isConfigured = evidence.points.allSatisfy { $0.node != nil }
         countSources()
         findReceivers()
@@ -158,7 +155,8 @@ struct PortTraits {
         for (index, port) in traffic.ports.enumerated() where port.inlet.sampling != .egress {
             guard let ifIndex = port.inlet.ifIndex else { continue }
             let agent = traffic.agents[port.agent]
-            ports[index].neighbor = known.neighbor(agent, ifIndex).flatMap { traffic.indexOfAgent[$0] }
+            ports[index].neighbor = known.neighbors[agent]?[ifIndex].flatMap { traffic.indexOfAgent[$0] }
+            ports[index].isTransit = transit[agent].includes(ifIndex)
             ports[index].statedKind = known.statedKinds[agent]?[ifIndex]
         }
         // The graph lacks the configured links of agents that no longer report.

@@ -28,7 +28,7 @@ struct RareHosts {
     private var resamples: [(here: Int, earlier: Int)]
 
     /// Up to this share of a port's packets can have an initial TTL by chance, or come from the neighbor itself.
-    static let incidentalShare = 0.1
+    private static let incidentalShare = 0.1
     /// A leaf that routes receives about as much from its uplinks as from its hosts.
     private static let bridgeShareMin = 0.75
     private static let bridgedCountMin = 3

@@ -13,14 +13,21 @@ struct RuleCompiler {
 
     private(set) var rules = CountingRules()
     private let traffic: SampledTraffic
+    /// By port. These need no other rule.
+    private let isTransit: [Bool]
     private var exceptions: [Exception] = []
 
     /// The ports without samples resemble those with at most this many.
     private static let quietSamplesMax = 2
     private static let quietStreamsMin = 16
 
-    init(_ traffic: SampledTraffic, verdicts: [CountingVerdict], isFrequent: [Bool]) {
-        self.traffic = traffic
+    init(_ inference: CountingInference) {
+        let verdicts = inference.verdicts
+        let isFrequent = inference.isFrequent
+        traffic = inference.traffic
+        isTransit = inference.traits.ports.map(\.isTransit)
+        rules.transitPorts = inference.traits.transit
+        rules.hasAddressTranslation = inference.translation.exits != nil
         rules.localNetworks = traffic.localNetworks
         rules.foreignSubnets = traffic.foreignSubnets
         for port in traffic.doubledHairpins.ordered().map({ traffic.ports[$0] }) {
@@ -60,7 +67,7 @@ struct RuleCompiler {
     private mutating func addClassRules(_ byStream: [CountingVerdict]) {
         var quiet = TrafficClass.all.map { _ in VerdictMix() }
         for (stream, verdict) in zip(traffic.streams, byStream) where stream.volume.samples <= Self.quietSamplesMax {
-            quiet[stream.trafficClass.number].add(verdict, packets: 1)
+            if !isTransit[stream.port] { quiet[stream.trafficClass.number].add(verdict, packets: 1) }
         }
         for number in quiet.indices where quiet[number].packets >= Double(Self.quietStreamsMin) {
             rules.byClass[number] = quiet[number].verdict
@@ -85,6 +92,7 @@ struct RuleCompiler {
         _ verdict: CountingVerdict, insteadOf general: CountingVerdict, in stream: SampledTraffic.Stream,
         source: UInt32?, packets: Double
     ) {
+        guard !isTransit[stream.port] else { return }
         let isSameSide = verdict.isCounted == general.isCounted
         guard !isSameSide || abs(verdict.uncertainty - general.uncertainty) > CountingRules.resolution else { return }
         let port = traffic.ports[stream.port]
@@ -104,7 +112,7 @@ struct RuleCompiler {
         var general = omitted
         for one in ranked.dropFirst(CountingRules.exceptionsMax) { omitted[one.selector.classNumber] += one.impact }
         guard omitted.contains(where: { $0 > 0 }) else { return }
-        for stream in traffic.streams {
+        for stream in traffic.streams where !isTransit[stream.port] {
             let port = traffic.ports[stream.port]
             let selector = CountingRules.Selector(classNumber: stream.trafficClass.number, port: port.inlet.port)
             if rules.byAgent[traffic.agents[port.agent]]?[selector] == nil {

@@ -22,6 +22,8 @@ struct Reception: Equatable, Sendable {
     /// Up to `samplesMin`.
     let samples: UInt8
     let hasPassedRouter: Bool
+    /// Whether only a tunnel suggests that the device routes. A bridge between two hypervisors has such frames too.
+    var needsRoutedPeer = false
     /// Whether the local address also arrives as a source.
     let isBridged: Bool
 
@@ -29,6 +31,11 @@ struct Reception: Equatable, Sendable {
     static let samplesMin: UInt8 = 4
 
     var key: EvidenceKey { EvidenceKey(pair.local) }
+
+    fileprivate func confirmsLink(with other: Reception) -> Bool {
+        guard samples + other.samples >= Self.samplesMin else { return false }
+        return hasPassedRouter || other.hasPassedRouter || !(needsRoutedPeer || other.needsRoutedPeer)
+    }
 }
 
 extension LinkDiscovery {
@@ -42,12 +49,13 @@ extension LinkDiscovery {
             let (frames, ifIndex) = (ports[index].frames, ports[index].ifIndex)
             guard isCurrent(frames.seen, ports[index].counters) else { continue }
             let hasPassedRouter = frames.hasPassedRouter
-            func add(_ pair: PortFrames.Pair, as role: Reception.Role) {
+            func add(_ pair: PortFrames.Pair, as role: Reception.Role, needsRoutedPeer: Bool = false) {
                 found.append(
                     Reception(
                         pair: pair, ifIndex: ifIndex, role: role,
                         samples: role == .routed ? min(UInt8(clamping: frames.samples), Reception.samplesMin) : 0,
-                        hasPassedRouter: hasPassedRouter, isBridged: summary.isSource(pair.local)))
+                        hasPassedRouter: hasPassedRouter, needsRoutedPeer: needsRoutedPeer,
+                        isBridged: summary.isSource(pair.local)))
             }
             guard frames.isPointToPoint else {
                 add(frames.pair, as: .latest)
@@ -55,7 +63,8 @@ extension LinkDiscovery {
                 continue
             }
             let end = hasLAGs ? linkEnd(of: ports[index], at: device) : LinkEnd(isOutput: ports[index].isOutput)
-            add(frames.pair, as: summary.isOwnAddress(in: frames, at: end) ? .routed : .only)
+            let evidence = summary.ownAddressEvidence(in: frames, at: end)
+            add(frames.pair, as: evidence == nil ? .only : .routed, needsRoutedPeer: evidence == .tunnel)
         }
         found.sort { $0.pair.local < $1.pair.local }
         return found
@@ -119,7 +128,7 @@ extension LinkSearch {
         if reception.role == .routed, near.routerPort == end, !sharers.isEmpty {
             if let adapter, let frames = inventory[port]?.frames { proposeAdapterLink(from: end, frames, to: adapter) }
             if let peer = far.routerPort, let other = far.routed,
-                reception.samples + other.samples >= Reception.samplesMin
+                reception.confirmsLink(with: other)
             {
                 // The other end finds the same link.
                 guard end < peer else { return }
@@ -212,15 +221,19 @@ private struct AddressSummary {
 
     func isSource(_ mac: MACAddress) -> Bool { sources[mac] > 0 }
 
-    /// Whether the destination of some frames is an address of the device itself.
-    func isOwnAddress(in frames: PortFrames, at end: LinkEnd) -> Bool {
+    enum OwnAddressEvidence { case routing, tunnel }
+
+    /// What shows that the destination of some frames is an address of the device itself.
+    func ownAddressEvidence(in frames: PortFrames, at end: LinkEnd) -> OwnAddressEvidence? {
         let local = frames.pair.local
         // An address that also arrives as a source belongs to a station behind a bridge. With parallel links, each
         // direction may use a different one.
-        guard end.isPointToPoint, end.isOutput || !hasOneWayOutput, !isSource(local) else { return false }
-        if frames.traits.contains(.routed) || adapters.contains(local) { return true }
-        guard !frames.traits.contains(.sameVLAN) else { return false }
-        return frames.hasPassedRouter || destinations[local] > end.portCount
+        guard end.isPointToPoint, end.isOutput || !hasOneWayOutput, !isSource(local) else { return nil }
+        if frames.traits.contains(.routed) || adapters.contains(local) { return .routing }
+        guard !frames.traits.contains(.sameVLAN) else { return nil }
+        if frames.hasPassedRouter || destinations[local] > end.portCount { return .routing }
+        // A leaf that adds a tunnel sends with an initial TTL, like a host.
+        return frames.traits.contains(.tunneled) ? .tunnel : nil
     }
 }
 

@@ -30,7 +30,8 @@ extension ReferenceTopic {
             (IPv4, or compressed uppercase IPv6), `boolean` (`true` or `false`) or `bits` (binary digits).
             - **Suffix** marks keys that accept `.1`, `.2` and so on to select a later header or record of the same \
             kind. For \
-            example, `ipsource.1` is the inner source address of a tunneled packet.
+            example, `ipsource.1` is the inner source address of a tunneled packet. Keys of IP and transport \
+            headers also accept [`.inner` and `.tunnel`](flows.md#tunnels).
             - **Source** names the header field or sFlow record, with the specification or the sFlow record numbers in \
             parentheses. \
             If several sources are listed, the first one present in the sample is used.

@@ -12,7 +12,7 @@ extension GPUConfiguration {
             "spines": settings.spines != standard.spines, "elephants": settings.elephants != standard.elephants,
             "mice": settings.mice != standard.micePerSecond, "attack": settings.attack != nil,
             "lag": settings.lag != standard.lagMembers,
-            "optics": settings.optics,
+            "optics": settings.optics, "overlay": settings.overlay,
         ]
         for (name, isSet) in unsupported where isSet { throw CommandError("gpu and \(name) are mutually exclusive") }
         leavesPerRail = settings.leaves

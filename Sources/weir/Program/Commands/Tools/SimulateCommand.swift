@@ -54,7 +54,7 @@ struct SimulateCommand {
         let unsupported: KeyValuePairs<String, Bool> = [
             "gpu": settings.gpu, "attack": settings.attack != nil, "optics": settings.optics, "roce": settings.roce,
             "elephants": settings.elephants != standard.elephants, "mice": settings.mice != standard.micePerSecond,
-            "lag": settings.lag != standard.lagMembers,
+            "lag": settings.lag != standard.lagMembers, "overlay": settings.overlay,
         ]
         for (name, isSet) in unsupported where isSet { throw CommandError("pods and \(name) are mutually exclusive") }
         let configuration = try configuration()
@@ -82,6 +82,7 @@ struct SimulateCommand {
         configuration.lagMembers = settings.lag
         configuration.hasOptics = settings.optics
         configuration.hasRoCE = settings.roce
+        configuration.hasOverlay = settings.overlay
         return configuration
     }
 

@@ -1,42 +1,48 @@
 // The history queries of one fabric health request, and how complete their results are.
 
-internal import Bytes
-internal import FabricHealth
+package import Bytes
+package import FabricHealth
 internal import FlowLanguage
 internal import History
-internal import JSON
-internal import Monitors
-internal import NetworkModel
-internal import Queries
+package import JSON
+package import Monitors
+package import NetworkModel
+package import Queries
 internal import QueryDistribution
 internal import SFlow
 internal import ShardEngine
 
-struct RecordedTraffic {
+package struct RecordedTraffic {
     let history: HistoryCoordinator
     let interval: Range<Int64>
-    private(set) var isDisabled = false
+    private let readsTunnels: Bool
+    package private(set) var isDisabled = false
     var isTruncated = false
     /// nil before the first query.
     private var recorded: (seconds: Double, hasGaps: Bool, oneIn: Int)?
     /// Limits a path to its largest branches, and to the drops of as many ports.
-    var branchesMax: Int?
+    package var branchesMax: Int?
     /// The number of ports whose counters locate and weigh drops, even if fewer are listed.
-    var discardingPortsMax = 1_000
+    package var discardingPortsMax = 1_000
     /// The results of `scanPaths`, which cover all agents.
     private var scanned: [(definition: FlowDefinition, result: HistoryFlows)] = []
 
-    static let ports = ["null:inputifindex:0", "null:outputifindex:0"], ttl = "null:[or:ipttl:ip6ttl]:-"
+    static let ports = ["null:inputifindex:0", "null:outputifindex:0"]
+    private static let tunnelsPerPortMax = 8
 
-    init(_ context: APIContext, _ interval: Range<Int64>) {
-        (history, self.interval) = (context.queries.history, interval)
+    package init(_ traffic: TrafficService, _ interval: Range<Int64>) async {
+        history = traffic.history
+        readsTunnels = await history.readsTunnels
+        self.interval = interval
     }
 
-    var seconds: Double { recorded?.seconds ?? 0 }
+    var tupleKeys: [String] { FlowTuple.keys(readsTunnels: readsTunnels) }
+
+    package var seconds: Double { recorded?.seconds ?? 0 }
     var isComplete: Bool { recorded?.hasGaps == false && !isTruncated }
 
     /// nil if the history was not needed.
-    var status: JSONValue? {
+    package var status: JSONValue? {
         guard !isDisabled else {
             let warning =
                 "the history is disabled, so flows, paths and drop reasons are not available: remove --history-memory 0"
@@ -60,9 +66,7 @@ struct RecordedTraffic {
 
     /// nil without the history.
     func run(_ query: HistoryFlowsQuery) async throws -> HistoryFlows? {
-        try await readingHistory { [history] in
-            do { return try await history.flows(query) } catch HistoryError.disabled { return nil }
-        }
+        do { return try await history.flows(query) } catch HistoryError.disabled { return nil }
     }
 
     /// One row for each key and port, largest first.
@@ -90,8 +94,9 @@ struct RecordedTraffic {
         }
     }
 
-    private static func hops(matching filter: String) -> FlowDefinition {
-        FlowDefinition(keys: ports + ["null:direction:-", ttl], value: "bytes", filter: filter)
+    private func hops(matching filter: String) -> FlowDefinition {
+        let ttls = [PacketKey.ttl, .tunnelTTL].map { $0.optional(readsTunnels: readsTunnels) }
+        return FlowDefinition(keys: Self.ports + ["null:direction:-"] + ttls, value: "bytes", filter: filter)
     }
 
     /// Reads the hops and drops of several paths in one scan of the whole fabric. `path` then only traces them.
@@ -105,9 +110,9 @@ struct RecordedTraffic {
         for filter in filters where !scanned.contains(where: { $0.definition.filter == filter }) {
             // Drops come first. They are rare, so theirs is the finest scan, which the others then share.
             for dropped in [true, false] {
-                add(FlowDefinition(keys: Self.dropKeys, value: "frames", filter: filter, dropped: dropped))
+                add(FlowDefinition(keys: dropKeys, value: "frames", filter: filter, dropped: dropped))
             }
-            add(Self.hops(matching: filter), count: branchesMax.map { $0 + 1 })
+            add(hops(matching: filter), count: branchesMax.map { $0 + 1 })
         }
         for query in history.sharingScan(queries) {
             if let result = try await run(query) { scanned.append((query.definition, result)) }
@@ -115,28 +120,31 @@ struct RecordedTraffic {
     }
 
     /// - Parameter ends: the switches at which the source and the destination are attached, as far as they are known.
-    mutating func path(filter: String, ends: [IPAddress], _ survey: FabricSurvey) async throws -> FlowPath {
+    package mutating func path(filter: String, ends: [IPAddress], _ survey: FabricSurvey) async throws -> FlowPath {
         try await scanPaths(filters: [filter])
-        let hops = Self.hops(matching: filter)
+        let hops = hops(matching: filter)
         var trace = PathTrace(try await pathSamples(hops, at: .all), ends: ends) { survey.neighbor(of: $0, $1) }
         let isDownsampled = recorded?.oneIn ?? 1 > 1
         let limit = branchesMax ?? .max
         let coarse = try await drops(filter: filter)
         var needsTracing: Bool { isDownsampled && !trace.frontier.isEmpty && trace.samples.count <= limit }
-        guard needsTracing else { return limitedPath(trace.samples, drops: coarse, isCut: false, survey) }
+        guard needsTracing else {
+            return try await limitedPath(trace.samples, drops: coarse, isCut: false, filter: filter, survey)
+        }
         while needsTracing {
             trace.add(try await pathSamples(hops, at: .listed(addresses: trace.frontier, names: [])))
         }
         let traced = try await drops(filter: filter, agents: .listed(addresses: trace.visited, names: []))
         let read = Set(traced.map(\.agent))
-        return limitedPath(
-            trace.samples, drops: traced + coarse.filter { !read.contains($0.agent) }, isCut: trace.isTruncated, survey)
+        return try await limitedPath(
+            trace.samples, drops: traced + coarse.filter { !read.contains($0.agent) }, isCut: trace.isTruncated,
+            filter: filter, survey)
     }
 
     /// - Parameter isCut: whether the trace has left switches out.
-    private mutating func limitedPath(_ samples: [PathSamples], drops: [Drop], isCut: Bool, _ survey: FabricSurvey)
-        -> FlowPath
-    {
+    private mutating func limitedPath(
+        _ samples: [PathSamples], drops: [Drop], isCut: Bool, filter: String, _ survey: FabricSurvey
+    ) async throws -> FlowPath {
         let limit = branchesMax ?? .max
         let largest = samples.ordered { $0.bitsPerSecond > $1.bitsPerSecond }.prefix(limit)
         // All drops at a port stay together, because their sum is shown.
@@ -148,17 +156,39 @@ struct RecordedTraffic {
         var path = FlowPath(Array(largest), drops: worst, survey)
         path.isTruncated = isCut || largest.count < samples.count || worst.count < drops.count
         if path.isTruncated { isTruncated = true }
+        path.tunnels = try await tunnels(matching: filter, at: Set(largest.filter { $0.tunnelTTL != nil }.map(\.agent)))
         return path
+    }
+
+    /// By input port.
+    private mutating func tunnels(matching filter: String, at agents: Set<IPAddress>) async throws -> [SwitchPort:
+        [Tunnel]]
+    {
+        guard (1...QueryLimits.agentsMax).contains(agents.count) else { return [:] }
+        let keys = [Self.ports[0]] + Tunnel.keys.map { $0.optional(readsTunnels: readsTunnels) }
+        let rows = try await rows(
+            keys, value: "bytes", filter: filter, agents: .listed(addresses: agents, names: []),
+            count: HistoryFlowsQuery.countMax)
+        var found: [SwitchPort: [Tunnel]] = [:]
+        for (fields, place, _) in rows {
+            let port = SwitchPort(place.agent, UInt32(fields[0]) ?? 0)
+            let listed = found[port] ?? []
+            guard listed.count < Self.tunnelsPerPortMax, let tunnel = Tunnel(fields.dropFirst()) else { continue }
+            if !listed.contains(tunnel) { found[port] = listed + [tunnel] }
+        }
+        return found
     }
 
     private mutating func pathSamples(_ hops: FlowDefinition, at agents: AgentSelector) async throws -> [PathSamples] {
         try await rows(
             hops.keys, value: hops.value, filter: hops.filter, agents: agents, count: branchesMax.map { $0 + 1 }
         ).map {
-            PathSamples(
+            var samples = PathSamples(
                 agent: $0.place.agent, input: UInt32($0.fields[0]) ?? 0, output: UInt32($0.fields[1]) ?? 0,
                 isIngress: $0.fields[2] == "ingress",
                 ttl: Int($0.fields[3]), bitsPerSecond: 8 * ($0.flow.rate ?? 0), samples: $0.flow.samples)
+            samples.tunnelTTL = Int($0.fields[4])
+            return samples
         }
     }
 
@@ -169,18 +199,16 @@ struct RecordedTraffic {
         }
         let listed = ports.prefix(HistoryMetricsQuery.countMax)
         let agents = Set(Set(listed.map(\.agent)).ordered().prefix(QueryLimits.agentsMax))
-        let series: [PortSeries] = try await readingHistory { [history, interval] in
-            guard !agents.isEmpty else { return [] }
-            var query = HistoryMetricsQuery(
-                try names.map { try HistoryMetricsQuery.Term($0) }, agents: .listed(addresses: agents, names: []),
-                interval: interval,
-                step: Int64(interval.count))
-            query.count = 0
-            for term in names.indices {
-                query.extraPorts[term] = listed.filter { $0.isOutput == (term >= 4) }.map { ($0.agent, $0.ifIndex) }
-            }
-            return try await history.metrics(query).series
+        guard !agents.isEmpty else { return { _ in (nil, nil, nil, nil) } }
+        var query = HistoryMetricsQuery(
+            try names.map { try HistoryMetricsQuery.Term($0) }, agents: .listed(addresses: agents, names: []),
+            interval: interval,
+            step: Int64(interval.count))
+        query.count = 0
+        for term in names.indices {
+            query.extraPorts[term] = listed.filter { $0.isOutput == (term >= 4) }.map { ($0.agent, $0.ifIndex) }
         }
+        let series = try await history.metrics(query).series
         var maxima: [IPAddress: [UInt32: [Int: Double]]] = [:]
         for one in series {
             if let port = one.port {
@@ -195,7 +223,7 @@ struct RecordedTraffic {
     }
 
     /// The flows that have at least a twentieth of a member's load; nil without the history.
-    mutating func largeFlows(on member: LoadSharingGroup.Member) async throws -> JSONValue? {
+    package mutating func largeFlows(on member: LoadSharingGroup.Member) async throws -> JSONValue? {
         guard let agent = member.location.agent else { return nil }
         return try await largeFlows(at: agent, member.ifIndexes, isOutput: true, rateMin: member.rate / 20, count: .max)
     }
@@ -208,10 +236,12 @@ struct RecordedTraffic {
     {
         let filter = (isOutput ? "outputifindex=" : "inputifindex=") + ifIndexes.map(String.init).joined(separator: ",")
         let rows = try await rows(
-            FlowTuple.keys, value: "bytes", filter: filter, agents: .listed(addresses: [agent], names: []), count: 40)
+            tupleKeys, value: "bytes", filter: filter, agents: .listed(addresses: [agent], names: []), count: 40)
         // A flow that is sampled on ingress and on egress has two rows.
         var listed: Set<[String]> = []
-        let flows = rows.filter { 8 * ($0.flow.rate ?? 0) >= rateMin && listed.insert($0.fields).inserted }.prefix(
+        let flows = rows.filter {
+            8 * ($0.flow.rate ?? 0) >= rateMin && listed.insert(FlowTuple($0.fields).fields).inserted
+        }.prefix(
             count
         ).map { row in
             var object = FlowTuple(row.fields).json
@@ -221,27 +251,44 @@ struct RecordedTraffic {
         return isDisabled ? nil : .array(flows)
     }
 
+    /// The tunnel endpoints and VNIs behind which a host is, the busiest first.
+    /// - Parameter agents: its switches.
+    package func overlays(of host: IPAddress, at agents: Set<IPAddress>) async throws -> [(endpoint: String, vni: Int?)]
+    {
+        guard readsTunnels, (1...QueryLimits.agentsMax).contains(agents.count) else { return [] }
+        // A leaf that samples on ingress sees only the tunnels that end there.
+        for (end, endpoint) in [(PacketEnd.destination, PacketKey.tunnelDestination), (.source, .tunnelSource)] {
+            let definition = FlowDefinition(
+                keys: [endpoint.required(readsTunnels: true), PacketKey.vni.optional(readsTunnels: true)],
+                value: "bytes",
+                filter: "\(end.key.required(readsTunnels: true))=\(host)")
+            var query = query(definition, agents: .listed(addresses: agents, names: []))
+            query.mode = .sum
+            let rows = try await run(query)?.flows.map { $0.key.split(separator: ",") }.filter { $0.count == 2 } ?? []
+            if !rows.isEmpty { return rows.map { (String($0[0]), Int($0[1])) } }
+        }
+        return []
+    }
+
     /// The host's ports in the interval, the latest first.
-    mutating func locations(
+    package mutating func locations(
         of host: ObservationFilter, in directory: HostMonitor, _ survey: FabricSurvey
     ) async throws -> [HostAttachment] {
-        let result: (attachments: [HostAttachment], recording: RecordedObservations)? = try await readingHistory {
-            [interval] in
-            do { return try await directory.locate(host, in: interval, survey) } catch HistoryError.disabled {
-                return nil
-            }
-        }
-        guard let (attachments, recording) = result else {
+        do {
+            let (attachments, recording) = try await directory.locate(host, in: interval, survey)
+            isTruncated = recording.isTruncated
+            recorded = (recording.seconds, !recording.gaps.isEmpty, recording.oneIn)
+            return attachments
+        } catch HistoryError.disabled {
             isDisabled = true
             return []
         }
-        isTruncated = recording.isTruncated
-        recorded = (recording.seconds, !recording.gaps.isEmpty, recording.oneIn)
-        return attachments
     }
 }
 
 extension Place {
     /// nil unless the data source is an interface.
-    var ifIndex: UInt32? { if case .numbered(let source) = source, source.isInterface { source.index } else { nil } }
+    package var ifIndex: UInt32? {
+        if case .numbered(let source) = source, source.isInterface { source.index } else { nil }
+    }
 }

@@ -5,7 +5,7 @@ internal import Glibc
 internal import History
 internal import NetworkModel
 
-struct RateComparison {
+package struct RateComparison {
     /// The flows of one interval.
     struct Side {
         fileprivate var flows: [String: Estimate] = [:]
@@ -59,16 +59,16 @@ struct RateComparison {
         var quantum: Double? { rate > 0 ? variance / rate : nil }
     }
 
-    struct Change {
+    package struct Change {
         var key = ""
-        let before: Double, during: Double
+        package let before: Double, during: Double
         /// The largest difference that sampling and loss explain.
-        let margin: Double
+        package let margin: Double
         /// Whether the smaller rate is only an upper bound.
-        var isLowerBound = false
+        package var isLowerBound = false
 
-        var difference: Double { during - before }
-        var isSignificant: Bool { abs(difference) > margin }
+        package var difference: Double { during - before }
+        package var isSignificant: Bool { abs(difference) > margin }
     }
 
     let before: Side, during: Side
@@ -78,11 +78,11 @@ struct RateComparison {
     /// The probability that a list of steady flows shows any change is lower than this.
     private static let falsePositiveRate = 0.01
 
-    var isTruncated: Bool { before.unlistedMax != nil || during.unlistedMax != nil }
-    var total: Change { change(before.total, during.total, among: 1) { $0.total.rate } }
+    package var isTruncated: Bool { before.unlistedMax != nil || during.unlistedMax != nil }
+    package var total: Change { change(before.total, during.total, among: 1) { $0.total.rate } }
 
     /// The largest first.
-    var significant: [Change] {
+    package var significant: [Change] {
         let keys = Set(before.flows.keys).union(during.flows.keys)
         return keys.compactMap { key -> Change? in
             let first = before.flows[key]

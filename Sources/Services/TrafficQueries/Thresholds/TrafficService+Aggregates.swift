@@ -1,35 +1,22 @@
 // Computes the values of thresholds with `aggMode`, by the same queries as `/activeflows` and `/metric`.
 
 internal import Bytes
-package import Definitions
+internal import Definitions
 internal import FabricHealth
 internal import FlowLanguage
 internal import Glibc
-internal import HTTPRouter
 internal import History
 internal import Labels
-package import Monitors
+internal import Monitors
 internal import NetworkModel
 internal import Queries
 internal import QueryDistribution
-package import ShardEngine
+internal import ShardEngine
 internal import Supervision
 
-extension APIContext {
+extension TrafficService {
     /// nil if no data source has the metric.
-    @Sendable package func aggregates(
-        of threshold: ThresholdDefinition, at instant: Instant
-    ) async throws -> ThresholdReading? {
-        do {
-            return try await values(of: threshold, at: instant)
-        } catch let problem as HTTPProblem {
-            throw JobError(problem.message)
-        }
-    }
-
-    private func values(
-        of threshold: ThresholdDefinition, at instant: Instant
-    ) async throws -> ThresholdReading? {
+    func aggregates(of threshold: ThresholdDefinition, at instant: Instant) async throws -> ThresholdReading? {
         guard let aggregation = threshold.aggregation else { return nil }
         let isFlow = definitions().flows[threshold.metric] != nil
         if let error = threshold.aggregationError(isFlow: isFlow) { throw error }
@@ -46,8 +33,9 @@ extension APIContext {
             return await followsOutage(flow: query.flow, at: instant) ? reading.asLowerBound : reading
         }
         let pairs = threshold.metricTerms.flatMap { term in term.patterns.map { (name: term.name, pattern: $0) } }
-        let term = try MetricTerm("\(aggregation.rawValue):\(threshold.metric)", in: names)
-        let requested = MetricQuery(agents: agents, terms: [term], filter: RowFilter(grouping: pairs, in: names))
+        let term = try MetricTerm("\(aggregation.rawValue):\(threshold.metric)", in: queries.catalogue)
+        let requested = MetricQuery(
+            agents: agents, terms: [term], filter: RowFilter(grouping: pairs, in: queries.catalogue))
         let query = countingLAGsOnce(requested, selectedBy: Definition(threshold).labelSelector)
         guard case .number(let number)? = try await queries.metrics(query, at: instant).first?.value else { return nil }
         return ThresholdReading(number)
@@ -91,9 +79,9 @@ extension APIContext {
         recent.isExact = !query.mode.isAdditive
         let result: HistoryFlows
         do {
-            result = try await readingHistory { try await queries.history.flows(withCountingRules(recent)) }
-        } catch let problem as HTTPProblem {
-            throw failure(problem.message)
+            result = try await flows(recent).result
+        } catch {
+            throw failure("\(error)")
         }
         let isBiased = recent.isExact && (result.oneIn > 1 || result.isTruncated)
         guard !isBiased, let others = result.other else {
@@ -105,14 +93,14 @@ extension APIContext {
 
     /// Rates decay while Weir receives no datagrams, and take a while to recover.
     private func followsOutage(flow: String, at instant: Instant) async -> Bool {
-        guard let since = await fabricMonitor?.report.liveness.listeningSince else { return false }
+        guard let since = await fabric?.report.liveness.listeningSince else { return false }
         let seconds = Smoothing.recoveryWindow * max(1, definitions().flows[flow]?.t ?? 0)
         return since > instant.nanoseconds - Int64(1e9 * seconds)
     }
 
     /// Then their flows are unknown, not zero.
     private func areSilent(_ agents: AgentSelector) async -> Bool {
-        guard let report = await fabricMonitor?.report else { return false }
+        guard let report = await fabric?.report else { return false }
         let known = report.liveness.inventory.switches.keys.filter(agents.mayInclude)
         return !known.isEmpty && !known.contains { report.liveness.isReporting($0, at: report.time) }
     }

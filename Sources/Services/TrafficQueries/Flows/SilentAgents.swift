@@ -1,22 +1,22 @@
 // Release 0.3 records no coverage, so its history cannot distinguish an idle switch from one that sends nothing.
 // Incidents can, so they turn its rates of 0 into gaps.
 
-internal import AlertService
 internal import Bytes
 internal import History
 internal import Queries
 
-extension APIContext {
+extension TrafficService {
     /// The selected switches that were silent at any time of a query, in order.
     func silentSwitches(in query: HistoryFlowsQuery) -> [IPAddress] {
-        let silences = (alerts?.silences ?? [:]).filter { $0.value.contains { $0.overlaps(query.interval) } }
+        let silences = silences().filter { $0.value.contains { $0.overlaps(query.interval) } }
         let silent = silences.keys.compactMap { IPAddress($0) }.ordered()
         return silent.filter(query.agents.mayInclude)
     }
 
     /// The times at which all of these agents were silent.
     func silence(of agents: AgentSelector) -> Intervals {
-        guard case .listed(let addresses, _) = agents.base, let silences = alerts?.silences, !silences.isEmpty else {
+        let silences = silences()
+        guard case .listed(let addresses, _) = agents.base, !silences.isEmpty else {
             return Intervals()
         }
         let each = addresses.map { silences[$0.description, default: []].reduce(into: Intervals()) { $0.insert($1) } }

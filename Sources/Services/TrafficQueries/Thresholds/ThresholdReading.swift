@@ -2,10 +2,10 @@
 
 internal import Definitions
 internal import Queries
-package import QueryDistribution
+internal import QueryDistribution
 internal import ShardEngine
 
-package struct ThresholdReading: Sendable {
+struct ThresholdReading: Sendable {
     struct Value {
         let number: Double
         var flowKey: String?
@@ -18,9 +18,9 @@ package struct ThresholdReading: Sendable {
     /// What a value that was not measured can be; nil if all were.
     private var unmeasuredMax: Double?
 
-    package init(_ number: Double) { values = [Value(number: number)] }
+    init(_ number: Double) { values = [Value(number: number)] }
 
-    package init(_ found: ActiveFlows) {
+    init(_ found: ActiveFlows) {
         values = found.flows.map {
             Value(number: $0.value, flowKey: found.keyText($0), others: $0.tally.best?.values ?? [])
         }
@@ -28,7 +28,7 @@ package struct ThresholdReading: Sendable {
     }
 
     /// It can trigger a threshold, but not re-arm it.
-    package var asLowerBound: ThresholdReading {
+    var asLowerBound: ThresholdReading {
         var reading = self
         reading.unmeasuredMax = .infinity
         return reading

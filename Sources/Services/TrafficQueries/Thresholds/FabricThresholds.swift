@@ -4,19 +4,16 @@
 
 internal import Bytes
 internal import Clocks
-package import Definitions
+internal import Definitions
 package import EventLogs
 internal import FlowLanguage
 package import Queries
-package import QueryDistribution
+internal import QueryDistribution
 package import ShardEngine
 package import Supervision
 internal import Synchronization
 
 package actor FabricThresholds {
-    /// Returns nil if the metric is unknown.
-    package typealias Aggregator = @Sendable (ThresholdDefinition, Instant) async throws -> ThresholdReading?
-
     /// The triggered states of one threshold. A change of either definition resets them.
     private struct ThresholdState {
         let threshold: ThresholdDefinition
@@ -42,7 +39,7 @@ package actor FabricThresholds {
     private let events: EventLog
     private let leader: LeaderStatus
     private let logEvents: @Sendable ([ThresholdEvent]) async -> Void
-    private let aggregator = Mutex<Aggregator?>(nil)
+    private let traffic: TrafficService
     private var watches: [String: ThresholdState] = [:]
     /// The definitions that `watches` were derived from.
     private var followed = (DefinitionSet.empty.flows, DefinitionSet.empty.thresholds)
@@ -58,10 +55,11 @@ package actor FabricThresholds {
     private static let leaderAdvanceMax: Int64 = 2_000_000_000
 
     package init(
-        queries: QueryCoordinator, events: EventLog, leader: LeaderStatus,
+        traffic: TrafficService, events: EventLog, leader: LeaderStatus,
         logEvents: @escaping @Sendable ([ThresholdEvent]) async -> Void
     ) {
-        self.queries = queries
+        self.traffic = traffic
+        queries = traffic.queries
         self.events = events
         self.leader = leader
         self.logEvents = logEvents
@@ -85,10 +83,6 @@ package actor FabricThresholds {
         return job
     }
 
-    package nonisolated func computeAggregates(with aggregator: @escaping Aggregator) {
-        self.aggregator.withLock { $0 = aggregator }
-    }
-
     /// The thresholds with `aggMode` whose value is known. Nothing shows that the others have recovered.
     package var measured: Set<String> { Set(watches.filter(\.value.isMeasured).keys) }
 
@@ -103,7 +97,7 @@ package actor FabricThresholds {
 
     private func evaluateAggregates(on clock: JobClock) async throws {
         follow(queries.definitions())
-        guard let aggregator = aggregator.withLock({ $0 }) else { return }
+
         var failure: JobError?
         let aggregates = watches.filter { $0.value.threshold.aggregation != nil }
         for (name, watch) in aggregates.ordered(by: { $0.key < $1.key }) {
@@ -112,10 +106,11 @@ package actor FabricThresholds {
             var reading: ThresholdReading?
             do {
                 reading = try await Completeness.$current.withValue(completeness) {
-                    try await aggregator(watch.threshold, instant)
+                    try await traffic.aggregates(of: watch.threshold, at: instant)
                 }
             } catch {
-                failure = JobError("cannot evaluate the threshold \(name): \(error)")
+                let cause = (error as? QueryError)?.message ?? "\(error)"
+                failure = JobError("cannot evaluate the threshold \(name): \(cause)")
             }
             guard watches[name]?.threshold == watch.threshold, watches[name]?.flow == watch.flow else { continue }
             let isComplete = completeness.hasAllState

@@ -1,19 +1,22 @@
 // The history queries for dropped packets: notifications, samples that are marked as discarded, and counters.
 
+internal import QueryDistribution
 internal import Bytes
-internal import FabricHealth
+package import FabricHealth
 internal import FlowLanguage
 internal import History
-internal import Queries
+package import Queries
 internal import ShardEngine
 
 extension RecordedTraffic {
     private static let dropPortKeys = ports + ["reason", "null:direction:-"]
-    static let dropKeys = dropPortKeys + FlowTuple.keys
+
+    var dropKeys: [String] { Self.dropPortKeys + tupleKeys }
 
     /// - Parameter counters: of the same interval. With a filter they only locate drops, and are read here if any needs
     ///   that.
-    mutating func drops(filter: String?, agents: AgentSelector = .all, counters: [DiscardRates] = []) async throws
+    package mutating func drops(filter: String?, agents: AgentSelector = .all, counters: [DiscardRates] = [])
+        async throws
         -> [Drop]
     {
         var drops: [Drop] = []
@@ -30,7 +33,7 @@ extension RecordedTraffic {
                     ).counting(flow, areNotifications: areNotifications)
                 }
             }
-            let flows = try await read(by: Self.dropKeys, count: HistoryFlowsQuery.countMax)
+            let flows = try await read(by: dropKeys, count: HistoryFlowsQuery.countMax)
             drops += flows
             if flows.count == HistoryFlowsQuery.countMax {
                 drops += flows.remainders(ofPorts: try await read(by: Self.dropPortKeys, count: nil))
@@ -52,7 +55,7 @@ extension RecordedTraffic {
     }
 
     /// What the drops lack of each reason if too many ports have any. Only the reasons and the rates are meaningful.
-    func dropsAtOtherPorts(than drops: [Drop], filter: String?, agents: AgentSelector) async throws -> [Drop] {
+    package func dropsAtOtherPorts(than drops: [Drop], filter: String?, agents: AgentSelector) async throws -> [Drop] {
         guard isTruncated, drops.count >= HistoryFlowsQuery.countMax else { return [] }
         var totals: [Drop] = []
         for areNotifications in [true, false] {
@@ -73,7 +76,7 @@ extension RecordedTraffic {
     private mutating func outputs(at agents: Set<IPAddress>, filter: String?) async throws -> [FlowOutput] {
         guard !agents.isEmpty else { return [] }
         let rows = try await rows(
-            [RecordedTraffic.ports[1]] + FlowTuple.keys, value: "frames", filter: filter,
+            [RecordedTraffic.ports[1]] + tupleKeys, value: "frames", filter: filter,
             agents: .listed(addresses: agents, names: []),
             count: HistoryFlowsQuery.countMax)
         return rows.compactMap { fields, place, _ in
@@ -84,14 +87,12 @@ extension RecordedTraffic {
 
     /// The means of the ports with the most input discards, and of those with the most output discards; nil without the
     /// history.
-    func discardRates(of agents: AgentSelector, count: Int) async throws -> [DiscardRates]? {
-        let result: HistoryMetrics? = try await readingHistory { [history, interval] in
-            let terms = try ["ifindiscards", "ifoutdiscards"].map { try HistoryMetricsQuery.Term($0) }
-            var query = HistoryMetricsQuery(terms, agents: agents, interval: interval, step: Int64(interval.count))
-            query.count = count
-            do { return try await history.metrics(query) } catch HistoryError.disabled { return nil }
-        }
-        guard let series = result?.series else { return nil }
+    package func discardRates(of agents: AgentSelector, count: Int) async throws -> [DiscardRates]? {
+        let terms = try ["ifindiscards", "ifoutdiscards"].map { try HistoryMetricsQuery.Term($0) }
+        var query = HistoryMetricsQuery(terms, agents: agents, interval: interval, step: Int64(interval.count))
+        query.count = count
+        let series: [PortSeries]
+        do { series = try await history.metrics(query).series } catch HistoryError.disabled { return nil }
         // A port that a full list lacks has at most the rate of its last one.
         let unlisted = [0, 1].map { term -> Double? in
             let listed = series.filter { $0.term == term }
@@ -124,5 +125,28 @@ extension Drop {
             drop.variance = drop.packetsPerSecond * drop.packetsPerSecond / Double(max(1, flow.samples))
         }
         return drop
+    }
+}
+
+extension TrafficService {
+    /// The ports with the most input discards, and those with the most output discards.
+    package func latestDiscardRates(of agents: AgentSelector, count: Int) async throws -> [DiscardRates] {
+        var found: [DiscardRates] = []
+        let instant = queries.now
+        let count = max(count, 1)
+        for columns in [
+            "sort:ifindiscards:-\(count),null:ifoutdiscards", "null:ifindiscards,sort:ifoutdiscards:-\(count)",
+        ] {
+            var rows = try await queries.rows(
+                RowQuery.table(agents: agents, columns: columns, filter: RowFilter(conditions: [])), at: instant)
+            while let row = try await rows.next() {
+                guard let ifIndex = row.place.ifIndex else { continue }
+                let rates = row.cells.map { cell in
+                    if case .number(let rate)? = cell?.reading.value { rate } else { Double?.none }
+                }
+                found.append(DiscardRates(agent: row.place.agent, ifIndex: ifIndex, input: rates[0], output: rates[1]))
+            }
+        }
+        return found
     }
 }

@@ -4,13 +4,13 @@
 
 internal import Bytes
 internal import Definitions
-internal import History
+package import History
 package import Labels
 internal import Monitors
 package import Queries
 internal import ShardEngine
 
-extension APIContext {
+extension TrafficService {
     package func countingLAGsOnce(_ query: MetricQuery, selectedBy selector: LabelSelector) -> MetricQuery {
         let hasOnlySums = query.terms.allSatisfy { $0.statistic == .sum && isCounterOfAllPorts($0.reference) }
         guard hasOnlySums, query.filter == .none else { return query }
@@ -18,7 +18,9 @@ extension APIContext {
         return MetricQuery(agents: agents, terms: query.terms, filter: .none)
     }
 
-    func countingLAGsOnce(_ query: HistoryMetricsQuery, selectedBy selector: LabelSelector) -> HistoryMetricsQuery {
+    package func countingLAGsOnce(_ query: HistoryMetricsQuery, selectedBy selector: LabelSelector)
+        -> HistoryMetricsQuery
+    {
         let hasOnlySums = query.terms.allSatisfy { $0.aggregation == .sum && $0.ifIndex == nil }
         guard hasOnlySums, query.filter == .none else { return query }
         var distinct = query

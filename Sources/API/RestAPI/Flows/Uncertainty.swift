@@ -1,0 +1,35 @@
+// How routes report what a result may lack or repeat.
+
+package import HTTPRouter
+internal import JSON
+package import Queries
+internal import TrafficQueries
+package import Transport
+
+extension RouteRequest {
+    /// - Parameter uncertainty: nil for other aggregation modes than `dedup`.
+    package func reporting(_ uncertainty: CountingUncertainty?, in response: HTTPResponse) -> HTTPResponse {
+        warn(about: uncertainty?.caveats ?? [])
+        return response.stating(uncertainty)
+    }
+
+    func warn(about caveats: [Caveat]) {
+        for caveat in caveats { warnings.add(caveat.text) }
+    }
+}
+
+extension HTTPResponse {
+    func stating(_ uncertainty: CountingUncertainty?) -> HTTPResponse {
+        var response = self
+        if let uncertainty { response.headers.add("weir-unknown-share", "\(uncertainty.unknownShare)") }
+        return response
+    }
+}
+
+extension JSONWriter {
+    mutating func member(range: ClosedRange<Double>?) {
+        if let range {
+            member("range", points: [range.lowerBound, range.upperBound.isFinite ? range.upperBound : nil])
+        }
+    }
+}

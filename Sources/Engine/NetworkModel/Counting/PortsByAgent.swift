@@ -1,0 +1,31 @@
+// Ports of many agents, in little space.
+
+internal import Bytes
+internal import Wire
+
+struct PortsByAgent: Equatable, Sendable {
+    /// In ascending order, and never empty.
+    var ifIndexes: [IPAddress: [UInt32]] = [:]
+
+    subscript(agent: IPAddress) -> [UInt32] { ifIndexes[agent] ?? [] }
+}
+
+// Most switches of a tier are cabled alike, so each list of ports is written once.
+extension PortsByAgent: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        let groups = Dictionary(grouping: ifIndexes.keys.ordered()) { self[$0] }
+        writer.write(unsigned: UInt64(groups.count))
+        for (ports, agents) in groups.ordered(by: { $0.value[0] < $1.value[0] }) {
+            writer.write(ports)
+            writer.write(agents)
+        }
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        for _ in 0..<(try reader.count(minimumBytes: 2)) {
+            let ports: [UInt32] = try reader.value()
+            guard !ports.isEmpty, zip(ports, ports.dropFirst()).allSatisfy(<) else { throw reader.fault(.badValue) }
+            for agent in try reader.value([IPAddress].self) { ifIndexes[agent] = ports }
+        }
+    }
+}

@@ -1,0 +1,21 @@
+// The stored form of counting rules. Release 0.4 wrote a text without tagged fields. It skips the present form, whose
+// transit ports it could not apply, and infers those rules again.
+
+internal import Bytes
+internal import ClusterStore
+internal import JSON
+internal import NetworkModel
+internal import Wire
+
+extension CountingPeriod {
+    private static let member = "tagged"
+
+    /// nil if it is damaged.
+    init?(record: JSONValue) {
+        let tagged = record.object?[Self.member]
+        guard case .string(let text) = tagged ?? record, let bytes = Base64.bytes(text) else { return nil }
+        try? self.init(wireBytes: bytes, tagged == nil ? .positional : .tagged)
+    }
+
+    var record: JSONValue { .members([Self.member: .string(Base64.text(encoded(.tagged)))]) }
+}

@@ -1,0 +1,57 @@
+// The access ports of the hosts that the directory lacks, because only packets to them were sampled.
+
+internal import FabricHealth
+internal import Bytes
+internal import History
+internal import Labels
+internal import NetworkModel
+
+struct ReceivingHosts {
+    private var found: [IPAddress: (port: HostPort, time: Int64)] = [:]
+    private var readUntil: Int64 = 0
+    private var nextSearch = ContinuousClock.now
+
+    /// An address has the labels of its port, so each host is read only until it is found.
+    private static let filter = "label:outputifindex:kind=host,unknown&label:[\(DeliverySearch.addressKey)]:kind=null"
+    /// Unit of both: nanoseconds.
+    private static let window: Int64 = 300_000_000_000
+    /// A host is then located again, because it may have moved.
+    private static let lifetime: Int64 = 3_600_000_000_000
+    private static let hostsMax = 500_000
+    /// Searches take at most one part in so many of the time.
+    private static let pauseFactor = 200
+    private static let pauses = Duration.seconds(5)...Duration.seconds(120)
+
+    subscript(address: IPAddress) -> LabelTable.AccessPort? {
+        found[address].map { LabelTable.AccessPort(agent: $0.port.agent, ifIndex: $0.port.ifIndex) }
+    }
+
+    /// - Returns: the addresses whose ports have changed.
+    mutating func update(by search: DeliverySearch, at now: Int64) async -> [IPAddress] {
+        let begin = ContinuousClock.now
+        guard nextSearch <= begin, now > 0, now != readUntil else { return [] }
+        defer {
+            nextSearch =
+                .now
+                + min(max(begin.duration(to: .now) * Self.pauseFactor, Self.pauses.lowerBound), Self.pauses.upperBound)
+        }
+        let start = max(0, now - Self.window, readUntil < now ? readUntil : 0)
+        // After an error, the next search reads these times again.
+        guard let attachments = try? await search.attachments(where: Self.filter, in: start..<now + 1) else {
+            return []
+        }
+        readUntil = now
+        var changed = Array(
+            found.filter { _, one in
+                abs(now - one.time) > Self.lifetime
+                    || search.survey.neighbor(of: one.port.agent, one.port.ifIndex) != nil
+            }.keys)
+        for address in changed { found[address] = nil }
+        for one in attachments.reversed() where found.count < Self.hostsMax {
+            guard let address = one.observation.key.address else { continue }
+            found[address] = (one.port, now)
+            changed.append(address)
+        }
+        return changed
+    }
+}

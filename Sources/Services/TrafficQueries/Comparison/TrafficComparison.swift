@@ -1,0 +1,114 @@
+// Explains a spike or a dip: what has grown and shrunk most against a baseline.
+
+package import Bytes
+internal import FlowLanguage
+package import History
+internal import NetworkModel
+internal import Queries
+
+package struct TrafficComparison {
+    package struct Side {
+        package let query: HistoryFlowsQuery
+        /// By dimension.
+        fileprivate let results: [TrafficResult]
+
+        package var result: HistoryFlows { results[0].result }
+    }
+
+    package let before: Side, during: Side
+    /// Empty if either interval was not recorded.
+    package private(set) var dimensions: [(dimension: TrafficDimension, rates: RateComparison)] = []
+    private let traffic: TrafficService
+
+    /// Number of flows that are read for each dimension and interval.
+    private static let depth = 2_000
+    /// Gaps of up to one part in so many of an interval are negligible.
+    private static let negligibleGapParts = 200
+
+    package init(_ query: HistoryFlowsQuery, baseline: Range<Int64>, groupsByHost: Bool, _ traffic: TrafficService)
+        async throws
+    {
+        let all = TrafficDimension.allCases.filter { $0 != .keys || !query.definition.keys.isEmpty }
+        let readsTunnels = await traffic.history.readsTunnels
+        func variants(of query: HistoryFlowsQuery) -> [HistoryFlowsQuery] {
+            all.map { $0.applied(to: query, groupsByHost: groupsByHost, readsTunnels: readsTunnels) }
+        }
+        func read(_ interval: Range<Int64>) async throws -> Side {
+            var query = query
+            query.interval = interval
+            query.usesCurrentPorts = true
+            query.count = Self.depth
+            let side = Side(query: query, results: try await traffic.flows(query, variants: variants))
+            guard side.result.other != nil else {
+                throw QueryError("value: only rates can be compared; remove the function")
+            }
+            return side
+        }
+        self.traffic = traffic
+        before = try await read(baseline)
+        during = try await read(query.interval)
+        guard before.result.seconds > 0, during.result.seconds > 0 else { return }
+        for (index, dimension) in all.enumerated() {
+            let results = [before, during].map { $0.results[index].result }
+            if dimension == .tunnels, results.allSatisfy(\.flows.isEmpty) { continue }
+            let queries = [before, during].map { variants(of: $0.query)[index] }
+            dimensions.append((dimension, try await compare(dimension, queries, results)))
+        }
+    }
+
+    package var total: RateComparison.Change? { dimensions.first?.rates.total }
+
+    /// The comparison is complete if there are none.
+    package func warnings(naming name: (IPAddress) -> String) -> [String] {
+        var found = warnings(about: "baseline", before, name) + warnings(about: "interval", during, name)
+        if dimensions.contains(where: \.rates.isTruncated) {
+            found.append(
+                "Only the largest \(Self.depth) entries of each list were compared, so some changes may be missing")
+        }
+        return found
+    }
+
+    private func warnings(about title: String, _ side: Side, _ name: (IPAddress) -> String) -> [String] {
+        guard side.result.seconds > 0 else { return ["Nothing was recorded in the \(title)"] }
+        var found: [String] = []
+        if side.result.gaps.reduce(0, { $0 + $1.interval.count }) > side.query.interval.count / Self.negligibleGapParts
+        {
+            found.append("The history has gaps in the \(title), which may appear as changes")
+        }
+        found += side.results[0].caveats.compactMap { $0.text(about: title) }
+        if let cause = side.result.coverage.gaps.text(naming: name) {
+            found.append("\(cause) in the \(title), which may hide changes")
+        } else if let agent = traffic.silentSwitches(in: side.query).first {
+            found.append("\(name(agent)) stopped sending sFlow in the \(title), which may appear as changes")
+        }
+        return found
+    }
+
+    /// Both arrays have the baseline first.
+    private func compare(_ dimension: TrafficDimension, _ queries: [HistoryFlowsQuery], _ results: [HistoryFlows])
+        async throws -> RateComparison
+    {
+        let isSubset = during.query.definition.filter != nil || during.query.source != nil
+        func side(_ result: HistoryFlows) -> RateComparison.Side {
+            // A switch that samples in both directions sees each packet twice.
+            RateComparison.Side(result, count: Self.depth, isSubset: isSubset, isSum: queries[0].mode == .sum) { key in
+                guard dimension.isPort else { return key }
+                return TrafficDimension.values(of: key).dropLast().joined(separator: String(TrafficDimension.separator))
+            }
+        }
+        let sides = results.map(side)
+        return RateComparison(
+            before: sides[0], during: sides[1],
+            beforeAtOutliers: try await flows(of: queries[0], at: sides[1].outliers).map(side),
+            duringAtOutliers: try await flows(of: queries[1], at: sides[0].outliers).map(side))
+    }
+
+    /// All that some agents have sampled of a query's flows; nil without agents.
+    private func flows(of query: HistoryFlowsQuery, at agents: Set<IPAddress>) async throws -> HistoryFlows? {
+        guard !agents.isEmpty else { return nil }
+        var query = query
+        query.agents = AgentSelector.listed(addresses: agents, names: []).restricted(to: query.agents.restriction)
+        query.mode = .sum
+        return try await traffic.history.flows(query)
+    }
+}

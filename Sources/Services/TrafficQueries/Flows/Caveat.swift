@@ -1,0 +1,128 @@
+// Why a result of flows may be too low or too high. Every route states the same ones.
+
+package import Bytes
+package import History
+package import NetworkModel
+package import Queries
+
+package enum Caveat: Sendable {
+    case lostSamples(share: Double, [CoverageGap])
+    case missingShards
+    case unsampledSwitches([IPAddress])
+    case unsampledPorts(example: NetworkLocation)
+    /// The agents whose samples have no output port, by which the query selects.
+    case missingOutputs([IPAddress])
+    case coarseSteps(period: String)
+    case proratedSummary
+    case omittedFlows(below: Double)
+    case nothingFound(below: Double?)
+    case onlyRepeats
+    case missingPayload
+    case unknownRoles
+    case repeatedPackets
+
+    package var text: String {
+        switch self {
+        case .lostSamples(let share, let gaps):
+            "values are lower bounds: the \(Self.lossText(share)) (\(gaps.text() ?? "datagrams or samples were lost"))"
+        case .missingShards: "values may be too low: the history of some shards is missing; see gaps"
+        case .unsampledSwitches(let agents):
+            "values may be too low: \(Self.list(agents)) forwarded traffic but sent no packet samples"
+        case .unsampledPorts(let port):
+            "values may be too low: ports without sampling, such as \(port), forwarded traffic; "
+                + "enable sampling there, or add their links to the topology"
+        case .missingOutputs(let agents):
+            "values may be too low: the samples of \(Self.list(agents)) have no output port; "
+                + "enable egress sampling, or use the port counters"
+        case .coarseSteps(let period):
+            "the step cannot be honored: some points are means of \(period) summaries, so peaks are too low; "
+                + "use a shorter interval, exact=true, basedOn=samples, "
+                + "or a step and a start that are multiples of \(period)"
+        case .proratedSummary: "a part of a summary's period is estimated, at an end of the interval or a shard's move"
+        case .omittedFlows(let bound): "summaries may omit flows with a total below \(Self.integer(bound))"
+        case .nothingFound(let bound):
+            "nothing was found, but the data is incomplete: the total "
+                + (bound.map { "is below \(Self.integer($0)) with 95 % confidence" } ?? "is unknown")
+        case .onlyRepeats: "samples match only after the port at which their packets count; use aggMode=max"
+        case .missingPayload:
+            "the query reads packet payload, which the history lacks in some gaps; see payloadTiers in /history/json"
+        case .unknownRoles:
+            "some traffic is unsampled or at ports of unknown role, so the values may be too low; "
+                + "see /fabric/roles/json"
+        case .repeatedPackets:
+            "some packets may count twice, as after NAT, so the values may be too high; see /fabric/roles/json"
+        }
+    }
+
+    /// For one side of a comparison; nil if the margins of its changes allow for it.
+    func text(about side: String) -> String? {
+        switch self {
+        case .omittedFlows, .coarseSteps: nil
+        case .lostSamples(let share, _): "The \(Self.lossText(share)) in the \(side), so its rates are lower bounds"
+        case .proratedSummary: "The \(side) includes only a part of a summary's period, which may hide changes"
+        case .nothingFound:
+            "Nothing was found in the \(side), but its data is incomplete, so its rates are lower bounds"
+        case .unknownRoles: "Some traffic in the \(side) is at ports of unknown role, so its rates are lower bounds"
+        case .repeatedPackets: "Some packets in the \(side) may count twice, so its rates may be too high"
+        default: "In the \(side), \(text)"
+        }
+    }
+
+    private static func lossText(_ share: Double) -> String {
+        "samples lack about \(Int((100 * share).rounded())) % of the traffic"
+    }
+
+    private static func list(_ agents: [IPAddress]) -> String {
+        (agents.first?.description ?? "") + (agents.count > 1 ? " and others" : "")
+    }
+
+    private static func integer(_ bound: Double) -> Int { Int(min(bound, 9e18)) }
+}
+
+extension HistoryFlows {
+    func caveats(for query: HistoryFlowsQuery) -> [Caveat] {
+        var found: [Caveat] = []
+        if coverage.lostShare >= CoverageSummary.notableShare {
+            found.append(.lostSamples(share: coverage.lostShare, coverage.gaps))
+        }
+        if range != nil, lacksShards { found.append(.missingShards) }
+        if !unsampledAgents.isEmpty { found.append(.unsampledSwitches(unsampledAgents)) }
+        if let unsampledPort { found.append(.unsampledPorts(example: unsampledPort)) }
+        if sources.hasSummaries, query.isStepFixed, !query.hasSteps(resolvedBy: sources.resolution) {
+            found.append(.coarseSteps(period: sources.periodText))
+        }
+        if sources.isProrated { found.append(.proratedSummary) }
+        if let bound = omittedTotalMax(for: query) { found.append(.omittedFlows(below: bound)) }
+        if isInconclusive { found.append(.nothingFound(below: upperBound)) }
+        if matchesOnlyRepeats { found.append(.onlyRepeats) }
+        if lacksPayload { found.append(.missingPayload) }
+        return found + (uncertainty?.caveats ?? [])
+    }
+}
+
+extension CountingUncertainty {
+    /// A smaller share is less than the usual sampling error.
+    private static let notableShare = 0.05
+
+    package var caveats: [Caveat] {
+        var found: [Caveat] = []
+        if unknownShare >= Self.notableShare { found.append(.unknownRoles) }
+        if repeatedShare >= Self.notableShare { found.append(.repeatedPackets) }
+        return found
+    }
+}
+
+extension FlowSources {
+    /// Such as "1h".
+    package var periodText: String { "\(resolution / 3_600_000_000_000)h" }
+}
+
+extension [CoverageGap] {
+    /// Names the agent of the first one; nil if there is none.
+    package func text(naming name: (IPAddress) -> String = \.description) -> String? {
+        guard let first else { return nil }
+        let others = contains { $0.stream.agent != first.stream.agent } ? " and others" : ""
+        let what = first.cause == .unsampled ? "packet samples" : "sFlow"
+        return "\(name(first.stream.agent))\(others) stopped sending \(what)"
+    }
+}

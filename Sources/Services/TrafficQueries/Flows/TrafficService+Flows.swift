@@ -1,0 +1,72 @@
+// The flows of a past interval: counted by the rules of the model, and with all that makes them incomplete.
+
+internal import Bytes
+internal import FabricHealth
+internal import FlowLanguage
+package import History
+internal import Monitors
+internal import NetworkModel
+internal import Queries
+
+package struct TrafficResult: Sendable {
+    package var result: HistoryFlows
+    /// Apart from the result's `gaps`, `oneIn` and `isTruncated`, it is complete if there are none.
+    package let caveats: [Caveat]
+}
+
+extension TrafficService {
+    package func flows(_ query: HistoryFlowsQuery) async throws -> TrafficResult {
+        try await flows(query, variants: { [$0] })[0]
+    }
+
+    /// Runs several queries in one scan.
+    /// - Parameter variants: derives them, with other keys. The first must have the same mode.
+    func flows(_ query: HistoryFlowsQuery, variants: (HistoryFlowsQuery) -> [HistoryFlowsQuery]) async throws
+        -> [TrafficResult]
+    {
+        let counted = try await withCountingRules(query)
+        let results = try await run(variants(counted))
+        guard let inside = try await behindTranslation(counted, giving: results[0].result) else { return results }
+        let recounted = try await run(variants(withCountingRules(inside)))
+        return recounted[0].result.exceeds(results[0].result) ? recounted : results
+    }
+
+    private func run(_ queries: [HistoryFlowsQuery]) async throws -> [TrafficResult] {
+        var results: [TrafficResult] = []
+        for query in queries.count > 1 ? history.sharingScan(queries) : queries {
+            var result = try await history.flows(query)
+            result.markUnknown(silence(of: query.agents), query)
+            if result.lacksShards { result.removeUpperBounds() }
+            results.append(
+                TrafficResult(result: result, caveats: await result.caveats(for: query) + missingOutputs(in: query)))
+        }
+        return results
+    }
+
+    private func missingOutputs(in query: HistoryFlowsQuery) async -> [Caveat] {
+        guard !query.definition.dropped, query.definition.filterInputs.contains(.outputPort) else { return [] }
+        let agents = await fabric?.report.survey.switchesWithoutOutputs.filter(query.agents.mayInclude) ?? []
+        return agents.isEmpty ? [] : [.missingOutputs(agents)]
+    }
+
+    private func withCountingRules(_ query: HistoryFlowsQuery) async throws -> HistoryFlowsQuery {
+        guard query.mode == .dedup else { return query }
+        let counting = try countingMonitor()
+        var query = query
+        // A packet is dropped only once, so the sum counts it once.
+        guard !query.definition.dropped else {
+            // This fails if a worker does not support the mode.
+            _ = try await counting.roles(in: CountingScope(agents: query.agents))
+            query.schedule = CountingSchedule(always: .countingAll)
+            query.roles = PortRoles(unlisted: .edge)
+            return query
+        }
+        if let routers = try await bgpAgents(for: query) { query.agents = routers }
+        let scope = CountingScope(agents: query.agents, source: query.source)
+        (query.schedule, query.roles) = try await counting.schedule(for: scope, in: query.interval)
+        if query.source == nil {
+            query.unsampled = try await counting.unsampledTraffic(among: query.agents, in: query.interval)
+        }
+        return query
+    }
+}

@@ -1,0 +1,54 @@
+// Derives filters from a user's by replacing its keys.
+
+internal import History
+internal import FlowLanguage
+
+enum FilterText {
+    /// The keys of each end of a packet, apart from its MAC address.
+    private static func keys(at end: PacketEnd) -> [String] {
+        ["ip\(end)", "ip6\(end)", "tcp\(end)port", "udp\(end)port", "sctp\(end)port"]
+    }
+
+    /// Selects the responses to the packets.
+    static func mirrored(_ filter: String) -> String {
+        let sources = keys(at: .source) + ["macsource"]
+        let destinations = keys(at: .destination) + ["macdestination"]
+        let opposites = Dictionary(uniqueKeysWithValues: zip(sources + destinations, destinations + sources))
+        return replacingWords(of: filter) { word, _ in opposites[word] ?? word }
+    }
+
+    /// Also selects the packets while they are in a tunnel.
+    static func followingTunnels(_ filter: String) -> String {
+        // A tunnel has no TCP or SCTP header of its own.
+        let hidden =
+            PacketEnd.allCases.flatMap(keys).filter { $0.hasPrefix("ip") || $0.hasPrefix("udp") } + [
+                "ipprotocol", "ip6nexthdr", "ipdscp", "ip6dscp",
+            ]
+        let inner = replacingWords(of: filter) { word, next in
+            hidden.contains(word) && next != "." ? word + ".inner" : word
+        }
+        return inner == filter ? filter : "(\(filter))|(\(inner))"
+    }
+
+    /// - Parameter replace: gets each word, and the character that follows it.
+    private static func replacingWords(of filter: String, _ replace: (String, Character?) -> String) -> String {
+        var result = ""
+        var word = ""
+        for character in filter {
+            if character.isLetter || character.isNumber || character == "_" {
+                word.append(character)
+            } else {
+                result += replace(word, character) + String(character)
+                word = ""
+            }
+        }
+        return result + replace(word, nil)
+    }
+}
+
+extension TrafficService {
+    /// The filter for the whole path of the packets that a user's filter selects.
+    package func pathFilter(_ filter: String) async -> String {
+        await history.readsTunnels ? FilterText.followingTunnels(filter) : filter
+    }
+}

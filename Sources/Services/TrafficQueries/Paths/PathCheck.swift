@@ -1,0 +1,178 @@
+// Checks the network between two hosts, in both directions.
+
+package import Alerts
+internal import Bytes
+package import FabricHealth
+internal import FlowLanguage
+package import Monitors
+internal import NetworkModel
+internal import Queries
+
+package struct PathEnd: Sendable {
+    package let name: String?
+    /// Addresses or prefixes; none for any.
+    package let addresses: [String]
+    fileprivate var locations: [HostAttachment] = []
+    /// Says which addresses were not located.
+    fileprivate var unchecked: [String] = []
+
+    package init(name: String? = nil, addresses: [String] = []) {
+        self.name = name
+        self.addresses = addresses
+    }
+
+    fileprivate func filter(as end: PacketEnd) -> String? { addresses.isEmpty ? nil : end.condition(addresses) }
+}
+
+package struct PathCheck {
+    package struct Outcome {
+        package let verdict: PathVerdict
+        package let path: FlowPath
+        package let filter: String
+    }
+
+    private struct Direction {
+        let from: PathEnd, to: PathEnd
+        let condition: String?
+
+        var filter: String {
+            [from.filter(as: .source), to.filter(as: .destination), condition.map { "(\($0))" }].compactMap(\.self)
+                .joined(separator: "&")
+        }
+    }
+
+    package var traffic: RecordedTraffic
+    /// The faults of the interval.
+    package var problems: [FabricProblem] = []
+    package var known: (incidents: [Incident], isComplete: Bool) = ([], false)
+    private let service: TrafficService
+    private let directory: HostMonitor
+    private let survey: FabricSurvey
+
+    /// Number of a host's addresses that a verdict locates: the NICs of a GPU server.
+    private static let locatedMax = 8
+    /// Number of congested ports in each direction whose flows are listed. Each takes a scan.
+    private static let explainedPortsMax = 3
+
+    package init(_ service: TrafficService, _ directory: HostMonitor, _ survey: FabricSurvey, in interval: Range<Int64>)
+        async
+    {
+        self.service = service
+        self.directory = directory
+        self.survey = survey
+        traffic = await RecordedTraffic(service, interval)
+    }
+
+    private var interval: Range<Int64> { traffic.interval }
+
+    package mutating func run(from source: PathEnd, to destination: PathEnd, filter: String?) async throws -> (
+        forward: Outcome, reverse: Outcome
+    ) {
+        var filter = filter
+        if let given = filter { filter = await service.pathFilter(given) }
+        let there = Direction(from: try await located(source), to: try await located(destination), condition: filter)
+        let back = Direction(from: there.to, to: there.from, condition: filter.map(FilterText.mirrored))
+        try await traffic.scanPaths(filters: [there.filter, back.filter])
+        let forward = try await check(there)
+        let reverse = try await check(back)
+        // The responses of RoCE and VXLAN have the same destination port.
+        let lacksResponses = filter != nil && forward.verdict.hasHops && !reverse.verdict.hasHops
+        guard lacksResponses, !source.addresses.isEmpty, !destination.addresses.isEmpty else {
+            return (forward, reverse)
+        }
+        let all = try await check(
+            Direction(from: back.from, to: back.to, condition: nil),
+            unchecked: ["No response matches the filter, so this is the path of all return traffic"])
+        return (forward, all)
+    }
+
+    /// Includes the five minutes before the interval, in case the host has been cut off since.
+    private func located(_ end: PathEnd) async throws -> PathEnd {
+        var end = end
+        var traffic = await RecordedTraffic(
+            service, max(0, interval.lowerBound - 300_000_000_000)..<interval.upperBound)
+        let addresses = end.addresses.compactMap { IPAddress($0) }
+        let sampled = await directory.read { table in
+            addresses.filter { table[$0]?.sampledAddresses.contains($0) == true }
+        }
+        // Other addresses take a scan each. The first may be that of a management interface.
+        let located = sampled.isEmpty ? addresses.prefix(2) : sampled.prefix(Self.locatedMax)
+        for address in located {
+            end.locations += try await traffic.locations(of: .address(address), in: directory, survey)
+        }
+        // A named host has addresses that it never uses in the fabric.
+        let relevantCount = end.name == nil ? addresses.count : sampled.count
+        if located.count < relevantCount {
+            end.unchecked = ["The ports of only \(located.count) of \(relevantCount) addresses were looked up"]
+        }
+        return end
+    }
+
+    private mutating func check(_ direction: Direction, unchecked: [String] = []) async throws -> Outcome {
+        let ends = (direction.from.locations + direction.to.locations).map(\.port.agent)
+        let filter = direction.filter
+        let path = try await traffic.path(filter: filter, ends: ends, survey)
+        var verdict = PathVerdict(path, source: direction.from.locations, destination: direction.to.locations)
+        verdict.checkCounters(try await traffic.peaks(of: verdict.ports))
+        for problem in problems {
+            let ends = [problem.location, problem.peer].compactMap { end in
+                end?.agent.map { (agent: $0, ifIndex: end?.ifIndex) }
+            }
+            verdict.add(
+                problem.kind, problem.severity, at: ends, isOutput: problem.id.hasSuffix(":out"),
+                summary: problem.summary, incident: nil)
+        }
+        for incident in known.incidents where incident.rule.source == .problem {
+            verdict.add(incident, during: interval)
+        }
+        let recorded = RecordedBursts(history: service.history, interval: interval)
+        let outputs = verdict.ports.compactMap(\.output)
+        let bursts = try await recorded.read(at: outputs, survey)
+        for port in verdict.ports {
+            if let burst = port.output.flatMap({ bursts?[$0] }) { verdict.add(burst, at: port) }
+        }
+        verdict.rank()
+        verdict.unchecked += unchecked + direction.from.unchecked + direction.to.unchecked
+        if outputs.count > RecordedBursts.portsMax {
+            verdict.unchecked.append(
+                "Only \(RecordedBursts.portsMax) of \(outputs.count) ports were checked for bursts")
+        }
+        var explained: Set<PathVerdict.Port> = []
+        for index in verdict.findings.indices where explained.count < Self.explainedPortsMax {
+            guard let (port, ifIndexes) = verdict.findings[index].congested, explained.insert(port).inserted else {
+                continue
+            }
+            // The flows that fill a port for a moment need not have the largest means.
+            var busiest = await RecordedTraffic(service, port.output.flatMap { bursts?[$0] }?.period ?? interval)
+            verdict.findings[index].flows = try await busiest.largeFlows(
+                at: port.agent, ifIndexes, isOutput: port.isOutput, count: 5)
+            guard verdict.findings[index].lacksReason else { continue }
+            verdict.findings[index].explain(
+                by: try await traffic.drops(filter: nil, agents: .listed(addresses: [port.agent], names: [])))
+        }
+        if let large = known.incidents.first(where: { $0.rule.source == .problem && $0.lacksSymptoms }) {
+            verdict.unchecked.append("Not all locations of the incident \(large.id) were retained")
+        }
+        if !known.isComplete {
+            verdict.unchecked.append(
+                "Some incidents are not available, so past silent loss, PFC and optics are not known")
+        }
+        if !traffic.isComplete, !path.isTruncated {
+            verdict.unchecked.append("The history does not cover all traffic of this interval")
+        }
+        return Outcome(verdict: verdict, path: path, filter: filter)
+    }
+
+    package func conclusion(_ forward: PathVerdict, _ reverse: PathVerdict) -> (PathVerdict.Status, String) {
+        if traffic.isDisabled { return (forward.status, "The history is disabled, so the path is unknown") }
+        if reverse.findings.first?.severity ?? .info > forward.findings.first?.severity ?? .info {
+            return (.problem, "\(reverse.summary) (return path)")
+        }
+        return switch (forward.status, reverse.status) {
+        case (.ok, .unknown): (.ok, "\(forward.summary); the return path could not be checked")
+        case (.unknown, .ok): (.unknown, "\(forward.summary); no loss or congestion found on the return path")
+        default: (forward.status, forward.summary)
+        }
+    }
+
+}

@@ -1,0 +1,28 @@
+// Runs all queries about traffic that need the network model, for routes, thresholds and exports alike. It has no state
+// and knows nothing of HTTP: its errors are `QueryError`, `HistoryError` and `HostUnavailable`.
+
+internal import Definitions
+internal import History
+package import Monitors
+package import QueryDistribution
+
+package struct TrafficService: Sendable {
+    let queries: QueryCoordinator
+    // The parts of the model. Without one, the results that need it are not available.
+    package var fabric: FabricMonitor?
+    package var counting: CountingMonitor?
+    package var labels: LabelMonitor?
+    /// By agent address: when each switch was silent. Unit: nanoseconds since the Unix epoch.
+    package var silences: @Sendable () -> [String: [Range<Int64>]] = { [:] }
+
+    package init(_ queries: QueryCoordinator) { self.queries = queries }
+
+    var history: HistoryCoordinator { queries.history }
+
+    func definitions() -> DefinitionSet { queries.definitions() }
+
+    package func countingMonitor() throws -> CountingMonitor {
+        guard let counting else { throw HistoryError.disabled }
+        return counting
+    }
+}

@@ -1,0 +1,105 @@
+"""Fabrics whose leaves or hypervisors put the tenants' packets into tunnels."""
+
+import json
+import socket
+
+import struct
+
+import pytest
+from alerts.support import hooks
+
+from weirtest import check, equal, wait_equal, wait_until
+from weirtest.faults import simulate_faults
+from weirtest.switches import Network, cables, mac, replayed
+
+VNI = 5000
+FIRST_VTEP, SECOND_VTEP = "10.255.0.1", "10.255.0.2"
+
+
+def ip(source, destination, protocol, ttl):
+    """With its EtherType."""
+    if ":" in source:
+        addresses = b"".join(socket.inet_pton(socket.AF_INET6, text) for text in (source, destination))
+        return struct.pack(">HIHBB", 0x86DD, 6 << 28, 800, protocol, ttl) + addresses
+    addresses = socket.inet_aton(source) + socket.inet_aton(destination)
+    return struct.pack(">HHHIBBH", 0x0800, 0x4500, 800, 0, ttl, protocol, 0) + addresses
+
+
+def udp(source, destination, ttl=64, port=53000):
+    return ip(source, destination, 17, ttl) + struct.pack(">4H", 40000, port, 700, 0)
+
+
+def vxlan(packet, ttl=64, ends=(FIRST_VTEP, SECOND_VTEP)):
+    return udp(*ends, ttl, 4789) + struct.pack(">II", 0x08000000, VNI << 8) + mac(901) + mac(902) + packet
+
+
+def hops(path):
+    return [(hop["hop"], hop["node"]) for hop in path["hops"]]
+
+
+@pytest.mark.parametrize("outer", [(FIRST_VTEP, SECOND_VTEP), ("FD00::1", "FD00::2")])
+@pytest.mark.parametrize("inner", [("10.1.0.1", "10.2.0.1"), ("2001:DB8::1", "2001:DB8::2")])
+def test_guests_of_hypervisors(directory, outer, inner):
+    net = Network()
+    net.switches("leaf1", "spine", "leaf2")
+    for routers, switch in enumerate(["leaf1", "spine", "leaf2"]):
+        net.receive(switch, 1, mac(11 + routers) + mac(10 + routers) + vxlan(udp(*inner), 64 - routers, outer), 2)
+    with replayed(net.write(directory / "a.pcap")) as server:
+        keys = "or:ipsource.inner:ip6source.inner,udpdestinationport.inner,or:ipsource.tunnel:ip6source.tunnel"
+        flows = server.json(f"/history/flows/ALL/json?keys={keys},udpdestinationport.tunnel")["flows"]
+        equal("the keys", [flow["key"] for flow in flows], [f"{inner[0]},53000,{outer[0]},4789"])
+        for source, destination in inner, outer:
+            path = server.json(f"/fabric/path/json?source={source}&destination={destination}")
+            equal(f"the path of {source}", hops(path), [(1, "leaf1"), (2, "spine"), (3, "leaf2")])
+        host = server.json(f"/fabric/host/json?address={inner[0]}&tunnels=true")
+        equal("the guest is behind its hypervisor", {one["attached"] for one in host["locations"]}, {False})
+        equal("its tunnel endpoint", host["tunnels"], [{"endpoint": outer[0], "vni": VNI}])
+
+
+@pytest.mark.parametrize("inner_ttl", [63, 64], ids=["routed", "bridged"])
+def test_leaves_with_a_mac_address_for_each_port(directory, inner_ttl):
+    net = Network()
+    net.switches("leaf1", "spine", "leaf2")
+    for near, far in (1, 2), (2, 1):
+        hosts, ends = (f"10.{near}.0.1", f"10.{far}.0.1"), (f"10.255.0.{near}", f"10.255.0.{far}")
+        net.receive(f"leaf{near}", 1, mac(10 + near) + mac(near) + udp(*hosts), 6)
+        net.receive("spine", near, mac(30 + near) + mac(20 + near) + vxlan(udp(*hosts, inner_ttl), 64, ends), far)
+        net.receive(f"leaf{far}", 6, mac(20 + far) + mac(30 + far) + vxlan(udp(*hosts, inner_ttl), 63, ends), 1)
+    net.switches("leaf1", "spine", "leaf2", seconds=20)
+    with replayed(net.write(directory / "a.pcap")) as server:
+        wait_equal("both links", lambda: len(cables(server.json("/topology/discovered/json"))), 2)
+        forward = server.json("/fabric/verdict/json?source=10.1.0.1&destination=10.2.0.1&match=udp+port+53000")[
+            "forward"
+        ]
+        equal("the path", (forward["status"], hops(forward)), ("ok", [(1, "leaf1"), (2, "spine"), (3, "leaf2")]))
+        tunnel = {"source": FIRST_VTEP, "destination": SECOND_VTEP, "vni": VNI}
+        equal("its tunnel", [hop["branches"][0].get("tunnels") for hop in forward["hops"]], [None, [tunnel], [tunnel]])
+        reasons = [port["reason"] for port in server.json("/fabric/roles/json?search=spine")["ports"]]
+        check("why the spine does not count", "over a link from leaf1" in reasons[0], reasons)
+
+
+def test_bridged_hypervisors_have_no_link(directory):
+    net = Network()
+    net.switches("leaf1", "leaf2")
+    net.receive("leaf1", 1, mac(2) + mac(1) + vxlan(udp("10.1.0.1", "10.2.0.1")))
+    net.receive("leaf2", 1, mac(1) + mac(2) + vxlan(udp("10.2.0.1", "10.1.0.1")))
+    with replayed(net.write(directory / "a.pcap")) as server:
+        equal("no link", len(cables(server.json("/topology/discovered/json"))), 0)
+
+
+def test_faults_at_a_spine_name_the_tenants(directory):
+    [fault] = simulate_faults(directory / "a.pcap", "--overlay", "--fault", "discards:start=60", "--duration", 150)
+    pair = fault["flows"].split(",")[:2]
+    with replayed(directory / "a.pcap") as server:
+        [flow] = server.json(f"/fabric/drops/json?source={pair[0]}")["flows"]
+        equal("the dropped flow", ([flow["source"], flow["destination"]], flow["tunnel"]["vni"]), (pair, 10_000))
+        interval = f"from={fault['begin']}&to={int(fault['begin']) + 50_000}"
+        found = server.json(f"/history/compare/{fault['agent']}/json?{interval}")["dimensions"]
+        check("Explain has the hosts", pair in [row["values"] for row in found["conversations"]["grew"]], found)
+        equal("and tunnels", {row["values"][2] for row in found["tunnels"]["grew"]}, {"10000"})
+    # Only incidents with a recipient get their flows.
+    with hooks() as hook:
+        definitions = directory / "definitions.json"
+        definitions.write_text(json.dumps({"notifications": {"noc": {"url": hook.url("noc"), "problems": "warning"}}}))
+        with replayed(directory / "a.pcap", "--define", definitions) as server:
+            wait_until("the incident's flows have their VNI", lambda: "VNI 10000" in server.get("/alerts/json").text)
