@@ -167,7 +167,8 @@ let package = Package(
             pure + busy + quicklyOptimized),
 
         module(
-            "Engine/FabricHealth", ["Bytes", "FlowLanguage", "JSON", "Labels", "NetworkModel", "NetworkTopology", "Packets", "ShardEngine"],
+            "Engine/FabricHealth",
+            ["Bytes", "FlowLanguage", "JSON", "Labels", "NetworkModel", "NetworkTopology", "Packets", "ShardEngine"],
             pure),
         module("Engine/GPUJobs", ["Bytes", "FabricHealth", "History", "JSON", "NetworkModel", "Workloads"], pure),
 

@@ -57,7 +57,8 @@ package enum ExportRoutes {
             let scrape = try FlowScrape(request, agents: try await context.agents(of: request))
             let query = scrape.query(try await scraped.nameOrProblem(of: scrape.definition))
             await context.warnAboutAccuracy(of: query, scrape.definition, in: request)
-            guard let answer = try await readingHistory({ try await context.traffic.activeFlows(query, at: context.queries.now) }) else { return .text("") }
+            let found = try await readingHistory { try await context.traffic.activeFlows(query, at: context.queries.now) }
+            guard let answer = found else { return .text("") }
             return request.reporting(
                 query.mode.uncertainty(of: answer.flows), in: .text(scrape.text(answer, showsType: configuration.showsTypes))
             )

@@ -4,7 +4,6 @@
 
 package import Bytes
 internal import Clocks
-
 internal import Definitions
 internal import FabricHealth
 package import History
@@ -47,8 +46,8 @@ package actor CountingMonitor: PersistentService {
         let expiry = ContinuousClock.now + CountingMonitor.presentReuse.limit
     }
 
-    private let queries: QueryCoordinator
-    private let fabric: FabricMonitor
+    let queries: QueryCoordinator
+    let fabric: FabricMonitor
     private let store: RecordStore
     private let logger: Logger
     private let isReplay: @Sendable () -> Bool
@@ -100,7 +99,7 @@ package actor CountingMonitor: PersistentService {
         prepared.flatMap { (0..<CountingTimeline.epoch / 2).contains(dataTime - $0) ? $0 : nil }
     }
 
-    private nonisolated var supportsTransitPorts: Bool {
+    nonisolated var supportsTransitPorts: Bool {
         get async { await queries.history.allNodesSupport(CountingRules.transitPortsVersion) }
     }
 
@@ -255,27 +254,6 @@ package actor CountingMonitor: PersistentService {
         }
     }
 
-    private nonisolated func knownPorts(in scope: CountingScope, during window: Range<Int64>) async -> KnownPorts {
-        var known = KnownPorts()
-        known.isSubset = scope != .network
-        // The other end of a link counts its packets only if all its ports are selected.
-        guard scope.source == nil, scope.agents.selectsAllSources else { return known }
-        let report = await fabric.current()
-        let graph = report.survey(during: window).graph
-        let stored = report.liveness.inventory
-        func isSelected(_ agent: IPAddress) -> Bool { scope.agents.selects(agent, in: stored) }
-        // The evidence has the ifIndexes that were sent.
-        let renumbered = await queries.history.identities().renumbered(since: window.lowerBound)
-        known.addLinks(of: graph) { scope.agents.mayInclude($0) && !renumbered.contains($0) }
-        if await supportsTransitPorts {
-            known.addSamplingSwitches(
-                of: graph, stored.samplingAbsence(overlapping: window, isSelected: isSelected), among: isSelected)
-        }
-        // In a part of the network, packets also enter at fabric ports.
-        if scope == .network { known.statedKinds = graph.statedKinds.filter { !renumbered.contains($0.key) } }
-        return known
-    }
-
     // MARK: The timeline
 
     package nonisolated var job: Job {
@@ -398,11 +376,4 @@ package actor CountingMonitor: PersistentService {
     }
 
     package func unloadStorage() async { await store.unload() }
-}
-
-extension AgentSelector {
-    fileprivate func selects(_ agent: IPAddress, in stored: StoredInventory) -> Bool {
-        let needsNode = [.topology, .edge, .core].contains(base)
-        return mayInclude(agent) && (!needsNode || stored.switches[agent]?.node != nil)
-    }
 }

@@ -132,14 +132,17 @@ package actor HostMonitor {
             recording.isTruncated = recording.isTruncated || found.isTruncated
             return found.all
         }
-        if known.isEmpty, searched.isEmpty, case .address(let address) = host {
+        let lacksPort = !searched.contains { $0.isDirect }
+        if !isAttached, lacksPort, case .address(let address) = host {
             let search = DeliverySearch(history: queries.history, survey: survey)
-            return (
-                try await search.attachments(where: "\(DeliverySearch.addressKey)=\(address)", in: interval), recording
-            )
+            let deliveries = try await search.attachments(
+                where: "\(DeliverySearch.addressKey)=\(address)", in: interval)
+            // Its own packets at such a switch show a router in between.
+            let isRouted = searched.contains { own in deliveries.contains { $0.port.agent == own.port.agent } }
+            if !deliveries.isEmpty, !isRouted { return (deliveries, recording) }
         }
         let mayHaveMissedHost = recording.oneIn > 1 || !recording.gaps.isEmpty
-        let lacksPort = !searched.contains { $0.isDirect }
+
         return (isAttached && lacksPort && mayHaveMissedHost ? known : searched, recording)
     }
 

@@ -2,12 +2,10 @@
 
 import json
 import socket
-
 import struct
 
 import pytest
 from alerts.support import hooks
-
 from weirtest import check, equal, wait_equal, wait_until
 from weirtest.faults import simulate_faults
 from weirtest.switches import Network, cables, mac, replayed
@@ -51,6 +49,9 @@ def test_guests_of_hypervisors(directory, outer, inner):
         for source, destination in inner, outer:
             path = server.json(f"/fabric/path/json?source={source}&destination={destination}")
             equal(f"the path of {source}", hops(path), [(1, "leaf1"), (2, "spine"), (3, "leaf2")])
+        for (source, _), count in (inner, 0), (outer, 3):
+            path = server.json(f"/fabric/path/json?source={source}&filter=udpdestinationport=4789")
+            equal("the tunnel's port belongs only to its endpoints", len(hops(path)), count)
         host = server.json(f"/fabric/host/json?address={inner[0]}&tunnels=true")
         equal("the guest is behind its hypervisor", {one["attached"] for one in host["locations"]}, {False})
         equal("its tunnel endpoint", host["tunnels"], [{"endpoint": outer[0], "vni": VNI}])

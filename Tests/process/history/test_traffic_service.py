@@ -3,7 +3,6 @@
 import json
 
 import pytest
-
 from weirtest import check, equal, wait_equal
 from weirtest.inputs import input_file
 from weirtest.switches import Network, frame, replayed
@@ -72,12 +71,15 @@ def test_only_edge_ports_sample(directory):
         )
 
 
-def test_host_that_only_receives(directory):
+@pytest.mark.parametrize("is_sampled_in_transit", [False, True])
+def test_host_that_only_receives(directory, is_sampled_in_transit):
     net = Network()
     net.switches("leaf", "spine")
     net.cable(("leaf", 6), ("spine", 1), (11, 12))
     net.receive("leaf", 1, frame(1, 11, 64, ("10.1.0.1", "10.1.0.2")), 2)
     net.receive("leaf", 1, frame(1, 11, 64, ("10.1.0.1", "192.0.2.1")), 6)
+    if is_sampled_in_transit:
+        net.receive("spine", 1, frame(11, 12, 63, ("10.1.0.2", "192.0.2.1")), 2, times=[8])
     for remote in range(20):
         net.receive("leaf", 1, frame(1, 11, 64, ("10.1.0.1", f"198.51.100.{remote}")), 3)
     net.switches("leaf", "spine", seconds=20)

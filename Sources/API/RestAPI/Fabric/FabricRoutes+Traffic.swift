@@ -167,7 +167,8 @@ extension RouteRequest {
             return end.condition([text])
         }
         if let given = text("filter") {
-            let filter = await context.traffic.pathFilter(given)
+            let filter = await context.traffic.pathFilter(
+                given, from: [text("source")].compactMap(\.self), to: [text("destination")].compactMap(\.self))
             terms.append(terms.isEmpty ? filter : "(\(filter))")
         }
         return terms.isEmpty ? nil : terms.joined(separator: "&")

@@ -86,7 +86,8 @@ enum FlowRoutes {
             if context.queries.isFabricWide(query.flow), query.mode != .dedup, context.definitions().topology.isEmpty {
                 request.warnings.add("flow '\(query.flow)' has aggMode edge, which needs a topology; see /topology/json")
             }
-            let instant = context.queries.now, answer = try await readingHistory({ try await context.traffic.activeFlows(query, at: instant) })
+            let instant = context.queries.now
+            let answer = try await readingHistory { try await context.traffic.activeFlows(query, at: instant) }
             if answer?.isTruncated == true, query.maxFlows == ActiveFlowsQuery.maxFlowsMax {
                 request.warnings.add("only the \(query.maxFlows) largest flows are listed; select fewer agents, or add a filter")
             }

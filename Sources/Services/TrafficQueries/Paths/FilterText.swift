@@ -1,5 +1,6 @@
 // Derives filters from a user's by replacing its keys.
 
+internal import Bytes
 internal import History
 internal import FlowLanguage
 
@@ -18,7 +19,7 @@ enum FilterText {
     }
 
     /// Also selects the packets while they are in a tunnel.
-    static func followingTunnels(_ filter: String) -> String {
+    static func followingTunnels(_ filter: String, between addresses: [PacketEnd: [String]]) -> String {
         // A tunnel has no TCP or SCTP header of its own.
         let hidden =
             PacketEnd.allCases.flatMap(keys).filter { $0.hasPrefix("ip") || $0.hasPrefix("udp") } + [
@@ -27,7 +28,14 @@ enum FilterText {
         let inner = replacingWords(of: filter) { word, next in
             hidden.contains(word) && next != "." ? word + ".inner" : word
         }
-        return inner == filter ? filter : "(\(filter))|(\(inner))"
+        guard inner != filter else { return filter }
+        // All of VXLAN is UDP. So the filter applies to a tunnel's header only if the addresses do.
+        let endpoints = PacketEnd.allCases.flatMap { end in
+            Dictionary(grouping: addresses[end, default: []]) { $0.utf8.contains(UInt8(ascii: ":")) ? "ip6" : "ip" }
+                .map { "\($0.key)\(end).tunnel=\($0.value.joined(separator: ","))" }.ordered()
+        }
+        let isBetweenEndpoints = endpoints.isEmpty ? "" : "&(\(endpoints.joined(separator: "|")))"
+        return "(\(filter))\(isBetweenEndpoints)|(\(inner))"
     }
 
     /// - Parameter replace: gets each word, and the character that follows it.
@@ -48,7 +56,8 @@ enum FilterText {
 
 extension TrafficService {
     /// The filter for the whole path of the packets that a user's filter selects.
-    package func pathFilter(_ filter: String) async -> String {
-        await history.readsTunnels ? FilterText.followingTunnels(filter) : filter
+    package func pathFilter(_ filter: String, from sources: [String], to destinations: [String]) async -> String {
+        guard await history.readsTunnels else { return filter }
+        return FilterText.followingTunnels(filter, between: [.source: sources, .destination: destinations])
     }
 }

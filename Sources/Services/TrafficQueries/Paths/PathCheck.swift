@@ -69,7 +69,9 @@ package struct PathCheck {
         forward: Outcome, reverse: Outcome
     ) {
         var filter = filter
-        if let given = filter { filter = await service.pathFilter(given) }
+        if let given = filter {
+            filter = await service.pathFilter(given, from: source.addresses, to: destination.addresses)
+        }
         let there = Direction(from: try await located(source), to: try await located(destination), condition: filter)
         let back = Direction(from: there.to, to: there.from, condition: filter.map(FilterText.mirrored))
         try await traffic.scanPaths(filters: [there.filter, back.filter])

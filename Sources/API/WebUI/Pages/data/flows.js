@@ -65,6 +65,17 @@ export const unknownShareMin = 0.05;
 const endToEndKey =
   /\b(ip6?(source|destination|protocol|nexthdr|tos|dscp|dscpname)|(tcp|udp|sctp)(source|destination)port|tcpflags|icmp6?(type|code)|ibbt\w+|dns\w+)(\.inner)?(?![\w.])/;
 
+const tunnelKeys = [
+  'or:ipsource.tunnel:ip6source.tunnel',
+  'or:ipdestination.tunnel:ip6destination.tunnel',
+  'null:[or:vxlanvni:genevevni]:-',
+];
+const tunnelsMax = 3;
+
+/** @param {unknown} error */
+const needsUpgrade = (error) =>
+  error instanceof ServerError && error.status === 503 && error.message.includes('earlier release');
+
 /** The flow definition of a query. @param {FlowQuery} query */
 export function definitionOf({ keys, filter, unit, dropped, byHost, isInner }) {
   /** @param {string} key */
@@ -145,9 +156,7 @@ async function withFallback(query, signal) {
       ? result
       : await aggregated(query, 'max', signal, 'transit');
   } catch (error) {
-    if (!(error instanceof ServerError && error.status === 503 && error.message.includes('earlier release'))) {
-      throw error;
-    }
+    if (!needsUpgrade(error)) throw error;
     return await aggregated(query, 'max', signal, 'release');
   }
 }
@@ -281,6 +290,19 @@ export const flowsThrough = (agents, query, signal) =>
       })),
     signal,
   );
+
+/**
+ * The same traffic by its tenants' addresses, and its largest tunnels, if it was sampled in any.
+ * @param {FlowResult} result @param {AbortSignal} signal @returns {Promise<FlowResult & {tunnels?: string[][]}>}
+ */
+export async function byTenants(result, signal) {
+  if (!result.isRecorded || result.flows.length === 0) return result;
+  const query = { ...result.query, keys: tunnelKeys, count: tunnelsMax, hasOneStep: true };
+  const found = await topFlows(query, signal).catch((error) => needsUpgrade(error) ? null : Promise.reject(error));
+  if (!found?.flows.length) return result;
+  const tenants = await topFlows({ ...result.query, isInner: true }, signal);
+  return { ...tenants, tunnels: found.flows.map((flow) => flow.values) };
+}
 
 /** Whether a key stands for a host with all its addresses, unlike `ipsource`. @param {string} key */
 export const isWholeHostKey = (key) => ['source', 'destination'].includes(shortKey(key));

@@ -156,13 +156,13 @@ function showLocation(dependents) {
     const known = namesOf(address) || observations.find((row) => row.name)?.name, { agent } = hostOf(address);
 
     const others = addresses.map(addressText).filter((other) => other !== addressText(address));
-    render(
-      byId('subtitle'),
+    const parts = [
       known && name(known),
-      others.length > 0 && ` · includes ${others.join(', ')}`,
-      overlay && ` · behind tunnel endpoint ${overlay.endpoint}${overlay.vni ? `, VNI ${overlay.vni}` : ''}`,
-      agent && [' · ', element('a', { href: switchURL(agent) }, 'interfaces and metrics')],
-    );
+      others.length > 0 && `includes ${others.join(', ')}`,
+      overlay && `behind tunnel endpoint ${overlay.endpoint}${overlay.vni ? `, VNI ${overlay.vni}` : ''}`,
+      agent && element('a', { href: switchURL(agent) }, 'interfaces and metrics'),
+    ].filter(Boolean);
+    render(byId('subtitle'), parts.flatMap((part, index) => [index > 0 && ' · ', part]));
     showCurl([['Location', withQuery('fabric/host/json', { address })], [
       'Sent',
       flowsPath({ keys: ['destination'], filter: filterAt(['source']) }),

@@ -8,7 +8,7 @@ import { segment } from '../server.js';
 import { isIP } from '../data/addresses.js';
 import { get, withQuery } from '../data/api.js';
 import { isSilent, keyOf } from '../data/fabric.js';
-import { firstWithSamples, flowsPath } from '../data/flows.js';
+import { byTenants, definitionOf, firstWithSamples, flowsPath } from '../data/flows.js';
 import { historyPath, pointsAt, portHistory } from '../data/history.js';
 import { linkAt, statusInRange } from '../data/link.js';
 import { loadNames } from '../data/names.js';
@@ -19,7 +19,7 @@ import { dropReasonTable } from '../components/drop-tables.js';
 import { byId, element, figure, notice, render, setTitle } from '../components/elements.js';
 import { FlowPanel } from '../components/flow-panel.js';
 import { showLink } from '../components/link-details.js';
-import { locationLinks, locationText, nodeText, portText, statusBadge } from '../components/mentions.js';
+import { locationLinks, locationText, nodeText, portText, statusBadge, tunnelText } from '../components/mentions.js';
 import { refresh } from '../components/refresh.js';
 
 /** @typedef {import('../data/fabric.js').Location} Location */
@@ -74,19 +74,22 @@ function showDirection(direction) {
     ]);
     // A server usually sends only counters, but its switch samples the same packets.
     const neighbor = own.flows.length === 0 ? await findNeighbor(signal) : undefined;
-    const flows = neighbor ? await flowsAt(neighbor, !isInput, signal) : own;
+    const flows = await byTenants(neighbor ? await flowsAt(neighbor, !isInput, signal) : own, signal);
     const [octets, utilization] = metrics.map((metric) =>
       counters?.series.find((series) => series.metricName === metric)
     );
     // In a long range, the flows may have the step of the summaries.
     const points = counters && octets ? pointsAt(counters, octets.points, flows.times) : [];
     const values = points.map((point) => isNumber(point) ? 8 * Number(point) : null);
-    const { agents, filter } = flows.query;
+    const { agents, filter, isInner } = flows.query;
+    const shown = isInner ? definitionOf({ keys, isInner }).keys : keys.join(',');
+    const tunnels = flows.tunnels?.map(([source, destination, vni]) => tunnelText({ source, destination, vni }));
     render(
       byId(`${direction}-note`),
       utilization && `Counters (line): mean ${percent(utilization.mean)}, peak ${percent(utilization.max)}. `,
       neighbor && flows.flows.length > 0 && element('span', {}, 'Flows as sampled at ', locationLinks(neighbor), '. '),
-      element('a', { href: pageURL('flows', { keys: keys.join(','), agents, filter, mode: 'sum' }) }, 'Explore'),
+      tunnels && `Largest tunnels: ${tunnels.join('; ')}. `,
+      element('a', { href: pageURL('flows', { keys: shown, agents, filter, mode: 'sum' }) }, 'Explore'),
     );
     await panel.show(flows, octets ? [{ label: 'port counters', kind: 'line', colour: '--ink', values }] : []);
     if (isInput) {

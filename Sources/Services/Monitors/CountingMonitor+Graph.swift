@@ -1,0 +1,38 @@
+// What the graph contributes to the counting rules.
+
+internal import Bytes
+internal import FabricHealth
+internal import History
+internal import NetworkModel
+internal import Queries
+internal import QueryDistribution
+
+extension CountingMonitor {
+    nonisolated func knownPorts(in scope: CountingScope, during window: Range<Int64>) async -> KnownPorts {
+        var known = KnownPorts()
+        known.isSubset = scope != .network
+        // The other end of a link counts its packets only if all its ports are selected.
+        guard scope.source == nil, scope.agents.selectsAllSources else { return known }
+        let report = await fabric.current()
+        let graph = report.survey(during: window).graph
+        let stored = report.liveness.inventory
+        func isSelected(_ agent: IPAddress) -> Bool { scope.agents.selects(agent, in: stored) }
+        // The evidence has the ifIndexes that were sent.
+        let renumbered = await queries.history.identities().renumbered(since: window.lowerBound)
+        known.addLinks(of: graph) { scope.agents.mayInclude($0) && !renumbered.contains($0) }
+        if await supportsTransitPorts {
+            known.addSamplingSwitches(
+                of: graph, stored.samplingAbsence(overlapping: window, isSelected: isSelected), among: isSelected)
+        }
+        // In a part of the network, packets also enter at fabric ports.
+        if scope == .network { known.statedKinds = graph.statedKinds.filter { !renumbered.contains($0.key) } }
+        return known
+    }
+}
+
+extension AgentSelector {
+    func selects(_ agent: IPAddress, in stored: StoredInventory) -> Bool {
+        let needsNode = [.topology, .edge, .core].contains(base)
+        return mayInclude(agent) && (!needsNode || stored.switches[agent]?.node != nil)
+    }
+}
