@@ -34,6 +34,7 @@ package final class Supervisor: Sendable {
     package let clock: JobClock
     package let leader: LeaderStatus
     private let logger: Logger
+    private let hasOwnReplay: Bool
     private let state: Mutex<State>
 
     private static let backoffMin = Duration.seconds(1), backoffMax = Duration.seconds(60)
@@ -45,6 +46,7 @@ package final class Supervisor: Sendable {
         self.clock = clock
         self.leader = leader
         self.logger = logger
+        hasOwnReplay = isStepping
         state = Mutex(State(isStepping: isStepping))
     }
 
@@ -139,7 +141,7 @@ package final class Supervisor: Sendable {
         let job = change(index) { $0.job }
         if job.options.contains(.leaderOnly), await !confirmLeadership(index, job) { return }
         // A cluster learns the time of a replay at its end. Until then, a job would date its findings 1970.
-        let hasDataTime = clock.isStepped || clock.dataTime() != 0
+        let hasDataTime = hasOwnReplay || clock.dataTime() != 0
         if job.options.contains(.followsData), !hasDataTime { return }
         let begin = clock.elapsed()
         let now = clock.now()

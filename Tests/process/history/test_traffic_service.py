@@ -79,7 +79,7 @@ def test_host_that_only_receives(directory, is_sampled_in_transit):
     net.receive("leaf", 1, frame(1, 11, 64, ("10.1.0.1", "10.1.0.2")), 2)
     net.receive("leaf", 1, frame(1, 11, 64, ("10.1.0.1", "192.0.2.1")), 6)
     if is_sampled_in_transit:
-        net.receive("spine", 1, frame(11, 12, 63, ("10.1.0.2", "192.0.2.1")), 2, times=[8])
+        net.receive("spine", 1, frame(11, 12, 63, ("10.1.0.2", "192.0.2.1")), times=[8])
     for remote in range(20):
         net.receive("leaf", 1, frame(1, 11, 64, ("10.1.0.1", f"198.51.100.{remote}")), 3)
     net.switches("leaf", "spine", seconds=20)
