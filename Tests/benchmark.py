@@ -323,7 +323,9 @@ class Benchmark:
             pids = []
             for number, executable in enumerate([weir(), *others]):
                 with unittest.mock.patch.dict(os.environ, WEIR=executable):
-                    server = stack.enter_context(serving("--data-dir", self.work / f"fabric-{number}"))
+                    server = stack.enter_context(
+                        serving("--sflow-port", 0, "--data-dir", self.work / f"fabric-{number}")
+                    )
                 command = [str(self.work / "clos"), "16", "65536", str(server.sflow)]
                 sender = stack.enter_context(
                     subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL)
