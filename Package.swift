@@ -143,6 +143,7 @@ let package = Package(
             "Engine/Definitions",
             ["BGP", "Bytes", "FlowLanguage", "JSON", "Labels", "NetworkTopology", "Packets", "Protection", "Timestamps"],
             pure + requests),
+        module("Engine/Facts", ["Bytes", "Definitions", "JSON", "Labels", "Wire"], pure + requests),
         module("Engine/Alerts", ["Bytes", "Definitions", "JSON", "Labels", "Timestamps"], pure + requests),
         module(
             "Engine/ShardEngine",
@@ -225,8 +226,7 @@ let package = Package(
             "Services/Monitors",
             [
                 "ActiveDefinitions", "Bytes", "Clocks", "ClusterStore", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage",
-                "GPUJobs",
-                "History", "JSON", "Labels", "NetworkModel", "SFlow",
+                "Facts", "GPUJobs", "History", "JSON", "Labels", "NetworkModel", "SFlow",
                 "NetworkTopology", "Queries", "QueryDistribution", "RecordStorage", "ShardEngine", "Supervision", "Wire", "Workloads",
                 logging,
             ], common + requests),
@@ -299,7 +299,8 @@ let package = Package(
             [
                 "ActiveDefinitions", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes", "Capture", "Clocks", "ClusterLeadership",
                 "Daemon", "DataFiles", "Definitions", "EventLogs", "ExactStatistics", "FabricHealth", "FlowExport", "FlowLanguage",
-                "GPUJobs", "History", "HTTPRouter", "Ingest", "JSON", "Labels", "Membership", "Monitors", "NetworkModel", "NetworkTopology",
+                "Facts", "GPUJobs", "History", "HTTPRouter", "Ingest", "JSON", "Labels", "Membership", "Monitors", "NetworkModel",
+                "NetworkTopology",
                 "NetBox", "Notifications",
                 "OutboundHTTP", "Packets", "Protection", "ProtectionService", "Queries", "QueryDistribution", "RecordStorage", "SFlow",
                 "ShardEngine", "SNMP", "SNMPPolling", "Supervision", "Timestamps", "TopologyImport", "Transport", "Workloads",
@@ -378,6 +379,9 @@ let package = Package(
         .testTarget(
             name: "ProtectionTests",
             dependencies: ["Bytes", "FloodSampling", "MitigationBench", "Packets", "Protection", "SeededRandom", "SFlow", "Wire"],
+            swiftSettings: common),
+        .testTarget(
+            name: "FactsTests", dependencies: ["Bytes", "Definitions", "Facts", "History", "JSON", "Labels", "SeededRandom", "Wire"],
             swiftSettings: common),
         .testTarget(
             name: "HistoryTests",

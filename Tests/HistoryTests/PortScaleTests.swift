@@ -147,7 +147,7 @@ private func moved(slots: Int, ports: UInt32, rate: (UInt32, Int) -> Float = noi
         let ports: [UInt32] = Array(30..<70)
         var query = UsageQuery(agents: .all, interval: time(slot: -9_000)..<time(slot: 4))
         #expect(UsageSumRequest.groupsMax(in: query.interval) < ports.count)
-        query.groups = ports.map { [IPAddress(v4: 1 + $0 / 64 * 64): PortSet([$0])] } + [[:]]
+        query.groups = ports.map { DatedPorts([IPAddress(v4: 1 + $0 / 64 * 64): PortSet([$0])]) } + [DatedPorts([:])]
         let rows = try await coordinator.usage(query).rows
         #expect(rows.map(\.portCount) == ports.map { _ in 1 } + [0])
         for (port, row) in zip(ports, rows) {
@@ -183,7 +183,7 @@ private func moved(slots: Int, ports: UInt32, rate: (UInt32, Int) -> Float = noi
         slot.add(SlotRates(start: origin, input: 0, output: 0, seconds: 160, isCoarse: false))
         var sum = UsageSum(interval, recorded: Intervals(interval))
         try sum.merge(PartialUsageSum(slots: [slot]))
-        let figures = sum.figures(of: interval)
+        let figures = sum.figures(of: interval, expected: nil)
         #expect(figures.input.peak == 8_000 && figures.input.bytes == 300_000 && figures.coverage < 0.8)
     }
 
@@ -199,7 +199,7 @@ private func moved(slots: Int, ports: UInt32, rate: (UInt32, Int) -> Float = noi
         var part = SlotSum()
         part.add(SlotRates(start: origin, input: 4_000, output: 0, seconds: seconds, isCoarse: false))
         for _ in 0..<2 { try sum.merge(PartialUsageSum(slots: [part], briefPorts: [1: 1])) }
-        let figures = sum.figures(of: interval)
+        let figures = sum.figures(of: interval, expected: nil)
         let rate = 8_000 + 32_000 * seconds / 120
         #expect(figures.input.mean == rate && figures.input.peak == rate)
         #expect(sum.portCount == 2 && figures.coverage == coverage)

@@ -44,6 +44,9 @@ static const unsigned char components_alert_form_js[] = {
 static const unsigned char components_attack_banner_js[] = {
 #embed "../WebUI/Pages/components/attack-banner.js"
 };
+static const unsigned char components_billed_ports_js[] = {
+#embed "../WebUI/Pages/components/billed-ports.js"
+};
 static const unsigned char components_choice_js[] = {
 #embed "../WebUI/Pages/components/choice.js"
 };
@@ -492,6 +495,7 @@ static const struct cpages_file files[] = {
     FILE_OF("components/actions.js", components_actions_js),
     FILE_OF("components/alert-form.js", components_alert_form_js),
     FILE_OF("components/attack-banner.js", components_attack_banner_js),
+    FILE_OF("components/billed-ports.js", components_billed_ports_js),
     FILE_OF("components/choice.js", components_choice_js),
     FILE_OF("components/clipboard.js", components_clipboard_js),
     FILE_OF("components/collector-notice.js", components_collector_notice_js),

@@ -9,7 +9,7 @@ extension AlertLocation {
 
     /// nil if they are unknown.
     func labels(in table: LabelTable) -> LabelSet? {
-        guard let address, table.device(address) != nil else { return nil }
+        guard let address, table.devices[address] != nil else { return nil }
         return table.labels(of: address, port: portNumber)
     }
 }
@@ -46,7 +46,9 @@ extension AlertCondition {
     /// A fault of an entire switch also concerns each of its ports.
     fileprivate func matches(_ selector: LabelSelector, in table: LabelTable) -> Bool {
         if labelSets(in: table).contains(where: { selector.matches($0) }) { return true }
-        guard location.ifIndex == nil, let device = location.address.flatMap(table.device) else { return false }
+        guard location.ifIndex == nil, let device = location.address.flatMap({ table.devices[$0] }) else {
+            return false
+        }
         return device.portSets.contains { selector.matches($0, inheriting: device.labels) }
     }
 }

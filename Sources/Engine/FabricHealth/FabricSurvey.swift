@@ -1,7 +1,7 @@
 // The checks that compare the ends of links or the members of groups. Their results are retained for each device, and
 // renewed where the graph has changed.
 
-internal import Bytes
+package import Bytes
 // Reports consist of the model's types, so whoever reads one needs their members too.
 @_exported public import NetworkModel
 package import NetworkTopology
@@ -128,6 +128,10 @@ package struct FabricSurvey: Sendable {
 
     /// Their links may lack names and LAGs, so they must not be adopted yet.
     package var hasPartlyReadDevices: Bool { checks.contains { $0.isPartlyRead } }
+
+    package func isPartlyRead(_ agent: IPAddress) -> Bool {
+        inventory.indexOfAgent[agent].map { checks[$0].isPartlyRead } ?? false
+    }
 
     // MARK: Updates
 
@@ -322,9 +326,9 @@ package struct FabricSurvey: Sendable {
 
 extension FabricReport {
     /// With the links that there were at the end of an interval.
-    package func survey(during interval: Range<Int64>) -> FabricSurvey {
+    package func survey(during interval: Range<Int64>, formerLinks: [IPAddress: [String]] = [:]) -> FabricSurvey {
         var past = survey
-        past.graph.restoreLinks(at: interval.upperBound, from: liveness.inventory)
+        past.graph.restoreLinks(at: interval.upperBound, from: liveness.inventory, facts: formerLinks)
         return past
     }
 }

@@ -46,7 +46,7 @@ package struct AccessPorts: Equatable, Sendable {
     package var count: Int { blocks.values.reduce(0) { $0 + $1.ports.count } }
     package var addresses: [IPAddress] { changedAddresses(since: AccessPorts()) }
 
-    func changedAddresses(since old: AccessPorts) -> [IPAddress] {
+    package func changedAddresses(since old: AccessPorts) -> [IPAddress] {
         blocks.changedKeys(since: old.blocks).flatMap { first in
             let before = old.blocks[first] ?? Block()
             let after = blocks[first] ?? Block()

@@ -52,7 +52,7 @@ package struct DeviceLabels: Equatable, Sendable {
     var portCounts: [Int] { runs.reduce(into: portSets.map { _ in 0 }) { $0[$1.set] += $1.ports.count } }
 
     package func ownLabels(ofPort ifIndex: UInt32) -> LabelSet? {
-        let index = runs.partitionPoint { $0.ports.upperBound >= ifIndex }
+        let index = runs.lowerBound { $0.ports.upperBound >= ifIndex }
         return index < runs.count && runs[index].ports.contains(ifIndex) ? portSets[runs[index].set] : nil
     }
 
@@ -136,7 +136,7 @@ extension DeviceLabels: WireCodable {
 
 extension Array {
     /// The first index from which on the predicate holds, by binary search.
-    func partitionPoint(where isBeyond: (Element) -> Bool) -> Int {
+    func lowerBound(where isBeyond: (Element) -> Bool) -> Int {
         var low = 0
         var high = count
         while low < high {

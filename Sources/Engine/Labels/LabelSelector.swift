@@ -33,7 +33,7 @@ package struct LabelSelector: Hashable, Sendable {
             guard value.utf8.count <= LabelSyntax.valueBytesMax else {
                 throw SyntaxError(message: "\(parameter) is longer than \(LabelSyntax.valueBytesMax) bytes")
             }
-            values[name, default: []].append(value)
+            values[name, default: []].append(LabelSyntax.trimmed(value))
         }
         conditions = values.ordered { $0.key < $1.key }.map { Condition(name: $0.key, values: Wildcards($0.value)) }
         let wildcardCount = conditions.reduce(0) { $0 + $1.values.patternCount }

@@ -23,6 +23,19 @@ package enum LabelSyntax {
         return isInitial(first) && text.unicodeScalars.allSatisfy { isInitial($0) || ("0"..."9").contains($0) }
     }
 
+    /// Removes surrounding white space, which would divide one value into two that look the same.
+    package static func trimmed(_ text: String) -> String {
+        var scalars = text.unicodeScalars.drop(while: \.properties.isWhitespace)
+        while scalars.last?.properties.isWhitespace == true { scalars.removeLast() }
+        return String(scalars)
+    }
+
+    /// The value that a text assigns; nil if it is invalid.
+    package static func value(_ text: String) -> String? {
+        let value = trimmed(text)
+        return isValue(value) ? value : nil
+    }
+
     package static func isValue(_ text: String) -> Bool {
         (1...valueBytesMax).contains(text.utf8.count) && text.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7F }
     }
@@ -35,7 +48,7 @@ extension LabelSet {
         var hasAll = true
         for (name, value) in labels.ordered(by: { $0.key < $1.key }) {
             let hasRoom = count < LabelSyntax.countMax || self[name] != nil
-            if hasRoom, LabelSyntax.isName(name), LabelSyntax.isValue(value) {
+            if hasRoom, LabelSyntax.isName(name), let value = LabelSyntax.value(value) {
                 self[name] = value
             } else {
                 hasAll = false

@@ -4,9 +4,9 @@
 package import Bytes
 
 package struct LabelTable: Equatable, Sendable {
-    package struct AccessPort: Equatable, Sendable {
-        let agent: IPAddress
-        let ifIndex: UInt32
+    package struct AccessPort: Hashable, Sendable {
+        package let agent: IPAddress
+        package let ifIndex: UInt32
 
         package init(agent: IPAddress, ifIndex: UInt32) {
             self.agent = agent
@@ -15,24 +15,18 @@ package struct LabelTable: Equatable, Sendable {
     }
 
     package var devices = PersistentDictionary<IPAddress, DeviceLabels>()
-    /// The current address of a switch by its former ones, under which the history has its samples.
-    package var successors = PersistentDictionary<IPAddress, IPAddress>()
     package var hosts = AccessPorts()
     package var prefixes = PrefixLabels()
 
     package init() {}
 
-    package func device(_ agent: IPAddress) -> DeviceLabels? {
-        devices[agent] ?? successors[agent].flatMap { devices[$0] }
-    }
-
     package func label(_ name: String, of agent: IPAddress, port ifIndex: UInt32?) -> String? {
-        guard let device = device(agent) else { return nil }
+        guard let device = devices[agent] else { return nil }
         return ifIndex.flatMap(device.ownLabels)?[name] ?? device.labels[name]
     }
 
     package func labels(of agent: IPAddress, port ifIndex: UInt32? = nil) -> LabelSet {
-        guard let device = device(agent) else { return [:] }
+        guard let device = devices[agent] else { return [:] }
         return ifIndex.flatMap(device.ownLabels)?.inheriting(device.labels) ?? device.labels
     }
 

@@ -6,7 +6,6 @@ package import Wire
 package struct LabelUpdate: Sendable {
     /// nil removes an entry.
     private var devices: [IPAddress: DeviceLabels?] = [:]
-    private var successors: [IPAddress: IPAddress?] = [:]
     private var hosts: [IPAddress: LabelTable.AccessPort?] = [:]
     /// nil if they are unchanged.
     private var prefixes: PrefixLabels?
@@ -36,9 +35,6 @@ package struct LabelUpdate: Sendable {
             next.hosts.updateValue(new.hosts[address], forKey: address)
             endMessageIfFull()
         }
-        for address in new.successors.changedKeys(since: old.successors) {
-            next.successors.updateValue(new.successors[address], forKey: address)
-        }
         if new.prefixes != old.prefixes { next.prefixes = new.prefixes }
         next.isLast = true
         return messages + [next]
@@ -46,7 +42,6 @@ package struct LabelUpdate: Sendable {
 
     package func apply(to table: inout LabelTable) {
         for (agent, device) in devices { table.devices[agent] = device }
-        for (address, successor) in successors { table.successors[address] = successor }
         for (address, port) in hosts { table.hosts[address] = port }
         if let prefixes { table.prefixes = prefixes }
     }
@@ -55,7 +50,8 @@ package struct LabelUpdate: Sendable {
 extension LabelUpdate: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(devices)
-        writer.write(successors)
+        // Release 0.4 has the former addresses of switches here.
+        writer.write([IPAddress: IPAddress?]())
         writer.write(hosts)
         writer.write(prefixes)
         writer.write(isLast)
@@ -63,7 +59,7 @@ extension LabelUpdate: WireCodable {
 
     package init(from reader: inout WireReader) throws(WireError) {
         devices = try reader.value()
-        successors = try reader.value()
+        _ = try reader.value([IPAddress: IPAddress?].self)
         hosts = try reader.value()
         prefixes = try reader.value(PrefixLabels?.self)
         isLast = try reader.value()

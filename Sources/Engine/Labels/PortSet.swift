@@ -19,6 +19,12 @@ package struct PortSet: Hashable, Sendable {
 
     package func intersection(_ other: PortSet) -> PortSet { PortSet(members: members.intersection(other.members)) }
 
+    package func subtracting(_ other: PortSet) -> PortSet { PortSet(members: members.subtracting(other.members)) }
+
+    package mutating func formUnion(_ other: PortSet) { members.formUnion(other.members) }
+
+    package var count: Int { members.ranges.reduce(0) { $0 + $1.count } }
+
     mutating func set(_ ports: ClosedRange<UInt32>, isMember: Bool) {
         let range = Int(ports.lowerBound)..<Int(ports.upperBound) + 1
         if isMember { members.insert(contentsOf: range) } else { members.remove(contentsOf: range) }

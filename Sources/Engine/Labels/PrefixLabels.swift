@@ -41,7 +41,7 @@ package struct PrefixLabels: Equatable, Sendable {
 
     /// Each prefix of an address contains the last entry that does not begin after the address.
     private func longestMatch(_ address: IPAddress) -> Int? {
-        let end = entries.partitionPoint { $0.prefix.address > address }
+        let end = entries.lowerBound { $0.prefix.address > address }
         var candidate = end > 0 ? end - 1 : nil
         while let index = candidate, !entries[index].contains(address) { candidate = entries[index].parent }
         return candidate

@@ -15,14 +15,30 @@ package struct PortRestriction: Hashable, Sendable {
     /// nil for all agents. A list has only the agents of the part.
     package let part: AgentPart?
 
+    /// A further limit, for a past interval. Live tables apply its last state.
+    package let dated: DatedPorts?
+
     package static let none = PortRestriction()
 
-    package init(ports: [IPAddress: PortSet]? = nil, attributes: RowFilter = .none, part: AgentPart? = nil) {
+    package init(
+        ports: [IPAddress: PortSet]? = nil, attributes: RowFilter = .none, part: AgentPart? = nil,
+        dated: DatedPorts? = nil
+    ) {
+        self.dated = dated
         var ports = ports
         if let part { ports = ports?.filter { part.hashes.contains($0.key.stableHash) } }
         list = ports.map { PortList($0) }
         self.part = part
         self.attributes = attributes
+    }
+
+    /// - Parameter moves: the former and the current addresses of switches. Lists of agents have the current ones.
+    package init(_ selected: DatedPorts, moves: [(former: IPAddress, current: IPAddress)]) {
+        var agents = selected.ports.mapValues { _ in PortSet.all }
+        for move in moves where selected.ports[move.former] != nil { agents[move.current] = .all }
+        let followsMoves = moves.allSatisfy { selected.ports[$0.former] == selected.ports[$0.current] }
+        let isListOfAgents = followsMoves && selected == DatedPorts(agents)
+        self.init(ports: agents, dated: isListOfAgents ? nil : selected)
     }
 
     /// nil if the agent is not selected.
@@ -32,11 +48,14 @@ package struct PortRestriction: Hashable, Sendable {
     }
 
     /// Whether it selects or excludes each agent with all of its data sources.
-    package var isOfAgentsOnly: Bool { attributes == .none && ports?.values.allSatisfy { $0 == .all } ?? true }
+    package var isOfAgentsOnly: Bool {
+        attributes == .none && dated == nil && ports?.values.allSatisfy { $0 == .all } ?? true
+    }
 
     func selects(_ view: AgentView, source: Int) -> Bool {
         let isListed = ports(of: view.agent.address)?.contains(view.ifIndex(ofSource: source) ?? 0) ?? false
-        return isListed && attributes.selects(view, source: source)
+        let isLabeled = dated?[view.agent.address][view.ifIndex(ofSource: source) ?? 0].last ?? true
+        return isListed && isLabeled && attributes.selects(view, source: source)
     }
 
     fileprivate func intersection(_ other: PortRestriction) -> PortRestriction {
@@ -47,7 +66,8 @@ package struct PortRestriction: Hashable, Sendable {
         }
         let conditions = attributes.conditions + other.attributes.conditions
         return PortRestriction(
-            ports: common ?? other.ports, attributes: RowFilter(conditions: conditions), part: part ?? other.part)
+            ports: common ?? other.ports, attributes: RowFilter(conditions: conditions), part: part ?? other.part,
+            dated: dated ?? other.dated)
     }
 }
 
@@ -57,7 +77,10 @@ extension AgentSelector {
     package var restriction: PortRestriction { if case .restricted(_, let ports) = self { ports } else { .none } }
 
     /// The first version of the node protocol that has it.
-    package var protocolVersion: Int { restriction == .none ? 0 : LabelSelector.protocolVersion }
+    package var protocolVersion: Int {
+        guard restriction.dated == nil else { return PastFacts.protocolVersion }
+        return restriction == .none ? 0 : LabelSelector.protocolVersion
+    }
 
     /// False if the address alone shows that an agent is not selected. Names must have been resolved.
     package func mayInclude(_ agent: IPAddress) -> Bool {
@@ -74,7 +97,8 @@ extension AgentSelector {
         case .all: break
         case .listed(let addresses, let names) where names.isEmpty:
             let ports = combined.ports?.filter { addresses.contains($0.key) }
-            combined = PortRestriction(ports: ports, attributes: combined.attributes, part: combined.part)
+            combined = PortRestriction(
+                ports: ports, attributes: combined.attributes, part: combined.part, dated: combined.dated)
         default: return .restricted(base, combined)
         }
         guard let agents = combined.ports?.keys, agents.count <= QueryLimits.agentsMax else {
@@ -90,11 +114,14 @@ extension PortRestriction: WireCodable {
         writer.write(list?.encoded)
         writer.write(attributes)
         writer.write(part)
+        writer.write(dated, tag: .datedPorts)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         let ports = try reader.value(EncodedMessage?.self)?.decode([IPAddress: PortSet].self)
-        self.init(ports: ports, attributes: try reader.value(), part: try reader.value())
+        self.init(
+            ports: ports, attributes: try reader.value(), part: try reader.value(),
+            dated: try reader.value(DatedPorts.self, tag: .datedPorts))
     }
 }
 

@@ -35,7 +35,12 @@ package struct LeaderForwarding: Sendable {
         let usesMatch = query.split(separator: "&").contains { $0.hasPrefix("match=") }
         // The states of aggregate thresholds also depend on labels and ingest outages.
         let listsAggregates = route.hasPrefix("/triggered/") ? await node?.hasAggregateThresholds == true : false
-        let isLeaderPreferred = query.contains("aggmode=dedup") || usesMatch || listsAggregates
+        // Only the leader has the labels, links and hosts of the past.
+        let target = request.path.lowercased() + query
+        let joinsFacts =
+            route.hasPrefix("/history/") && !route.hasPrefix("/history/capture/")
+            && Self.factWords.contains { target.contains($0) }
+        let isLeaderPreferred = query.contains("aggmode=dedup") || joinsFacts || usesMatch || listsAggregates
         guard isLeaderRequired || isLeaderPreferred, await node?.leader == nil else { return nil }
         guard let client = await node?.leaderClient else {
             guard isLeaderRequired else { return nil }
@@ -65,6 +70,9 @@ package struct LeaderForwarding: Sendable {
             return isLeaderRequired ? errorResponse(503, "the leader is not responding: \(error)") : nil
         }
     }
+
+    /// A request that reads dated facts has one of these in its URL.
+    private static let factWords = ["/usage/", "label", "host", "link", "node", "ifname", "edge", "core", "topology"]
 
     /// Whether a coordinator can serve the route without knowing anything about the cluster.
     private func isLocal(_ route: String) -> Bool {

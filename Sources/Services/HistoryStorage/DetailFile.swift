@@ -7,10 +7,23 @@ internal import Wire
 
 enum DetailFile: String, CaseIterable {
     case names, ports, coverage
+    /// A compaction moves facts from the journal, so that is read first and written last.
+    case factJournal = "fact-journal"
+    case facts
 
-    /// Without the names and ports, the past would belong to other ports. Lost coverage only becomes unknown, and is
+    var contents: ArchiveContents { self == .facts || self == .factJournal ? .facts : .namesAndCoverage }
+
+    /// Without the others, the past would belong to other ports. Lost coverage only becomes unknown, and is
     /// written too often for a second copy.
     var fileNames: [String] { self == .coverage ? [rawValue] : [rawValue, rawValue + ".backup"] }
+
+    var effectOfLoss: String {
+        switch self {
+        case .names, .ports: "the past does not follow ifIndexes that changed earlier"
+        case .coverage: "earlier losses of samples are unknown"
+        case .facts, .factJournal: "past labels and bills may be wrong, unless another worker or the bucket has a copy"
+        }
+    }
 
     /// The first copy that is intact, which replaces a damaged one; nil if none exists.
     func read(from directory: DataDirectory) throws -> VersionedFile? {
@@ -48,7 +61,7 @@ extension HistoryStore {
                 damaged.append(name)
                 logger.warning(
                     "Failed to read a file of the history; continuing without it",
-                    metadata: ["file": "\(name)", "error": "\(error)"])
+                    metadata: ["file": "\(name.rawValue)", "error": "\(error)"])
             }
         }
         var profiles = AgentProfiles()
@@ -56,6 +69,9 @@ extension HistoryStore {
         read(.ports) { try profiles.restore(ports: $0) }
         restore(reader, until: reader.index.until, reader.index.metadata, profiles)
         read(.coverage) { try restore(coverage: $0) }
+        for file in [DetailFile.facts, .factJournal] {
+            read(file) { changeFactPages(adding: try [FactPage](wireBytes: $0)) }
+        }
         return damaged
     }
 }

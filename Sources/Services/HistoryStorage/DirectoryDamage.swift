@@ -49,10 +49,7 @@ final class DirectoryDamage: Sendable {
     private func detailError(now: Int64) -> String? {
         let (files, found) = lostDetails.withLock { $0 }
         guard let file = files.first, now - found < DirectoryDamage.reportDuration else { return nil }
-        let effect =
-            file == .coverage
-            ? "earlier losses of samples are unknown" : "the past does not follow ifIndexes that changed earlier"
-        return "\(path)/\(file) was damaged and has started over, so \(effect)"
+        return "\(path)/\(file.rawValue) was damaged and has started over, so \(file.effectOfLoss)"
     }
 
     private func segmentError(in index: SegmentIndex, now: Int64) -> String? {

@@ -157,7 +157,8 @@ package final class HistoryService: Sendable {
             let waited = monotonicNow - maintenance.lastFlush
             let isUrgent = unsaved.evictableBytes > store.bytesMax / 16 && !writer.hasFailed
             let busyInterval = Self.flushInterval * Int64(1 + writer.indexBytes / Self.indexBytesPerFlush)
-            let isIdle = unsaved.isEmpty && !writer.hasFailed && maintenance.flushedInstallation == store.installation
+            let isSaved = unsaved.isEmpty && !writer.hasUnsavedFacts
+            let isIdle = isSaved && !writer.hasFailed && maintenance.flushedInstallation == store.installation
             let interval = isIdle ? Self.idleFlushInterval : busyInterval
             guard isLast || isUrgent || expiry != nil || waited >= interval else { return }
             maintenance.lastFlush = monotonicNow

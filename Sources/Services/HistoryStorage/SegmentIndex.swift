@@ -135,6 +135,7 @@ extension SegmentIndex {
             switch file.format {
             case 1: Layer.ports.upperBound
             case 2, 3: Layer.summaries.lowerBound
+            case 4: Layer.checkpoints
             default: Layer.count
             }
         guard segments.count == count, missing.count == count, (0..<historyTimeMax).contains(until),

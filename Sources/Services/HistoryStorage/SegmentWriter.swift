@@ -29,6 +29,8 @@ final class SegmentWriter {
     /// The state at the last checkpoint.
     private var checkpoint = (numbers: Set<Int>(), fileBytes: 0, serial: 0)
     private var profilesVersion: Int? = 0
+    /// The IDs of the pages in each file of facts.
+    private var savedFacts: [DetailFile: Set<UInt64>] = [:]
     private var flushesUntilCoverage = 0
     private var error: String?
 
@@ -74,7 +76,11 @@ final class SegmentWriter {
         var failure: StoreError?
         func attempt(_ body: () throws(StoreError) -> Void) { do { try body() } catch { failure = failure ?? error } }
         segments.index.serial += 1
-        attempt { () throws(StoreError) in if try segments.recoverFromDeletion() { profilesVersion = nil } }
+        attempt { () throws(StoreError) in
+            guard try segments.recoverFromDeletion() else { return }
+            profilesVersion = nil
+            savedFacts = [:]
+        }
         attempt { () throws(StoreError) in try write(unsaved) }
         if let expiry {
             let time = unsaved.metadata.expiredUntil
@@ -89,6 +95,7 @@ final class SegmentWriter {
         segments.shrink(diskLimit: diskLimit)
         attempt { () throws(StoreError) in try writeCheckpoint(isDue: isLast) }
         attempt(writeProfiles)
+        attempt(writeFacts)
         attempt { () throws(StoreError) in try writeCoverage(isDue: isLast || expiry != nil) }
         segments.commit { committed, indexFailure in
             report(failure ?? indexFailure)
@@ -207,6 +214,19 @@ final class SegmentWriter {
         try replace(.ports, with: profiles.storedPorts)
         try replace(.names, with: profiles.wireBytes)
         profilesVersion = profiles.version
+    }
+
+    var hasUnsavedFacts: Bool { Set(store.factPages.map(\.id)) != Set(savedFacts.values.joined()) }
+
+    private func writeFacts() throws(StoreError) {
+        let all = store.factPages
+        for file in [DetailFile.facts, .factJournal] {
+            let pages = all.filter { $0.isJournal == (file == .factJournal) }
+            let ids = Set(pages.map(\.id))
+            guard ids != savedFacts[file] ?? [] else { continue }
+            try replace(file, with: pages.wireBytes)
+            savedFacts[file] = ids
+        }
     }
 
     private func writeCoverage(isDue: Bool) throws(StoreError) {

@@ -34,6 +34,7 @@ package actor FabricMonitor: PersistentService {
     private let storedIdentities: StoredIdentities
     /// Every query of the history needs them, and must not wait for a poll. nil without the inventory.
     private let ownIdentities = Mutex<IdentityHistory?>(nil)
+    private var recordedPasts: [IPAddress: SwitchPast] = [:]
     private let catchingUp = Atomic(false)
     private let overloaded = Atomic(false)
     private var overload = OverloadPause()
@@ -312,8 +313,14 @@ package actor FabricMonitor: PersistentService {
         return await storedIdentities.current(on: .machine)
     }
 
+    /// - Parameter pasts: the former addresses and ifIndexes in the dated facts, which outlast the inventory.
+    func follow(recorded pasts: [IPAddress: String]) {
+        recordedPasts = pasts.mapValues(SwitchPast.init(fact:))
+        publishIdentities()
+    }
+
     private func publishIdentities() {
-        let identities = persistence.isLoaded ? report.liveness.inventory.identities : nil
+        let identities = persistence.isLoaded ? report.liveness.inventory.identities(adding: recordedPasts) : nil
         ownIdentities.withLock { $0 = identities }
     }
 

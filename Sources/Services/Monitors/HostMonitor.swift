@@ -84,6 +84,9 @@ package actor HostMonitor {
     /// The times whose samples are in the directory; nil without the history.
     package var covered: Range<Int64>? { state.covered }
 
+    /// The table of `hostaddress:` as the workers have it.
+    var publishedAddresses: PersistentDictionary<IPAddress, IPAddress> { published.table }
+
     /// Whether a worker is missing, whose earlier samples are read when it returns.
     var awaitsMissedSamples: Bool { state.missedFrom != nil }
 

@@ -155,7 +155,9 @@ package actor NetBoxSource {
 
     private func mergeCables(of inventory: NetBoxInventory, on clock: JobClock) async {
         // By its second poll, an agent has reported its name and whether it is a server.
-        let devices = await fabric.report.survey.inventory.devices.filter { $0.pollingInterval > 0 }
+        let devices = await fabric.report.survey.inventory.devices.filter {
+            $0.pollingInterval > 0 || $0.sendsOnlySamples
+        }
         let agents = devices.map { KnownAgent(address: $0.agent, hostName: $0.hostName, isSwitch: !$0.isHost) }
         let topology = definitions.active.topology
         let inputs = LinkInputs(topologyVersion: topology.version, agents: agents)

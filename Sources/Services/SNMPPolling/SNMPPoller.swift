@@ -183,7 +183,7 @@ package actor SNMPPoller {
         let now = clock.elapsed()
         for summary in admit(found) {
             // Otherwise the agent would first be sent credentials that are meant for others.
-            guard configuration.labeledClients.isEmpty || labels?.device(summary.agent) != nil else { continue }
+            guard configuration.labeledClients.isEmpty || labels?.devices[summary.agent] != nil else { continue }
             var agent = agents[summary.agent] ?? Agent(schedule: PollSchedule(summary, now: now), lastSeen: now)
             agent.lastSeen = now
             let own = labels?.labels(of: summary.agent) ?? [:]

@@ -21,8 +21,7 @@ extension TrafficService {
     package func countingLAGsOnce(_ query: HistoryMetricsQuery, selectedBy selector: LabelSelector)
         -> HistoryMetricsQuery
     {
-        let hasOnlySums = query.terms.allSatisfy { $0.aggregation == .sum && $0.ifIndex == nil }
-        guard hasOnlySums, query.filter == .none else { return query }
+        guard query.isSumOfAllPorts else { return query }
         var distinct = query
         distinct.agents = withoutLAGs(query.agents, selector)
         return distinct
@@ -42,5 +41,11 @@ extension TrafficService {
         for (agent, selected) in ports { distinct[agent] = table.devices[agent]?.withoutLAGsOfMembers(selected) }
         guard distinct != ports else { return agents }
         return agents.restricted(to: PortRestriction(ports: distinct))
+    }
+}
+
+extension HistoryMetricsQuery {
+    package var isSumOfAllPorts: Bool {
+        filter == .none && terms.allSatisfy { $0.aggregation == .sum && $0.ifIndex == nil }
     }
 }

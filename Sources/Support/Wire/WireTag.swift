@@ -51,4 +51,16 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case hasAddressTranslation = 168
     case samplingSwitches = 169
     case evidenceIsDownsampled = 170
+    case selectionChanges = 171
+    case datedPorts = 172
+    case pastFacts = 173
+    case lagRoles = 174
+    case listsPeriods = 175
+    case unheldTimes = 176
+    case volumeCoverage = 177
+    case usageDetails = 178
+    case gapSeconds = 179
+    case utilizations = 180
+    case usageExtras = 181
+    case recordedSince = 182
 }

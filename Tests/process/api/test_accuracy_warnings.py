@@ -28,7 +28,8 @@ def test_sum_of_a_lag_and_its_members(directory):
         path = "/metric/ALL/sum:ifinoctets/json"
         wait_warning(server, path, "LAG")
         wait_warning(server, "/history" + path, "LAG")
-        wait_warning(server, "/history/usage/ALL/json?sum=true", "LAG")
+        wait_warning(server, "/history/usage/ALL/json?sum=true&labels=current", "LAG")
+        equal("a bill leaves the LAG out", server.json("/history/usage/ALL/json?sum=true")["rows"][0]["ports"], 3)
         for other in ["?ifname=swp1&ifname=swp2", "?ifname=swp3&ifname=swp4"]:
             equal(other, warning(server, path + other), "")
         listed = "/history{0}?ports={1}/1,{1}/".format(path, network.agents["leaf"])

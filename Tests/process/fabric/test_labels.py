@@ -168,7 +168,9 @@ def test_rules_and_a_restart(directory):
         equal("their ports are unknown", server.json("/label/servers/json")["state"].get("unknownSwitches"), 2)
         check("also to a new rule", "no known port" in put(server, "/label/new/json", rule | {"labels": {"a": "b"}}))
         server.ask("/label/servers/json", "DELETE")
-        equal("until the rule is deleted", packets(server, query, "sum"), {})
+        equal("the past outlasts the rule", packets(server, query, "sum"), {"red": 300})
+        query += "&labels=current"
+        equal("the present does not", packets(server, query, "sum"), {})
 
 
 def test_usage_by_label(directory):
@@ -185,7 +187,9 @@ def test_usage_by_label(directory):
     with replayed(net.write(directory / "usage.pcap"), *options) as server:
         text = server.get("/history/usage/ALL/csv?from=-30m&groupBy=label.provider").text
         rows = [(row["provider"], row["ports"], float(row["in.p95"])) for row in csv.DictReader(text.splitlines())]
-        equal("a LAG counts once", rows, [("b", "1", pytest.approx(16e6)), ("a", "1", pytest.approx(8e6))])
+        equal(
+            "a LAG counts once, by its members", rows, [("b", "1", pytest.approx(16e6)), ("a", "2", pytest.approx(8e6))]
+        )
         [row] = server.json("/history/usage/ALL/json?from=-30m&label.provider=a&sum=true")["rows"]
         equal("one provider", row["in"]["p95"], pytest.approx(8e6))
         [row] = server.json("/history/usage/ALL/json?from=-30m&groupBy=label.provider&ifindex=1&ifindex=2&n=1")["rows"]
@@ -236,7 +240,9 @@ def test_cluster(directory):
         leader.terminate()
         wait_equal("a failover", lambda: live_ports(follower, "label.tenant=red"), ["1/1", "5/1"], 30)
         put(follower, "/label/servers/json", RULES["servers"] | {"labels": {"tenant": "blue"}})
-        wait_equal("workers follow", lambda: packets(follower, "keys=label:inputifindex:tenant", "sum"), {"blue": 300})
+        key = "keys=label:inputifindex:tenant"
+        wait_equal("workers follow", lambda: packets(follower, f"{key}&labels=current", "sum"), {"blue": 300})
+        equal("the new leader knows the past", packets(follower, key, "sum"), {"red": 300})
 
 
 @mixed_with([release_of((0, 3))])

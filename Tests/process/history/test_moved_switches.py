@@ -120,6 +120,15 @@ def test_a_return_to_the_first_address(directory):
             equal(f"the volume from {start} s", (row["agent"], row["in"]["bytes"]), ("10.0.0.1", 400e6))
 
 
+def test_the_past_outlasts_the_inventory(directory):
+    options = ["--history-dir", directory / "history"]
+    with replayed(rebooted(directory, ADDRESSES["new"], 1), *options) as server:
+        expected = usage(server, "ALL", THROUGHOUT)
+        server.terminate()
+    with serving("--sflow-port", "0", *options) as server:
+        wait_equal("one row for each port", lambda: usage(server, "ALL", THROUGHOUT), expected)
+
+
 def test_swapped_names_move_nothing(directory):
     network = Leaves(name=lambda switch, second: f"switch{3 - switch if second < 300 and switch != SPINE else switch}")
     with replayed(capture(directory / "renamed.pcap", network.datagrams())) as server:

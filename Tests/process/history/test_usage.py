@@ -83,7 +83,7 @@ def test_sum_across_a_restart(directory):
 
 @pytest.mark.parametrize("reboots", [True, False])
 def test_counters_that_start_over(directory, reboots):
-    """After a reboot or `clear counters`, the traffic since the previous poll is unknown."""
+    """After `clear counters`, the traffic since the previous poll is unknown. A reboot has a known time."""
 
     def recording():
         for time in range(0, 601, 30):
@@ -98,7 +98,7 @@ def test_counters_that_start_over(directory, reboots):
         for query in [interval, f"sum=true&{interval}"]:
             [row] = server.json(f"/history/usage/ALL/json?{query}")["rows"]
             found = (row["coverage"], row["in"]["bytes"], row["in"]["mean"])
-            equal(query, found, pytest.approx((0.95, 570e6, 8e6), rel=1e-3))
+            equal(query, found, pytest.approx((0.95, 580e6 if reboots else 570e6, 8e6), rel=1e-3))
 
 
 def test_statistics_of_a_rate(directory):

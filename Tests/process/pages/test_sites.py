@@ -89,6 +89,9 @@ def scope_applies_everywhere(console):
     console.wait_text("main", "swp5", "down")
     console.click(".scope .chip", leads_to="switch.html")
     equal("the scope is removed", console.parameter("label.site"), None)
+    for text, site in ("fra1", "fra1"), ("site=ams", "ams1"):
+        console.search(text, leads_to="index.html")
+        equal("a search selects a label", console.parameter("label.site"), site)
     equal("no errors in the browser", console.page.console, [])
 
 
@@ -124,6 +127,9 @@ def what_do_we_owe(console, truth, directory):
     near("also above the chart", number(console.text("#figures")), rate)
     near("its volume, except before the first poll", float(bill["Volume in (bytes)"]), rate / 8 * SECONDS, 0.05)
     check("the bill is marked as partial", float(bill["Coverage (%)"]) < 1, bill)
+    console.wait_text("#billed-ports", "pod1-leaf1 swp2")
+    volumes = [float(port["Volume in (bytes)"]) for port in console.download("#billed-ports", directory)]
+    near("its ports add up", sum(volumes), float(bill["Volume in (bytes)"]), 1e-6)
     done(console, "What do we owe")
 
 

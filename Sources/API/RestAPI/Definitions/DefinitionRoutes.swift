@@ -139,8 +139,9 @@ private struct DefinitionResource: Sendable {
             {
                 return HTTPResponse(status: 204)
             }
+            let correction = try ruleMonitor?.correction(of: request)
             let response = try await service.change(.put(name: name, definition).by(request.caller.script))
-            await ruleMonitor?.applyRules(named: [name], for: request)
+            try await ruleMonitor?.applyRules(named: [name], correction, for: request)
             return response
         }
     }
@@ -150,14 +151,15 @@ private struct DefinitionResource: Sendable {
         route(
             method, named: false, summary: method == .put ? "Create or replace several \(kind.noun)s" : "Equivalent to PUT",
             details: "An object keyed by name, applied atomically. Definitions that it does not name are left unchanged.",
-            requestSchema: #"{"type":"object","additionalProperties":\#(kind.schema)}"#, answer: .nothing
+            queryParameters: timeParameters, requestSchema: #"{"type":"object","additionalProperties":\#(kind.schema)}"#, answer: .nothing
         ) { request in
             var document = JSONObject()
             document.set(kind.member, try request.json(bytesMax: configuration.bytesMax(of: kind)))
+            let correction = try ruleMonitor?.correction(of: request)
             let response = try await answering {
                 try await service.apply(DefinitionDocument(json: .object(document)), by: request.caller.script)
             }
-            await ruleMonitor?.applyRules(named: document[kind.member]?.object?.members.map(\.name) ?? [], for: request)
+            try await ruleMonitor?.applyRules(named: document[kind.member]?.object?.members.map(\.name) ?? [], correction, for: request)
             return response
         }
     }
@@ -165,10 +167,11 @@ private struct DefinitionResource: Sendable {
     private func delete(named: Bool) -> Route {
         route(
             .delete, named: named, summary: "Delete the \(kind.noun)", details: "Succeeds even if the definition does not exist.",
-            answer: .nothing
+            queryParameters: timeParameters, answer: .nothing
         ) { request in
+            let correction = try ruleMonitor?.correction(of: request)
             let response = try await service.change(.delete(kind, name: request.parameter("name")))
-            await ruleMonitor?.applyRules(named: [], for: request)
+            try await ruleMonitor?.applyRules(named: [request.parameter("name")], correction, for: request)
             return response
         }
     }
@@ -177,8 +180,13 @@ private struct DefinitionResource: Sendable {
         switch kind {
         case .neighbor: [DefinitionResource.keep]
         case .notification: [DefinitionResource.keepSecrets]
-        default: []
+        default: timeParameters
         }
+    }
+
+    private var timeParameters: [Route.Parameter] {
+        let from = Route.Parameter("from", "Corrects the past: the change applies from this time on (default: now).", example: "-7d")
+        return kind == .label ? [from] : []
     }
 
     private static let keepSecrets = Route.Parameter(

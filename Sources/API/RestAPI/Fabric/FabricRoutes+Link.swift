@@ -28,7 +28,7 @@ extension FabricRoutes {
             answer: FabricRoutes.object, problems: [400: "invalid parameter", 404: "link or port not found"]
         ) { request in
             let report = await monitor.current()
-            let survey = try request.survey(of: report, context)
+            let survey = try await request.survey(of: report, context)
             let found: LinkDetails?
             if let agent = try request.agentAddresses().min(), let ifIndex = try request.ifIndexes().last {
                 found = survey.details(ofLinkAt: agent, ifIndex)

@@ -85,7 +85,7 @@ extension FabricRoutes {
             queryParameters: FabricRoutes.selection + FabricRoutes.interval(seconds: 60) + [
                 Route.Parameter("agent", "Only the drops of this agent address.", example: "10.0.1.1"),
                 Route.Parameter("maxRows", "Maximum number of ports, and of flows (default 100).", example: "10"),
-                .label,
+                .label, .labelTime,
             ] + Route.Parameter.paging(searching: "the location, the reason or a flow's fields", limit: nil),
             answer: FabricRoutes.object, problems: [400: "invalid parameter"]
         ) { request in
@@ -93,9 +93,9 @@ extension FabricRoutes {
             let filter = try await request.trafficFilter(context)
             let listed = try request.agentAddresses()
             let named: AgentSelector = listed.isEmpty ? .all : .listed(addresses: listed, names: [])
-            let agents = try await context.restrict(named, toLabelsOf: request)
-            var traffic = await RecordedTraffic(
-                context.traffic, try request.interval(now: context.queries.now, default: 60))
+            let interval = try request.interval(now: context.queries.now, default: 60)
+            let agents = try await context.restrict(named, toLabelsOf: request, during: interval)
+            var traffic = await RecordedTraffic(context.traffic, interval)
             // All pages must rank the same ports.
             let isPaged = page.hasSearch || request.text("offset") != nil
             let neededRows = isPaged ? Self.dropRowsMax : page.positions.count

@@ -1,5 +1,6 @@
 // Routes for fabric health: discovered links, and the problems that the checks have found.
 
+internal import Facts
 package import ActiveDefinitions
 internal import Bytes
 internal import Definitions
@@ -152,7 +153,7 @@ package struct FabricRoutes: Sendable {
             selection.page = try await context.page(of: request)
             let report = await monitor.current()
             if try request.isSet("ranked") { selection.rankingProblems = report.problems }
-            let found = try request.survey(of: report, context).linksJSON(
+            let found = try await request.survey(of: report, context).linksJSON(
                 selection, includesLoss: !request.isSet("brief"))
             return response(found.links).counting(found.count)
         }
@@ -173,9 +174,11 @@ package struct FabricRoutes: Sendable {
 
 extension RouteRequest {
     /// With the links at the time of the parameter `to`.
-    func survey(of report: FabricReport, _ context: APIContext) throws -> FabricSurvey {
+    func survey(of report: FabricReport, _ context: APIContext) async throws -> FabricSurvey {
         guard text("to") != nil else { return report.survey }
-        return report.survey(during: try interval(now: context.queries.now, default: 1))
+        let interval = try interval(now: context.queries.now, default: 1)
+        return report.survey(
+            during: interval, formerLinks: await context.labels?.past(during: interval).network?.formerLinks ?? [:])
     }
 
     /// The values of the parameter `port`.

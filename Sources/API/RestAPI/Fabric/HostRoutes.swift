@@ -53,7 +53,7 @@ package struct HostRoutes: Sendable {
                 case .mac(let mac): .macs([mac])
                 }
             await hosts.directory.catchUp()
-            let survey = try request.survey(of: await monitor.current(), context)
+            let survey = try await request.survey(of: await monitor.current(), context)
             var traffic = await RecordedTraffic(
                 context.traffic, try request.interval(now: context.queries.now, default: 300))
             var found = try await traffic.locations(of: host, in: hosts.directory, survey)
@@ -174,7 +174,7 @@ package struct HostRoutes: Sendable {
             if filter != nil { _ = try await HistoryRoutes.definition(request, context) }
             let interval = try request.interval(now: context.queries.now, default: 60)
             let report = await monitor.current()
-            let survey = try request.survey(of: report, context)
+            let survey = try await request.survey(of: report, context)
             let incidents = await context.alerts?.incidents(in: interval) ?? (incidents: [], isComplete: false)
             let problems = report.problems.filter { $0.start < interval.upperBound }
             var check = await PathCheck(context.traffic, hosts.directory, survey, in: interval)

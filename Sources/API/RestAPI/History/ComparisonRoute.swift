@@ -50,25 +50,28 @@ package struct ComparisonRoute {
                 rowCount: try request.count("n", default: 10, max: 1_000))
             let groupsByHost = try request.isSet("byHost")
             if groupsByHost { await context.hostDirectory?.catchUp() }
+            let interval = try request.interval(now: context.queries.now)
+            let earlier = try baseline(for: interval, request, context)
+            let both = min(interval.lowerBound, earlier.lowerBound)..<max(interval.upperBound, earlier.upperBound)
             let query = try await HistoryRoutes.flowsQuery(
-                request, context, hasPoints: false, mode: .dedup, parameters: parameters)
-            let baseline = try baseline(for: query, request, context)
+                request, context, hasPoints: false, mode: .dedup, parameters: parameters, selectingDuring: both)
+            let baseline = try baseline(for: query.interval, request, context)
             let comparison = try await readingHistory {
                 try await TrafficComparison(query, baseline: baseline, groupsByHost: groupsByHost, context.traffic)
             }
             let result = route.json(of: comparison)
             return .json(indent: context.indent) { $0.value(result) }
-        }
+        }.joiningFacts(context)
     }
 
-    private static func baseline(for query: HistoryFlowsQuery, _ request: RouteRequest, _ context: APIContext) throws
+    private static func baseline(for interval: Range<Int64>, _ request: RouteRequest, _ context: APIContext) throws
         -> Range<Int64>
     {
         let now = min(context.queries.now.nanoseconds / 1_000_000 + 1, TimeText.millisecondsMax)
-        let end = try request.time("baselineTo", now: now).map { $0 * 1_000_000 } ?? query.interval.lowerBound
+        let end = try request.time("baselineTo", now: now).map { $0 * 1_000_000 } ?? interval.lowerBound
         let start =
             try request.time("baselineFrom", now: now).map { $0 * 1_000_000 }
-            ?? max(0, end - Int64(query.interval.count))
+            ?? max(0, end - Int64(interval.count))
         guard start < end else {
             throw HTTPProblem.badRequest("the baseline is empty: baselineFrom must be before baselineTo")
         }

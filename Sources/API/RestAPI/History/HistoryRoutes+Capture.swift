@@ -1,5 +1,6 @@
 // The route that downloads recorded datagrams.
 
+internal import Labels
 internal import Bytes
 internal import Capture
 internal import HTTPRouter
@@ -22,11 +23,16 @@ extension HistoryRoutes {
                 a `Warning` header. \
                 Gaps are listed in the comments of the file's sections.
                 """,
-            pathParameters: [RestAPI.agents], queryParameters: interval, answer: .file, problems: problems
+            pathParameters: [RestAPI.agents], queryParameters: interval + [.labelTime], answer: .file,
+            problems: problems
         ) { request in
             let interval = try request.interval(now: context.queries.now)
-            let agents = try await agents(of: request, context)
-            guard agents.restriction.isOfAgentsOnly else {
+            let named = try await namedAgents(of: request, context)
+            let selected = try await context.restrict(named, toLabelsOf: request, during: interval)
+            // The capture has all datagrams of a switch that is selected at any time.
+            let ports = selected.restriction.dated?.ports ?? selected.restriction.ports ?? [:]
+            let agents = selected.base.restricted(to: PortRestriction(ports: selected.restriction.ports))
+            guard ports.values.allSatisfy({ $0 == .all }) else {
                 throw HTTPProblem.badRequest(
                     "a datagram has samples of all ports, so labels must select entire switches")
             }

@@ -104,14 +104,16 @@ extension HistoryRoutes {
 
     static func flowsQuery(
         _ request: RouteRequest, _ context: APIContext, hasPoints: Bool, mode: HistoryFlowsQuery.Mode = .max,
-        value: String? = nil, parameters: [Route.Parameter] = flowParameters
+        value: String? = nil, parameters: [Route.Parameter] = flowParameters,
+        selectingDuring selected: Range<Int64>? = nil
     )
         async throws -> HistoryFlowsQuery
     {
         let interval = try request.interval(now: context.queries.now)
         var query = HistoryFlowsQuery(
             try await definition(request, context, value: value),
-            agents: try await PortParameters(request: request, context: context, known: parameters).agents(),
+            agents: try await PortParameters(request: request, context: context, known: parameters).agents(
+                during: selected ?? interval),
             interval: interval)
         query.mode = mode
         if let text = request.text("aggMode") {

@@ -1,5 +1,8 @@
 // Routes for the port counters of the past.
 
+internal import Monitors
+internal import Facts
+internal import Labels
 internal import Bytes
 internal import HTTPRouter
 internal import History
@@ -56,6 +59,20 @@ extension HistoryRoutes {
         return [json, csv]
     }
 
+    private static func selectingByLabels(
+        _ unlabeled: HistoryMetricsQuery, _ request: RouteRequest, _ context: APIContext
+    ) async throws -> HistoryMetricsQuery {
+        var query = unlabeled
+        var isDated = false
+        query.agents = try await context.restrict(query.agents, toLabelsOf: request, during: query.interval) {
+            ports, network in
+            isDated = true
+            return unlabeled.isSumOfAllPorts
+                ? ports.withoutLAGsOfMembers(network.lagRoles(of: ports.ports.keys)) : ports
+        }
+        return isDated ? query : context.traffic.countingLAGsOnce(query, selectedBy: try request.labelSelector())
+    }
+
     private static func metrics(
         _ request: RouteRequest, _ context: APIContext, _ parameters: [Route.Parameter]
     ) async throws -> (HistoryMetricsQuery, HistoryMetrics) {
@@ -65,7 +82,7 @@ extension HistoryRoutes {
             }
             let interval = try request.interval(now: context.queries.now)
             var query = HistoryMetricsQuery(
-                terms, agents: try await agents(of: request, context), interval: interval, step: 0)
+                terms, agents: try await namedAgents(of: request, context), interval: interval, step: 0)
             (query.count, query.isExact) = (try request.count ?? query.count, try request.isSet("exact"))
             if let text = request.text("sort") {
                 guard let ranking = HistoryMetricsQuery.Ranking(rawValue: text) else {
@@ -77,7 +94,7 @@ extension HistoryRoutes {
                 for: interval, seriesCount: min(max(0, query.count), HistoryMetricsQuery.countMax) * terms.count)
             query.filter = try await PortParameters(request: request, context: context, known: parameters).filter(
                 of: query.agents)
-            query = context.traffic.countingLAGsOnce(query, selectedBy: try request.labelSelector())
+            query = try await selectingByLabels(query, request, context)
             var result = try await context.queries.history.metrics(query)
             if terms.contains(where: { $0.aggregation != nil }), let cause = result.agentGaps.text() {
                 request.warnings.add("aggregations may lack some ports: \(cause)")

@@ -11,7 +11,8 @@ internal import Transport
 
 package enum HistoryRoutes {
     package static func routes(_ context: APIContext) -> [Route] {
-        [status(context), capture(context), trial(context)] + flows(context) + metrics(context) + usage(context)
+        let queries = flows(context) + metrics(context) + UsageRoutes.routes(context)
+        return [status(context), capture(context), trial(context)] + queries.map { $0.joiningFacts(context) }
     }
 
     static let group = "History"
@@ -47,13 +48,8 @@ package enum HistoryRoutes {
         }
     }
 
-    static func agents(of request: RouteRequest, _ context: APIContext) async throws -> AgentSelector {
-        let named = try await namedAgents(of: request, context)
-        return try await context.restrict(named, toLabelsOf: request)
-    }
-
     /// Names are resolved by the live agents, and also passed on: the history knows those that are gone.
-    private static func namedAgents(of request: RouteRequest, _ context: APIContext) async throws -> AgentSelector {
+    static func namedAgents(of request: RouteRequest, _ context: APIContext) async throws -> AgentSelector {
         let selector = try request.agents
         guard case .listed(_, let names) = selector,
             case .listed(let addresses, _) = try await context.resolve(selector),

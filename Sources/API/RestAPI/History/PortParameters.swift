@@ -24,6 +24,7 @@ struct PortParameters {
         Route.Parameter("ifname", "Only ports with this name; `*` matches any text.", example: "swp*"),
         Route.Parameter(
             "ports", "Only these ports: `agent/ifIndex`, separated by `,`.", example: "10.0.1.1/49,10.0.1.2/49"),
+        .labelTime,
     ]
 
     /// The list of ports is sent to each worker, at a byte or two per port.
@@ -61,8 +62,9 @@ struct PortParameters {
     }
 
     /// The agents of a flow query, limited to the data sources that the parameters select.
-    func agents() async throws -> AgentSelector {
-        let agents = try await HistoryRoutes.agents(of: request, context)
+    func agents(during interval: Range<Int64>) async throws -> AgentSelector {
+        let named = try await HistoryRoutes.namedAgents(of: request, context)
+        let agents = try await context.restrict(named, toLabelsOf: request, during: interval)
         let filter = try await readingHistory { try await self.filter(of: agents) }
         let ports = filter.list?.mapValues { PortSet(Array($0)) }
         return agents.restricted(to: PortRestriction(ports: ports, attributes: filter.attributes))

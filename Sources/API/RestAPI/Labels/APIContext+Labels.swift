@@ -1,5 +1,7 @@
 // Resolves the label selector of a request, and warns about labels that nothing has.
 
+internal import ShardEngine
+internal import QueryDistribution
 internal import Bytes
 internal import Definitions
 internal import FlowLanguage
@@ -32,21 +34,25 @@ extension APIContext {
         let selector = try request.labelSelector()
         guard !selector.isEmpty else { return LabelScope(in: labels?.latest?.table ?? LabelTable()) }
         let scope = LabelScope(selector, in: try await labelTable(for: request))
-        if scope.ports?.isEmpty == true {
-            request.warnings.add("the label selector matches no switch or port; see /labels/json")
-        }
-        try warnAboutUnknownKinds(outside: scope, in: request)
+        try warn(about: selector, isEmpty: scope.ports?.isEmpty == true, in: scope.table, request)
         return scope
     }
 
+    func warn(about selector: LabelSelector, isEmpty: Bool, in table: LabelTable, _ request: RouteRequest) throws {
+        if isEmpty { request.warnings.add("the label selector matches no switch or port; see /labels/json") }
+        try warnAboutUnknownKinds(outside: selector, in: table, request)
+    }
+
     /// Host and fabric ports are recognized by their samples, which takes many minutes at a low sampling rate.
-    private func warnAboutUnknownKinds(outside scope: LabelScope, in request: RouteRequest) throws {
-        guard let kinds = scope.selector.conditions.first(where: { $0.name == "kind" })?.values else { return }
+    private func warnAboutUnknownKinds(outside selected: LabelSelector, in table: LabelTable, _ request: RouteRequest)
+        throws
+    {
+        guard let kinds = selected.conditions.first(where: { $0.name == "kind" })?.values else { return }
         let needsSamples = kinds.matches(PortKind.host.rawValue) || kinds.matches(PortKind.fabric.rawValue)
         guard needsSamples, !kinds.matches(PortKind.unknown.rawValue) else { return }
         let unknown = (name: LabelSelector.prefix + "kind", value: PortKind.unknown.rawValue)
         let selector = try LabelSelector(request.labelParameters.filter { $0.name != unknown.name } + [unknown])
-        guard LabelScope(selector, in: scope.table).ports?.isEmpty == false else { return }
+        guard LabelScope(selector, in: table).ports?.isEmpty == false else { return }
         request.warnings.add("ports of unknown kind are left out; label.kind=unknown selects them")
     }
 
@@ -102,9 +108,34 @@ extension LabelTable {
 }
 
 extension LabelMonitor {
+    /// The parameter `from` of a change of rules, and the rules before it.
+    typealias Correction = (start: Int64, earlier: PersistentDictionary<String, LabelRule>)
+
+    nonisolated func correction(of request: RouteRequest) throws -> Correction? {
+        let now = queries.now.nanoseconds / 1_000_000 + 1
+        guard let start = try request.time("from", now: now) else { return nil }
+        guard start <= now else { throw HTTPProblem.badRequest("from: a change of a rule cannot begin in the future") }
+        // Such a mistake would relabel all of the past.
+        guard start == 0 || start > now / 1_000 else {
+            throw HTTPProblem.badRequest("from: expected epoch milliseconds, not seconds; 0 corrects all of the past")
+        }
+        return (start * 1_000_000, queries.definitions().labelRules)
+    }
+
     /// Waits for a change of the rules to take effect, and reports on those that the request has defined.
-    nonisolated func applyRules(named names: [String], for request: RouteRequest) async {
+    nonisolated func applyRules(named names: [String], _ correction: Correction?, for request: RouteRequest)
+        async throws
+    {
         await applyRules()
+        let created = Set(names.filter { correction?.earlier[$0] == nil })
+        guard await storeRules(named: names, created: created, from: correction?.start) else {
+            throw HTTPProblem(
+                503, "the change applies from now on, because no history is available to correct; try again")
+        }
+        await warnAboutRules(named: names.filter { queries.definitions().labelRules[$0] != nil }, in: request)
+    }
+
+    private nonisolated func warnAboutRules(named names: [String], in request: RouteRequest) async {
         for name in names {
             guard let outcome = await outcome(ofRule: name) else {
                 return request.warnings.add("the rules are still being applied; see 'state' in /label/json")

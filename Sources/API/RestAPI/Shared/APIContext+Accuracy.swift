@@ -97,7 +97,7 @@ extension APIContext {
     }
 
     func warnAboutAccuracy(of query: UsageQuery, in request: RouteRequest) async {
-        guard query.isSum else { return }
+        guard query.isSum, query.facts == nil else { return }
         let overlap = LAGOverlapQuery(agents: query.agents, filter: query.filter.attributes, ports: query.filter.list)
         await warnAboutLAGs(overlap, in: request)
     }

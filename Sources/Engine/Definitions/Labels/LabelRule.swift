@@ -1,6 +1,6 @@
 // Assigns labels to switches, ports or prefixes: `{"description":"^TRANSIT: (\\S+)","labels":{"provider":"$1"}}`.
 
-internal import Bytes
+package import Bytes
 internal import FlowLanguage
 package import JSON
 package import Labels
@@ -13,7 +13,7 @@ package struct LabelRule: DefinitionValue {
     let ports: PortPatterns
     let name: CapturingPattern?
     let description: CapturingPattern?
-    let prefixes: [AddressPrefix]
+    package let prefixes: [AddressPrefix]
 
     static let countMax = 10_000
     static let itemsMax = 200_000
@@ -59,9 +59,13 @@ package struct LabelRule: DefinitionValue {
         return labels.compactMapValues { Self.expand($0, with: groups) }.filter { !$0.value.isEmpty }
     }
 
+    func listsSwitch(_ device: LabeledDevice) -> Bool {
+        prefixes.isEmpty && (switches.isEmpty || switches.matchesAny(of: device.spellings))
+    }
+
     /// Whether its conditions on the switch hold.
     func applies(to device: LabeledDevice) -> Bool {
-        guard prefixes.isEmpty, switches.isEmpty || switches.matchesAny(of: device.spellings) else { return false }
+        guard listsSwitch(device) else { return false }
         guard let name else { return true }
         var work = 0
         return device.names.contains { name.groups(in: $0, work: &work) != nil }
@@ -76,7 +80,7 @@ package struct LabelRule: DefinitionValue {
     func canAssign(_ label: LabelSet.Element) -> Bool {
         let anyGroups = Array(repeating: "*", count: 9)
         guard let pattern = labels[label.key].flatMap({ Self.expand($0, with: anyGroups) }) else { return false }
-        return Wildcards([pattern]).matches(label.value)
+        return Wildcards([LabelSyntax.trimmed(pattern)]).matches(label.value)
     }
 
     /// Replaces `$1` to `$9`; nil if there is no such group.

@@ -54,12 +54,6 @@ package struct Labeler: Sendable {
     private let importedByName: HostNameIndex<Int>
     private var importedByAddress: [IPAddress: Set<Int>] = [:]
 
-    /// The steps that rules may take for one device. An ordinary expression takes about 100 per port, and a second
-    /// allows for some 50 million.
-    private static let ruleWorkMax = 2_000_000, deviceWorkMax = 20_000_000
-    /// The steps that are charged for a comparison with a wildcard pattern, and for assigning a label.
-    private static let patternWork = 10, labelWork = 20
-
     package init(rules: [String: LabelRule] = [:], imported: ImportedLabels = ImportedLabels()) {
         self.rules = rules.ordered { $0.key < $1.key }
         self.imported = imported
@@ -90,12 +84,10 @@ package struct Labeler: Sendable {
         let modelLabels = device.ports.mapValues(\.labels)
         for ifIndex in modelLabels.keys { device.ports[ifIndex]?.labels = [:] }
         applyImport(to: &device)
-        let spellings = device.spellings
         var outcomes: [String: RuleOutcome] = [:]
         var work = 0
-        for (name, rule) in rules where rule.prefixes.isEmpty {
-            guard rule.switches.isEmpty || rule.switches.matchesAny(of: spellings) else { continue }
-            let outcome = apply(rule, to: &device, spellings, &work)
+        for (name, rule) in rules where rule.listsSwitch(device) {
+            let outcome = apply(rule, to: &device, &work)
             if outcome != RuleOutcome() { outcomes[name] = outcome }
         }
         // Samples name the members, while descriptions are usually on the LAG.
@@ -105,6 +97,16 @@ package struct Labeler: Sendable {
         }
         for (ifIndex, labels) in modelLabels { device.ports[ifIndex]?.labels.merge(labels) { own, _ in own } }
         return outcomes
+    }
+
+    /// The device with only its imported labels.
+    package func imported(for device: LabeledDevice) -> LabeledDevice {
+        var bare = LabeledDevice(agent: device.agent, names: device.names)
+        for (ifIndex, port) in imported.devices.isEmpty ? [:] : device.ports {
+            bare.ports[ifIndex, default: LabeledDevice.Port()].names = port.names
+        }
+        applyImport(to: &bare)
+        return bare
     }
 
     /// An address or a name that several imported devices have identifies none of them.
@@ -120,56 +122,31 @@ package struct Labeler: Sendable {
         }
     }
 
-    private func apply(
-        _ rule: LabelRule, to device: inout LabeledDevice, _ spellings: [String], _ work: inout Int
-    ) -> RuleOutcome {
+    private func apply(_ rule: LabelRule, to device: inout LabeledDevice, _ work: inout Int) -> RuleOutcome {
         var outcome = RuleOutcome()
-        let limit = min(work + Self.ruleWorkMax, Self.deviceWorkMax)
+        let limit = RuleMatch.workLimit(after: work)
+        let match = RuleMatch(rule, at: device, work: &work, limit: limit)
         var hasAllLabels = true
-        var groups: [String]? = rule.name == nil ? [] : nil
-        for name in device.names where groups == nil && work < limit {
-            groups = rule.name?.groups(in: name, work: &work)
-        }
-        if let groups, !rule.isForPorts {
-            hasAllLabels = device.labels.assign(rule.labels(with: groups))
+        if let labels = match?.deviceLabels {
+            hasAllLabels = device.labels.assign(labels)
             outcome.counts = LabelCounts(switches: 1)
         } else {
-            let matches = groups == nil ? [:] : ports(of: device, spellings, matching: rule, &work, limit: limit)
+            var matches: [UInt32: LabelSet] = [:]
+            for (ifIndex, port) in match == nil ? [:] : device.ports where work < limit {
+                matches[ifIndex] = match?.labels(
+                    ofPort: ifIndex, names: port.names, description: port.description, work: &work)
+            }
             guard work < limit else {
                 outcome.error = "the rule is too expensive for \(device.agent), and is not applied there"
                 return outcome
             }
-            for (ifIndex, portGroups) in matches {
-                let labels = rule.labels(with: (groups ?? []) + portGroups)
-                if device.ports[ifIndex]?.labels.assign(labels) == false { hasAllLabels = false }
+            for (ifIndex, labels) in matches where device.ports[ifIndex]?.labels.assign(labels) == false {
+                hasAllLabels = false
             }
             outcome.counts = LabelCounts(ports: matches.count)
-            if groups != nil, matches.isEmpty, rule.mayMatchUnknownPorts(of: device) { outcome.unknownSwitches = 1 }
+            if match != nil, matches.isEmpty, rule.mayMatchUnknownPorts(of: device) { outcome.unknownSwitches = 1 }
         }
         if !hasAllLabels { outcome.error = "some labels of \(device.agent) are too long or too many, and are left out" }
         return outcome
-    }
-
-    /// With the groups of their descriptions. The result is partial if the limit is reached.
-    private func ports(
-        of device: LabeledDevice, _ spellings: [String], matching rule: LabelRule, _ work: inout Int, limit: Int
-    ) -> [UInt32: [String]] {
-        let patterns = rule.ports.patterns(forSwitch: spellings)
-        guard rule.ports.isEmpty || !patterns.isEmpty else { return [:] }
-        let portWork = patterns.reduce(1) { $0 + (1 + $1.patternCount) * Self.patternWork }
-        var matches: [UInt32: [String]] = [:]
-        for (ifIndex, port) in device.ports {
-            guard work < limit else { break }
-            work += portWork
-            let isNamed = patterns.contains { $0.matchesAny(of: port.names) || $0.matches(String(ifIndex)) }
-            guard patterns.isEmpty || isNamed else { continue }
-            if let pattern = rule.description {
-                matches[ifIndex] = port.description.flatMap { pattern.groups(in: $0, work: &work) }
-            } else {
-                matches[ifIndex] = []
-            }
-            if matches[ifIndex] != nil { work += rule.labels.count * Self.labelWork }
-        }
-        return matches
     }
 }

@@ -280,6 +280,7 @@ package struct FabricTracker: Sendable {
         for link in survey.links where report.agents(of: link).contains(agent) {
             report.liveness.inventory.retire(link, in: survey.inventory, at: report.time)
         }
+        report.liveness.inventory.handOverFormerLinks(of: agent)
         report.liveness.inventory.retire(agent, because: "the switch was retired", at: report.time)
         report.liveness.inventory.removeLinksToRetiredSwitches()
         return true

@@ -218,7 +218,7 @@ extension BatchEvaluator {
             return transform(column, rows) { address, row in
                 scratch.text.removeAll()
                 return adopt(
-                    flow.workload(op, of: address, at: samples.rows[row].arrival, in: samples.workloads, &scratch.text))
+                    flow.owner(op, of: address, at: samples.rows[row].arrival, in: samples.workloads, &scratch.text))
             }
         }
     }

@@ -134,10 +134,10 @@ extension Column.Kind {
             case .concatenation, .equal, .link, .interfaceName, .node, .host, .label: .key(.interpreted)
             case .map, .prefix, .suffix, .first, .uri: .function(isCached: true)
             case .range: .range(least: op.number, most: op.secondNumber)
-            case .mask, .bits, .country, .autonomousSystem, .oui, .dns, .hostAddress: .function(isCached: false)
+            case .mask, .bits, .country, .autonomousSystem, .oui, .dns: .function(isCached: false)
             case .microSIDs: .function(isCached: true)
             case .group: .group
-            case .workload: .workload
+            case .workload, .hostAddress: .workload
             case .or: .or
             case .null: .null
             case .conditional: .conditional

@@ -105,6 +105,8 @@ package final class SampleRows {
     package func setWorkloads(_ table: WorkloadTable) { workloads.table = table }
     package func setLabels(_ table: LabelTable) { workloads.labels = table }
 
+    package func setPast(_ facts: PastFacts?) { workloads.past = facts }
+
     /// Sets the learned routes, for samples without routing records.
     package func setRoutes(_ routes: AgentRoutes?) { for one in allFacts { one.setRoutes(routes) } }
 

@@ -13,9 +13,12 @@ package protocol TopologyNames: Sendable {
     func currentIfIndex(agent: IPAddress, ifIndex: UInt32) -> UInt32
     /// The same for the address of its agent.
     func currentAddress(of agent: IPAddress) -> IPAddress
+    /// The address and the ifIndex that the agent has sent, if a scan presents the current ones.
+    func recordedPort(agent: IPAddress, ifIndex: UInt32) -> (agent: IPAddress, ifIndex: UInt32)
 }
 
 extension TopologyNames {
+    package func recordedPort(agent: IPAddress, ifIndex: UInt32) -> (agent: IPAddress, ifIndex: UInt32) { (agent, ifIndex) }
     package func currentIfIndex(agent: IPAddress, ifIndex: UInt32) -> UInt32 { ifIndex }
     package func currentAddress(of agent: IPAddress) -> IPAddress { agent }
 }

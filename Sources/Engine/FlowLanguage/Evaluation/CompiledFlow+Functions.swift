@@ -33,9 +33,9 @@ extension CompiledFlow {
         case .label:
             let subject = operand(0, of: op, facts, datagram, header, &scratch)
             return label(op, of: subject, facts, &scratch.text)
-        case .workload:
+        case .workload, .hostAddress:
             let address = operand(0, of: op, facts, datagram, header, &scratch)
-            return workload(op, of: address, at: facts.arrival, in: facts.workloads, &scratch.text)
+            return owner(op, of: address, at: facts.arrival, in: facts.workloads, &scratch.text)
         case .first where op.number != 0 && facts.kind != .named:
             // The most frequent question about the stack, `first:stack:.:ip:ip6`, needs none of its text.
             return facts.stack.nth(LayerKindSet(rawValue: op.number))?.kind.stackToken.map { scratch.text.appendText($0) } ?? .null
@@ -63,7 +63,6 @@ extension CompiledFlow {
             }
             return .null
         case .country, .autonomousSystem, .dns, .node: return applyToAddress(op, value, &scratch.text)
-        case .hostAddress: return value.address.map { .address(environment.primaryAddresses.primary(of: $0)) } ?? value
         case .oui, .host: return applyToMAC(op, value, &scratch.text)
         case .map:
             guard let map = maps[Int(op.table)] else { return .null }

@@ -38,14 +38,30 @@ extension CompiledFlow {
         let name = program.names[Int(op.table)]
         var found: String?
         if op.mode == LabelSubject.agent.rawValue {
-            found = tables.labels.label(name, of: environment.topology.currentAddress(of: facts.agent), port: nil)
+            found = label(name, ofPort: 0, facts, tables)
         } else if let address = value.address {
-            found = tables.labels.label(name, ofAddress: address)
+            let past = tables.past?.label(name, ofAddress: address, current: tables.labels)
+            found =
+                if let past { tables.read(past, at: facts.arrival) } else {
+                    tables.labels.label(name, ofAddress: address)
+                }
         } else if op.isPortLabel, let ifIndex = value.integer(text).flatMap({ UInt32(exactly: $0) }) {
-            let port = environment.topology.currentIfIndex(agent: facts.agent, ifIndex: ifIndex)
-            found = tables.labels.label(name, of: environment.topology.currentAddress(of: facts.agent), port: port)
+            found = label(name, ofPort: ifIndex, facts, tables)
         }
         guard let found else { return .null }
         return text.appendText(found)
+    }
+
+    /// - Parameter ifIndex: 0 for the agent itself.
+    private func label(_ name: String, ofPort ifIndex: UInt32, _ facts: SampleFacts, _ tables: BatchWorkloads)
+        -> String?
+    {
+        let names = environment.topology
+        guard let past = tables.past?.labels[name] else {
+            let port = names.currentIfIndex(agent: facts.agent, ifIndex: ifIndex)
+            return tables.labels.label(name, of: names.currentAddress(of: facts.agent), port: port)
+        }
+        let recorded = names.recordedPort(agent: facts.agent, ifIndex: ifIndex)
+        return past.devices[recorded.agent].flatMap { tables.read($0[recorded.ifIndex], at: facts.arrival) }
     }
 }

@@ -1,5 +1,5 @@
-// The key function `workload:`. Unlike the environment, workloads change many times per second, so they come with the
-// samples.
+// The key functions `workload:` and `hostaddress:`. Unlike the environment, their tables change many times per second,
+// so they come with the samples.
 
 internal import Bytes
 internal import Labels
@@ -9,15 +9,35 @@ internal import Workloads
 final class BatchWorkloads {
     var table = WorkloadTable()
     var labels = LabelTable()
+    /// Only scans of the history have these.
+    var past: PastFacts?
+    /// Whether a result has depended on the time of its sample since this was last cleared.
+    var hasReadChangingFact = false
+
+    func read<Fact>(_ fact: Dated<Fact>, at time: Int64) -> Fact {
+        if !fact.isConstant { hasReadChangingFact = true }
+        return fact[time]
+    }
 }
 
 extension CompiledFlow {
     /// Whether a key, a value or the filter uses `workload:`, and so depends on the time of the sample.
     package var usesWorkloads: Bool { program.ops.contains { $0.code == .workload } }
 
-    func workload(_ op: Op, of value: Value, at time: Int64, in workloads: BatchWorkloads?, _ text: inout FixedBytes)
-        -> Value
+    /// The workload or the host that had an address at a time.
+    func owner(_ op: Op, of value: Value, at time: Int64, in tables: BatchWorkloads?, _ text: inout FixedBytes) -> Value
     {
+        guard op.code == .hostAddress else { return workload(op, of: value, at: time, in: tables, &text) }
+        guard let address = value.address else { return value }
+        guard let tables, let primary = tables.past?.primaryAddresses[address] else {
+            return .address(environment.primaryAddresses.primary(of: address))
+        }
+        return .address(tables.read(primary, at: time) ?? address)
+    }
+
+    private func workload(
+        _ op: Op, of value: Value, at time: Int64, in workloads: BatchWorkloads?, _ text: inout FixedBytes
+    ) -> Value {
         guard let address = value.address, let owner = workloads?.table.owner(of: address, at: time),
             let result = op.tableCount == 0 ? owner.name : owner.label(program.names[Int(op.table)])
         else { return .null }

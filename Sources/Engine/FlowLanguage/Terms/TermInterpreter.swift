@@ -10,19 +10,25 @@ package final class TermInterpreter {
     /// Of the current sample. With given values, only its agent and its arrival are read.
     package let facts = SampleFacts()
     private let flow: CompiledFlow
+    private let tables = BatchWorkloads()
     private var scratch = Scratch()
     private var packed = FixedBytes(capacity: FlowLimits.packedKeyBytes)
     private var probe = FixedBytes(capacity: FlowLimits.packedKeyBytes + 64)
 
-    package init(_ flow: CompiledFlow, routes: AgentRoutes?, workloads: WorkloadTable, labels: LabelTable) {
+    package init(
+        _ flow: CompiledFlow, routes: AgentRoutes?, workloads: WorkloadTable, labels: LabelTable, past: PastFacts?
+    ) {
         self.flow = flow
-        let tables = BatchWorkloads()
+        tables.past = past
         tables.table = workloads
         tables.labels = labels
         facts.workloads = tables
         facts.setRoutes(routes)
         facts.givenValues = flow.program.names.map { _ in .null }
     }
+
+    /// Whether any result since the last call has depended on the time of its sample, through `PastFacts`.
+    package func takeDependenceOnTime() -> Bool { exchange(&tables.hasReadChangingFact, with: false) }
 
     /// Sets a field of a term that reads only fields, in place of a sample.
     /// - Parameter component: a packed address or number; empty if the field is absent.

@@ -59,17 +59,18 @@ struct ArchiveRequest<Request: HistoryRequest>: HistoryRequest, AddressedToArchi
 
     private func read(_ context: ScanContext) throws -> Request.Response? {
         guard let archives = context.store.archives else { return nil }
-        guard let store = archives.open(version, withDetails: needsDetails) else { return nil }
+        guard let store = archives.open(version, with: contents) else { return nil }
         let failedBefore = archives.failedReadCount
         let response = try request.respond(context.reading(store))
         // If this host has lost the bucket, another one may still reach it.
         return archives.failedReadCount == failedBefore ? response : nil
     }
 
-    /// The status of the history takes these requests to every archive.
-    private var needsDetails: Bool {
+    private var contents: ArchiveContents {
+        if request is FactPagesRequest { return .facts }
+        // The status of the history takes these requests to every archive.
         let readsOnlyIndex = request is SurveyRequest || request is PayloadTiersRequest
-        return !readsOnlyIndex || request.namedAgents != nil
+        return readsOnlyIndex && request.namedAgents == nil ? .index : .namesAndCoverage
     }
 }
 

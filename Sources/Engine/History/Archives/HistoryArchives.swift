@@ -25,6 +25,9 @@ package struct ArchiveVersion: Hashable, Sendable {
     }
 }
 
+/// What a request needs of an archive. Each case includes the previous ones.
+package enum ArchiveContents: Comparable, Sendable { case index, namesAndCoverage, facts }
+
 package protocol HistoryArchives: Sendable {
     /// That of this process.
     var ownArchive: UInt64 { get }
@@ -47,8 +50,7 @@ package protocol HistoryArchives: Sendable {
     func versions(except present: Set<UInt64>) -> [ArchiveVersion]?
 
     /// nil if it cannot be read. Blocks.
-    /// - Parameter withDetails: whether the names and the coverage are needed too.
-    func open(_ version: ArchiveVersion, withDetails: Bool) -> HistoryStore?
+    func open(_ version: ArchiveVersion, with contents: ArchiveContents) -> HistoryStore?
 }
 
 extension HistoryStore {

@@ -26,9 +26,10 @@ extension HistoryCoordinator {
     private func flows(_ query: HistoryFlowsQuery, _ run: FlowQueryRun, _ needs: SummaryNeeds?, attempt: Int = 0)
         async throws -> HistoryFlows
     {
-        let survey = SurveyRequest(
+        var survey = SurveyRequest(
             agents: query.agents, interval: query.interval, reading: .datagrams, needsNames: run.needsNames,
-            summaries: needs, needsPayload: run.needsPayload)
+            summaries: needs, needsPayload: run.needsPayload, facts: FactNeeds(links: run.needsNames))
+        for scan in [run.scan] + (query.ticket?.companions ?? []) { survey.facts.add(scan) }
         let plan = try await plan(survey, isExact: query.isExact, past: query.past)
         let sources = FlowSources(plan)
         var adapted = sources.hasSummaries ? try FlowQueryRun(query.adapted(to: sources)) : run

@@ -6,7 +6,7 @@ internal import Wire
 
 /// A version of the table.
 package struct PublishedAddresses: Sendable {
-    fileprivate var table = PersistentDictionary<IPAddress, IPAddress>()
+    package fileprivate(set) var table = PersistentDictionary<IPAddress, IPAddress>()
     /// Random, so that those of two leaders differ. Every process starts with this one.
     fileprivate var version: UInt64 = 0
 

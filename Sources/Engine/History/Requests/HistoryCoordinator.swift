@@ -145,7 +145,7 @@ package final class HistoryCoordinator: Sendable {
         }
         return ScanPlan(
             surveys, agents: request.agents, interval: interval, outages: await outages(),
-            identities: identities, costMax: isExact ? nil : costMax)
+            identities: identities, facts: try await facts(for: request), costMax: isExact ? nil : costMax)
     }
 
     private func survey(_ request: SurveyRequest) async throws -> Surveys {

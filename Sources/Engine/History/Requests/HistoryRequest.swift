@@ -86,7 +86,8 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
     private static let archivePrefix: UInt8 = 90
     /// Release 0.4 also used the number 200, and treats its refusal as unknown activity.
     private static let types: [any HistoryRequest.Type] = [
-        ArchiveListRequest.self, StorageRequest.self,
+        ArchiveListRequest.self, StorageRequest.self, FactPagesRequest.self, ReportedDevicesRequest.self,
+        ResumptionsRequest.self, LastCountersRequest.self, StoreGapsRequest.self,
         CoverageRequest.self, StreamStatusRequest.self, RetireStreamRequest.self, FilteredPortsRequest.self,
         HostObservationsRequest.self, PrimaryAddressesRequest.self,
         PortDigestRequest.self, UsageRowsRequest.self, UsageTalliesRequest.self, UsageSumRequest.self,

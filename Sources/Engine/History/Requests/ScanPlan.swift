@@ -1,6 +1,7 @@
 // Decides from which host each shard is read at each time, and at which level. What no host holds is a gap, and so
 // is an outage of the collector.
 
+internal import Labels
 internal import Bytes
 internal import NetworkModel
 internal import Queries
@@ -58,6 +59,7 @@ struct ScanPlan: Sendable {
     private let needed: Set<Int>
     private let interval: Range<Int64>
     private let identities: IdentityHistory
+    private let facts: PastFacts?
     /// The work of the level that is read, and of each finer one.
     private(set) var plannedCost = 0.0
     private var finerCosts: [Double] = []
@@ -77,7 +79,7 @@ struct ScanPlan: Sendable {
     ///   - costMax: nil to read the finest level.
     init(
         _ surveys: Surveys, agents: AgentSelector, interval: Range<Int64>,
-        outages: [Range<Int64>], identities: IdentityHistory = IdentityHistory(),
+        outages: [Range<Int64>], identities: IdentityHistory = IdentityHistory(), facts: PastFacts? = nil,
         costMax: Int?
     ) {
         // Hosts differ if some have recorded this interval with another number of shards.
@@ -101,6 +103,7 @@ struct ScanPlan: Sendable {
         self.agents = agents
         self.needed = needed
         self.identities = identities
+        self.facts = facts
 
         let (times, shares) = assignShards()
         func cost(_ level: Int) -> Double {
@@ -143,7 +146,7 @@ struct ScanPlan: Sendable {
         plannedHosts = [:]
         for (index, one) in surveys.enumerated() where times[index].contains(where: { !$0.isEmpty }) {
             var selection = Selection(
-                agents: agents, times: times[index], level: level, summaries: one.survey.summaries)
+                agents: agents, times: times[index], level: level, summaries: one.survey.summaries, facts: facts)
             // The current host of an agent has seen its new ifIndexes itself.
             let open = one.survey.holdings.filter(\.isOpen).divided(from: one.survey.shardCount, into: shardCount)
             let current = Set(open.map(\.shard))
@@ -216,6 +219,9 @@ struct ScanPlan: Sendable {
         let times = assignShards().times
         makeParts(times, level: finerCosts.count)
     }
+
+    /// By shard: the times that no host holds.
+    var unheld: [Intervals] { (0..<shardCount).map { missing[$0] ?? Intervals() } }
 
     /// The times at which an agent's shard is held.
     func held(of agent: IPAddress) -> Intervals {

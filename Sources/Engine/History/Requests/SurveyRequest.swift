@@ -18,13 +18,14 @@ struct SurveyRequest: HistoryRequest {
     /// The costs include the former addresses of listed agents.
     var moves = IdentityHistory()
 
-    /// Only for the coordinator, so it is not sent.
+    /// Only for the coordinator, so these are not sent.
     var needsPayload = false
+    var facts = FactNeeds()
 
     static let number: UInt8 = 0
     static let needsMemory = false
 
-    var contentVersion: Int { reading == .usage ? UsageRowsRequest.protocolVersion : agents.protocolVersion }
+    var contentVersion: Int { max(reading == .usage ? UsageRowsRequest.protocolVersion : 0, agents.protocolVersion) }
 
     var namedAgents: AgentSelector? {
         let needsNames = self.needsNames || agents.restriction.attributes != .none

@@ -10,7 +10,7 @@ internal import Queries
 package import ShardEngine
 package import Workloads
 
-/// Groups, maps, the topology and routes are those of the time of the query.
+/// Groups, maps, the topology and routes are those of the time of the query. `Selection.facts` has what differed.
 package struct ScanContext: Sendable {
     let store: HistoryStore
     /// That of this process, whose memory budget also applies to the scan of an archive.

@@ -1,5 +1,6 @@
 // An agent during a scan: which of its entries and ports are selected, and its names.
 
+internal import Vectors
 internal import Bytes
 internal import FlowLanguage
 internal import Labels
@@ -33,15 +34,29 @@ final class ScannedAgent {
     let renumbering: PortRenumbering?
     /// The agent at earlier times, oldest first; nil where its entries need no translation.
     fileprivate var former: [(until: Int64, agent: ScannedAgent?)] = []
-    /// When its names have changed, and when switches have taken the address.
-    fileprivate var renamings: [Int64] = [], arrivals: [Int64] = []
+    fileprivate var numberings: [FormerNumbering] = []
+    private lazy var succession = PortSuccession(numberings, current: profile)
+    /// When switches have taken the address.
+    fileprivate var arrivals: [Int64] = []
+    /// The times at which its selected ports or its links change. It stands for the first period between them, and
+    /// makes an agent for each other one.
+    fileprivate var factChanges: [Int64] = []
+    fileprivate var makePeriod: ((_ start: Int64) -> ScannedAgent)?
+    private var laterPeriods: [Int: ScannedAgent] = [:]
+    /// By their recorded ifIndexes: the ports that labels select, or nil for all, and the links that differ from the
+    /// current ones.
+    private let labeledPorts: PortSet?
+    private let pastLinks: [UInt32: String?]
 
     private static let always = [0..<Int64.max]
 
     fileprivate init(
         _ address: IPAddress, times: Intervals, pins: HistorySnapshot.AgentPins, _ context: ScanContext,
-        _ restriction: PortRestriction, as earlier: RecordedSwitch?
+        _ selection: Selection, as earlier: RecordedSwitch?, at time: Int64
     ) {
+        let restriction = selection.agents.restriction
+        labeledPorts = restriction.dated?.ports(of: address, at: time)
+        pastLinks = selection.facts?.links[address]?.mapValues { $0[time] } ?? [:]
         let currentAddress = earlier?.currentAddress ?? address
         self.address = address
         self.currentAddress = currentAddress
@@ -56,7 +71,7 @@ final class ScannedAgent {
         listedPorts = listed
         let attributes = restriction.attributes
         matchingPorts = attributes == .none ? nil : profile?.interfaces(matching: attributes, of: currentAddress) ?? []
-        isRestricted = attributes != .none || (listed ?? .all) != .all
+        isRestricted = attributes != .none || [listed, labeledPorts].contains { $0 ?? .all != .all }
         naming = AgentNaming(currentAddress, hostName: earlier?.hostName ?? current?.hostName, in: context.topology)
             .matching(
                 (profile?.interfaceNames.entries ?? []).map {
@@ -64,27 +79,63 @@ final class ScannedAgent {
                 })
     }
 
-    /// The agent with the names that its ifIndexes had at a time.
+    /// The agent with the names, labels and links that its ifIndexes had at a time.
     @inline(__always)
-    func at(_ time: Int64) -> ScannedAgent { former.isEmpty ? self : former.first { time < $0.until }?.agent ?? self }
+    func at(_ time: Int64) -> ScannedAgent {
+        let named = former.isEmpty ? self : former.first { time < $0.until }?.agent ?? self
+        return factChanges.isEmpty ? named : named.period(at: time)
+    }
+
+    /// The same switch with the same names, but with the labels and links of a time.
+    private func period(at time: Int64) -> ScannedAgent {
+        let index = periodIndex(at: time)
+        guard index > 0, let makePeriod else { return self }
+        if let known = laterPeriods[index] { return known }
+        // Scans read the hours in order, and the periods of an hour once for each port.
+        let hour = PortHour.interval(at: time)
+        let sameHour = periodIndex(at: hour.lowerBound)...periodIndex(at: hour.upperBound)
+        laterPeriods = laterPeriods.filter { sameHour.contains($0.key) }
+        let agent = makePeriod(factChanges[index - 1])
+        agent.number = number &+ UInt32(index)
+        laterPeriods[index] = agent
+        return agent
+    }
+
+    /// Divides an interval where its selected ports or its links change.
+    @inline(__always)
+    func forEachFactPeriod(in interval: Range<Int64>, _ body: (Range<Int64>) -> Void) {
+        var start = interval.lowerBound
+        for change in factChanges[periodIndex(at: start)...].prefix(
+            while: interval.contains)
+        {
+            body(start..<change)
+            start = change
+        }
+        if start < interval.upperBound { body(start..<interval.upperBound) }
+    }
+
+    private func periodIndex(at time: Int64) -> Int { factChanges.partitionPoint { $0 <= time } }
+
+    private var isUnchanging: Bool { former.isEmpty && factChanges.isEmpty }
 
     /// Selected times in which neither its names nor its pins change; may be empty.
     func uniformTimes(around time: Int64) -> Range<Int64> {
-        former.isEmpty && pins.isEmpty ? times.range(containing: time) ?? 0..<0 : 0..<0
+        isUnchanging && pins.isEmpty ? times.range(containing: time) ?? 0..<0 : 0..<0
     }
 
     /// Whether all of its ports are selected, under their recorded address and ifIndex.
-    var hasOnlySelectedPorts: Bool { former.isEmpty && isInScope && !isRestricted }
+    var hasOnlySelectedPorts: Bool { isUnchanging && isInScope && !isRestricted }
 
-    /// The times between two changes of its address or its names that an hour of usage covers. A switch that has
+    /// The times between two changes of its address or of a port that an hour of usage covers. A switch that has
     /// returned to the address with the same names continues its hour.
     /// - Parameter time: one that the hour certainly covers.
-    func periods(ofHourAt time: Int64) -> [Range<Int64>] {
+    func periods(of ifIndex: UInt32, inHourAt time: Int64) -> [Range<Int64>] {
         guard !former.isEmpty else { return Self.always }
-        let renamed = renamings.first { $0 > time } ?? .max
-        let periods = ([time] + arrivals.filter { time < $0 && $0 < renamed }).map { time in
-            (former.last { $0.until <= time }?.until ?? 0)..<(former.first { time < $0.until }?.until ?? .max)
-        }
+        let unrelated = Set(succession.changes.filter { !$0.affects(ifIndex) }.map(\.time))
+        let bounds = former.map(\.until).filter { !unrelated.contains($0) }
+        let replaced = succession.changes.first { $0.time > time && $0.affects(ifIndex) }?.time ?? .max
+        let starts = [time] + arrivals.filter { time < $0 && $0 < replaced }
+        let periods = starts.map { start in (bounds.last { $0 <= start } ?? 0)..<(bounds.first { start < $0 } ?? .max) }
         return Array(Set(periods))
     }
 
@@ -93,6 +144,7 @@ final class ScannedAgent {
     /// Whether a data source passes the restriction of the query's agents.
     func admits(_ source: DataSource) -> Bool {
         let ifIndex = source.isInterface ? source.index : 0
+        guard labeledPorts?.contains(ifIndex) != false else { return false }
         return listedPorts?.contains(currentIfIndex(ifIndex)) != false && matchingPorts?.contains(ifIndex) != false
     }
 
@@ -118,13 +170,16 @@ final class ScannedAgent {
         naming.portName(ifIndex, reported: profile?.interfaceNames[ifIndex])
     }
 
+    var node: String? { pastLinks[0] ?? naming.node }
+
     func link(_ ifIndex: UInt32) -> String? {
-        naming.link(ifIndex, reported: profile?.interfaceNames[ifIndex], linksOfLAGs: linksOfLAGs)
+        if ifIndex > 0, let past = pastLinks[ifIndex] { return past }
+        return naming.link(ifIndex, reported: profile?.interfaceNames[ifIndex], linksOfLAGs: linksOfLAGs)
     }
 
     /// nil if the agent is not in the topology or the data source is not an interface.
     func portClass(_ source: DataSource) -> PortClass? {
-        guard naming.node != nil, source.isInterface else { return nil }
+        guard node != nil, source.isInterface else { return nil }
         if let known = classes[source.index] { return known }
         let found: PortClass = link(source.index) == nil ? .edge : .core
         if classes.count < 1024 { classes[source.index] = found }
@@ -168,6 +223,7 @@ struct ScannedAgents {
         let areShardsAlike = selection.times.allSatisfy { $0 == selection.times[0] }
         representatives = areShardsAlike ? [nil] : selection.times.map { _ in nil }
         exceptions = identities.changedAddresses.union(pins.filter { !$0.value.times.isEmpty }.keys)
+        if let links = selection.facts?.links { exceptions.formUnion(links.keys) }
     }
 
     var hasOneRepresentative: Bool { representatives.count == 1 && exceptions.isEmpty }
@@ -193,8 +249,8 @@ struct ScannedAgents {
             if agents.count >= ScannedAgents.countMax { agents.removeAll(keepingCapacity: true) }
             let agent = makeAgent(address)
             for one in [agent] + (agent?.former.map(\.agent) ?? []) {
-                lastNumber &+= 1
-                one?.number = lastNumber
+                one?.number = lastNumber &+ 1
+                lastNumber &+= UInt32(1 + (one?.factChanges.count ?? 0))
             }
             agents[address] = .some(agent)
             return agent
@@ -204,23 +260,34 @@ struct ScannedAgents {
     private func makeAgent(_ address: IPAddress) -> ScannedAgent? {
         let times = identities.selected(selection.times[selection.shard(of: address)], of: address)
         guard !times.isEmpty else { return nil }
+        let links = selection.facts?.links[address] ?? [:]
+        let labelChanges = selection.agents.restriction.dated?.changes[address]?.changeTimes ?? []
+        let factChanges = Set(labelChanges + links.values.flatMap(\.changes).map(\.time)).ordered()
         func make(as owner: RecordedSwitch?) -> ScannedAgent {
-            let agent = ScannedAgent(
-                address, times: times, pins: pins[address] ?? HistorySnapshot.AgentPins(), context,
-                selection.agents.restriction, as: owner)
-            agent.isInScope = isInScope(agent.currentAddress)
+            let isInScope = isInScope(owner?.currentAddress ?? address)
+            let pins = pins[address] ?? HistorySnapshot.AgentPins()
+            let makePeriod = { [context, selection] (start: Int64) -> ScannedAgent in
+                let agent = ScannedAgent(address, times: times, pins: pins, context, selection, as: owner, at: start)
+                agent.isInScope = isInScope
+                return agent
+            }
+            let agent = makePeriod(0)
+            agent.factChanges = factChanges
+            if !factChanges.isEmpty { agent.makePeriod = makePeriod }
             return agent
         }
+
         let agent = make(as: nil)
         agent.former = identities.periods(of: address).map { until, owner in
             let isUnchanged = owner.currentAddress == address && owner.renumbering == nil
             return (until, isUnchanged ? nil : make(as: owner))
         }
-        agent.renamings = context.numberings[address]?.map(\.until) ?? []
+        agent.numberings = context.numberings[address] ?? []
         agent.arrivals = identities.arrivals(at: address)
         let needsNode = [.topology, .edge, .core].contains(selection.agents.base)
         let hasNode = agent.naming.node != nil || agent.former.contains { $0.agent?.naming.node != nil }
-        return hasNode || !needsNode ? agent : nil
+        let hadNode = links[0]?.values.contains { $0 != nil } ?? hasNode
+        return hadNode || !needsNode ? agent : nil
     }
 
     private func isInScope(_ agent: IPAddress) -> Bool {
@@ -228,46 +295,4 @@ struct ScannedAgents {
         let isInShards = selection.portShards?.contains(selection.shard(of: agent)) ?? true
         return isInShards && partition.contains(agent) && selection.agents.mayInclude(agent)
     }
-}
-
-/// The names for the datagram that is being evaluated. Unchecked Sendable, and safe: only the scan's thread uses it.
-final class ScannedNames: TopologyNames, HostDirectory, @unchecked Sendable {
-    var current: ScannedAgent?
-    private let topology: Topology
-
-    let usesCurrentPorts: Bool
-
-    init(_ topology: Topology, usesCurrentPorts: Bool) {
-        self.topology = topology
-        self.usesCurrentPorts = usesCurrentPorts
-    }
-
-    private func recorded(_ ifIndex: UInt32) -> UInt32 {
-        usesCurrentPorts ? current?.renumbering?.formerIfIndex(of: ifIndex) ?? ifIndex : ifIndex
-    }
-
-    /// As keys and filters see it.
-    func address(of agent: ScannedAgent) -> IPAddress { usesCurrentPorts ? agent.currentAddress : agent.address }
-
-    private func agent(_ address: IPAddress) -> ScannedAgent? { current.map(self.address) == address ? current : nil }
-
-    func interfaceName(agent address: IPAddress, ifIndex: UInt32) -> String? {
-        agent(address)?.interfaceName(recorded(ifIndex))
-    }
-
-    func linkName(agent address: IPAddress, ifIndex: UInt32) -> String? { agent(address)?.link(recorded(ifIndex)) }
-
-    func currentIfIndex(agent address: IPAddress, ifIndex: UInt32) -> UInt32 {
-        agent(address)?.currentIfIndex(recorded(ifIndex)) ?? ifIndex
-    }
-
-    func currentAddress(of address: IPAddress) -> IPAddress { agent(address)?.currentAddress ?? address }
-
-    func nodeName(agent address: IPAddress) -> String? {
-        agent(address)?.naming.node ?? topology.node(of: address, hostName: nil)?.name
-    }
-
-    func attribute(_ name: String, ofHostWith mac: MACAddress) -> String? { current?.profile?.host(with: mac)?[name] }
-
-    func attribute(_ name: String, ofHostWith address: IPAddress) -> String? { agent(address)?.profile?.machine[name] }
 }

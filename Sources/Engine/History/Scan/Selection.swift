@@ -1,5 +1,6 @@
 // The part of the history that one process has to read for a query.
 
+internal import Labels
 internal import Bytes
 internal import NetworkModel
 internal import Queries
@@ -16,6 +17,8 @@ struct Selection: Sendable {
     /// Those with switches of which other hosts may read other times.
     var sharedShards: [Int] = []
     var identities = IdentityHistory()
+    /// nil if the current labels, links and hosts apply.
+    var facts: PastFacts?
     /// Limits port counters to the switches whose current address is in these shards; nil for all.
     var portShards: [Int]?
     /// Set in the slice of one thread; not part of the message.
@@ -49,6 +52,7 @@ extension Selection: WireCodable {
         writer.write(identities.uses.isEmpty ? nil : identities, tag: .identities)
         writer.write(portShards, tag: .portShards)
         writer.write(summaries.all.isEmpty ? nil : summaries, tag: .selectedSummaries)
+        writer.write(facts, tag: .pastFacts)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -59,6 +63,7 @@ extension Selection: WireCodable {
         identities = try reader.value(IdentityHistory.self, tag: .identities) ?? IdentityHistory()
         portShards = try reader.value([Int].self, tag: .portShards)
         summaries = try reader.value(SummaryTimes.self, tag: .selectedSummaries) ?? SummaryTimes()
+        facts = try reader.value(PastFacts.self, tag: .pastFacts)
         guard !times.isEmpty, bounds?.upperBound ?? 0 <= historyTimeMax else { throw reader.fault(.badValue) }
     }
 }

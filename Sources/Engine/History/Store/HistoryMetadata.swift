@@ -16,6 +16,8 @@ package struct HistoryMetadata: Sendable {
     var summaries = SummaryProgress()
     /// The time up to which the usage layer has been computed.
     var usageUntil: Int64 = 0
+    /// The arrival up to which the gaps before checkpoints have been filled.
+    var gapsFilledUntil: Int64 = 0
 
     package init() {}
 
@@ -52,6 +54,7 @@ extension HistoryMetadata {
         writer.write(summaries)
         writer.write(usageUntil)
         writer.write(provenance)
+        writer.write(gapsFilledUntil)
     }
 
     /// - Parameter format: the version of the history directory.
@@ -69,9 +72,12 @@ extension HistoryMetadata {
             summaries = try reader.value()
             usageUntil = try reader.value()
         }
-        if format > 4 { provenance = try reader.value() }
+        if format > 4 {
+            provenance = try reader.value()
+            gapsFilledUntil = try reader.value()
+        }
         guard rolledUntil.count == Layer.ports.count,
-            (rolledUntil + [expiredUntil, usageUntil]).allSatisfy((0...historyTimeMax).contains)
+            (rolledUntil + [expiredUntil, usageUntil, gapsFilledUntil]).allSatisfy((0...historyTimeMax).contains)
         else {
             throw reader.fault(.badValue)
         }

@@ -69,13 +69,20 @@ extension HistoryStore {
     }
 
     /// Adds a chunk that was not made of entries, together with the change of the metadata that describes it.
-    func add(_ encoded: EncodedChunk?, to layer: Int, update: (inout HistoryMetadata) -> Void) {
+    /// - Returns: whether the condition held, without which nothing changes.
+    @discardableResult
+    func add(
+        _ encoded: EncodedChunk?, to layer: Int, if isDue: (HistoryMetadata) -> Bool = { _ in true },
+        update: (inout HistoryMetadata) -> Void
+    ) -> Bool {
         state.withLock { state in
+            guard isDue(state.metadata) else { return false }
             update(&state.metadata)
-            guard let encoded else { return }
+            guard let encoded else { return true }
             let chunk = Chunk(encoded, generation: state.layers[layer].generation, in: memory)
             makeRoom(for: chunk.byteCount, in: &state)
             state.layers[layer].append(chunk)
+            return true
         }
     }
 
@@ -107,7 +114,11 @@ extension HistoryStore.State {
 
     fileprivate var layerToShrink: Int? {
         // Summaries and usage are in memory only to be written.
-        if let layer = (Layer.summaries + [Layer.usage]).first(where: isOldestOnDisk) { return layer }
+        if let layer = (Layer.summaries + [Layer.usage, Layer.checkpoints, Layer.counterGaps]).first(
+            where: isOldestOnDisk)
+        {
+            return layer
+        }
         var bytes = layers.map(\.sealedBytes)
         bytes[Layer.usage] *= Layer.usageWeightInMemory
         return Layer.toShrink(bytes: bytes, oldest: { layers[$0].oldest }, sparing: { awaitsRollup($0) })

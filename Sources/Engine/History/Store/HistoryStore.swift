@@ -42,6 +42,7 @@ package final class HistoryStore: Sendable {
         /// Pins whose datagrams have not been copied yet.
         var pendingPins: [IPAddress: Intervals] = [:]
         var profiles = AgentProfiles()
+        var factPages: [FactPage] = []
         var coverageBytes = 0
         /// Earlier times have no coverage; nil if none was restored.
         var coveredSince: Int64?

@@ -31,7 +31,9 @@ package enum Layer {
     package static let summaries = 25..<27
     /// Five-minute rates of ports; see ``PortHour``.
     static let usage = 27
-    package static let count = 28
+    /// See ``Checkpoint`` and ``CounterGap``.
+    package static let checkpoints = 28, counterGaps = 29
+    package static let count = 30
 
     package static func isOriginal(_ layer: Int) -> Bool { layer <= DatagramForm.original.pinned }
     package static func isPinned(_ layer: Int) -> Bool {
@@ -44,6 +46,7 @@ package enum Layer {
         case ports: .rollups
         case summaries: .summary
         case usage: .usage
+        case checkpoints, counterGaps: .entries
         default: isOriginal(layer) ? .entries : .parts
         }
     }
@@ -74,9 +77,10 @@ package enum Layer {
         (40, Array(zip(ports, [1, 1, 2]))),
         (10, [(DatagramForm.original.pinned, 2), (DatagramForm.compact.pinned, 1)]),
         // A year of 5,000 busy ports in the default directory.
-        (39, [(usage, 1)]),
+        // Gaps are rare, and outlast those. Checkpoints are needed only until their gap is filled.
+        (41, [(usage, 1), (counterGaps, 1), (checkpoints, 0.05)]),
         // In a directory, summaries come on top of those. That guarantees the third that `Summarizer` plans with.
-        (86, Array(zip(summaries, [10, 1]))),
+        (87, Array(zip(summaries, [10, 1]))),
     ]
 
     /// In memory, usage gets only one part in so many of its share: recent samples need the room more.

@@ -11,6 +11,7 @@ package final class Recorder: DatagramRecorder {
     package var clock: RecordingClock
     private var open = [Block?](repeating: nil, count: Layer.count)
     private var active: ActivePeriod?
+    private var checkpoints = Buffer()
 
     /// - Parameter writer: the index of the executor.
     package init(_ store: HistoryStore, writer: Int = 0) {
@@ -34,7 +35,9 @@ package final class Recorder: DatagramRecorder {
             RecordedDatagram.writePrefix(udpSource: datagram.udpSource, inferred, to: &output)
             output.put(bytes)
         }
-        if !ports.isEmpty { record(ports, of: datagram.header.agent, at: arrival) }
+        guard !ports.isEmpty else { return }
+        record(ports, of: datagram.header.agent, at: arrival)
+        recordCheckpoints(of: ports, datagram, at: arrival)
     }
 
     package func record(_ report: StreamReport, of agent: IPAddress, subAgent: UInt32) {
@@ -58,6 +61,18 @@ package final class Recorder: DatagramRecorder {
                 PortPoint(poll: port, at: arrival).write(to: &output, arrival: arrival, isRollup: false)
             }
         }
+    }
+
+    private func recordCheckpoints(of ports: [PortReading], _ datagram: AcceptedDatagram, at arrival: Int64) {
+        checkpoints.removeAll()
+        for port in ports {
+            if let due = Checkpoint(port, at: datagram.arrival, uptime: datagram.header.uptimeMilliseconds) {
+                checkpoints.append(due)
+            }
+        }
+        guard checkpoints.count > 0 else { return }
+        let entry = Entry(arrival: arrival, agent: datagram.header.agent, payloadBytes: checkpoints.count)
+        append(entry, to: Layer.checkpoints) { output in checkpoints.withBytes { output.put($0) } }
     }
 
     @inline(__always)

@@ -82,7 +82,7 @@ final class SummaryScan: HitConsumer {
     func run() -> ScanReport {
         var report = ScanReport()
         var evaluator = DatagramEvaluator(
-            definition, context, consumer: self, usesCurrentPorts: scan.usesCurrentPorts)
+            definition, context, facts: selection.facts, consumer: self, usesCurrentPorts: scan.usesCurrentPorts)
         let snapshot = HistorySnapshot(context.store)
         for tier in SummaryTier.allCases {
             let times = selection.times(of: tier)

@@ -1,5 +1,6 @@
 // Runs a query for the usage of ports on all hosts. It always reads five-minute rates, whatever that costs.
 
+internal import Labels
 internal import Bytes
 internal import Queries
 
@@ -17,7 +18,10 @@ extension HistoryCoordinator {
         }
         let entire = try Steps(query.interval, step: nil)
         let steps = try query.step.map { try Steps(query.interval, step: $0) }
-        let survey = SurveyRequest(agents: query.agents, interval: query.interval, reading: .usage, needsNames: true)
+        // A gap is stored by the host that has its end.
+        let end = min(query.interval.upperBound + CounterGap.lengthMax, historyTimeMax)
+        let read = PortHour.slots(overlapping: query.interval).interval.lowerBound..<end
+        let survey = SurveyRequest(agents: query.agents, interval: read, reading: .usage, needsNames: true)
         return try await admitted {
             var plan = try await plan(survey, isExact: true)
             while true {
@@ -56,27 +60,44 @@ private struct UsageRun {
         return PortUsage(rows: rows)
     }
 
-    private mutating func sums(of groups: [UsageQuery.Group]?) async throws -> [UsageRow] {
+    private mutating func sums(of groups: [DatedPorts]?) async throws -> [UsageRow] {
         var sums = Array(repeating: UsageSum(query.interval, recorded: plan.held), count: groups?.count ?? 1)
         let scanned = try await plan.scan {
-            UsageSumRequest(scan: UsageScan(selection: $0, steps: entire, filter: query.filter), groups: groups)
+            UsageSumRequest(scan: scan($0, entire, query.filter), groups: groups)
         } merge: { parts in
             guard parts.count == sums.count else { throw HistoryError.invalidResponse }
             for index in sums.indices { try sums[index].merge(parts[index]) }
         }
         report.merge(scanned)
-        return sums.map { sum in
-            var figures = [sum.figures(of: query.interval)]
-            if let steps { figures += (0..<steps.count).map { sum.figures(of: steps[$0]) } }
-            return UsageRow(figures: figures, portCount: sum.portCount)
+        return sums.indices.map { row(of: sums[$0], selection: groups?[$0] ?? query.facts?.selection) }
+    }
+
+    private func row(of sum: UsageSum, selection: DatedPorts?) -> UsageRow {
+        let expected = query.facts.map { ExpectedTime(selection, found: sum.extras.ports, query, $0) }
+        let figures = [entire, steps].compactMap(\.self).flatMap { steps in
+            let seconds = expected?.seconds(in: steps)
+            return (0..<steps.count).map { sum.figures(of: steps[$0], expected: seconds?[$0]) }
         }
+        var row = UsageRow(figures: figures, portCount: sum.portCount)
+        row.details.warnings = sum.extras.warnings.union(expected?.lacksDevice == true ? .silentDevice : [])
+        return row
+    }
+
+    private func scan(_ selection: Selection, _ steps: Steps, _ filter: PortFilter) -> UsageScan {
+        UsageScan(
+            selection: selection, steps: steps, filter: filter, unheld: plan.unheld, lagRoles: query.facts?.lagRoles,
+            listsPeriods: query.listsPeriods, recordedSince: plan.held.firstSlot)
     }
 
     private mutating func ports() async throws -> PortUsage {
         var top = try await rows(entire, query.filter, count: query.count)
         guard let steps, !top.isEmpty else { return PortUsage(rows: top) }
+        guard query.facts == nil || top.count < query.count else {
+            throw QueryError("a breakdown with step must list all ports; raise n")
+        }
         try steps.check(seriesCount: top.count, pointsMax: UsageQuery.pointsMax)
-        let filter = query.filter.limited(to: top)
+        // Whether a port counts depends on the others of its LAG.
+        let filter = query.facts == nil ? query.filter.limited(to: top) : query.filter
         let series = Dictionary(grouping: try await rows(steps, filter, count: top.count), by: \.port)
         for index in top.indices {
             top[index].figures +=
@@ -89,7 +110,7 @@ private struct UsageRun {
         let ranking = UsageRanking(figure: query.ranking, count: count)
         let sources = PortSources(plan.parts)
         let exclusive = try await rowsByHost(sources.exclusive, steps, filter, ranking)
-        if ranking.isBoundedByParts, steps.count == 1 {
+        if ranking.isBoundedByParts, steps.count == 1, query.facts == nil {
             // As in `PortRanking`, the hosts nominate candidates, which usually saves the tallies of all other ports.
             let candidateCount = min(2 * count + UsageRun.spareCandidates, UsageQuery.countMax)
             let nomination = UsageRanking(figure: query.ranking, count: candidateCount, putsUnknownFirst: true)
@@ -107,8 +128,8 @@ private struct UsageRun {
         _ sources: PortSources, _ steps: Steps, _ filter: PortFilter, _ ranking: UsageRanking
     ) async throws -> [UsageRow] {
         var rows: [UsageRow] = []
-        try await sources.gather { part in
-            let scan = UsageScan(selection: part.selection, steps: steps, filter: filter)
+        try await sources.gather { [self] part in
+            let scan = scan(part.selection, steps, filter)
             return try await part.host.respond(to: UsageRowsRequest(scan: scan, ranking: ranking))
         } merge: { response in
             guard response.result.allSatisfy({ $0.figures.count == steps.count }) else {
@@ -142,7 +163,7 @@ private struct UsageRun {
         var all = PortTallies()
         // One host at a time, so that the memory does not grow with their number.
         for part in sources.parts {
-            let scan = UsageScan(selection: part.selection, steps: steps, filter: filter)
+            let scan = scan(part.selection, steps, filter)
             let response = try await part.host.respond(to: UsageTalliesRequest(scan: scan, partition: partition))
             if partition.canSplit, response.report.isTruncated || all.isFull(steps) { return nil }
             report.merge(response.report)

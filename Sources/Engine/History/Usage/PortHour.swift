@@ -7,7 +7,7 @@ internal import Bytes
 struct PortHour: BitwiseCopyable {
     /// The rates of one direction. Unit: bytes per second.
     struct Rates: BitwiseCopyable {
-        private var peak: Float = 0
+        private(set) var peak: Float = 0
         /// The distance of each rate from the peak, as a floating-point number without its last bits. The peak and
         /// steady rates are therefore exact, and others are within 0.1 %.
         private var distances = InlineArray<12, UInt16>(repeating: 0)
@@ -38,26 +38,11 @@ struct PortHour: BitwiseCopyable {
         static func isPlausible(_ rate: Float) -> Bool { rate >= 0 && rate <= rateMax }
     }
 
-    /// How much of a slot the polls cover.
-    struct Cover: BitwiseCopyable {
-        private let bits: UInt16
-
-        private static let coarseFlag: UInt16 = 0x8000
-
-        init(seconds: Double, isCoarse: Bool) {
-            bits = UInt16(min(seconds, PortHour.slotSeconds).rounded()) | (isCoarse ? Cover.coarseFlag : 0)
-        }
-
-        var seconds: Double { Double(bits & ~Cover.coarseFlag) }
-        /// Whether the rates are the means of a much longer time.
-        var isCoarse: Bool { bits & Cover.coarseFlag != 0 }
-    }
-
     let ifIndex: UInt32
     /// 0 if unknown. Unit: Mbit/s.
     let speed: Float
     let input: Rates, output: Rates
-    let covers: InlineArray<12, Cover>
+    let covers: InlineArray<12, SlotCoverage>
 
     static var slots: Range<Int> { 0..<12 }
     static var slotSeconds: Double { 300 }

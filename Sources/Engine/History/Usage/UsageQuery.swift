@@ -9,7 +9,25 @@ package struct UsageQuery: Sendable {
     /// Ports rank by the larger of their two directions.
     package enum Ranking: String, CaseIterable, Sendable { case p95, mean, peak, bytes, utilization, growth }
 
-    package typealias Group = [IPAddress: PortSet]
+    /// What a sum needs to know about its ports. They have the addresses and ifIndexes of their time.
+    package struct Facts: Sendable {
+        /// nil if no label selects them.
+        let selection: DatedPorts?
+        let selectsOnlyByLabels: Bool
+        let lagRoles: [IPAddress: PortTimelines<LAGRole?>]
+        /// Whether each port of an agent existed; nil where that is unknown.
+        let presence: @Sendable (IPAddress) -> PortTimelines<Bool?>
+
+        package init(
+            selection: DatedPorts?, selectsOnlyByLabels: Bool, lagRoles: [IPAddress: PortTimelines<LAGRole?>],
+            presence: @escaping @Sendable (IPAddress) -> PortTimelines<Bool?>
+        ) {
+            self.selection = selection
+            self.selectsOnlyByLabels = selectsOnlyByLabels
+            self.lagRoles = lagRoles
+            self.presence = presence
+        }
+    }
 
     package var agents: AgentSelector
     /// Unit: nanoseconds since the Unix epoch.
@@ -19,8 +37,11 @@ package struct UsageQuery: Sendable {
     package var count = 100
     /// Whether the rates of all ports are added before the figures are computed.
     package var isSum = false
-    /// Divides the selected ports into sums, each with a row in this order. No port may be in two groups.
-    package var groups: [Group]?
+    /// Divides the selected ports into sums, each with a row in this order. No port is in two groups at once.
+    package var groups: [DatedPorts]?
+    /// Without them, groups have current ports, and a LAG counts besides its members.
+    package var facts: Facts?
+    package var listsPeriods = false
     /// Adds the figures of each step. Unit: nanoseconds.
     package var step: Int64?
 
@@ -41,7 +62,8 @@ package struct UsageFigures: Equatable, Sendable {
     package struct Direction: Equatable, Sendable {
         package var bytes: Double?
         package var mean: Double?, p95: Double?, peak: Double?
-        /// `p95` in percent of the latest speed. For a sum, of the largest total speed of the ports with traffic.
+        /// The 95th percentile in percent of the speed at each time. A sum has the largest total speed of its ports
+        /// with traffic.
         package var utilization: Double?
         /// The mean of the interval's second half minus that of the first.
         package var growth: Double?
@@ -59,8 +81,8 @@ package struct UsageFigures: Equatable, Sendable {
     }
 
     package var input = Direction(), output = Direction()
-    /// The share of the interval for which counters are known.
-    package var coverage = 0.0
+    /// The share of the interval for which rates are known, and that for which the volume is.
+    package var coverage = 0.0, volumeCoverage = 0.0
 }
 
 package struct UsageRow: Equatable, Sendable {
@@ -71,6 +93,7 @@ package struct UsageRow: Equatable, Sendable {
     var figures: [UsageFigures]
     /// For a sum: the largest number of ports that it had at one time.
     package var portCount: Int?
+    package var details = UsageDetails()
 
     package var agent: IPAddress? { port?.agent }
     package var ifIndex: UInt32? { port?.ifIndex }
@@ -131,10 +154,13 @@ extension UsageFigures: WireCodable {
         writer.write(input)
         writer.write(output)
         writer.write(coverage)
+        writer.write(volumeCoverage == coverage ? nil : volumeCoverage, tag: .volumeCoverage)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(input: try reader.value(), output: try reader.value(), coverage: try reader.finiteNumber())
+        volumeCoverage = try reader.value(Double.self, tag: .volumeCoverage) ?? coverage
+        guard (0...1).contains(volumeCoverage) else { throw reader.fault(.badValue) }
     }
 }
 
@@ -143,10 +169,12 @@ extension UsageRow: WireCodable {
         writer.write(port)
         writer.write(interfaceName)
         writer.write(figures)
+        writer.write(details, tag: .usageDetails)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(port: try reader.value(), interfaceName: try reader.value(), figures: try reader.value())
+        details = try reader.value(UsageDetails.self, tag: .usageDetails) ?? UsageDetails()
         guard !figures.isEmpty else { throw reader.fault(.badValue) }
     }
 }

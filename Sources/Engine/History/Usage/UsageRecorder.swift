@@ -52,7 +52,8 @@ struct UsageRecorder {
     private func record(_ partition: AgentPartition) {
         let snapshot = HistorySnapshot(store, inStoredTime: true)
         let offset = snapshot.metadata.timeline.span(at: interval.lowerBound).offset
-        let builder = PortHourBuilder(snapshot: snapshot, numberings: store.profiles.numberings, offset: offset)
+        let builder = PortHourBuilder(
+            snapshot: snapshot, profiles: store.profiles.byAgent, numberings: store.profiles.numberings, offset: offset)
         // What cannot be read lowers the coverage of its ports.
         _ = builder.build(interval, in: partition) { agent, hours in
             for start in stride(from: 0, to: hours.count, by: UsageRecorder.hoursPerEntry) {

@@ -7,6 +7,7 @@ struct PortTallies: Sendable {
         var name: String?
         /// By step.
         var tallies: [UsageTally]
+        var details = UsageDetails()
     }
 
     fileprivate var ports: [PortID: Port] = [:]
@@ -28,13 +29,13 @@ struct PortTallies: Sendable {
         var all = PortTallies()
         var report = ScanReport()
         let unreadable = scan.run(context, in: partition, until: { partition.canSplit && report.isTruncated }) {
-            port, hour, times, step in
-            guard all.ports.count < countMax || all.ports[port] != nil else {
+            piece, step in
+            guard !piece.isRepeated else { return }
+            guard all.ports.count < countMax || all.ports[piece.port] != nil else {
                 report.isTruncated = true
                 return
             }
-            all.ports[port, default: Port(scan.steps)].tallies[step]
-                .add(hour, during: times, of: scan.steps[step])
+            all.ports[piece.port, default: Port(scan.steps)].add(piece, to: step, of: scan)
         }
         report.unreadable = unreadable
         return Scanned(report: report, result: all)
@@ -50,6 +51,7 @@ struct PortTallies: Sendable {
             var own = ports.removeValue(forKey: id) ?? Port(steps)
             own.name = [own.name, port.name].compactMap(\.self).min()
             for step in own.tallies.indices { own.tallies[step].merge(port.tallies[step], of: steps[step]) }
+            own.details.merge(port.details)
             ports[id] = own
         }
     }
@@ -58,8 +60,8 @@ struct PortTallies: Sendable {
     func rows(_ steps: Steps) -> [UsageRow] {
         ports.compactMap { id, port in
             let figures = port.tallies.indices.map { port.tallies[$0].figures(of: steps[$0]) }
-            guard figures.contains(where: { $0.coverage > 0 }) else { return nil }
-            return UsageRow(port: id, interfaceName: port.name, figures: figures)
+            guard figures.contains(where: { $0.volumeCoverage > 0 }) else { return nil }
+            return UsageRow(port: id, interfaceName: port.name, figures: figures, details: port.details.shortened)
         }
     }
 }
@@ -68,12 +70,13 @@ extension PortTallies.Port {
     init(_ steps: Steps) {
         self.init(tallies: Array(repeating: UsageTally(), count: steps.count))
     }
-}
 
-extension UsageTally {
-    fileprivate mutating func add(_ hour: PortHour, during times: Range<Int64>, of interval: Range<Int64>) {
-        hour.forEachSlot(during: times) { add($0, of: interval) }
-        note(speed: hour.speed, at: times.upperBound)
+    mutating func add(_ piece: UsagePiece, to step: Int, of scan: UsageScan) {
+        let interval = scan.steps[step]
+        piece.forEachSlot {
+            tallies[step].add($0, speed: piece.hour.speed, of: interval, recordedSince: scan.recordedSince)
+        }
+        details.add(piece, listsPeriods: scan.listsPeriods)
     }
 }
 
@@ -125,13 +128,16 @@ extension PortTallies: WireCodable {
             writer.write(id)
             writer.write(port.name)
             writer.write(port.tallies)
+            writer.write(port.details, tag: .usageDetails)
         }
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         for _ in 0..<(try reader.count(minimumBytes: 4)) {
             let id: PortID = try reader.value()
-            ports[id] = Port(name: try reader.value(), tallies: try reader.value())
+            ports[id] = Port(
+                name: try reader.value(), tallies: try reader.value(),
+                details: try reader.value(UsageDetails.self, tag: .usageDetails) ?? UsageDetails())
         }
     }
 }

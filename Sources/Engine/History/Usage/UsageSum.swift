@@ -4,80 +4,6 @@ internal import Bytes
 internal import Labels
 internal import Wire
 
-/// One slot of all ports. Merging gives the same result in any order.
-struct SlotSum: Sendable {
-    private(set) var inputBytes = FixedSum(), outputBytes = FixedSum(), seconds = FixedSum()
-    /// The parts that were added, and those of them that cover most of the slot. A port whose shard has moved has
-    /// several parts.
-    private(set) var partCount = 0, majorCount = 0
-    /// Of the latter, so that each port counts once, with its own rate.
-    private var inputRate = FixedSum(), outputRate = FixedSum()
-    /// Unit: Mbit/s.
-    private(set) var speed = FixedSum()
-    /// Whether a port with traffic has no known speed. That of an idle port is never recorded.
-    private(set) var lacksSpeed = false
-    private var isCoarse = false
-
-    init() {}
-
-    var portSeconds: Double { seconds.value }
-
-    /// The number of ports, at least.
-    /// - Parameter recorded: the seconds of the slot that were read.
-    func portCount(recorded: Double) -> Int {
-        guard recorded > PortHour.slotSeconds / 2 else { return majorCount }
-        return max(majorCount, Int(min(max(0, portSeconds / recorded), Double(partCount)).rounded()))
-    }
-
-    mutating func add(_ slot: SlotRates, speed megabits: Float = 0) {
-        inputBytes.add(Double(slot.input) * slot.seconds)
-        outputBytes.add(Double(slot.output) * slot.seconds)
-        seconds.add(slot.seconds)
-        partCount += 1
-        guard slot.isMostOfSlot else { return }
-        majorCount += 1
-        inputRate.add(Double(slot.input))
-        outputRate.add(Double(slot.output))
-        if slot.isCoarse { isCoarse = true }
-        if megabits.isNormal, megabits > 0 {
-            speed.add(Double(megabits))
-        } else if slot.input + slot.output > 0 {
-            lacksSpeed = true
-        }
-    }
-
-    mutating func merge(_ other: SlotSum) {
-        inputBytes.add(other.inputBytes)
-        outputBytes.add(other.outputBytes)
-        seconds.add(other.seconds)
-        partCount += other.partCount
-        majorCount += other.majorCount
-        inputRate.add(other.inputRate)
-        outputRate.add(other.outputRate)
-        speed.add(other.speed)
-        lacksSpeed = lacksSpeed || other.lacksSpeed
-        isCoarse = isCoarse || other.isCoarse
-    }
-
-    /// - Parameters:
-    ///   - recorded: the seconds of the slot that were read.
-    ///   - share: of those.
-    fileprivate func rates(start: Int64, recorded: Double, share: Double, portCount: Int) -> SlotRates {
-        if majorCount > 0 {
-            // The rates lack the ports whose slot is divided into short parts, and the bytes lack missed polls.
-            return SlotRates(
-                start: start, input: Float(max(inputRate.value, inputBytes.value / recorded)),
-                output: Float(max(outputRate.value, outputBytes.value / recorded)), seconds: recorded * share,
-                isCoarse: isCoarse)
-        }
-        // A restart or a move may have divided each port's slot into several short parts.
-        let known = min(recorded, portSeconds / Double(max(1, min(portCount, partCount))))
-        return SlotRates(
-            start: start, input: Float(inputBytes.value / known), output: Float(outputBytes.value / known),
-            seconds: known * share, isCoarse: isCoarse)
-    }
-}
-
 /// What one host has of a sum.
 struct PartialUsageSum: Sendable {
     /// Empty if it has none of the ports.
@@ -86,6 +12,35 @@ struct PartialUsageSum: Sendable {
     var briefPorts: [UInt64: UInt64] = [:]
     /// The shards of which a port has covered most of some slot.
     var countedShards: Set<UInt64> = []
+    var extras = SumExtras()
+}
+
+/// The parts of a sum that are not rates. Workers of release 0.4 send none.
+struct SumExtras: Sendable {
+    /// By slot: the traffic in counter gaps, and the seconds of the ports that others repeat.
+    var gaps: [Int: SlotSum] = [:], repeatedSeconds: [Int: FixedSum] = [:]
+    /// The ports that have counters, by their recorded addresses and ifIndexes.
+    var ports: [IPAddress: PortSet] = [:]
+    var warnings: UsageWarnings = []
+
+    fileprivate mutating func add(_ piece: UsagePiece, _ slots: Steps) {
+        warnings.formUnion(piece.warnings)
+        if ports[piece.agent.address]?.contains(piece.hour.ifIndex) != true, piece.hasData {
+            ports[piece.agent.address, default: PortSet()].formUnion(PortSet([piece.hour.ifIndex]))
+        }
+        if piece.isRepeated {
+            piece.forEachSlot { repeatedSeconds[slots.index(of: $0.start), default: FixedSum()].add($0.seconds) }
+        } else if piece.isGap {
+            piece.forEachSlot { gaps[slots.index(of: $0.start), default: SlotSum()].add($0) }
+        }
+    }
+
+    mutating func merge(_ other: SumExtras) {
+        for (slot, gap) in other.gaps { gaps[slot, default: SlotSum()].merge(gap) }
+        for (slot, seconds) in other.repeatedSeconds { repeatedSeconds[slot, default: FixedSum()].add(seconds) }
+        for (agent, found) in other.ports { ports[agent, default: PortSet()].formUnion(found) }
+        warnings.formUnion(other.warnings)
+    }
 }
 
 struct UsageSum {
@@ -96,8 +51,14 @@ struct UsageSum {
     private var countedShards: Set<UInt64> = []
     /// The largest number of ports at one time.
     private(set) var portCount = 0
+    private(set) var extras = SumExtras()
+    private let interval: Range<Int64>
+
+    /// A slot has no rate if ports without one have carried more than this share of its bytes.
+    private static let gapShareMax = 0.01
 
     init(_ interval: Range<Int64>, recorded: Intervals) {
+        self.interval = interval
         self.recorded = recorded.clamped(to: interval)
         slots = PortHour.slots(overlapping: interval)
         sums = Array(repeating: SlotSum(), count: slots.count)
@@ -107,6 +68,7 @@ struct UsageSum {
         guard !other.slots.isEmpty else { return }
         guard other.slots.count == sums.count else { throw HistoryError.invalidResponse }
         for slot in sums.indices { sums[slot].merge(other.slots[slot]) }
+        extras.merge(other.extras)
         briefPorts.merge(other.briefPorts, uniquingKeysWith: max)
         countedShards.formUnion(other.countedShards)
         let uncounted = briefPorts.filter { !countedShards.contains($0.key) }.values.reduce(0, &+)
@@ -118,34 +80,47 @@ struct UsageSum {
         }
     }
 
-    /// - Parameter part: of the interval.
-    func figures(of part: Range<Int64>) -> UsageFigures {
+    /// - Parameters:
+    ///   - part: of the interval.
+    ///   - expected: the seconds for which all ports together should have counters, if that is known.
+    func figures(of part: Range<Int64>, expected: Double?) -> UsageFigures {
         var tally = UsageTally()
-        var portSeconds = 0.0
+        var seconds = (polled: 0.0, gaps: 0.0, repeated: 0.0)
         var speed = 0.0
         var lacksSpeed = false
-        var bytes = (input: 0.0, output: 0.0)
+        var bytes = OctetCounts.zero
         slots.forEach(overlapping: part) { slot, _ in
-            let sum = sums[slot]
-            let times = recorded.clamped(to: slots[slot])
-            guard sum.portSeconds > 0, times.overlaps(part) else { return }
+            let (sum, gap) = (sums[slot], extras.gaps[slot] ?? SlotSum())
+            let gapShare = gap.octets.sum() / (gap.octets + sum.octets).sum()
+            let hasRate = sum.portSeconds > 0 && !(gap.majorCount > 0 && gapShare > Self.gapShareMax)
+            let times = hasRate ? recorded.clamped(to: slots[slot]) : Intervals(slots[slot].clamped(to: interval))
+            guard sum.portSeconds + gap.portSeconds > 0, times.overlaps(part) else { return }
             let share = Double(times.clamped(to: part).duration) / Double(times.duration)
-            let seconds = Double(times.duration) / 1e9
-            let start = slots[slot].lowerBound
-            tally.add(sum.rates(start: start, recorded: seconds, share: share, portCount: portCount), of: part)
+            let length = Double(times.duration) / 1e9
+            var known = sum
+            if !hasRate { known.merge(gap) }
+            var rates = known.rates(start: slots[slot].lowerBound, recorded: length, share: share, portCount: portCount)
+            rates.isGap = !hasRate
+            tally.add(rates, of: part, recordedSince: recorded.firstSlot)
             // A slot lacks the speed of ports that are idle, or have yet to be polled.
-            if sum.majorCount == sum.portCount(recorded: seconds) { speed = max(speed, sum.speed.value) }
+            if sum.majorCount == sum.portCount(recorded: length) { speed = max(speed, sum.speed.value) }
             if sum.lacksSpeed { lacksSpeed = true }
-            portSeconds += sum.portSeconds * share
-            bytes.input += sum.inputBytes.value * share
-            bytes.output += sum.outputBytes.value * share
+            seconds.polled += hasRate ? sum.portSeconds * share : 0
+            seconds.gaps += (hasRate ? gap : known).portSeconds * share
+            seconds.repeated += (extras.repeatedSeconds[slot]?.value ?? 0) * share
+            bytes += (sum.octets + gap.octets) * share
         }
-        guard portSeconds > 0 else { return UsageFigures() }
-        if !lacksSpeed { tally.note(speed: Float(speed), at: part.upperBound) }
+        let counted = seconds.polled + seconds.gaps
+        guard counted > 0 else { return UsageFigures() }
+        if !lacksSpeed { tally.note(speed: Float(speed)) }
         var figures = tally.figures(of: part)
-        figures.input.bytes = bytes.input.rounded()
-        figures.output.bytes = bytes.output.rounded()
-        figures.coverage = min(1, portSeconds * 1e9 / Double(part.count) / Double(max(1, portCount)))
+        figures.input.bytes = bytes.x.rounded()
+        figures.output.bytes = bytes.y.rounded()
+        // A port that was renumbered before facts were recorded is expected twice, so the number of ports is a limit
+        // too.
+        let byCount = counted * 1e9 / Double(part.count) / Double(max(1, portCount))
+        figures.volumeCoverage = min(1, max(byCount, expected.map { (counted + seconds.repeated) / $0 } ?? 0))
+        figures.coverage = figures.volumeCoverage * (seconds.polled / counted)
         return figures
     }
 }
@@ -153,7 +128,7 @@ struct UsageSum {
 struct UsageSumRequest: HistoryRequest {
     let scan: UsageScan
     /// nil for one sum of all ports.
-    let groups: [UsageQuery.Group]?
+    let groups: [DatedPorts]?
 
     static let number: UInt8 = 73
     static let protocolVersion = 6
@@ -166,23 +141,20 @@ struct UsageSumRequest: HistoryRequest {
 
     func respond(_ context: ScanContext) -> Scanned<[PartialUsageSum]> {
         let slots = PortHour.slots(overlapping: scan.steps.interval)
-        let groupsByAgent = groups.map(Self.byAgent)
-        func group(of port: PortID) -> Int? {
-            guard let groupsByAgent else { return 0 }
-            return groupsByAgent[port.agent]?.first { $0.ports.contains(port.ifIndex) }?.index
-        }
         func shard(of port: PortID) -> UInt64 {
             UInt64(Selection.shard(of: port.agent, count: scan.selection.times.count))
         }
         var sums = Array(repeating: PartialUsageSum(), count: groups?.count ?? 1)
         var brief: [PortID: Int] = [:]
         var report = ScanReport()
-        report.unreadable = scan.run(context, among: groupsByAgent.map { Set($0.keys) }) { port, hour, times, _ in
-            guard let index = group(of: port) else { return }
+        report.unreadable = scan.run(context, groups: groups) { piece, _ in
+            let (index, port) = (piece.group, piece.port)
             if sums[index].slots.isEmpty { sums[index].slots = Array(repeating: SlotSum(), count: slots.count) }
+            sums[index].extras.add(piece, slots)
+            guard !piece.isRepeated, !piece.isGap else { return }
             var longest = 0.0
-            hour.forEachSlot(during: times) { slot in
-                sums[index].slots[slots.index(of: slot.start)].add(slot, speed: hour.speed)
+            piece.forEachSlot { slot in
+                sums[index].slots[slots.index(of: slot.start)].add(slot, speed: piece.hour.speed)
                 longest = max(longest, slot.seconds)
             }
             if longest > PortHour.slotSeconds / 2 {
@@ -195,11 +167,6 @@ struct UsageSumRequest: HistoryRequest {
         return Scanned(report: report, result: sums)
     }
 
-    private static func byAgent(_ groups: [UsageQuery.Group]) -> [IPAddress: [(index: Int, ports: PortSet)]] {
-        groups.enumerated().reduce(into: [:]) { all, group in
-            for (agent, ports) in group.element { all[agent, default: []].append((group.offset, ports)) }
-        }
-    }
 }
 
 // MARK: Messages
@@ -211,7 +178,7 @@ extension UsageSumRequest {
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        self.init(scan: try reader.value(), groups: try reader.value([UsageQuery.Group]?.self))
+        self.init(scan: try reader.value(), groups: try reader.value([DatedPorts]?.self))
         guard groups?.count ?? 1 <= Self.groupsMax(in: scan.steps.interval) else { throw reader.fault(.badValue) }
     }
 }
@@ -221,32 +188,27 @@ extension PartialUsageSum: WireCodable {
         writer.write(slots)
         writer.write(briefPorts)
         writer.write(Array(countedShards))
+        writer.write(extras, tag: .usageExtras)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         self.init(slots: try reader.value(), briefPorts: try reader.value())
         countedShards = Set(try reader.value([UInt64].self))
+        extras = try reader.value(SumExtras.self, tag: .usageExtras) ?? SumExtras()
     }
 }
 
-extension SlotSum: WireCodable {
+extension SumExtras: WireCodable {
     func encode(into writer: inout WireWriter) {
-        for sum in [inputBytes, outputBytes, seconds, inputRate, outputRate, speed] { writer.write(sum) }
-        for count in [partCount, majorCount] { writer.write(unsigned: UInt64(count)) }
-        writer.write(lacksSpeed)
-        writer.write(isCoarse)
+        writer.write(gaps)
+        writer.write(repeatedSeconds)
+        writer.write(ports)
+        writer.write(warnings.rawValue)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        inputBytes = try reader.value()
-        outputBytes = try reader.value()
-        seconds = try reader.value()
-        inputRate = try reader.value()
-        outputRate = try reader.value()
-        speed = try reader.value()
-        partCount = try reader.quantity()
-        majorCount = try reader.quantity()
-        lacksSpeed = try reader.value()
-        isCoarse = try reader.value()
+        self.init(
+            gaps: try reader.value(), repeatedSeconds: try reader.value(), ports: try reader.value(),
+            warnings: UsageWarnings(rawValue: try reader.value()))
     }
 }

@@ -11,6 +11,8 @@ struct SlotRates {
     let input: Float, output: Float
     let seconds: Double
     let isCoarse: Bool
+    /// Whether only the volume is known; see ``CounterGap``.
+    var isGap = false
 
     /// Only such a part counts as a five-minute rate, so a slot that two hosts or steps share counts once.
     var isMostOfSlot: Bool { seconds > PortHour.slotSeconds / 2 }
@@ -35,10 +37,16 @@ struct UsageTally: Sendable {
     private var inputBytes = Halves(), outputBytes = Halves(), seconds = Halves()
     private var inputRates = LargestRates(), outputRates = LargestRates()
     private var rateCount = 0, coarseCount = 0
-    private var speed: (time: Int64, megabits: Float) = (0, 0)
+    private var gapSeconds = FixedSum()
+    /// That of all rates, as long as they have only one; 0 if unknown. Unit: Mbit/s.
+    private var speed: Float = 0
+    /// Otherwise these have each rate divided by its own speed, for both directions.
+    private var loads: [LargestRates] = []
 
     /// The percentile discards the largest of so many rates.
     private static var ratesPerDiscarded: Int { 20 }
+    /// Keeps the loads finite.
+    private static var megabitsMin: Float { 1e-6 }
 
     init() {}
 
@@ -50,44 +58,65 @@ struct UsageTally: Sendable {
     static func byteCount(length: Int) -> Int { 300 + 2 * MemoryLayout<Float>.size * capacity(length: length) }
 
     @inline(__always)
-    mutating func add(_ slot: SlotRates, of interval: Range<Int64>) {
-        let isFirst = slot.start - interval.lowerBound < interval.count / 2
+    mutating func add(_ slot: SlotRates, speed megabits: Float = 0, of interval: Range<Int64>, recordedSince: Int64) {
+        // Growth compares two halves, so both must have data.
+        let start = max(interval.lowerBound, recordedSince)
+        let isFirst = slot.start - start < (interval.upperBound - start) / 2
         inputBytes.add(Double(slot.input) * slot.seconds, isFirst: isFirst)
         outputBytes.add(Double(slot.output) * slot.seconds, isFirst: isFirst)
         seconds.add(slot.seconds, isFirst: isFirst)
+        guard !slot.isGap else { return gapSeconds.add(slot.seconds) }
         guard slot.isMostOfSlot else { return }
         let capacity = UsageTally.capacity(length: interval.count)
+        if megabits != speed { note(speed: megabits) }
+        if !loads.isEmpty {
+            loads[0].insert(slot.input / speed, capacity: capacity)
+            loads[1].insert(slot.output / speed, capacity: capacity)
+        }
         inputRates.insert(slot.input, capacity: capacity)
         outputRates.insert(slot.output, capacity: capacity)
         rateCount += 1
         if slot.isCoarse { coarseCount += 1 }
     }
 
-    mutating func note(speed megabits: Float, at time: Int64) {
-        guard megabits.isNormal, megabits > 0, (time, megabits) > speed else { return }
-        speed = (time, megabits)
+    mutating func note(speed megabits: Float) {
+        guard megabits.isFinite, megabits >= UsageTally.megabitsMin else { return }
+        if speed > 0, megabits != speed { loads = loads(assuming: speed) }
+        speed = megabits
+    }
+
+    private func loads(assuming megabits: Float) -> [LargestRates] {
+        loads.isEmpty ? [inputRates, outputRates].map { $0.divided(by: megabits) } : loads
     }
 
     mutating func merge(_ other: UsageTally, of interval: Range<Int64>) {
         let capacity = UsageTally.capacity(length: interval.count)
+        note(speed: other.speed)
+        if speed > 0, !loads.isEmpty || !other.loads.isEmpty {
+            loads = zip(loads(assuming: speed), other.loads(assuming: speed)).map {
+                $0.merged(with: $1, capacity: capacity)
+            }
+        }
+        gapSeconds.add(other.gapSeconds)
         inputBytes.merge(other.inputBytes)
         outputBytes.merge(other.outputBytes)
         seconds.merge(other.seconds)
-        for rate in other.inputRates.heap { inputRates.insert(rate, capacity: capacity) }
-        for rate in other.outputRates.heap { outputRates.insert(rate, capacity: capacity) }
+        inputRates = inputRates.merged(with: other.inputRates, capacity: capacity)
+        outputRates = outputRates.merged(with: other.outputRates, capacity: capacity)
         rateCount += other.rateCount
         coarseCount += other.coarseCount
-        note(speed: other.speed.megabits, at: other.speed.time)
     }
 
     func figures(of interval: Range<Int64>) -> UsageFigures {
         guard seconds.total > 0 else { return UsageFigures() }
         return UsageFigures(
-            input: direction(inputBytes, inputRates), output: direction(outputBytes, outputRates),
-            coverage: min(1, seconds.total * 1e9 / Double(interval.count)))
+            input: direction(inputBytes, inputRates, loads.first),
+            output: direction(outputBytes, outputRates, loads.last),
+            coverage: min(1, max(0, seconds.total - gapSeconds.value) * 1e9 / Double(interval.count)),
+            volumeCoverage: min(1, seconds.total * 1e9 / Double(interval.count)))
     }
 
-    private func direction(_ bytes: Halves, _ rates: LargestRates) -> UsageFigures.Direction {
+    private func direction(_ bytes: Halves, _ rates: LargestRates, _ loads: LargestRates?) -> UsageFigures.Direction {
         var figures = UsageFigures.Direction(
             bytes: bytes.total.rounded(), mean: (8 * bytes.total / seconds.total).rounded())
         if seconds.first.value > 0, seconds.second.value > 0 {
@@ -102,7 +131,10 @@ struct UsageTally: Sendable {
         figures.p95 = p95
         figures.peak = largest.first
         if p95 == 0 { figures.utilization = 0 }
-        if speed.megabits > 0 { figures.utilization = p95 / 1e4 / Double(speed.megabits) }
+        if speed > 0 { figures.utilization = p95 / 1e4 / Double(speed) }
+        if let load = loads?.heap.sorted(by: >).prefix(discarded + 1).last {
+            figures.utilization = 8 * Double(load) / 1e4
+        }
         return figures
     }
 }
@@ -122,6 +154,12 @@ private struct LargestRates {
         } else if rate > heap[0] {
             replaceSmallest(by: rate)
         }
+    }
+
+    func divided(by divisor: Float) -> LargestRates { LargestRates(heap: heap.map { $0 / divisor }) }
+
+    func merged(with other: LargestRates, capacity: Int) -> LargestRates {
+        other.heap.reduce(into: self) { $0.insert($1, capacity: capacity) }
     }
 
     private mutating func replaceSmallest(by rate: Float) {
@@ -164,8 +202,11 @@ extension UsageTally: WireCodable {
         for sums in [inputBytes, outputBytes, seconds] { writer.write(sums) }
         for rates in [inputRates, outputRates] { writer.write(rates) }
         for count in [rateCount, coarseCount] { writer.write(unsigned: UInt64(count)) }
-        writer.write(speed.megabits.bitPattern)
-        writer.write(speed.time)
+        writer.write(speed.bitPattern)
+        // Release 0.4 has the time of the speed here.
+        writer.write(0)
+        writer.write(gapSeconds.value > 0 ? gapSeconds : nil, tag: .gapSeconds)
+        writer.write(loads.isEmpty ? nil : loads, tag: .utilizations)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -176,6 +217,9 @@ extension UsageTally: WireCodable {
         outputRates = try reader.value()
         rateCount = try reader.quantity()
         coarseCount = try reader.quantity()
-        note(speed: Float(bitPattern: try reader.value()), at: try reader.value())
+        note(speed: Float(bitPattern: try reader.value()))
+        _ = try reader.signed()
+        gapSeconds = try reader.value(FixedSum.self, tag: .gapSeconds) ?? FixedSum()
+        loads = try reader.value([LargestRates].self, tag: .utilizations) ?? []
     }
 }

@@ -18,6 +18,8 @@ package struct Liveness: Sendable {
         /// The longest polling interval that its shard has reported since a time, in which that was about the same.
         var interval: (length: Int64, since: Int64)
         var isPresent = true
+        /// The longest time between two datagrams of an agent without counters.
+        var longestPause: Int64 = 0
     }
 
     package var inventory = StoredInventory()
@@ -85,6 +87,12 @@ package struct Liveness: Sendable {
         contact.gapEnd = min(contact.gapEnd, arrival)
         contact.excusedUntil = min(contact.excusedUntil, now)
         contact.returned = min(max(contact.returned, record?.returned ?? .min), now)
+        if device.pollingInterval == 0 {
+            // An outage must not hide the next one, so a pause raises a known interval only step by step.
+            let pauseMax = record.map { $0.pollingInterval / 4 } ?? .max
+            let pause = known == nil ? 0 : arrival - max(contact.lastArrival, listeningSince, contact.excusedUntil)
+            contact.longestPause = max(contact.longestPause, min(pause, pauseMax))
+        }
         contact.lastArrival = arrival
         contact.isPresent = true
         if abs(device.pollingInterval - contact.interval.length) > contact.interval.length / 4
@@ -112,6 +120,10 @@ package struct Liveness: Sendable {
             inventory.change(device.agent) { $0.returned = contact.returned }
         }
         if inventory.switches[device.agent]?.isSilent == false { inventory.note(arrival: arrival, from: device.agent) }
+        if device.sendsOnlySamples {
+            let interval = SilenceRule.interval(longestPause: contact.longestPause)
+            if interval > usual { inventory.change(device.agent, isUrgent: false) { $0.pollingInterval = interval } }
+        }
         // An outage lengthens the interval that a shard measures, and a burst of status changes shortens it.
         let (length, since) = contact.interval
         let isLonger = device.pollingInterval > usual + usual / 4

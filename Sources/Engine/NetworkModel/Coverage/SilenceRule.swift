@@ -5,7 +5,14 @@ package func silenceLimit(_ pollingInterval: Int64) -> Int64 { max(10 * Nanoseco
 
 enum SilenceRule {
     /// For a device whose polling interval is unknown. Most agents poll every 20 or 30 seconds by default.
-    static let defaultLimit = silenceLimit(30 * Nanoseconds.second)
+    static let defaultInterval = 30 * Nanoseconds.second
+    static let defaultLimit = silenceLimit(defaultInterval)
+
+    /// What stands in for the polling interval of a switch without counters. Its samples come at random, so it is
+    /// silent only after ten times its longest pause.
+    static func interval(longestPause: Int64) -> Int64 {
+        min(Nanoseconds.hour, (4 * min(longestPause, Nanoseconds.hour) / defaultInterval + 1) * defaultInterval)
+    }
 
     /// The parts of a time without datagrams in which Weir was listening for longer than the limit.
     static func silences(in pause: Range<Int64>, limit: Int64, listening: () -> [Range<Int64>]) -> [Range<Int64>] {

@@ -181,6 +181,12 @@ extension DeviceState {
         return low < ports.count && ports[low].ifIndex == ifIndex ? low : nil
     }
 
+    /// Whether it has sent packet samples for several usual polling intervals, and no counters.
+    package var sendsOnlySamples: Bool {
+        guard pollingInterval == 0, lastArrival - firstArrival > SilenceRule.defaultLimit else { return false }
+        return facts?.hasPacketSamples == true && lastPoll == 0
+    }
+
     /// Even if a datagram was lost.
     package var hasPolledAllPorts: Bool { pollingInterval > 0 && lastArrival - firstArrival > 2 * pollingInterval }
 

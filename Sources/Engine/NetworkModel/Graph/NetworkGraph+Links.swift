@@ -1,6 +1,6 @@
 // Decides the known links at some ports again, and restores those of an earlier time.
 
-internal import Bytes
+package import Bytes
 internal import NetworkTopology
 internal import ShardEngine
 
@@ -99,7 +99,8 @@ extension NetworkGraph {
 
     /// Undoes the changes of links since a time. Discovery takes a while, so a link counts as older than its discovery,
     /// unless one of its ports had another link or has come up since.
-    package mutating func restoreLinks(at past: Int64, from stored: StoredInventory) {
+    /// - Parameter facts: further former links; see `formerLinkFacts`.
+    package mutating func restoreLinks(at past: Int64, from stored: StoredInventory, facts: [IPAddress: [String]]) {
         guard past < time else { return }
         var ended: [(agent: IPAddress, former: StoredInventory.FormerLink)] = []
         for (agent, record) in stored.switches {
@@ -109,6 +110,11 @@ extension NetworkGraph {
                 let wasPluggedInLater =
                     poll.hasChanged && poll.statusSince > past && poll.statusSince <= link.since ?? .min
                 if wasPluggedInLater, poll.status == .up { known.removeLinks(at: end) }
+            }
+        }
+        for (agent, texts) in facts {
+            ended += texts.compactMap(StoredInventory.FormerLink.init(fact:)).filter { $0.existed(at: past) }.map {
+                (agent, $0)
             }
         }
         guard !ended.isEmpty else { return }

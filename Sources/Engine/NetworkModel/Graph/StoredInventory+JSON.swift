@@ -13,7 +13,7 @@ extension StoredInventory.Switch {
             "firstSeen": .time(firstSeen), "lastSeen": .time(lastSeen), "silent": .bool(isSilent),
             "returned": returned.map(JSONValue.time),
             "links": .array(links),
-            "formerLinks": .array(formerLinks.map { $0.link.record(at: $0.ifIndex, until: $0.until) }),
+            "formerLinks": .array(formerLinks.map(\.json)),
             "past": past.json, "unsampledSince": unsampled.map { .time($0.lowerBound) },
             "unsampledUntil": unsampled.flatMap { $0.upperBound < .max ? .time($0.upperBound) : nil },
             "unsampledPorts": unsampledPorts.isEmpty ? nil : .byIfIndex(unsampledPorts.mapValues(Self.record(of:))),
@@ -52,12 +52,7 @@ extension StoredInventory.Switch {
             guard let ifIndex = entry["ifindex"]?.ifIndex, let link = StoredInventory.Link(entry) else { return nil }
             links[ifIndex] = link
         }
-        for case .object(let entry) in stored["formerLinks"]?.elements ?? [] {
-            guard let ifIndex = entry["ifindex"]?.ifIndex, let link = StoredInventory.Link(entry),
-                let until = entry["until"]?.nanoseconds
-            else { continue }
-            formerLinks.append(StoredInventory.FormerLink(ifIndex: ifIndex, link: link, until: until))
-        }
+        formerLinks = (stored["formerLinks"]?.elements ?? []).compactMap(StoredInventory.FormerLink.init(json:))
         past = SwitchPast(json: stored["past"])
         unsampled = stored["unsampledSince"]?.nanoseconds.map {
             $0..<max($0, stored["unsampledUntil"]?.nanoseconds ?? .max)
@@ -72,6 +67,19 @@ extension StoredInventory.Switch {
         disabledPorts = stored["disabledPorts"]?.membersByIfIndex.compactMapValues(\.nanoseconds) ?? [:]
         usedPorts = Set((stored["usedPorts"]?.elements ?? []).compactMap(\.ifIndex))
     }
+}
+
+extension StoredInventory.FormerLink {
+    fileprivate var json: JSONValue { link.record(at: ifIndex, until: until) }
+    var fact: String { json.text(indent: 0) }
+
+    fileprivate init?(json: JSONValue?) {
+        guard let entry = json?.object, let ifIndex = entry["ifindex"]?.ifIndex else { return nil }
+        guard let link = StoredInventory.Link(entry), let until = entry["until"]?.nanoseconds else { return nil }
+        self.init(ifIndex: ifIndex, link: link, until: until)
+    }
+
+    init?(fact: String) { self.init(json: try? RelaxedJSON.parse(Array(fact.utf8), sizeMax: .max)) }
 }
 
 extension StoredInventory.Link {

@@ -55,3 +55,17 @@ extension StoredInventory {
         let until: Int64
     }
 }
+
+extension StoredInventory.Switch {
+    private static let formerLinksMax = 256
+
+    mutating func add(_ link: StoredInventory.FormerLink) {
+        formerLinks = (formerLinks + [link]).ordered { ($0.until, $0.ifIndex) < ($1.until, $1.ifIndex) }.suffix(
+            Self.formerLinksMax)
+    }
+
+    /// Each former link as the text of a dated fact, with its end. The inventory itself retains only the latest ones.
+    package var formerLinkFacts: [String: Int64] {
+        formerLinks.reduce(into: [:]) { $0[$1.fact] = $1.until }
+    }
+}

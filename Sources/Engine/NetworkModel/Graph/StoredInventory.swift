@@ -26,7 +26,7 @@ package struct StoredInventory: Sendable {
     private static let retention = 30 * 24 * Nanoseconds.hour
     /// These bound the memory that forged datagrams can occupy.
     package static let switchesMax = 50_000, linksMax = 500_000, portsMax = 2_000
-    private static let formerLinksMax = 256, layoutsMax = 16
+    private static let layoutsMax = 16
     /// How long a port without a known link counts as used after going down.
     package static let edgeLifetime = Nanoseconds.hour
     /// A record is rewritten this often if only its times have changed.
@@ -146,13 +146,14 @@ package struct StoredInventory: Sendable {
     mutating func admit(_ devices: [DeviceState], topology: Topology, at now: Int64) {
         retired = retired.filter { abs(now - $0.value.time) < Nanoseconds.hour }
         for device in devices where !device.isHost || device.node != nil {
-            if switches[device.agent] == nil, device.pollingInterval > 0, switches.count < StoredInventory.switchesMax,
+            let interval = device.sendsOnlySamples ? SilenceRule.defaultInterval : device.pollingInterval
+            if switches[device.agent] == nil, interval > 0, switches.count < StoredInventory.switchesMax,
                 device.lastArrival > retired[device.agent]?.time ?? .min
             {
                 // The shard may still have the agent that has left this address.
                 let start = hasLeft(device.agent) ? device.lastArrival : device.firstArrival
                 var record = Switch(
-                    pollingInterval: device.pollingInterval, firstSeen: start, lastSeen: device.lastArrival)
+                    pollingInterval: interval, firstSeen: start, lastSeen: device.lastArrival)
                 PortNames(device, topology).record(in: &record)
                 record.describe(device, at: now)
                 record.fingerprint.update(from: device)
@@ -266,9 +267,7 @@ package struct StoredInventory: Sendable {
         relinked.insert(agent)
         change(agent) { record in
             guard let link = record.links.removeValue(forKey: ifIndex) else { return }
-            let all = record.formerLinks + [FormerLink(ifIndex: ifIndex, link: link, until: time)]
-            let ordered = all.ordered { ($0.until, $0.ifIndex) < ($1.until, $1.ifIndex) }
-            record.formerLinks = Array(ordered.suffix(StoredInventory.formerLinksMax))
+            record.add(FormerLink(ifIndex: ifIndex, link: link, until: time))
         }
     }
 
@@ -307,6 +306,18 @@ package struct StoredInventory: Sendable {
         urgent.insert(agent)
         relinked.insert(agent)
         changed.insert(agent)
+    }
+
+    /// Gives the former links of a switch to their other ends, so that they outlast its record.
+    package mutating func handOverFormerLinks(of agent: IPAddress) {
+        for former in switches[agent]?.formerLinks ?? [] {
+            var link = former.link
+            (link.peer, link.peerIfIndex) = (agent, former.ifIndex)
+            (link.portName, link.peerPortName) = (link.peerPortName, link.portName)
+            change(former.link.peer) {
+                $0.add(FormerLink(ifIndex: former.link.peerIfIndex, link: link, until: former.until))
+            }
+        }
     }
 
     /// Call it after retiring switches.

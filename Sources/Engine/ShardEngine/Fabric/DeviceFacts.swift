@@ -55,7 +55,7 @@ extension DeviceFacts: WireCodable {
     }
 }
 
-private enum InterfaceMedium {
+package enum InterfaceMedium {
     case cable, virtual, aggregate
 
     static let typeMetric = MetricName("iftype")
@@ -71,7 +71,7 @@ private enum InterfaceMedium {
         Array($0.utf8)
     }
 
-    init(type: String, name: String) {
+    package init(type: String, name: String) {
         let initial = name.utf8.first
         func hasPrefix(_ prefix: [UInt8]) -> Bool { prefix.first == initial && name.utf8.starts(with: prefix) }
         if type == "ieee8023adLag" || Self.aggregatePrefixes.contains(where: hasPrefix) {

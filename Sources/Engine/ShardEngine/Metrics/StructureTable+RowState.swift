@@ -6,7 +6,7 @@ extension StructureTable {
     struct RowState: Sendable, BitwiseCopyable {
         /// The data source, as an index into the agent's `sources`.
         let source: Int16
-        /// `hasBaseline`, `hasRested` and `slowSeconds`.
+        /// `hasBaseline`, `hasRested`, `hasMeasuredOctets` and `slowSeconds`.
         private var bits: UInt16 = 0
         /// The agent's uptime in the record's datagram. Unit: milliseconds.
         var uptimeMilliseconds: UInt32 = 0
@@ -17,8 +17,9 @@ extension StructureTable {
 
         private static var baselineBit: UInt16 { 0x8000 }
         private static var restedBit: UInt16 { 0x4000 }
+        private static var measuredBit: UInt16 { 0x2000 }
         /// Enough for `Expiry.slowRhythms`.
-        private static var secondsMask: UInt16 { 0x3FFF }
+        private static var secondsMask: UInt16 { 0x1FFF }
 
         init(source: Int16) { self.source = source }
 
@@ -32,6 +33,12 @@ extension StructureTable {
         var hasRested: Bool {
             get { bits & Self.restedBit != 0 }
             set { replace(Self.restedBit, with: newValue ? .max : 0) }
+        }
+
+        /// Whether this process has recorded octet rates for the port's last poll. Snapshots omit it.
+        var hasMeasuredOctets: Bool {
+            get { bits & Self.measuredBit != 0 }
+            set { replace(Self.measuredBit, with: newValue ? .max : 0) }
         }
 
         /// Interval between the last two records if the row expired in between, or would have without its extended

@@ -109,7 +109,7 @@ extension StructureTable {
         return sum
     }
 
-    private func counter(_ step: CompiledStructure.NumberStep, in row: Int) -> UInt64 {
+    func counter(_ step: CompiledStructure.NumberStep, in row: Int) -> UInt64 {
         let word = Int(step.counterWord)
         let first = UInt64(counterWords[row, word])
         return step.origin == .counter32 ? first : first << 32 | UInt64(counterWords[row, word + 1])

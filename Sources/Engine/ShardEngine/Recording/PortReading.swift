@@ -17,6 +17,10 @@ package struct PortReading: Sendable, BitwiseCopyable {
     package let values: SIMD16<Float>
     /// A bit for each metric whose counter gave no rate for this interval. Its value is that of an earlier one.
     var unmeasured: UInt16 = 0
+    /// The received and sent octets as the agent counts them; nil unless both have a rate.
+    package var octets: SIMD2<UInt64>?
+    /// Whether the previous poll had no such rates, or is unknown.
+    package var followsGap = false
 
     package var measuredValues: SIMD16<Float> {
         guard unmeasured != 0 else { return values }
@@ -38,6 +42,7 @@ struct PortColumns {
     private let numbers: [Int]
     /// By metric: the bit of the counter that it depends on most.
     private let counters: [UInt64]
+    private let octetSteps: [CompiledStructure.NumberStep]
 
     private static let countersOfFormulas = [
         "ifinpkts": "ifinucastpkts", "ifoutpkts": "ifoutucastpkts", "ifinutilization": "ifinoctets",
@@ -54,6 +59,8 @@ struct PortColumns {
         table = Catalogue.standard.columns(named: PortReading.metrics[0])[0].table
         numbers = PortReading.metrics.map(number)
         counters = PortReading.metrics.map { 1 << number(of: PortColumns.countersOfFormulas[$0] ?? $0) }
+        let steps = Catalogue.standard.structures[Int(table.structure.index)].numberSteps
+        octetSteps = numbers.prefix(2).flatMap { number in steps.filter { $0.number == number } }
     }
 
     /// nil unless the data source is an interface whose row was updated at this time.
@@ -66,8 +73,16 @@ struct PortColumns {
         let outdated = agent.tables[index].unmeasuredNumbers
         var unmeasured: UInt16 = 0
         for metric in counters.indices where outdated & counters[metric] != 0 { unmeasured |= 1 << metric }
-        return PortReading(
+        var reading = PortReading(
             ifIndex: name.index, interval: agent.tables[index].rows[row].interval, values: values,
             unmeasured: unmeasured)
+        let measured = reading.measuredValues
+        if reading.interval > 0, measured[0].isFinite, measured[1].isFinite {
+            reading.octets = SIMD2(
+                agent.tables[index].counter(octetSteps[0], in: row), agent.tables[index].counter(octetSteps[1], in: row)
+            )
+        }
+        reading.followsGap = !exchange(&agent.tables[index].rows[row].hasMeasuredOctets, with: reading.octets != nil)
+        return reading
     }
 }

@@ -112,9 +112,9 @@ package final class HistoryBucket: HistoryArchives {
         }
     }
 
-    package func open(_ version: ArchiveVersion, withDetails: Bool) -> HistoryStore? {
+    package func open(_ version: ArchiveVersion, with contents: ArchiveContents) -> HistoryStore? {
         do {
-            return try openArchives.store(of: version, withDetails: withDetails)
+            return try openArchives.store(of: version, with: contents)
         } catch {
             downloads.note(error, reading: version.key, of: version)
             return nil

@@ -8,7 +8,7 @@ final class OpenArchives: Sendable {
     private struct Archive {
         let version: ArchiveVersion
         let store: HistoryStore
-        let hasDetails: Bool
+        let contents: ArchiveContents
         /// Of its manifest and detail files.
         let byteCount: Int
     }
@@ -30,9 +30,9 @@ final class OpenArchives: Sendable {
         self.logger = logger
     }
 
-    func store(of version: ArchiveVersion, withDetails: Bool) throws -> HistoryStore {
-        let known = recent.withLock { $0.last { $0.version == version && ($0.hasDetails || !withDetails) } }
-        let archive = try known ?? load(version, withDetails: withDetails)
+    func store(of version: ArchiveVersion, with contents: ArchiveContents) throws -> HistoryStore {
+        let known = recent.withLock { $0.last { $0.version == version && $0.contents >= contents } }
+        let archive = try known ?? load(version, with: contents)
         recent.withLock { recent in
             recent.removeAll { $0.version.archive == version.archive }
             var bytes = recent.reduce(archive.byteCount) { $0 + $1.byteCount }
@@ -43,18 +43,18 @@ final class OpenArchives: Sendable {
         return archive.store
     }
 
-    private func load(_ version: ArchiveVersion, withDetails: Bool) throws -> Archive {
+    private func load(_ version: ArchiveVersion, with contents: ArchiveContents) throws -> Archive {
         let bytes = try downloads.object(version.key, bytesMax: min(Int(version.byteCount), VersionedFile.bytesMax))
         let manifest = try ArchiveManifest(bytes, key: version.key)
         var details: [DetailFile: [UInt8]] = [:]
-        var hasDetails = withDetails
-        for object in manifest.details where withDetails {
-            guard case .detail(let file, _, _) = object else { continue }
+        var loaded = contents
+        for object in manifest.details {
+            guard case .detail(let file, _, _) = object, file.contents <= contents else { continue }
             do {
                 details[file] = try downloads.object(object, of: version.archive)
-            } catch let error as UnreadableObject {
+            } catch let error as UnreadableObject where file.contents != .facts {
                 downloads.note(error, reading: error.key, of: version)
-                hasDetails = false
+                loaded = .index
             }
         }
         let segments = ArchiveSegments(version: version, manifest: manifest, retention: retention, downloads: downloads)
@@ -65,6 +65,6 @@ final class OpenArchives: Sendable {
             try details[$0].map { try VersionedFile($0, path: version.key) }
         }
         let byteCount = details.values.reduce(OpenArchives.storeBytes + Int(version.byteCount)) { $0 + $1.count }
-        return Archive(version: version, store: store, hasDetails: hasDetails, byteCount: byteCount)
+        return Archive(version: version, store: store, contents: loaded, byteCount: byteCount)
     }
 }

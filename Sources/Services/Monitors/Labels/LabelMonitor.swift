@@ -1,6 +1,7 @@
 // Owns the table of labels on a single server or the leading coordinator: updates it, stores it, and passes it to the
 // processes that evaluate flows and thresholds.
 
+internal import Facts
 internal import Bytes
 package import Clocks
 package import Definitions
@@ -21,10 +22,13 @@ package actor LabelMonitor: PersistentService {
         package let isCurrent: Bool
         /// Whether labels may be missing everywhere, because an import is expected and none was stored.
         package let isProvisional: Bool
+        /// That of the dated facts in which this state is recorded.
+        let factGeneration: UInt64?
     }
 
     package var persistence: Persistence
-    private let queries: QueryCoordinator
+    package nonisolated let facts: FactMonitor
+    package nonisolated let queries: QueryCoordinator
     private let fabric: FabricMonitor
     private let hosts: HostMonitor
     private let polledNames: @Sendable () async -> DeviceDirectory?
@@ -44,6 +48,7 @@ package actor LabelMonitor: PersistentService {
     package private(set) var appliedImportTime: Int64?
     private var stored = LabelTable()
     private var hasRestored = false
+    private var recordedIdentities: [IPAddress: String] = [:]
     private var nextWrite = Duration.zero
     /// Readers do not wait for the actor, which may be applying rules.
     private let published = Mutex<Snapshot?>(nil)
@@ -82,6 +87,7 @@ package actor LabelMonitor: PersistentService {
         self.clock = clock
         self.polledNames = polledNames
         self.deliver = deliver
+        facts = FactMonitor(queries: queries, logger: logger)
         imported = awaitsImport ? nil : ImportedLabels()
         store = RecordStore("labels", in: records, logger: logger)
         persistence = Persistence(of: "the labels", leader: leader)
@@ -152,6 +158,9 @@ package actor LabelMonitor: PersistentService {
         try await waitForLoad(on: clock)
         lastUpdate = clock.elapsed()
         let term = persistence.term
+        if let recorded = facts.loaded?.recorder.identities, exchange(&recordedIdentities, with: recorded) != recorded {
+            await fabric.follow(recorded: recorded)
+        }
         let polled = await polledNames()
         let report = await fabric.report
         var search = accessPorts
@@ -160,10 +169,19 @@ package actor LabelMonitor: PersistentService {
             await search.addReceivingHosts(
                 by: DeliverySearch(history: queries.history, survey: report.survey), at: report.time)
         }
+        let primaryAddresses = await hosts.publishedAddresses
         guard persistence.term == term else { return }
         accessPorts = search
         tracker.table.hosts = search.ports
         if tracker.follow(queries.definitions().labelRules, imported) { nextWrite = .zero }
+        tracker.record(in: facts)
+        let now = queries.now.nanoseconds
+        facts.record { recorder in
+            recorder.record(rules: queries.definitions().labelRules, at: now)
+            if let imported { recorder.record(prefixesOf: imported, at: now) }
+            recorder.record(accessPorts: search.ports, at: now)
+            recorder.record(primaryAddresses: primaryAddresses, at: now)
+        }
         tracker.update(report, polled: polled, until: .now + Self.slice)
         cachedOutcomes = nil
         if tracker.isCurrent, let importTime { appliedImportTime = importTime }
@@ -173,7 +191,10 @@ package actor LabelMonitor: PersistentService {
         }
         let isProvisional = !hasRestored && !tracker.hasAppliedImport
         let isCurrent = tracker.isCurrent && !tracker.hasUnlabeledDevices && report.time > 0 && !isProvisional
-        await publish(Snapshot(table: tracker.table, isCurrent: isCurrent, isProvisional: isProvisional))
+        await publish(
+            Snapshot(
+                table: tracker.table, isCurrent: isCurrent, isProvisional: isProvisional,
+                factGeneration: tracker.factGeneration))
     }
 
     private func publish(_ snapshot: Snapshot) async {

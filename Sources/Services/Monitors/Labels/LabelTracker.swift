@@ -1,6 +1,7 @@
 // Maintains the labels of devices, ports and prefixes. A device is labeled again only when its inputs or the rules have
 // changed. While an input is unknown, as after a restart or when a switch is silent, its previous labels remain.
 
+internal import Facts
 internal import Bytes
 internal import Definitions
 internal import FabricHealth
@@ -16,6 +17,8 @@ struct LabelTracker {
         let polled: ObjectIdentifier?
         let placement: SwitchPlacement?
         let hasAllPorts: Bool
+        let hasLatestPolls: Bool
+        let past: SwitchPast?
         let isSettled: Bool
     }
 
@@ -45,6 +48,10 @@ struct LabelTracker {
     private var pending: [IPAddress] = []
     private var start: Int64?
     private var pass = 0
+    private var facts: FactMonitor?
+    private(set) var factGeneration: UInt64?
+    /// Whether the devices that left while no leader was watching have been recorded as gone.
+    private var hasRecordedDepartures = false
 
     /// Every new neighbor in a sample changes a revision. A large fabric follows those once in so many passes.
     private static let passesPerRevision = 8
@@ -85,6 +92,17 @@ struct LabelTracker {
         return true
     }
 
+    /// When the facts have been loaded again, all devices are compared with them.
+    mutating func record(in facts: FactMonitor) {
+        self.facts = facts
+        let generation = facts.loaded?.generation
+        guard exchange(&factGeneration, with: generation) != generation else { return }
+        records = [:]
+        pending = []
+        isCurrent = false
+        hasRecordedDepartures = false
+    }
+
     /// Begins or continues a pass over the devices.
     /// - Parameter polled: nil if SNMP is disabled.
     mutating func update(_ report: FabricReport, polled: DeviceDirectory?, until deadline: ContinuousClock.Instant) {
@@ -113,6 +131,10 @@ struct LabelTracker {
         var agents = Set(survey.inventory.indexOfAgent.keys).union(switches.keys)
         for agent in table.devices.keys where !agents.contains(agent) {
             if knowsAllAgents || report.liveness.retirement(of: agent) != nil {
+                let isRetired = report.liveness.retirement(of: agent) != nil
+                facts?.record {
+                    $0.recordDeparture(of: agent, labeled: table.devices[agent], isRetired: isRetired, at: report.time)
+                }
                 table.devices[agent] = nil
                 records[agent] = nil
                 placements.byAgent[agent] = nil
@@ -125,11 +147,12 @@ struct LabelTracker {
             let hasTurn = (agent.stableHash &+ UInt64(pass)).isMultiple(of: Self.passesPerTurn)
             return !takesTurns || hasTurn || records[agent]?.inputs.isSettled != true
         }
-        var successors: [IPAddress: IPAddress] = [:]
-        for (agent, record) in switches {
-            for former in record.past.addresses { successors[former.address] = agent }
+        guard knowsAllAgents, !exchange(&hasRecordedDepartures, with: true) else { return }
+        facts?.record { recorder in
+            for agent in recorder.log.devices where !agents.contains(agent) {
+                recorder.recordDeparture(of: agent, isRetired: false, at: report.time)
+            }
         }
-        if successors != table.successors.dictionary { table.successors = PersistentDictionary(successors) }
     }
 
     private mutating func update(_ agent: IPAddress, _ report: FabricReport, polled: DeviceNames?, expectsSNMP: Bool) {
@@ -146,10 +169,17 @@ struct LabelTracker {
         device.addPorts(from: report.survey.graph, polled: polled)
         device.hasAllPorts = inputs.hasAllPorts
         device.hasDescriptions = !expectsSNMP || polled != nil
+        var observed = report.observe(device)
         var record = Record(
-            inputs: inputs, polled: polled, digest: device.hashValue, pass: pass, outcomes: previous?.outcomes ?? [:])
+            inputs: inputs, polled: polled, digest: observed.hashValue, pass: pass, outcomes: previous?.outcomes ?? [:])
         defer { records[agent] = record }
         guard record.digest != previous?.digest || inputs.isSettled != previous?.inputs.isSettled else { return }
+        observed.hasSNMP = polled != nil
+        observed.hasImport = imported?.devices.isEmpty == false
+        if imported != nil { observed.imported = labeler.imported(for: device) }
+        if report.survey.inventory.indexOfAgent[agent] != nil {
+            facts?.record { $0.record(observed, namesSince: report.recentRenaming(of: agent), at: report.time) }
+        }
         record.outcomes = labeler.label(&device)
         // Only a LAG with counters of its own can stand for its members in a sum.
         let inventory = report.survey.inventory
@@ -175,7 +205,8 @@ struct LabelTracker {
             revision: index.map(report.survey.revision),
             names: reported.isEmpty ? [stored?.node, stored?.hostName].compactMap(\.self) : reported,
             polled: polled.map(ObjectIdentifier.init), placement: isReporting ? placements.byAgent[agent] : nil,
-            hasAllPorts: hasAllPorts, isSettled: hasAllPorts && imported != nil && !awaitsName)
+            hasAllPorts: hasAllPorts, hasLatestPolls: report.liveness.hasLatestPolls(of: agent, at: report.time),
+            past: stored?.past, isSettled: hasAllPorts && imported != nil && !awaitsName)
     }
 }
 

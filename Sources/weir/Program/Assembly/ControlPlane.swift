@@ -167,7 +167,7 @@ struct ControlPlane: Sendable {
             pods.job, storage.job, storage.provenanceJob, netBox?.job,
             TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job,
             poller.job { [labels] in labels.definiteTable }, fabricMonitor.job,
-            adoption?.job, hosts.job, labels.job, counting.job,
+            adoption?.job, hosts.job, labels.facts.job, labels.job, labels.facts.gapsJob, counting.job,
             fabricMonitor.dropReasonsJob,
             fabricMonitor.trafficJob,
             fabricMonitor.samplingJob, fabricMonitor.coverageJob, gpuJobs.job, fabricThresholds.job, protector.job,
@@ -215,7 +215,8 @@ extension ControlPlane.Node {
 extension ControlPlane {
     /// Whether a job writes when it stops, which a coordinator can do only before it resigns.
     func writesAtStop(_ job: Job) -> Bool {
-        [fabricMonitor.job.name, alerts.job.name, workloads.job.name, pods.job.name, labels.job.name].contains(job.name)
+        [fabricMonitor.job, alerts.job, workloads.job, pods.job, labels.job, labels.facts.job].map(\.name).contains(
+            job.name)
     }
 }
 

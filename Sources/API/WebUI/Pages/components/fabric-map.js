@@ -41,9 +41,11 @@ const markOf = (one) => one.incident ? '!' : '';
 function cell(one, isNamed) {
   const load = one.utilization === null ? 'load unknown' : `busiest port at ${percent(one.utilization)}`;
   const title = `${one.node.slice(0, 120)}: ${one.incident ? withTense(one.incident).summary.slice(0, 300) : load}`;
+  // In a large map, the keyboard reaches the other switches by opening their card.
+  const tabindex = isNamed || one.incident ? 0 : -1;
   return element(
     'a',
-    { href: switchURL(one.agent), class: colourOf(one.state), title, 'aria-label': title },
+    { href: switchURL(one.agent), class: colourOf(one.state), title, 'aria-label': title, tabindex },
     isNamed ? [name(one.node), element('small', {}, `${markOf(one)} ${percent(one.utilization)}`)] : markOf(one),
   );
 }
@@ -90,7 +92,8 @@ const groupURL = (group, labels) =>
 /** @param {Group} group @param {string} label */
 function groupTitle(group, label) {
   const value = valueOf(group, label);
-  if (!value) return `no ${label}`;
+  const isCore = group.switches.length > 0 && group.switches.every((one) => one.tier === 'superspine');
+  if (!value) return label === 'pod' && isCore ? 'core' : `no ${label}`;
   // An inferred pod may be named after one of its switches.
   return label === 'pod' && !/pod/i.test(value) ? `pod ${value}` : value;
 }

@@ -5,7 +5,7 @@ import { counted } from '../format.js';
 import { filterText, listText, parseList, parsePair, parsePairs } from '../data/form-text.js';
 import { pageURL } from '../data/urls.js';
 import { numberColumn, sentenceColumn, viewColumn, wide } from './columns.js';
-import { addDefinition, definitionSection } from './definition-editor.js';
+import { addDefinition, definitionSection, putDefinition, toggle } from './definition-editor.js';
 import { badge, byId, formById, link } from './elements.js';
 
 /** @typedef {import('./definition-editor.js').Body} Body */
@@ -44,7 +44,8 @@ export function showLabelRules() {
       wide(sentenceColumn('Applies to', ({ body }) => conditionText(body))),
       viewColumn('Matches', ({ body }) => matchesOf(body)[0], ({ body }) => badge(...matchesOf(body))),
     ],
-    fill(body) {
+    fill(body, isNew) {
+      toggle(fields.correction, !isNew);
       for (const name of lists) fields[name].value = listText(body[name]);
       fields.labels.value = filterText(body.labels);
       fields.pattern.value = body.name ?? '';
@@ -60,6 +61,8 @@ export function showLabelRules() {
       const words = Object.entries(body.labels).flat().filter((word) => !String(word).includes('$'));
       return addDefinition('label', name, words.slice(0, 2).join('-') || 'rule', body);
     },
+    replace: (name, body) =>
+      putDefinition('label', name, body, fields.start.value && `?from=${Date.parse(`${fields.start.value}Z`)}`),
   });
   byId('new-label').onclick = () => open({});
 }

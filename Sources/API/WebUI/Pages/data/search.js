@@ -1,6 +1,6 @@
 // @ts-check
 // Finds the pages for an address, a prefix, a pair of hosts, a filter, or the name of a host, job, workload, switch,
-// port or service.
+// port, service or label.
 
 import { dateTime, natural } from '../format.js';
 import { segment } from '../server.js';
@@ -9,7 +9,9 @@ import { getUnscoped } from './api.js';
 import { narrowed } from './flow-language.js';
 import { addressesNamed, findHosts } from './hosts.js';
 import { findJobs } from './jobs.js';
+import { labelsInUse } from './label-values.js';
 import { hostName, loadHostNames } from './names.js';
+import { labelPrefix } from './scope.js';
 import { portNumber } from './services.js';
 import { around, range } from './time-range.js';
 import { hostURL, jobURL, pageURL, pathURL, portURL, switchURL } from './urls.js';
@@ -96,6 +98,24 @@ async function matchingPorts(selector, text, signal) {
   }));
 }
 
+/**
+ * For `ams`, `site=ams` or `label.site=ams`.
+ * @param {string} text @param {AbortSignal} signal @returns {Promise<Result[]>}
+ */
+async function matchingLabels(text, signal) {
+  const [, name, value = text] = text.match(/^(?:label\.)?(\w+)=(.*)$/) ?? [];
+  const labels = await labelsInUse({ name, search: value.slice(0, 60), limit: resultsMax }, signal);
+  // A scope selects switches and ports, and no prefixes.
+  return labels.flatMap((label) =>
+    label.values.filter((one) => one.switches + one.ports > 0).map((one) => ({
+      kind: 'Label',
+      text: one.value,
+      detail: label.name,
+      url: pageURL('index', { [labelPrefix + label.name]: one.value }),
+    }))
+  );
+}
+
 /** The best result first. @param {string} text @param {AbortSignal} signal @returns {Promise<Result[]>} */
 export async function search(text, signal) {
   const words = text.split(/\s*(?:->|→|>|,)\s*|\s+(?:to\s+)?/).filter(Boolean), [first, second] = words;
@@ -107,6 +127,8 @@ export async function search(text, signal) {
   }
   const flows = { kind: 'Flows', text, url: pageURL('flows', { filter: text }) };
   const host = { kind: 'Host', text, url: hostURL(text) };
+  const selected = text.includes('=') ? await matchingLabels(text, signal) : [];
+  if (selected.length > 0) return [...selected, flows];
   if (isPrefix(text) || filterSyntax.test(text)) return [flows];
   if (isMAC(text)) return [host, flows];
   const named = await matchingAgents(text, signal);
@@ -126,10 +148,11 @@ export async function search(text, signal) {
   }
   const [, device, port] = text.match(/^([^\s:]+)[\s:]+(.+)$/) ?? [],
     owner = device ? (await matchingAgents(device, signal))[0] : undefined;
-  const [ports, hosts, workloads] = await Promise.all([
+  const [ports, hosts, workloads, labels] = await Promise.all([
     matchingPorts(owner?.address ?? 'ALL', owner ? port : text, signal),
     findHosts(text, signal),
     findWorkloads({ search: text }, signal),
+    matchingLabels(text, signal),
   ]);
   const results = [
     ...named.slice(0, resultsMax).map(agentResult),
@@ -143,6 +166,7 @@ export async function search(text, signal) {
     ...workloads.map(workloadResult),
     ...portNumber(text) ? [{ ...flows, detail: `port ${portNumber(text)}` }] : [],
     ...ports,
+    ...labels,
   ];
   const isExact = (/** @type {Result} */ result) =>
     Number([result.text, result.text.split('.')[0]].some((name) => name.toLowerCase() === text.toLowerCase()));

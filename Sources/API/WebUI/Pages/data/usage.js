@@ -1,8 +1,9 @@
 // @ts-check
 // The volume, the 95th percentile and the growth of ports, for calendar months and other periods.
 
-import { ServerError } from '../server.js';
+import { base, ServerError } from '../server.js';
 import { get, withQuery } from './api.js';
+import { scopedRequest } from './scope.js';
 import { serverTime } from './time-range.js';
 
 /** @typedef {import('./time-range.js').Interval} Interval */
@@ -10,14 +11,15 @@ import { serverTime } from './time-range.js';
 /** @typedef {Record<'in' | 'out', Record<Figure, number | null>> & {coverage: number}} Figures */
 /**
  * @typedef {Figures & {agent?: string, dataSource?: string, ifname?: string, labels?: Record<string, string>, ports?:
- *   number, steps?: (Figures & Interval)[]}} Row
+ *   number, steps?: (Figures & Interval)[], switch?: string, warnings?: string[], periods?: Interval[], reaches80?:
+ *   number}} Row
  */
 /** @typedef {Interval & {rows: Row[], truncated: boolean, gaps: import('./history.js').Timeline['gaps']}} Usage */
 /** @typedef {Interval & {previous: Interval}} Period */
 
 /** The percentile is that of rates over this time. Unit: milliseconds. */
 export const slot = 300_000;
-const day = 86_400_000, monthsListed = 13;
+const day = 86_400_000, monthsListed = 13, trendDays = 56;
 const steps = [1, 2, 3, 6, 12, 24, 48, 72, 144, 288, 576].map((slots) => slots * slot), pointsMax = 200;
 
 /** Values and titles, beginning with this month. Months are in UTC, so that everybody gets the same bill. */
@@ -57,6 +59,22 @@ export const usagePath = ({ from, to }, { agent = 'ALL', ...parameters }, format
  * @returns {Promise<Usage>}
  */
 export const usage = (interval, parameters, signal) => get(usagePath(interval, parameters), {}, signal);
+
+/** @param {Interval} interval @param {import('./api.js').Parameters} parameters */
+export const csvURL = (interval, parameters) =>
+  new URL(scopedRequest(usagePath(interval, parameters, 'csv')), base).href;
+
+export const utcText = (/** @type {number} */ time) => new Date(time).toISOString().slice(0, 16).replace('T', ' ');
+
+/**
+ * When each port will reach 80 %, by the last weeks. Ports without a clear trend are missing.
+ * @param {string[]} ports as `agent/ifIndex` @param {AbortSignal} signal
+ */
+export async function forecasts(ports, signal) {
+  const to = Math.floor(serverTime() / day) * day, query = { ports: ports.join(), step: '1d', n: ports.length };
+  const rows = ports.length > 0 ? (await usage({ from: to - trendDays * day, to }, query, signal)).rows : [];
+  return new Map(rows.map((row) => [`${row.agent}/${row.dataSource}`, row.reaches80]));
+}
 
 /**
  * The part of an interval since the history begins.

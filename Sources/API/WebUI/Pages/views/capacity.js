@@ -6,26 +6,51 @@ import { TimeChart } from '../chart.js';
 import { name } from '../dom.js';
 import { count, dateTime, duration, nothing, percent, scaled } from '../format.js';
 import { showCurl } from '../frame.js';
-import { base } from '../server.js';
 import { keyOf, linksAt, peersOf } from '../data/fabric.js';
 import { loadServerTime } from '../data/incidents.js';
 import { knownLabels } from '../data/label-values.js';
 import { loadHostNames } from '../data/names.js';
-import { labelPrefix, scope, scopedRequest } from '../data/scope.js';
+import { labelPrefix, scope } from '../data/scope.js';
+import { serverTime } from '../data/time-range.js';
 import { parameter } from '../data/urls.js';
-import { larger, periodChoices, periodOf, recordedPart, slot, stepFor, usage, usagePath } from '../data/usage.js';
+import {
+  csvURL,
+  forecasts,
+  larger,
+  periodChoices,
+  periodOf,
+  recordedPart,
+  slot,
+  stepFor,
+  usage,
+  usagePath,
+  utcText,
+} from '../data/usage.js';
+import { billedPorts } from '../components/billed-ports.js';
 import { choice } from '../components/choice.js';
 import {
   exported,
   locationColumn,
   numberColumn,
+  sentenceColumn,
   table,
   timeColumn,
   utilizationColumn,
   viewColumn,
   wide,
 } from '../components/columns.js';
-import { button, byId, element, figure, link, notice, render } from '../components/elements.js';
+import {
+  badge,
+  button,
+  byId,
+  element,
+  figure,
+  link,
+  notice,
+  render,
+  sentence,
+  verdict,
+} from '../components/elements.js';
 import { legendEntry } from '../components/heat-map.js';
 import { locationLinks, locationText } from '../components/mentions.js';
 import { refresh } from '../components/refresh.js';
@@ -55,7 +80,12 @@ const rateText = (/** @type {number | null} */ rate) => scaled(rate, 'bit/s');
 const volumeText = (/** @type {number | null} */ bytes) => scaled(bytes, 'B');
 /** @param {number | null} change @param {(size: number) => string} format */
 const signed = (change, format) => change === null ? nothing : `${change < 0 ? '−' : '+'}${format(Math.abs(change))}`;
-const utcText = (/** @type {number} */ time) => new Date(time).toISOString().slice(0, 16).replace('T', ' ');
+
+/** @param {Row} row */
+function forecastText({ reaches80 }) {
+  if (reaches80 === undefined) return nothing;
+  return reaches80 <= serverTime() ? 'reached' : new Date(reaches80).toISOString().slice(0, 10);
+}
 
 /** @type {{period: Period, recorded: import('../data/time-range.js').Interval, links: Row[], groups: Row[]}} */
 let shown;
@@ -74,7 +104,7 @@ const titleColumn = (title) =>
       write({ chart: row.id }, { chart: '' });
       reloadTrend();
       byId('trend').scrollIntoView({ block: 'nearest' });
-    }, { class: 'link', title: 'Show its chart' }));
+    }, { class: 'link', title: 'Show its chart and its details' }));
 
 /** @type {Column[]} */
 const figureColumns = [
@@ -84,8 +114,16 @@ const figureColumns = [
   ...directions.map((way) =>
     wide(numberColumn(`Volume ${way}`, (/** @type {Row} */ row) => row[way].bytes, volumeText, 'bytes'))
   ),
-  wide(numberColumn('Growth', (row) => larger(row, 'growth'), (rate) => signed(rate, rateText), 'bit/s')),
+  // The growth of a sum is that of its ports only within one direction.
+  ...directions.map((way) =>
+    wide(
+      numberColumn(`Growth ${way}`, (/** @type {Row} */ row) =>
+        row[way].growth, (rate) =>
+        signed(rate, rateText), 'bit/s'),
+    )
+  ),
   wide(numberColumn('Coverage', (row) => 100 * row.coverage, percent, '%')),
+  exported(sentenceColumn('Warnings', (row) => row.warnings?.join('; ') ?? '')),
   exported(timeColumn('From', (row) => row.from)),
   exported(timeColumn('To', (row) => row.to)),
 ];
@@ -94,7 +132,12 @@ const groupTable = table(byId('label-usage'), {
   label: 'Usage by label',
   key: (row) => row.id,
   limit: 10,
-  columns: [titleColumn('Name'), wide(numberColumn('Ports', (row) => row.ports, count)), ...figureColumns],
+  columns: [
+    titleColumn('Name'),
+    wide(numberColumn('Ports', (row) => row.ports, count)),
+    ...figureColumns,
+    viewColumn('', undefined, (row) => row.warnings?.length ? badge('check', 'warn') : ''),
+  ],
   empty: () =>
     notice('No usage by label in this period.', 'Choose a label, or label ports with their provider in Settings.'),
 });
@@ -106,6 +149,7 @@ const linkTable = table(byId('link-usage'), {
     titleColumn('Port'),
     wide(locationColumn('Other end', (row) => row.peer)),
     ...figureColumns,
+    wide({ ...sentenceColumn('Reaches 80 %', forecastText), value: (row) => row.reaches80 }),
   ],
   empty: () => notice('No port counters were recorded in this period.'),
 });
@@ -129,19 +173,14 @@ async function linkRows({ rows, from, to }, signal) {
 const [periodChoice, rankingChoice] = ['period', 'sort'].map((id) => choice(id, () => reload()));
 const labelChoice = choice('by', () => reloadGroups());
 
-/** So that a part of a month never looks like a complete bill. @param {Row[]} rows @param {Period} period */
-const withCoverageOf = (rows, period) =>
-  rows.map((row) => ({ ...row, coverage: row.coverage * (row.to - row.from) / (period.to - period.from) }));
-
 const reload = refresh(byId('main'), async (signal) => {
   await loadServerTime(signal);
   const byLink = { sort: rankingChoice(rankings, 'utilization'), n: portsMax };
   const period = periodOf(periodChoice(periodChoices(), periodChoices()[0][0]));
 
-  // Growth compares the halves of an interval, so both must have data.
   const recorded = await recordedPart(period, signal), isShortened = recorded.from > period.from;
-  const ports = await usage(recorded, byLink, signal);
-  shown = { period, recorded, links: withCoverageOf(await linkRows(ports, signal), period), groups: [] };
+  const ports = await usage(period, byLink, signal);
+  shown = { period, recorded, links: await linkRows(ports, signal), groups: [] };
   linkTable.show(shown.links);
   reloadGroups();
   render(
@@ -151,14 +190,17 @@ const reload = refresh(byId('main'), async (signal) => {
     shown.links.some((row) => row.in.p95 === null) &&
       '. A percentile is missing where there are too few five-minute rates',
   );
-  const csvPath = usagePath(recorded, { ...byLink, n: exportedMax }, 'csv');
+  const csvPath = usagePath(period, { ...byLink, n: exportedMax }, 'csv');
   render(
     byId('links-note'),
     'growth is the mean of the second half minus that of the first · ',
     ports.truncated && 'some ports are missing · ',
-    link(`CSV of up to ${count(exportedMax)} ports`, new URL(scopedRequest(csvPath), base).href),
+    link(`CSV of up to ${count(exportedMax)} ports`, csvURL(period, { ...byLink, n: exportedMax })),
   );
-  showCurl([['Ports', csvPath], ['By provider', usagePath(recorded, { groupBy: 'label.provider' }, 'csv')]]);
+  showCurl([['Ports', csvPath], ['By provider', usagePath(period, { groupBy: 'label.provider' }, 'csv')]]);
+  const times = await forecasts(shown.links.map((row) => row.id), signal);
+  shown.links = shown.links.map((row) => ({ ...row, reaches80: times.get(row.id) }));
+  linkTable.show(shown.links);
 }, polling);
 
 /** @param {import('../data/time-range.js').Interval} interval @param {AbortSignal} signal @returns {Promise<Row[]>} */
@@ -182,14 +224,21 @@ async function groupRows(interval, signal) {
   );
   return rows.map((row) => {
     const title = row.labels?.[label] ?? '';
-    return { ...row, ...interval, id: `${label}=${title}`, title, selection: { ...query, [groupBy]: title } };
+    return {
+      ...row,
+      from: interval.from,
+      to: interval.to,
+      id: `${label}=${title}`,
+      title,
+      selection: { ...query, [groupBy]: title },
+    };
   });
 }
 
 const reloadGroups = refresh(byId('by-label'), async (signal) => {
   if (!shown) return;
   try {
-    shown.groups = withCoverageOf(await groupRows(shown.recorded, signal), shown.period);
+    shown.groups = await groupRows(shown.period, signal);
     groupTable.show(shown.groups);
   } finally {
     reloadTrend();
@@ -199,6 +248,7 @@ const reloadGroups = refresh(byId('by-label'), async (signal) => {
 // The chart of one row
 
 const chart = new TimeChart(byId('chart'), { label: 'Usage', format: rateText, time: dateTime });
+const showPorts = billedPorts(byId('billed-ports'), byId('downloads'));
 
 /** @param {Row} row @param {import('../data/usage.js').Row | undefined} previous */
 function showFigures(row, previous) {
@@ -255,4 +305,7 @@ const reloadTrend = refresh(byId('trend'), async (signal) => {
     element('small', {}, `means of ${duration(step)}; the percentile is that of five-minute rates`),
   );
   showFigures(row, previous);
+  const warnings = (row.warnings ?? []).map((text) => element('div', {}, sentence(text)));
+  render(byId('warnings'), warnings.length > 0 && verdict('warn', 'Check before billing', warnings));
+  await showPorts(period, row.selection, signal);
 }, dependent);

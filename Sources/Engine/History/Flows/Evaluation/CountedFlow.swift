@@ -68,7 +68,8 @@ private final class SampleEvaluators {
         columnar = PartEvaluator(flow, selection, context)
         collector = HitCollector(flow.counter)
         general = DatagramEvaluator(
-            flow.compiled, context, consumer: collector, usesCurrentPorts: flow.scan.usesCurrentPorts)
+            flow.compiled, context, facts: selection.facts, consumer: collector,
+            usesCurrentPorts: flow.scan.usesCurrentPorts)
         addresses = RequiredAddresses(filter: flow.scan.definition.filter)
         isForNotifications = flow.scan.definition.dropped
     }

@@ -60,7 +60,10 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
     private var label = 0, isInferredEgress = false
     private var facts: Uncounted<SampleFacts>
 
-    init(_ definition: CompiledFlow, _ context: ScanContext, consumer: Consumer, usesCurrentPorts: Bool = false) {
+    init(
+        _ definition: CompiledFlow, _ context: ScanContext, facts past: PastFacts?, consumer: Consumer,
+        usesCurrentPorts: Bool = false
+    ) {
         let names = ScannedNames(context.topology, usesCurrentPorts: usesCurrentPorts)
         let bound = definition.bound(to: names)
         self.consumer = consumer
@@ -72,6 +75,7 @@ struct DatagramEvaluator<Consumer: HitConsumer>: DatagramVisitor, ~Copyable {
         rows.setRoutes(context.routes)
         rows.setWorkloads(context.workloads)
         rows.setLabels(context.labels ?? LabelTable())
+        rows.setPast(past)
     }
 
     /// Samples may wait for ``flush()``.

@@ -24,7 +24,7 @@ struct FilterEvaluator {
     init(_ terms: FlowTerms, _ context: TermContext) {
         inputs = context.inputs
         firstState = Self.state(terms.firstStep)
-        dependsOnlyOnHeader = terms.comparisons.allSatisfy(\.subject.dependsOnlyOnHeader)
+        dependsOnlyOnHeader = terms.comparisons.map(\.subject).allSatisfy(context.dependsOnlyOnHeader)
         comparisons = terms.comparisons.map { term in
             let evaluator = TermEvaluator(term.subject, context) { context.interpreter.isTrue(term, in: $0) }
             var comparison = Comparison(

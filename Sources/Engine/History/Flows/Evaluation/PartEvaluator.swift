@@ -123,7 +123,7 @@ final class PartEvaluator {
 
     /// nil if a text needs the general path.
     private func keyColumns(of samples: PartRows) throws -> KeyColumns? {
-        let headers = keys.allSatisfy(\.term.dependsOnlyOnHeader) ? samples.fewerHeaders : nil
+        let headers = keys.allSatisfy(\.dependsOnlyOnHeader) ? samples.fewerHeaders : nil
         let rows = headers ?? samples
         var columns: [Vector] = []
         for key in keys where columns.count < keys.count {

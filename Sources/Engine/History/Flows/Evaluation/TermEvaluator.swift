@@ -14,6 +14,8 @@ final class TermContext {
     let interpreter: TermInterpreter
     /// For the results that one term retains.
     fileprivate let bytesMax: Int
+    /// The times at which labels or hosts change.
+    fileprivate let factChanges: [Int64]
     private let names: ScannedNames
     private let table = SampleTable()
     private var bytes = Buffer()
@@ -24,16 +26,20 @@ final class TermContext {
         names = ScannedNames(context.topology, usesCurrentPorts: flow.scan.usesCurrentPorts)
         interpreter = TermInterpreter(
             flow.compiled.bound(to: names), routes: context.routes, workloads: context.workloads,
-            labels: context.labels ?? LabelTable())
+            labels: context.labels ?? LabelTable(), past: selection.facts)
+        factChanges = selection.facts?.keyChangeTimes ?? []
         bytesMax = flow.counter.cells.bytesMax / 4 / termCount
     }
+
+    func dependsOnlyOnHeader(_ term: FlowTerm) -> Bool { term.dependsOnlyOnHeader && factChanges.isEmpty }
 
     /// Sets the interpreter to each of these rows in turn, and calls `body` with its sample.
     /// - Parameter columns: the term's inputs for all rows.
     fileprivate func visit(
-        _ positions: Vector, of rows: PartRows, for term: FlowTerm, _ columns: [Vector], _ body: (RawSpan) -> Void
+        _ positions: Vector, of rows: PartRows, for term: FlowTerm, _ columns: [Vector], readsTime: Bool,
+        _ body: (RawSpan) -> Void
     ) throws {
-        let readsDatagram = term.inputs.contains(.agent) || term.inputs.contains(.workloads)
+        let readsDatagram = readsTime || term.inputs.contains(.agent) || term.inputs.contains(.workloads)
         let fields = term.inputs.indices.filter { term.inputs[$0].dependsOnlyOnHeader }
         if !term.readsOnlyFields {
             try rows.part.stored.load(
@@ -82,19 +88,34 @@ final class TermEvaluator<Result: BitwiseCopyable> {
     private var results: [Result] = []
     /// Of the codes in both.
     private var generation: Int?
+    /// 1 for each result that depends on the time. Few labels and hosts change, so only their rows are evaluated again,
+    /// by an evaluator that has the time as a further input.
+    private var isChanging = Vector()
+    private var byTime: TermEvaluator?
+    private let readsTime: Bool
 
-    init(_ term: FlowTerm, _ context: TermContext, interpret: @escaping (_ sample: RawSpan) -> Result) {
+    init(
+        _ term: FlowTerm, _ context: TermContext, readsTime: Bool = false,
+        interpret: @escaping (_ sample: RawSpan) -> Result
+    ) {
+        self.readsTime = readsTime
         self.term = term
         self.context = context
         self.interpret = interpret
     }
 
+    var dependsOnlyOnHeader: Bool { context.dependsOnlyOnHeader(term) }
+
     /// One result for each row.
     func evaluate(_ rows: PartRows) throws -> [Result] {
-        if term.dependsOnlyOnHeader, let headers = rows.fewerHeaders {
+        if dependsOnlyOnHeader, let headers = rows.fewerHeaders {
             return try evaluate(headers).selected(rows.headers())
         }
-        let columns = try term.inputs.flatMap { try context.inputs.columns(of: $0, rows) }
+        var columns = try term.inputs.flatMap { try context.inputs.columns(of: $0, rows) }
+        if readsTime {
+            let arrivals = rows.part.datagrams.arrivals.gathered(rows.datagrams)
+            columns.append(arrivals.map { time in UInt32(context.factChanges.partitionPoint { $0 <= time }) })
+        }
         if generation != context.inputs.codes.generation { forget(width: columns.count) }
         defer { if !isReusable { forget(width: columns.count) } }
 
@@ -102,9 +123,25 @@ final class TermEvaluator<Result: BitwiseCopyable> {
         let new = numbers.firstIndices(of: results.count..<known.count)
         for start in stride(from: 0, to: new.count, by: HeaderBlock.countMax) {
             let positions = Vector(new[start...].prefix(HeaderBlock.countMax))
-            try context.visit(positions, of: rows, for: term, columns) { results.append(interpret($0)) }
+            try context.visit(positions, of: rows, for: term, columns, readsTime: readsTime) {
+                results.append(interpret($0))
+                isChanging.append(context.interpreter.takeDependenceOnTime() && !readsTime ? 1 : 0)
+            }
         }
-        return results.gathered(numbers)
+        var found = results.gathered(numbers)
+        if !context.factChanges.isEmpty {
+            try correct(&found, at: isChanging.gathered(numbers).indices(equalTo: 1), of: rows)
+        }
+        return found
+    }
+
+    private func correct(_ found: inout [Result], at positions: Vector, of rows: PartRows) throws {
+        guard !positions.isEmpty else { return }
+        let evaluator = byTime ?? TermEvaluator(term, context, readsTime: true, interpret: interpret)
+        byTime = evaluator
+        for (position, result) in zip(positions, try evaluator.evaluate(rows.subset(positions))) {
+            found[Int(position)] = result
+        }
     }
 
     private var isReusable: Bool {
@@ -117,6 +154,7 @@ final class TermEvaluator<Result: BitwiseCopyable> {
     private func forget(width: Int) {
         known = TupleNumbering(width: width)
         results = []
+        isChanging = []
         generation = context.inputs.codes.generation
     }
 }

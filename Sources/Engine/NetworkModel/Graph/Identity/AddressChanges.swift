@@ -29,6 +29,22 @@ extension StoredInventory {
 
     package var identities: IdentityHistory { IdentityHistory(pasts) }
 
+    /// Also has the switches that have left the inventory, whose history would otherwise fall apart.
+    /// - Parameter recorded: the last past that was recorded at each address.
+    package func identities(adding recorded: [IPAddress: SwitchPast]) -> IdentityHistory {
+        var all = pasts
+        let vacated = Dictionary(grouping: (Array(all.values) + recorded.values).flatMap(\.addresses), by: \.address)
+        for (agent, var past) in recorded where switches.index(forKey: agent) == nil {
+            let hasMovedOn = vacated[agent, default: []].contains { $0.until > past.arrived ?? 0 }
+            guard !hasMovedOn else { continue }
+            for (index, former) in past.addresses.enumerated() where former.reused == nil {
+                past.addresses[index].reused = switches[former.address]?.addressSince
+            }
+            all[agent] = past
+        }
+        return IdentityHistory(all)
+    }
+
     private var pasts: [IPAddress: SwitchPast] {
         // Iterating over the records would copy each.
         let moved = switches.indices.filter { !switches.values[$0].past.isEmpty }
@@ -64,7 +80,7 @@ extension StoredInventory {
     package mutating func followAddresses(of devices: [DeviceState], at now: Int64) {
         let arrivals = Dictionary(devices.map { ($0.agent, $0.lastArrival) }, uniquingKeysWith: max)
         noteReusedAddresses(devices)
-        keepDisplacedSwitches(among: devices, at: now)
+        keepDisplacedSwitches(at: now)
         var overdue: [IPAddress: Switch] = [:]
         for index in switches.indices {
             let agent = switches.keys[index]
@@ -165,7 +181,7 @@ extension StoredInventory {
         let start = start(of: device)
         guard start + StoredInventory.overlapMax > record.lastSeen else { return false }
         // Its name and all its counters have arrived after one round of polls.
-        guard device.pollingInterval > 0 else { return false }
+        guard device.pollingInterval > 0 || device.sendsOnlySamples else { return false }
         let hasOwnAddresses = record.fingerprint.hasOwnAddresses(of: device, shared: shared.local)
         let hasNeighbors = record.fingerprint.hasNeighbors(of: device, shared: shared.remote)
         let names = [record.hostName, device.hostName].compactMap(StoredInventory.distinctive)

@@ -48,16 +48,10 @@ extension StoredInventory {
 
     /// A switch whose address another known one has taken, and which reports nowhere else, is silent. Records need an
     /// address, so it gets one that no device can have.
-    mutating func keepDisplacedSwitches(among devices: [DeviceState], at now: Int64) {
+    mutating func keepDisplacedSwitches(at now: Int64) {
         for (address, takeover) in takeovers where takeover.isIdentified {
             guard var record = takeover.predecessor else { continue }
             guard record.isSilent || now - takeover.time > AddressTakeover.searchTime else { continue }
-            // It has certainly left, so its name at another address that was taken over suffices.
-            let heir = devices.first { $0.hostName == record.hostName && takeovers[$0.agent]?.isIdentified == false }
-            if let heir {
-                movePast(of: record, from: address, to: heir, isDisplaced: true, at: now)
-                continue
-            }
             record.past = takeover.past(of: record, at: address, arriving: takeover.time)
             record.lastSeen = min(record.lastSeen, takeover.time)
             record.isSilent = true

@@ -13,6 +13,11 @@ extension SwitchPast {
         ])
     }
 
+    /// The value of a dated fact.
+    package var fact: String { json?.text(indent: 0) ?? "" }
+
+    package init(fact: String) { self.init(json: try? RelaxedJSON.parse(Array(fact.utf8), sizeMax: .max)) }
+
     package init(json: JSONValue?) {
         func elements(_ name: String) -> [JSONValue] { (json?.object?[name]?.elements ?? []).suffix(Self.changesMax) }
         self.init(

@@ -1,0 +1,100 @@
+// Gives requests about the past the labels, links and hosts of their time.
+
+internal import Bytes
+internal import Facts
+internal import HTTPRouter
+internal import History
+internal import Labels
+internal import Monitors
+internal import Queries
+
+extension Route.Parameter {
+    static let labelTime = Route.Parameter(
+        "labels", "`dated` (default) uses the labels, links and hosts of each time, and `current` those of today.",
+        example: "current")
+}
+
+extension Route {
+    /// Makes the keys of its queries read the dated facts.
+    func joiningFacts(_ context: APIContext) -> Route {
+        var route = self
+        route.handler = { [handler] request in
+            guard try !request.usesCurrentLabels else { return try await handler(request) }
+            let facts = RequestFacts(request: request, context: context)
+            return try await HistoryCoordinator.$pastFacts.withValue(facts) { try await handler(request) }
+        }
+        return route
+    }
+}
+
+private struct RequestFacts: PastFactSource {
+    let request: RouteRequest
+    let context: APIContext
+
+    func facts(for needs: FactNeeds, during interval: Range<Int64>) async throws -> PastFacts? {
+        try await context.past(of: request, during: interval).network?.facts(for: needs, request)
+    }
+}
+
+extension RouteRequest {
+    fileprivate var usesCurrentLabels: Bool {
+        get throws {
+            switch text(Route.Parameter.labelTime.name) {
+            case "current": true
+            case "dated", nil: false
+            case let other?: throw HTTPProblem.badRequest("labels=\(other): expected dated or current")
+            }
+        }
+    }
+}
+
+extension APIContext {
+    func past(of request: RouteRequest, during interval: Range<Int64>) async throws -> LabelMonitor.Past {
+        guard try !request.usesCurrentLabels, let labels else { return .current }
+        let past = await labels.past(during: interval)
+        if let warning = past.warning { request.warnings.add(warning) }
+        return past
+    }
+
+    /// Selects each port for the times at which its labels matched.
+    /// - Parameter refine: removes ports from the selection.
+    func restrict(
+        _ agents: AgentSelector, toLabelsOf request: RouteRequest, during interval: Range<Int64>,
+        refine: (DatedPorts, PastNetwork) -> DatedPorts = { ports, _ in ports }
+    ) async throws -> AgentSelector {
+        guard !request.labelParameters.isEmpty else { return agents }
+        guard let network = try await past(of: request, during: interval).network else {
+            return try await restrict(agents, toLabelsOf: request)
+        }
+        let ports = refine(try await ports(of: request, in: network), network)
+        return agents.restricted(to: PortRestriction(ports, moves: network.moves))
+    }
+
+    func ports(of request: RouteRequest, in network: PastNetwork) async throws -> DatedPorts {
+        let selector = try request.labelSelector()
+        let ports = network.ports(matching: selector)
+        try warn(about: selector, isEmpty: ports.ports.isEmpty, in: await labelTable(for: request), request)
+        return ports
+    }
+}
+
+extension PastNetwork {
+    /// They are sent with each scan, at about 50 bytes each.
+    private static let changedHostsMax = 500_000
+
+    fileprivate func facts(for needs: FactNeeds, _ request: RouteRequest) -> PastFacts {
+        var facts = PastFacts()
+        for name in needs.labels { facts.labels[name] = values(of: name) }
+        if !needs.labels.isEmpty { facts.accessPorts = accessPorts }
+        if needs.hostAddresses { facts.primaryAddresses = primaryAddresses }
+        if needs.links { facts.links = links }
+        if facts.accessPorts.count + facts.primaryAddresses.count > Self.changedHostsMax {
+            request.warnings.add("the current hosts are used, because more than \(Self.changedHostsMax) have changed")
+            (facts.accessPorts, facts.primaryAddresses) = ([:], [:])
+        }
+        if needs.hostAddresses || !needs.labels.isEmpty, precedes(.hostsTruncated) {
+            request.warnings.add("earlier hosts may be missing: the oldest were deleted at their size limit")
+        }
+        return facts
+    }
+}

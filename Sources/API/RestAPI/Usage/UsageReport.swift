@@ -1,0 +1,188 @@
+// The rows of a usage query with their names and warnings, as JSON and as CSV.
+
+internal import Bytes
+internal import Facts
+internal import History
+internal import JSON
+internal import Monitors
+internal import Timestamps
+
+struct UsageReport {
+    struct Row {
+        let usage: UsageRow
+        /// The value of the label, or the name of the switch.
+        let name: String?
+        var warnings: [String]
+
+        var portName: String? { usage.details.portName ?? usage.interfaceName }
+    }
+
+    let query: UsageQuery
+    let result: PortUsage
+    private(set) var rows: [Row]
+    private let label: String?
+
+    /// The polls of the last seconds are always missing.
+    static let completeCoverage = 0.98
+    /// A row warns about less, because it may become a bill: about the accuracy of volumes.
+    private static let billableCoverage = 0.999
+    private static let figures: [UsageQuery.Ranking] = [.bytes, .mean, .p95, .peak, .utilization, .growth]
+    private static let warningTexts: [(UsageWarnings, String)] = [
+        (.impossibleRate, "a counter jumped by more than its port can carry, and that poll is left out"),
+        (
+            .unknownLAGMembers,
+            "an agent does not report the members of a LAG, so they are inferred from their traffic"
+        ),
+        (.beyondSpeed, "a port has counted more than twice its speed, so either its speed or its counter is wrong"),
+        (.silentDevice, "a switch with some of these ports has no counters in the interval"),
+    ]
+
+    /// - Parameter count: the number of rows.
+    init(_ result: PortUsage, _ selection: UsageSelection, count: Int, currentName: (IPAddress) -> String?) {
+        self.result = result
+        query = selection.query
+        label = selection.label
+        let agents = Set(result.rows.compactMap { $0.details.address ?? $0.agent })
+        let switchNames = Dictionary(
+            uniqueKeysWithValues: agents.map { ($0, selection.past.network?.name(of: $0) ?? currentName($0)) }
+        ).compactMapValues(\.self)
+        let common = [selection.past.warning].compactMap(\.self)
+        rows = result.rows.enumerated().map { index, row in
+            let name =
+                selection.label == nil
+                ? (row.details.address ?? row.agent).flatMap { switchNames[$0] } : selection.values[index]
+            // A port of a breakdown counts only for some of the time.
+            let coverage = selection.query.listsPeriods ? [] : Self.warnings(about: row.total)
+            let found = Self.texts(of: row.details.warnings)
+            return Row(usage: row, name: name, warnings: found + coverage + common)
+        }
+        if label != nil { rankGroups(count: count) }
+    }
+
+    static func texts(of warnings: UsageWarnings) -> [String] {
+        warningTexts.filter { warnings.contains($0.0) }.map(\.1)
+    }
+
+    private static func warnings(about figures: UsageFigures) -> [String] {
+        guard figures.volumeCoverage < billableCoverage else { return [] }
+        return ["the volume covers only \((1_000 * figures.volumeCoverage).rounded(.down) / 10) % of the time"]
+    }
+
+    private mutating func rankGroups(count: Int) {
+        // The ports of such a group did not exist in the interval, or are not among the selected ones.
+        rows.removeAll { [query] in
+            query.facts != nil && $0.usage.total.volumeCoverage == 0 && $0.usage.details.warnings.isEmpty
+        }
+        let spellings = Dictionary(grouping: rows.indices) { rows[$0].name?.lowercased() }
+        for index in spellings.values.filter({ $0.count > 1 }).joined() {
+            rows[index].warnings.append("another value of the label differs only in case")
+        }
+        let ranking = query.ranking
+        func rank(_ row: Row) -> Double {
+            max(row.usage.total.input[ranking] ?? -.infinity, row.usage.total.output[ranking] ?? -.infinity)
+        }
+        rows = Array(rows.ordered { (rank($1), $0.name ?? "") < (rank($0), $1.name ?? "") }.prefix(count))
+    }
+
+    private var steps: [Range<Int64>] {
+        let interval = query.interval
+        guard let step = query.step, step < interval.count else { return [interval] }
+        return stride(from: interval.lowerBound, to: interval.upperBound, by: Int(step)).map {
+            $0..<min($0 + step, interval.upperBound)
+        }
+    }
+
+    // MARK: CSV
+
+    /// Scripts may count columns, so new ones go to the end.
+    static func columns(label: String? = nil, listsPeriods: Bool = false) -> [String] {
+        let figures = ["in", "out"].flatMap { direction in Self.figures.map { "\(direction).\($0.rawValue)" } }
+        var columns = ["from", "to"] + (label.map { [$0, "ports"] } ?? ["agent", "dataSource", "ifname"])
+        columns += figures + ["coverage", "volumeCoverage", "warnings"]
+        if label == nil { columns.append("switch") }
+        return listsPeriods ? columns + ["periods"] : columns
+    }
+
+    var fileName: String {
+        let days = [query.interval.lowerBound, query.interval.upperBound - 1].map {
+            Timestamp.text($0).prefix { $0 != "T" }
+        }
+        return "usage-\(label ?? (query.isSum ? "sum" : "ports"))-\(days[0])-to-\(days[1]).csv"
+    }
+
+    var csv: CSVWriter {
+        func texts(_ interval: Range<Int64>) -> [String] {
+            [Timestamp.text(interval.lowerBound), Timestamp.text(interval.upperBound)]
+        }
+
+        var csv = CSVWriter()
+        for name in Self.columns(label: label, listsPeriods: query.listsPeriods) { csv.cell(name) }
+        csv.endRow()
+        let times = steps.map(texts)
+        for row in rows {
+            let usage = row.usage
+            let subject =
+                label == nil
+                ? [usage.agent?.description, usage.ifIndex?.description, row.portName]
+                : [row.name, usage.portCount?.description]
+            var notes: [String?] = [row.warnings.joined(separator: "; ")]
+            if label == nil { notes.append(row.name) }
+            if query.listsPeriods {
+                notes.append(
+                    usage.details.periods.ranges.map { texts($0).joined(separator: "/") }.joined(separator: " "))
+            }
+            for (period, figures) in zip(times, query.step == nil ? [usage.total] : usage.steps) {
+                for text in period + subject { csv.cell(text) }
+                for figure in Self.figures { csv.cell(figures.input[figure]) }
+                for figure in Self.figures { csv.cell(figures.output[figure]) }
+                csv.cell(figures.coverage)
+                csv.cell(figures.volumeCoverage)
+                for text in notes { csv.cell(text) }
+                csv.endRow()
+            }
+        }
+        return csv
+    }
+
+    // MARK: JSON
+
+    func write(to json: inout JSONWriter) {
+        json.members(interval: query.interval)
+        json.member("rows", objects: rows) { write($1, to: &$0) }
+        json.member("truncated", result.isTruncated)
+        json.member(gaps: result.gaps)
+    }
+
+    private func write(_ row: Row, to json: inout JSONWriter) {
+        let usage = row.usage
+        if let label { json.member("labels") { $0.object { $0.member(label, row.name ?? "") } } }
+        if let agent = usage.agent { json.member("agent", agent.description) }
+        if label == nil, let name = row.name { json.member("switch", name) }
+        if let ifIndex = usage.ifIndex { json.member("dataSource", "\(ifIndex)") }
+        if let name = row.portName { json.member("ifname", name) }
+        if let count = usage.portCount { json.member("ports", count) }
+        write(usage.total, to: &json)
+        json.member("warnings") { $0.value(.array(row.warnings.map(JSONValue.string))) }
+        if query.listsPeriods {
+            json.member("periods", objects: usage.details.periods.ranges) { $0.members(interval: $1) }
+        }
+        guard let step = query.step else { return }
+        if let time = usage.forecast(in: query.interval, step: step) { json.member("reaches80", time / 1_000_000) }
+        json.member("steps", objects: zip(steps, usage.steps)) { json, step in
+            json.members(interval: step.0)
+            write(step.1, to: &json)
+        }
+    }
+
+    private func write(_ figures: UsageFigures, to json: inout JSONWriter) {
+        for (name, direction) in [("in", figures.input), ("out", figures.output)] {
+            json.member(name) { json in
+                json.object { json in
+                    for figure in Self.figures { json.member(figure.rawValue, orNull: direction[figure]) }
+                }
+            }
+        }
+        json.member("coverage", figures.coverage)
+        json.member("volumeCoverage", figures.volumeCoverage)
+    }
+}

@@ -1,0 +1,55 @@
+// @ts-check
+// What a bill consists of: the ports of a sum with their times, and the five-minute rates behind its percentile.
+
+import { scaled } from '../format.js';
+import { csvURL, slot, usage, utcText } from '../data/usage.js';
+import { nameColumn, numberColumn, sentenceColumn, table, wide } from './columns.js';
+import { link, notice, render } from './elements.js';
+
+/** @typedef {import('../data/usage.js').Row} Row */
+/** @typedef {import('../data/time-range.js').Interval} Interval */
+/** @typedef {import('../data/api.js').Parameters} Parameters */
+
+const portsMax = 1_000, exportedMax = 10_000, ratesMax = 10_000;
+
+/** @param {Row} row */
+const periodsText = ({ periods = [] }) =>
+  periods.map(({ from, to }) => `${utcText(from)} to ${utcText(to)}`).join(', ');
+
+/** @param {'in' | 'out'} way */
+const volumeColumn = (way) =>
+  numberColumn(`Volume ${way}`, (/** @type {Row} */ row) => row[way].bytes, (bytes) => scaled(bytes, 'B'), 'bytes');
+
+/** @param {HTMLElement} place @param {HTMLElement} downloads */
+export function billedPorts(place, downloads) {
+  /** @type {import('./columns.js').Table<Row>} */
+  const list = table(place, {
+    label: 'Ports of the sum',
+    key: (row) => `${row.agent}/${row.dataSource}`,
+    limit: 5,
+    columns: [
+      nameColumn('Port', (row) => `${row.switch ?? row.agent} ${row.ifname ?? row.dataSource}`),
+      sentenceColumn('Counted (UTC)', periodsText),
+      volumeColumn('in'),
+      wide(volumeColumn('out')),
+    ],
+    empty: () => notice('None of its ports has counters in this period.'),
+  });
+
+  /** @param {Interval} period @param {Parameters} selection of one row @param {AbortSignal} signal */
+  return async (period, selection, signal) => {
+    const { groupBy, ...selector } = selection, breakdown = { ...selector, breakdown: 'true', sort: 'bytes' };
+    place.hidden = !groupBy;
+    const ports = groupBy ? (await usage(period, { ...breakdown, n: portsMax }, signal)).rows : [];
+    list.show(ports);
+    const hasRates = (period.to - period.from) / slot <= ratesMax;
+    render(
+      downloads,
+      hasRates
+        ? link('CSV of the five-minute rates', csvURL(period, { ...selection, step: '5m' }))
+        : 'Choose a month for its five-minute rates',
+      Boolean(groupBy) && [' · ', link('CSV of the ports', csvURL(period, { ...breakdown, n: exportedMax }))],
+      ports.length === portsMax && ` · the table has the largest ${portsMax} ports`,
+    );
+  };
+}

@@ -1,0 +1,202 @@
+// Records the facts of devices and their ports.
+
+package import Bytes
+internal import Definitions
+package import Labels
+
+extension FactRecorder {
+    /// - Parameter namesSince: the time at which the agent's names changed, if that is recent. The history divides its
+    ///   counters there.
+    package mutating func record(_ observed: ObservedDevice, namesSince: Int64? = nil, at now: Int64) {
+        let device = observed.device
+        guard !isFull || log[device.agent].isDevice else { return }
+        recordNames(of: observed, since: namesSince, at: now)
+        let ages = PortAges(log[device.agent].only(.names), now: now)
+        recordKinds(of: observed, ages, at: now)
+
+        /// - Parameter isComplete: whether an empty value means that there is none.
+        func record(_ attribute: Attribute, _ values: [UInt32: String?], hasSource: Bool, isComplete: Bool) {
+            guard isNewInput(values, hasSource, isComplete, for: attribute, of: device.agent) else { return }
+            update(attribute, of: device.agent, at: now) { update in
+                for (ifIndex, value) in values where isComplete || value?.nonEmpty != nil {
+                    let item = String(ifIndex)
+                    update.set(
+                        item, to: value ?? "", since: ages.renaming(of: item), appeared: ages.appearance(of: item))
+                }
+                if hasSource, isComplete { update.noteSource() }
+            }
+        }
+
+        let descriptions = device.ports.mapValues(\.description)
+        record(.description, descriptions, hasSource: observed.hasSNMP, isComplete: device.hasDescriptions)
+        record(
+            .lag, observed.lags.mapValues { $0.map { String($0) } }, hasSource: true, isComplete: observed.isComplete)
+        record(.placement, [0: String(labels: device.labels)], hasSource: false, isComplete: false)
+
+        // Links and imported labels are matched by name.
+        let named = [0] + device.ports.filter { device.hasDescriptions || !$0.value.names.isEmpty }.keys
+        let isNamed = observed.isComplete && (device.hasDescriptions || !device.names.isEmpty)
+        let linked = named.filter { $0 == 0 || observed.lags[$0] != nil }.map { ($0, observed.links[$0]) }
+        record(.link, Dictionary(linked) { first, _ in first }, hasSource: !observed.links.isEmpty, isComplete: isNamed)
+        if let imported = observed.imported {
+            let labels = named.map {
+                ($0, ($0 == 0 ? imported.labels : imported.ports[$0]?.labels).map(String.init(labels:)))
+            }
+            record(
+                .importedLabels, Dictionary(labels) { first, _ in first }, hasSource: observed.hasImport,
+                isComplete: isNamed)
+        }
+        recordFormerLinks(of: observed)
+        guard let identity = observed.identity, identity.nonEmpty != identities[device.agent] else { return }
+        identities[device.agent] = identity.nonEmpty
+        update(.identity, of: device.agent, at: now) { $0.set(Item.device, to: identity) }
+    }
+
+    private mutating func recordNames(of observed: ObservedDevice, since: Int64?, at now: Int64) {
+        let device = observed.device
+        let hasAllNames = observed.isComplete && device.hasDescriptions
+        var names = device.ports.mapValues(\.names)
+        names[0] = device.names
+        guard isNewInput(names, hasAllNames, for: .names, of: device.agent) else { return }
+        update(.names, of: device.agent, at: now) { update in
+            for (ifIndex, current) in names {
+                let item = String(ifIndex)
+                let known = update.value(of: item)?.lines
+                let hasNoNewName = known.map { current.allSatisfy($0.contains) } ?? false
+                if hasNoNewName, current.isEmpty || !hasAllNames { continue }
+                // The line break records that an item without names exists.
+                update.set(item, to: String(lines: current).nonEmpty ?? "\n", since: since)
+            }
+        }
+    }
+
+    private mutating func recordKinds(of observed: ObservedDevice, _ ages: PortAges, at now: Int64) {
+        let ports = observed.device.ports
+        lazy var currentNames = Set(ports.values.flatMap(\.names))
+        update(.kind, of: observed.device.agent, at: now) { update in
+            for (ifIndex, port) in ports {
+                guard let kind = port.labels[ModelLabel.kind.rawValue] else { continue }
+                let item = String(ifIndex)
+                // The samples that show a kind take a while after each restart.
+                if kind == Kind.unknown, update.value(of: item) ?? Kind.unused != Kind.unused { continue }
+                update.set(item, to: kind, since: ages.renaming(of: item))
+            }
+            // A physical port that is not reported may still carry traffic, as when a line card is silent.
+            for ifIndex in update.known.ports.keys where observed.isComplete && observed.lags[ifIndex] == nil {
+                let item = String(ifIndex)
+                guard let kind = update.value(of: item), ports[ifIndex]?.labels.isEmpty != false else { continue }
+                let hasMoved =
+                    ports[ifIndex] == nil && ages.names[item].timeline.last.lines.contains { currentNames.contains($0) }
+                if kind == Kind.virtual || kind == Kind.lag || hasMoved { update.set(item, to: nil) }
+            }
+        }
+    }
+
+    private mutating func recordFormerLinks(of observed: ObservedDevice) {
+        let known = log[observed.device.agent][.formerLink]
+        let new = observed.formerLinks.filter { known[$0.key].isEmpty }
+        append(
+            Series(items: new.mapValues { [Fact(since: $0, value: nil)] }), to: .formerLink, of: observed.device.agent)
+    }
+
+    /// - Parameter isRetired: whether it is known to carry no more traffic.
+    package mutating func recordDeparture(
+        of agent: IPAddress, labeled last: DeviceLabels? = nil, isRetired: Bool, at now: Int64
+    ) {
+        guard log[agent].isDevice || last != nil && !isFull, log[agent][.names][Item.device].end == nil else { return }
+        if let last, log[agent][.lag][Item.source].isEmpty {
+            update(.retainedLabels, of: agent, at: now) { update in
+                for (ifIndex, labels) in last.ports + [(ifIndex: 0, labels: last.labels)] {
+                    update.set(String(ifIndex), to: String(labels: labels))
+                }
+            }
+        }
+        digests[agent] = nil
+        let time = log[agent][.names][Item.device].time(following: now)
+        append(Series(items: [Item.device: [Fact(since: time, value: nil)]]), to: .names, of: agent)
+        for attribute in isRetired ? [Attribute.link, .kind] : [.link] {
+            update(attribute, of: agent, at: now) { update in
+                for item in update.known.items.keys where item != Item.source { update.set(item, to: nil) }
+            }
+        }
+    }
+
+    /// Adds what a worker has recorded about an agent, as far as no leader has observed it.
+    /// - Parameters:
+    ///   - names: by ifIndex, and 0 for the host name.
+    ///   - start: when the worker began to record the agent.
+    package mutating func record(
+        reportedNames names: [UInt32: Dated<String>], lags: [UInt32: UInt32], of agent: IPAddress, since start: Int64
+    ) {
+        guard !isFull else { return }
+        let subject = log[agent]
+        let observed = subject[.names]
+        let known = subject[.reportedName]
+        var newNames = Series()
+        var missed = Series()
+        for (ifIndex, name) in names {
+            let item = String(ifIndex)
+            missed.items[item] = Self.missedRenamings(name, observed: observed[item])
+            let first = observed[item].first { $0.value != nil }
+            guard start < first?.since ?? .max else { continue }
+            let unobserved = name.clamped(to: start..<(first?.since ?? .max))
+            let isObservedName =
+                unobserved.isConstant
+                && first?.value.map { unobserved.first.isEmpty || $0.lines.contains(unobserved.first) } == true
+            if isObservedName, known[item].isEmpty { continue }
+            let facts = unobserved.periods.map { Fact(since: max(start, $0.times.lowerBound), value: $0.value) }
+            newNames.items[item] = facts.filter { known[item].recorded[$0.since] != $0.value || !unobserved.isConstant }
+        }
+        append(missed, to: .names, of: agent)
+        append(newNames, to: .reportedName, of: agent)
+        update(.reportedLAG, of: agent, at: start) { update in
+            for (ifIndex, lag) in lags where observed[String(ifIndex)].isEmpty {
+                update.set(String(ifIndex), to: String(lag))
+            }
+        }
+    }
+
+    /// The changes that no leader has observed at about their time.
+    private static func missedRenamings(_ reported: Dated<String>, observed: [Fact]) -> [Fact] {
+        reported.changes.filter { $0.time > observed.first?.since ?? .max }.compactMap { change in
+            func hasName(_ names: String) -> Bool { names.lines.contains(change.value) }
+            let soonAfter = change.time..<change.time + PortAges.delayMax
+            guard !observed.timeline.clamped(to: soonAfter).values.contains(where: hasName) else { return nil }
+            return Fact(since: change.time, value: observed.timeline.values.last(where: hasName) ?? change.value)
+        }
+    }
+}
+
+/// The values of the label `kind` that facts treat specially.
+enum Kind {
+    static let unknown = "unknown", unused = "unused", virtual = "virtual", lag = "lag"
+}
+
+/// The other attributes of a new or renumbered port are found some time after its name.
+private final class PortAges {
+    private let subject: Subject
+    private let now: Int64
+    private(set) lazy var names = subject[.names]
+
+    static let delayMax = 10 * minute
+
+    init(_ subject: Subject, now: Int64) {
+        self.subject = subject
+        self.now = now
+    }
+
+    func appearance(of item: String) -> Int64? { recent(names[item].first) }
+
+    func renaming(of item: String) -> Int64? {
+        guard names[item].count > 1 else { return nil }
+        let named = names[item].filter { $0.value?.lines.isEmpty == false }
+        guard named.count > 1, named.last?.value?.lines.first != named[named.count - 2].value?.lines.first else {
+            return nil
+        }
+        return recent(named.last)
+    }
+
+    private func recent(_ fact: Fact?) -> Int64? {
+        fact.flatMap { (0..<Self.delayMax).contains(now - $0.since) ? $0.since : nil }
+    }
+}

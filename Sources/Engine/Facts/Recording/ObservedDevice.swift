@@ -1,0 +1,24 @@
+// What the leader knows about a device at one moment.
+
+package import Definitions
+
+package struct ObservedDevice: Hashable, Sendable {
+    /// It has the labels of the network model, and no others.
+    let device: LabeledDevice
+    /// The same device with only its imported labels; nil while an import is expected.
+    package var imported: LabeledDevice?
+    package var hasImport = false
+    package var hasSNMP = false
+    /// Whether it is sending, and all of its ports have been read.
+    package var isComplete = false
+    /// The ports that the agent reports, with their `Attribute.lag`.
+    package var lags: [UInt32: UInt32?] = [:]
+    /// The links of those ports in the configured topology. The ifIndex 0 has the node.
+    package var links: [UInt32: String] = [:]
+    /// The discovered links that have ended, with their ends.
+    package var formerLinks: [String: Int64] = [:]
+    /// See `Attribute.identity`; nil unless it is in the inventory.
+    package var identity: String?
+
+    package init(_ device: LabeledDevice) { self.device = device }
+}

@@ -1,0 +1,195 @@
+// The three steps in which the leader fills gaps: a host lists where polls have resumed, all hosts look for the last
+// counters before that, and the first host stores the differences.
+
+internal import ShardEngine
+internal import NetworkModel
+internal import Bytes
+internal import Labels
+internal import Synchronization
+internal import Wire
+
+struct Resumptions: Sendable {
+    var all: [Resumption] = []
+    /// The stored times that were searched.
+    var searched: Range<Int64> = 0..<0
+}
+
+struct ResumptionsRequest: HistoryRequest {
+    static let number: UInt8 = 74
+    static let protocolVersion = PastFacts.protocolVersion
+    private static let countMax = 50_000
+    /// Datagrams from other ingest nodes may be this much older than the newest one.
+    private static let lateness = 3 * second
+
+    func respond(_ context: ScanContext) -> Resumptions {
+        let settled = (context.store.seen?.upperBound ?? 0) - Self.lateness
+        let snapshot = HistorySnapshot(context.store, inStoredTime: true)
+        let start = snapshot.metadata.gapsFilledUntil
+        guard start < settled else { return Resumptions() }
+        var end = settled
+        var found: [(arrival: Int64, resumption: Resumption)] = []
+        _ = snapshot.readCheckpoints(in: start..<settled, agents: nil, isCancelled: context.isCancelled) {
+            port, stored, checkpoint in
+            guard checkpoint.gapRateMax > 0, stored < end else { return }
+            let arrival = stored - snapshot.metadata.timeline.span(at: stored).offset
+            let resumption = Resumption(
+                port: port, counters: checkpoint.reading(arrival: arrival),
+                bootTime: checkpoint.bootTime(arrival: arrival),
+                rateMax: Double(checkpoint.gapRateMax), renamed: context.lastRenaming(of: port, before: arrival))
+            found.append((stored, resumption))
+            // The search for earlier counters reads the entire time of a batch.
+            end = min(end, stored + PortHour.slotLength)
+            guard found.count.isMultiple(of: 2 * Self.countMax) else { return }
+            end = min(end, found.map(\.arrival).sorted()[Self.countMax] + 1)
+            found.removeAll { $0.arrival >= end }
+        }
+        return Resumptions(all: found.filter { $0.arrival < end }.map(\.resumption), searched: start..<end)
+    }
+}
+
+extension ScanContext {
+    fileprivate func lastRenaming(of port: PortID, before time: Int64) -> Int64 {
+        let former = numberings[port.agent] ?? []
+        let profile = former.first { $0.until >= time }?.profile ?? profiles[port.agent]
+        guard let name = profile?.interfaceNames[port.ifIndex] else { return 0 }
+        return former.last { $0.until < time && $0.profile.interfaceNames[port.ifIndex] ?? name != name }?.until ?? 0
+    }
+}
+
+/// The result is indexed like the resumptions.
+struct LastCountersRequest: HistoryRequest {
+    let resumptions: [Resumption]
+    let window: Range<Int64>
+
+    static let number: UInt8 = 75
+    static let protocolVersion = PastFacts.protocolVersion
+
+    func respond(_ context: ScanContext) -> Scanned<[CounterValue?]> {
+        let snapshot = HistorySnapshot(context.store)
+        let indices = Dictionary(grouping: resumptions.indices) { resumptions[$0].port }
+        var checkpoints: [CounterValue?] = resumptions.map { _ in nil }
+        var report = ScanReport()
+        let agents = Set(indices.keys.map(\.agent))
+        report.unreadable = snapshot.readCheckpoints(in: window, agents: agents, isCancelled: context.isCancelled) {
+            port, arrival, checkpoint in
+            let reading = checkpoint.reading(arrival: arrival)
+            for index in indices[port] ?? []
+            where reading.time < resumptions[index].counters.time - CounterGap.lengthMin {
+                if reading.time >= checkpoints[index]?.time ?? 0 { checkpoints[index] = reading }
+            }
+        }
+        let values = addingPolls(to: checkpoints, indices, snapshot, context, &report)
+        // Polls without a checkpoint, as those of release 0.4, must not be taken for a gap. Neither must evicted ones.
+        report.unreadable.formUnion(snapshot.missing(of: Layer.checkpoints))
+        report.unreadable.formUnion(snapshot.missing(of: Layer.ports.upperBound - 1))
+        return Scanned(report: report, result: values)
+    }
+
+    private func addingPolls(
+        to checkpoints: [CounterValue?], _ indices: [PortID: [Int]], _ snapshot: HistorySnapshot,
+        _ context: ScanContext,
+        _ report: inout ScanReport
+    ) -> [CounterValue?] {
+        let spans = zip(checkpoints, resumptions).map { ($0?.time ?? $1.counters.time)..<$1.counters.time }
+        let agents = Set(zip(spans, resumptions).filter { !$0.0.isEmpty }.map(\.1.port.agent))
+        guard let start = checkpoints.compactMap(\.?.time).min() else { return checkpoints }
+        var values = checkpoints
+        // A replica that was not interrupted has a poll across the resumption.
+        let arrivals = start..<max(start, window.upperBound) + HistorySnapshot.pollingMax
+        let parts = snapshot.portParts(in: arrivals, tier: 0)
+        let damaged = HistorySnapshot(snapshot).readPorts(
+            parts, metrics: [0, 1], agents: agents, hashRange: nil, isCancelled: context.isCancelled
+        ) { columns, part in
+            for group in columns.groups {
+                for row in group.rows {
+                    let rates = OctetCounts(Double(columns.means[0][row]), Double(columns.means[1][row]))
+                    guard rates.sum().isFinite else { continue }
+                    for index in indices[PortID(agent: group.agent, ifIndex: columns.ifIndexes[row])] ?? [] {
+                        let times = columns.interval(row, of: group).clamped(to: part.interval).clamped(
+                            to: spans[index])
+                        guard times.count >= CounterGap.lengthMin, let known = values[index] else { continue }
+                        values[index] = CounterValue(
+                            time: max(known.time, times.upperBound),
+                            octets: known.octets + rates * Double(times.count) / 1e9)
+                    }
+                }
+            }
+        }
+        report.unreadable.formUnion(damaged)
+        return zip(values, spans).map { damaged.overlaps($1) ? nil : $0 }
+    }
+}
+
+struct StoreGapsRequest: HistoryRequest {
+    let gaps: [IPAddress: AgentGaps]
+    /// See ``Resumptions/searched``. A repeated request, as from another leader, has no effect.
+    let searched: Range<Int64>
+
+    static let number: UInt8 = 76
+    static let protocolVersion = PastFacts.protocolVersion
+    static let needsMemory = false
+
+    func respond(_ context: ScanContext) -> Bool {
+        let store = context.store
+        guard let now = store.seen?.upperBound else { return false }
+        return store.add(chunk(at: now - 1, in: store.memory), to: Layer.counterGaps) {
+            $0.gapsFilledUntil == searched.lowerBound
+        } update: {
+            $0.gapsFilledUntil = min(searched.upperBound, now)
+        }
+    }
+
+    private func chunk(at arrival: Int64, in memory: BlockMemory) -> EncodedChunk? {
+        guard !gaps.isEmpty else { return nil }
+        let payloads = gaps.mapValues(\.wireBytes)
+        let block = Block(capacity: payloads.values.reduce(0) { $0 + Entry.headerBytes + $1.count }, in: memory)
+        for (agent, payload) in payloads {
+            // Any bytes are valid values.
+            block.append(Entry(arrival: arrival, agent: agent, payloadBytes: payload.count)) {
+                $0.put(unsafe payload.span.bytes)
+            }
+        }
+        return ChunkEncoder().encode([BlockSlice(block, from: 0)], as: .entries)
+    }
+}
+
+// MARK: Messages
+
+extension Resumptions: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        writer.write(all)
+        writer.write(interval: searched)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(all: try reader.value(), searched: try reader.interval())
+    }
+}
+
+extension ResumptionsRequest {
+    func encode(into writer: inout WireWriter) {}
+
+    init(from reader: inout WireReader) throws(WireError) {}
+}
+
+extension LastCountersRequest {
+    func encode(into writer: inout WireWriter) {
+        writer.write(resumptions)
+        writer.write(interval: window)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(resumptions: try reader.value(), window: try reader.interval().clamped(to: 0..<historyTimeMax))
+    }
+}
+
+extension StoreGapsRequest {
+    func encode(into writer: inout WireWriter) {
+        writer.write(gaps)
+        writer.write(interval: searched)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(gaps: try reader.value(), searched: try reader.interval())
+    }
+}

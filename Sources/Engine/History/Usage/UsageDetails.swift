@@ -1,0 +1,70 @@
+// What a row of usage says besides its figures.
+
+package import Bytes
+internal import ShardEngine
+package import Wire
+
+/// The reasons why the figures of a row may be wrong.
+package struct UsageWarnings: OptionSet, Sendable {
+    package let rawValue: UInt32
+
+    package init(rawValue: UInt32) { self.rawValue = rawValue }
+
+    package static let impossibleRate = UsageWarnings(rawValue: 1)
+    package static let unknownLAGMembers = UsageWarnings(rawValue: 2)
+    package static let silentDevice = UsageWarnings(rawValue: 4)
+    package static let beyondSpeed = UsageWarnings(rawValue: 8)
+}
+
+package struct UsageDetails: Equatable, Sendable {
+    package internal(set) var warnings: UsageWarnings = []
+    /// The times for which a port has counted, if the query lists them.
+    package private(set) var periods = Intervals()
+    /// The port's name and its agent's address at the last of its times.
+    package private(set) var portName: String?, address: IPAddress?
+    private var lastTime: Int64 = 0
+
+    /// Beyond this number, the shortest interruptions are not listed.
+    private static let periodsMax = 100
+
+    mutating func add(_ piece: UsagePiece, listsPeriods: Bool) {
+        warnings.formUnion(piece.warnings)
+        if piece.times.upperBound > lastTime {
+            lastTime = piece.times.upperBound
+            portName = piece.agent.profile?.interfaceNames[piece.hour.ifIndex]
+            address = piece.agent.address
+        }
+        guard listsPeriods else { return }
+        piece.forEachSlot { periods.insert(piece.times.clamped(to: $0.start..<$0.start + PortHour.slotLength)) }
+    }
+
+    mutating func merge(_ other: UsageDetails) {
+        warnings.formUnion(other.warnings)
+        periods.formUnion(other.periods)
+        if other.lastTime > lastTime { (lastTime, portName, address) = (other.lastTime, other.portName, other.address) }
+    }
+
+    var shortened: UsageDetails {
+        var details = self
+        details.periods = periods.joined(to: Self.periodsMax)
+        return details
+    }
+}
+
+extension UsageDetails: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(warnings.rawValue)
+        writer.write(periods)
+        writer.write(portName)
+        writer.write(address)
+        writer.write(lastTime)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        warnings = UsageWarnings(rawValue: try reader.value())
+        periods = try reader.value()
+        portName = try reader.value(String?.self)
+        address = try reader.value(IPAddress?.self)
+        lastTime = try reader.value()
+    }
+}

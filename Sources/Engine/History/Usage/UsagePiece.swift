@@ -1,0 +1,63 @@
+// A part of one port's hour, in which nothing that a query selects by changes.
+
+internal import Bytes
+
+struct UsagePiece {
+    /// It has the port's current address and ifIndex, and `agent` has the names of the time.
+    let port: PortID
+    let agent: ScannedAgent
+    let hour: PortHour
+    var times: Range<Int64>
+    /// The times of the hour that this host reads, whatever the query selects of them.
+    let read: Intervals
+    var isGap = false
+    /// The index of its sum.
+    var group = 0
+    /// Whether the same bytes count at its LAG, or at its members.
+    var isRepeated = false
+    /// Whether it is unknown if they do.
+    var isAmbiguous = false
+
+    var hasData: Bool { PortHour.slots.contains { hour.covers[$0].seconds > 0 && interval(of: $0).overlaps(times) } }
+
+    var warnings: UsageWarnings {
+        var warnings: UsageWarnings = isAmbiguous ? .unknownLAGMembers : []
+        guard !isRepeated else { return warnings }
+        let capacity = PortRates.capacity(megabits: hour.speed) ?? .infinity
+        if max(hour.input.peak, hour.output.peak) > capacity, agent.profile?.isVirtual(hour.ifIndex) != true {
+            forEachSlot { if max($0.input, $0.output) > capacity { warnings.insert(.beyondSpeed) } }
+        }
+        for slot in PortHour.slots where hour.covers[slot].hasRejectedPoll {
+            if interval(of: slot).overlaps(times) { warnings.insert(.impossibleRate) }
+        }
+        return warnings
+    }
+
+    @inline(__always)
+    func limited(to part: Range<Int64>) -> UsagePiece {
+        var piece = self
+        piece.times = times.clamped(to: part)
+        return piece
+    }
+
+    @inline(__always)
+    private func interval(of slot: Int) -> Range<Int64> {
+        (0..<PortHour.slotLength).shifted(
+            by: PortHour.interval(at: times.lowerBound).lowerBound + Int64(slot) * PortHour.slotLength)
+    }
+
+    @inline(__always)
+    func forEachSlot(_ body: (SlotRates) -> Void) {
+        let first = interval(of: 0)
+        for slot in PortHour.slots {
+            let cover = hour.covers[slot]
+            let interval = first.shifted(by: Int64(slot) * PortHour.slotLength)
+            let seconds = cover.seconds(during: times, of: interval, read: read)
+            guard seconds > 0 else { continue }
+            body(
+                SlotRates(
+                    start: interval.lowerBound, input: hour.input[slot], output: hour.output[slot], seconds: seconds,
+                    isCoarse: cover.isCoarse, isGap: isGap))
+        }
+    }
+}

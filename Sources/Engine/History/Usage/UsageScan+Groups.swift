@@ -1,0 +1,57 @@
+// Assigns the pieces of a scan to their sums, in which each byte counts once.
+
+internal import Bytes
+internal import Labels
+internal import NetworkModel
+
+extension UsageScan {
+    private typealias Membership = (group: Int, ports: PortSet, changes: PortTimelines<Bool>?)
+
+    /// Calls `body` with each piece, and the step in which it lies.
+    /// - Parameter groups: nil for one of all selected ports.
+    /// - Returns: the times that could not be read.
+    func run(
+        _ context: ScanContext, groups: [DatedPorts]? = nil, in partition: AgentPartition = .all,
+        until isDone: () -> Bool = { false },
+        _ body: (UsagePiece, _ step: Int) -> Void
+    ) -> Intervals {
+        let memberships = groups.map(Self.memberships)
+        func read(_ agents: [IPAddress]?, _ body: (UsagePiece) -> Void) -> Intervals {
+            readPieces(context, in: partition, among: agents.map(withCurrentAddresses), until: isDone) {
+                piece in
+                if let memberships { assign(piece, to: memberships, body) } else { body(piece) }
+            }
+        }
+
+        let roles = (lagRoles ?? [:]).filter { memberships == nil || memberships?[$0.key] != nil }
+        let choice = LAGChoice(roles, in: steps.interval) { _ = read($0, $1) }
+        return read(memberships.map { Array($0.keys) }) { piece in
+            choice.mark(piece) { marked in
+                steps.forEach(overlapping: marked.times) { step, _ in body(marked.limited(to: steps[step]), step) }
+            }
+        }
+    }
+
+    private static func memberships(in groups: [DatedPorts]) -> [IPAddress: [Membership]] {
+        groups.enumerated().reduce(into: [:]) { all, group in
+            for (agent, ports) in group.element.ports {
+                all[agent, default: []].append((group.offset, ports, group.element.changes[agent]))
+            }
+        }
+    }
+
+    private func withCurrentAddresses(_ agents: [IPAddress]) -> Set<IPAddress> {
+        let recorded = Set(agents)
+        return recorded.union(selection.identities.uses.filter { recorded.contains($0.address) }.map(\.currentAddress))
+    }
+
+    private func assign(_ piece: UsagePiece, to memberships: [IPAddress: [Membership]], _ body: (UsagePiece) -> Void) {
+        let port = lagRoles == nil ? piece.port : PortID(agent: piece.agent.address, ifIndex: piece.hour.ifIndex)
+        var piece = piece
+        for membership in memberships[port.agent] ?? [] where membership.ports.contains(port.ifIndex) {
+            piece.group = membership.group
+            guard let changes = membership.changes else { return body(piece) }
+            for times in changes[port.ifIndex].times(in: piece.times) { body(piece.limited(to: times)) }
+        }
+    }
+}

@@ -1,0 +1,96 @@
+// The dated facts that one query joins with the history. The leader sends them with the query. Whatever they omit has
+// not changed, and comes from the worker's current tables.
+
+package import Bytes
+package import Wire
+
+package struct PastFacts: Sendable {
+    /// By the name of the label.
+    package var labels: [String: DatedLabel] = [:]
+    package var accessPorts: [IPAddress: Dated<LabelTable.AccessPort?>] = [:]
+    /// The table of `hostaddress:`.
+    package var primaryAddresses: [IPAddress: Dated<IPAddress?>] = [:]
+    /// The names of the configured links, by agent and ifIndex. The ifIndex 0 has the name of the node.
+    package var links: [IPAddress: [UInt32: Dated<String?>]] = [:]
+
+    /// The first version of the node protocol that has dated facts.
+    package static let protocolVersion = 7
+
+    package init() {}
+
+    package var isEmpty: Bool { labels.isEmpty && accessPorts.isEmpty && primaryAddresses.isEmpty && links.isEmpty }
+
+    /// The times at which `label:` or `hostaddress:` can change, in ascending order.
+    package var keyChangeTimes: [Int64] {
+        var times = Set(labels.values.flatMap(\.changeTimes))
+        for host in accessPorts.values { times.formUnion(host.changes.map(\.time)) }
+        for host in primaryAddresses.values { times.formUnion(host.changes.map(\.time)) }
+        return times.sorted()
+    }
+}
+
+/// The values of one label.
+package struct DatedLabel: Sendable {
+    /// Devices that are not listed did not have the label.
+    package let devices: [IPAddress: PortTimelines<String?>]
+    /// By length and address; nil if no prefix has changed.
+    private let prefixes: [Int: [IPAddress: Dated<String?>]]?
+
+    package init(devices: [IPAddress: PortTimelines<String?>], prefixes: [AddressPrefix: Dated<String?>]?) {
+        self.devices = devices
+        self.prefixes = prefixes?.reduce(into: [:]) { $0[$1.key.length, default: [:]][$1.key.address] = $1.value }
+    }
+
+    /// The value of the longest prefix that has one; nil if the current prefixes apply.
+    package func value(ofPrefixWith address: IPAddress) -> Dated<String?>? {
+        prefixes?.ordered { $0.key > $1.key }.reduce(Dated(nil)) { longer, table in
+            let own = AddressPrefix(address, length: table.key).flatMap { table.value[$0.address] }
+            return own.map(longer.inheriting) ?? longer
+        }
+    }
+
+    fileprivate var changeTimes: [Int64] {
+        let ofPrefixes = (prefixes ?? [:]).values.flatMap(\.values).flatMap(\.changes).map(\.time)
+        return devices.values.flatMap(\.changeTimes) + ofPrefixes
+    }
+}
+
+extension PastFacts {
+    /// The dated form of `LabelTable.label(_:ofAddress:)`; nil if the label is not among these facts.
+    package func label(_ name: String, ofAddress address: IPAddress, current: LabelTable) -> Dated<String?>? {
+        guard let label = labels[name] else { return nil }
+        let location = accessPorts[address] ?? Dated(current.hosts[address])
+        let ofAgent = label.devices[address]?.device ?? Dated(nil)
+        let ofPort = location.flatMap { port in port.flatMap { label.devices[$0.agent]?[$0.ifIndex] } ?? Dated(nil) }
+        let ofPrefix = label.value(ofPrefixWith: address) ?? Dated(current.prefixes.label(name, of: address))
+        return ofAgent.inheriting(ofPort).inheriting(ofPrefix)
+    }
+}
+
+extension PastFacts: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(labels)
+        writer.write(accessPorts)
+        writer.write(primaryAddresses)
+        writer.write(links)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        labels = try reader.value()
+        accessPorts = try reader.value()
+        primaryAddresses = try reader.value()
+        links = try reader.value()
+    }
+}
+
+extension DatedLabel: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(devices)
+        writer.write(prefixes)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        devices = try reader.value()
+        prefixes = try reader.value([Int: [IPAddress: Dated<String?>]]?.self)
+    }
+}

@@ -1,0 +1,44 @@
+// Reads from the network model what the dated facts need besides the inputs of labels.
+
+internal import Bytes
+internal import Definitions
+internal import FabricHealth
+internal import Facts
+internal import NetworkModel
+internal import ShardEngine
+
+extension FabricReport {
+    /// The leader finds new names within this time after their poll; in a large fabric, only at the agent's turn.
+    private static let namingDelay = (small: Int64(15_000_000_000), large: Int64(360_000_000_000))
+
+    func observe(_ device: LabeledDevice) -> ObservedDevice {
+        var observed = ObservedDevice(device)
+        observed.formerLinks = liveness.inventory.switches[device.agent]?.formerLinkFacts ?? [:]
+        observed.identity = liveness.inventory.switches[device.agent]?.past.fact
+        guard let state = state(of: device.agent) else { return observed }
+        observed.links[0] = state.node
+        for port in state.ports where port.counters.polled > 0 || state.sendsOnlySamples {
+            observed.lags.updateValue(nil, forKey: port.ifIndex)
+            observed.links[port.ifIndex] = port.link
+        }
+        for lag in state.facts?.aggregates ?? [] { observed.lags[lag] = lag }
+        for (lag, members) in device.lags {
+            for port in [lag] + members { observed.lags[port] = lag }
+        }
+        // Ports also expire because their agent is falling silent, and return one by one.
+        let hasLatestPolls = liveness.hasLatestPolls(of: device.agent, at: time)
+        observed.isComplete = device.hasAllPorts && hasLatestPolls && !survey.isPartlyRead(device.agent)
+        return observed
+    }
+
+    /// When an agent's names last changed, if that can be the change that the leader is seeing now.
+    func recentRenaming(of agent: IPAddress) -> Int64? {
+        guard let state = state(of: agent), let since = state.facts?.namesSince else { return nil }
+        let delay = survey.portCount > DeviceReader.pageSize ? Self.namingDelay.large : Self.namingDelay.small
+        return (0...delay + 2 * liveness.pollingInterval(agent)).contains(time - since) ? since : nil
+    }
+
+    private func state(of agent: IPAddress) -> DeviceState? {
+        survey.inventory.indexOfAgent[agent].map { survey.inventory.devices[$0] }
+    }
+}

@@ -1,0 +1,257 @@
+// Owns the dated facts on a single server or the leading coordinator: loads them from the histories, stores them
+// there, and expires them with the history. `LabelMonitor` records them.
+
+internal import Bytes
+internal import Clocks
+internal import Facts
+internal import History
+package import Logging
+internal import Queries
+package import QueryDistribution
+internal import ShardEngine
+package import Supervision
+internal import Synchronization
+
+package actor FactMonitor {
+    struct Loaded: Sendable {
+        var recorder: FactRecorder
+        var cache = DerivedFacts()
+        /// Changes when facts from elsewhere arrive, after which the present must be compared with them again.
+        let generation = UInt64.random(in: 0 ... .max)
+    }
+
+    /// Unit of its times: nanoseconds since the Unix epoch.
+    private struct Term {
+        var pages = FactPages()
+        var lastExchange: Int64 = 0
+        var lastCompaction: Int64?
+        /// The oldest time of the history when it was last read. A missing worker must not expire facts, so two
+        /// readings must agree.
+        var oldestTime: Int64 = 0
+        /// The hosts whose names have been imported, and when archives were last looked for.
+        var importedHosts: Set<String?> = []
+        var lastImport: Int64 = 0
+    }
+
+    private enum Import: Equatable {
+        case pending, complete
+        /// Only the times that running hosts have recorded are complete.
+        case failed(String, ownTimes: Intervals)
+    }
+
+    private let queries: QueryCoordinator
+    private let logger: Logger
+    private let runs = SharedComputation<Bool>()
+    private let state = Mutex<Loaded?>(nil)
+    private let imports = Mutex(Import.pending)
+    private var term = Term()
+
+    private static let second: Int64 = 1_000_000_000, day = 86_400 * second
+    private static let idlePause = 10 * second, importPause = 600 * second
+    /// Each exchange makes the hosts write their journal, so a larger one is exchanged less often.
+    private static let journalBytesPerSecond = 32 << 10
+    /// Facts outlast the history by this time, since a summary or a gap can begin before the oldest sample.
+    private static let expiryMargin = 2 * day
+
+    package init(queries: QueryCoordinator, logger: Logger) {
+        self.queries = queries
+        self.logger = logger
+    }
+
+    /// nil until this process leads and has read the facts of a host.
+    nonisolated var loaded: Loaded? { state.withLock { $0 } }
+
+    /// Why facts of an interval may be missing; nil if none are.
+    nonisolated func incompleteness(during interval: Range<Int64>) -> String? {
+        if loaded?.recorder.isFull == true { return "they have reached their size limit" }
+        switch imports.withLock({ $0 }) {
+        case .pending: return "they are still being loaded"
+        case .failed(let reason, let ownTimes): return ownTimes.contains(interval.lowerBound) ? nil : reason
+        case .complete: return nil
+        }
+    }
+
+    nonisolated var isLoading: Bool { imports.withLock { $0 == .pending } }
+
+    /// Does nothing while the facts are not loaded.
+    nonisolated func record(_ body: (inout FactRecorder) -> Void) {
+        state.withLock { state in
+            guard var loaded = state.take() else { return }
+            body(&loaded.recorder)
+            state = loaded
+        }
+    }
+
+    package nonisolated var job: Job {
+        var job = Job("facts", every: .seconds(2), [.leaderOnly, .followsData]) { _ in
+            if await self.isDue { try await self.synchronize() }
+            if self.loaded?.recorder.isFull == true {
+                throw JobError("the facts have reached their size limit, so new devices and hosts are not recorded")
+            }
+        }
+        job.onStandby = { try? await self.runs.run(false) { await self.reset() } }
+        job.onStop = {
+            guard self.loaded?.recorder.unsaved.isEmpty == false else { return }
+            await JobClock.machine.wait(for: Task { try? await self.synchronize() }, atMost: .seconds(2))
+        }
+        return job
+    }
+
+    package nonisolated var gapsJob: Job {
+        var job = Job("counter-gaps", every: .seconds(10), [.leaderOnly, .followsData]) { [queries] _ in
+            try await queries.history.fillCounterGaps()
+        }
+        // Each new agent causes a search of all checkpoints.
+        job.pause = { max(.seconds(10), ($0.lastDuration ?? .zero) * 10) }
+        return job
+    }
+
+    private var isDue: Bool {
+        guard let hasUnsaved = state.withLock({ $0.map { !$0.recorder.unsaved.isEmpty } }) else { return true }
+        let busyPause = Int64(term.pages.journalBytes / Self.journalBytesPerSecond) * Self.second
+        let elapsed = abs(queries.now.nanoseconds - term.lastExchange)
+        // The time stands still after a replay.
+        return hasNewHost || elapsed == 0 || elapsed >= (hasUnsaved ? busyPause : Self.idlePause)
+    }
+
+    private var hasNewHost: Bool { !term.importedHosts.isSuperset(of: queries.history.factHosts.map(\.name)) }
+
+    private func reset() {
+        term = Term()
+        state.withLock { $0 = nil }
+        imports.withLock { $0 = .pending }
+    }
+
+    /// Returns when the hosts that respond have all facts so far.
+    func synchronize() async throws { try await runs.run(true) { try await self.exchange() } }
+
+    private func exchange() async throws {
+        let now = queries.now.nanoseconds
+        guard now > 0 else { return }
+        term.lastExchange = now
+        let hosts = try await adoptPages()
+        guard !hosts.isEmpty else { return }
+        await seal(at: now)
+        for (host, stored) in hosts {
+            try await unlessUnavailable { try await term.pages.send(to: host, stored: stored) }
+        }
+        if hasNewHost || imports.withLock({ $0 != .complete }) || abs(now - term.lastImport) >= Self.importPause {
+            try await unlessUnavailable { try await importUnobservedTimes(at: now) }
+        }
+    }
+
+    /// The next run tries again.
+    private func unlessUnavailable(_ body: () async throws -> Void) async throws {
+        do { try await body() } catch HistoryError.disabled, HistoryError.busy, HistoryError.unsupported,
+            is HostUnavailable
+        {}
+    }
+
+    // MARK: Loading
+
+    /// - Returns: the hosts that have responded, with their pages.
+    private func adoptPages() async throws -> [(FactHost, stored: Set<UInt64>)] {
+        var hosts: [(FactHost, stored: Set<UInt64>)] = []
+        var found = FactLog()
+        defer { if !found.isEmpty || loaded == nil && !hosts.isEmpty { merge(found) } }
+        for host in queries.history.factHosts {
+            try await unlessUnavailable {
+                let ids = try await host.pageIDs()
+                for id in ids where !term.pages.knows(id) {
+                    guard let page = try await host.page(id), let facts = page.facts else { continue }
+                    term.pages.adopt(page)
+                    // A host that has missed a compaction repeats all facts.
+                    let isRepeated = !page.isJournal && (loaded != nil || !hosts.isEmpty)
+                    found.merge(isRepeated ? facts.subtracting(loaded?.recorder.log ?? found) : facts)
+                }
+                hosts.append((host, Set(ids)))
+            }
+        }
+        return hosts
+    }
+
+    /// - Parameter found: facts that are in the pages already.
+    private func merge(_ found: FactLog) {
+        let previous = state.withLock { $0.take() }?.recorder ?? FactRecorder()
+        term.pages.append(previous.unsaved)
+        var log = previous.log
+        log.merge(found)
+        let merged = Loaded(recorder: FactRecorder(log))
+        state.withLock { $0 = merged }
+    }
+
+    /// Adds the facts that only archives have, and the names that workers have recorded without a leader.
+    private func importUnobservedTimes(at now: Int64) async throws {
+        let names = queries.history.factHosts.map(\.name)
+        let sources = try await queries.history.factSources()
+        let known = loaded?.recorder.log.importedArchives ?? [:]
+        let new = sources.hosts.filter { host in
+            host.archive.map { known["\($0.archive)"] != "\($0.generation)" } ?? hasNewHost
+        }
+        try await importFacts(of: new.filter { $0.archive != nil }, outside: sources.ownTimes)
+        for host in new {
+            try await host.forEachReportedDevice { agent, device in
+                self.record {
+                    $0.record(reportedNames: device.names, lags: device.lags, of: agent, since: device.start)
+                }
+            }
+            guard let version = host.archive else { continue }
+            record { $0.recordImport(ofArchive: "\(version.archive)", version: "\(version.generation)", at: now) }
+        }
+        term.importedHosts.formUnion(names)
+        term.lastImport = now
+        imports.withLock { $0 = sources.failure.map { .failed($0, ownTimes: sources.ownTimes) } ?? .complete }
+    }
+
+    private func importFacts(of archives: [FactHost], outside ownTimes: Intervals) async throws {
+        var read: Set<UInt64> = []
+        for archive in archives {
+            var found = FactLog()
+            for id in try await archive.pageIDs() where !term.pages.knows(id) && read.insert(id).inserted {
+                guard let facts = try await archive.page(id)?.facts, let known = loaded?.recorder.log else { continue }
+                found.merge(facts.subtracting(known, andTimes: ownTimes.contains))
+            }
+            guard !found.isEmpty else { continue }
+            term.pages.append(found)
+            merge(found)
+        }
+    }
+
+    // MARK: Storing
+
+    private func seal(at now: Int64) async {
+        let lastCompaction = term.lastCompaction ?? now
+        let isExpiryDue = abs(now - lastCompaction) >= Self.day
+        term.lastCompaction = isExpiryDue ? now : lastCompaction
+        let horizon = isExpiryDue ? await expiryHorizon() : 0
+        var saved = FactLog()
+        var unsaved = FactLog()
+        record { recorder in
+            unsaved = recorder.takeUnsaved()
+            saved = recorder.log
+        }
+        term.pages.append(unsaved)
+        if isExpiryDue || term.pages.isJournalFull && saved.isNearLimit() {
+            compact(saved, horizon: horizon, at: now)
+        } else if term.pages.isJournalFull {
+            term.pages.replaceAll(by: saved)
+        }
+    }
+
+    private func expiryHorizon() async -> Int64 {
+        let oldest = (try? await queries.history.oldestTime()) ?? 0
+        return max(0, min(oldest, Swift.exchange(&term.oldestTime, with: oldest)) - Self.expiryMargin)
+    }
+
+    private func compact(_ saved: FactLog, horizon: Int64, at now: Int64) {
+        let compacted = saved.compacted(horizon: horizon, now: now)
+        term.pages.replaceAll(by: compacted)
+        state.withLock { loaded in
+            loaded?.recorder.replaceSaved(by: compacted, horizon: horizon)
+            loaded?.cache = DerivedFacts()
+        }
+        guard [Milestone.hostsTruncated, .truncated].contains(where: { compacted.time(of: $0) != saved.time(of: $0) })
+        else { return }
+        logger.warning("The history of labels and hosts has reached its size limit; deleted its oldest changes")
+    }
+}

@@ -1,0 +1,72 @@
+// The labels, links and hosts of a past interval.
+
+internal import Bytes
+internal import Clocks
+internal import Definitions
+package import Facts
+internal import History
+internal import Labels
+internal import NetworkModel
+internal import QueryDistribution
+internal import ShardEngine
+internal import Supervision
+
+extension LabelMonitor {
+    package struct Past: Sendable {
+        /// nil if only the current state is available.
+        package var network: PastNetwork?
+        package var warning: String?
+
+        package static let current = Past()
+    }
+
+    /// The longest that a request waits for a new leader to load the facts.
+    private static let loadingTimeMax = Duration.seconds(5)
+
+    package nonisolated func past(during interval: Range<Int64>) async -> Past {
+        guard queries.now.nanoseconds > 0 else { return .current }
+        guard await queries.history.allNodesSupport(PastFacts.protocolVersion) else {
+            return Past(warning: "the current labels, links and hosts are used until all nodes are upgraded")
+        }
+        await waitForFacts()
+        guard let table = latest?.table, let loaded = facts.loaded else {
+            return Past(warning: "the current labels, links and hosts are used, because earlier ones are not loaded")
+        }
+        let moved = await queries.history.identities().uses.filter(\.hasMoved)
+        let network = PastNetwork(
+            loaded.recorder, during: interval, current: table, moves: moved.map { ($0.address, $0.currentAddress) },
+            cache: loaded.cache)
+        let reason =
+            network.precedes(.truncated)
+            ? "the oldest were deleted at their size limit" : facts.incompleteness(during: interval)
+        return Past(network: network, warning: reason.map { "earlier labels, links and hosts may be missing: \($0)" })
+    }
+
+    private nonisolated func waitForFacts() async {
+        guard let snapshot = await current() else { return }
+        let hasRecordedPresent = snapshot.factGeneration != nil && snapshot.factGeneration == facts.loaded?.generation
+        guard !hasRecordedPresent || facts.isLoading else { return }
+        // Detached, so that its gaps are not reported as those of the request.
+        let task = Task.detached {
+            try? await self.facts.synchronize()
+            await self.applyRules()
+        }
+        await JobClock.machine.wait(for: task, atMost: Self.loadingTimeMax)
+    }
+
+    /// Stores the state of some rules after a change.
+    /// - Parameter start: the time from which it applies, if that is not the present.
+    /// - Returns: false if that time could not be recorded.
+    package nonisolated func storeRules(named names: [String], created: Set<String>, from start: Int64?) async -> Bool {
+        if start != nil { await waitForFacts() }
+        guard facts.loaded != nil else { return start == nil }
+        let now = queries.now.nanoseconds
+        facts.record { recorder in
+            recorder.record(rules: queries.definitions().labelRules, at: now)
+            if let start { recorder.backdate(rules: names, created: created, to: start, at: now) }
+        }
+        await JobClock.machine.wait(
+            for: Task.detached { try? await self.facts.synchronize() }, atMost: Self.loadingTimeMax)
+        return true
+    }
+}

@@ -1,0 +1,43 @@
+// Which differences of counters are traffic.
+
+import Bytes
+import Testing
+
+@testable import History
+
+@Suite struct CounterGapTests {
+    /// The last poll was at second 1,000 with 1e9 octets, and polls resume at second 1,100.
+    @Test(
+        arguments: [
+            (1.5e9, 0, 0.5e9), (1e9 - 10, 0, 0),
+            // Only the agent has restarted; the switch has rebooted.
+            (1.5e9, 1_050, 0.5e9), (2e8, 1_050, 2e8),
+            // The counters were cleared; they have jumped; they are those of another switch.
+            (2e8, 0, nil), (5e13, 0, nil), (9e9, 1_050, nil),
+        ] as [(Double, Int64, Double?)])
+    func volume(octets: Double, boot: Int64, expected: Double?) {
+        let resumption = Resumption(
+            port: PortID(agent: IPAddress(v4: 1), ifIndex: 1),
+            counters: CounterValue(time: 1_100 * second, octets: OctetCounts(octets, 0)),
+            bootTime: boot * second, rateMax: 1e8)
+        let gap = CounterGap(from: CounterValue(time: 1_000 * second, octets: OctetCounts(1e9, 0)), to: resumption)
+        #expect(gap.map { Double($0.input) * Double($0.interval.count) / 1e9 } == expected)
+    }
+
+    /// Of 120 polls at 1 Gbit/s, some consecutive ones have ten times that rate.
+    @Test(
+        arguments: [(1, false, 3_570), (2, false, 3_540), (2, true, 3_600), (60, false, 3_600)]
+            as [(Int64, Bool, Double)])
+    func jumps(count: Int64, isVirtual: Bool, seconds: Double) throws {
+        let sums = HourSums(1, slots: PortHour.slots(overlapping: 0..<PortHour.length))
+        for poll in 0..<Int64(120) {
+            let percent: Float = (50..<50 + count).contains(poll) ? 1_000 : 10
+            let interval = (0..<30 * second).shifted(by: 30 * second * poll)
+            sums.add(
+                PortRates(octets: (percent * 1.25e6, 0), utilizations: (percent, 0)), during: interval,
+                counted: interval)
+        }
+        let hour = try #require(sums.finish { isVirtual }.first)
+        #expect(PortHour.slots.reduce(0) { $0 + hour.covers[$1].seconds } == seconds)
+    }
+}

@@ -1,0 +1,153 @@
+"""Whatever happens to the network, the rules or Weir, a closed period keeps its bill, and the bill is right.
+
+Each period is replayed by new processes, which miss its first minutes.
+"""
+
+import contextlib
+import json
+import os
+import random
+import signal
+
+import pytest
+from weirtest import capture, equal, serving, wait_equal
+from weirtest.captures import replay
+from weirtest.clusters import clustered
+from weirtest.customers import LETTERS, MIDNIGHT, Customers
+from weirtest.leaves import between
+
+from history.test_bucket import bucket, credentials, options  # noqa: F401
+from history.test_flows import replayed
+
+HOUR, DAY = 3600, 86_400
+SEED = int(os.environ.get("SEED", "1"))
+# The time after an operation in which Weir notices it.
+SETTLING = 1200
+
+
+def bills(server, interval):
+    rows = server.json(f"/history/usage/ALL/json?groupBy=label.customer&{interval}")["rows"]
+    return {row["labels"]["customer"]: row for row in rows}
+
+
+def volumes(server, interval):
+    # Rules change a moment after the last poll, so a new customer may have less than a second of traffic.
+    return {name: row["in"]["bytes"] for name, row in bills(server, interval).items() if row["in"]["p95"]}
+
+
+def flows(server, interval, source="samples"):
+    query = f"keys=label:inputifindex:customer&aggMode=sum&exact=true&n=100&basedOn={source}&{interval}"
+    return {flow["key"]: flow["total"] for flow in server.json(f"/history/flows/ALL/json?{query}")["flows"]}
+
+
+class Audit:
+    def __init__(self, seed, period, polling=60):
+        self.network = Customers(random.Random(seed), polling)
+        self.period, self.closed = period, {}
+
+    def run(self, start, directory, has_leader=True):
+        """Without a leader during the replay, operations come at its end, so that Weir can date them."""
+        network = self.network
+        operations = network.random.sample(Customers.OPERATIONS, len(Customers.OPERATIONS))
+        network.requests = [(f"/label/{letter}/json", "PUT", network.rule(letter)) for letter in LETTERS]
+        for number in range(len(operations) // 2 + 1):
+            downtime = network.now + network.random.choice([100, 400, 1500]) if number else 0
+            self.simulate(operations[2 * number - 2 : 2 * number] if number else [], SETTLING if has_leader else 180)
+            if number in (2, 3):
+                network.change_rule()
+            path = capture(directory / "period.pcap", [one for one in network.sent if one[0] >= downtime])
+            network.sent.clear()
+            with start(path) as server:
+                self.configure(server)
+                self.check(server)
+                interval = between(max(MIDNIGHT, network.now - self.period - HOUR), network.now - HOUR)
+                self.closed[interval] = bills(server, interval), flows(server, interval)
+
+    def simulate(self, operations, pause):
+        network = self.network
+        network.run(HOUR)
+        network.random.choice(network.switches).unreachable = network.now + 1200
+        network.run(self.period - HOUR - pause * len(operations))
+        for operation in operations:
+            print(network.now, operation.__name__)
+            network.operate(operation)
+            network.run(pause)
+
+    def configure(self, server):
+        server.json("/labels/json")
+        for path, method, body in self.network.requests:
+            wait_equal(
+                path, lambda request=(path, method), body=body: server.ask(*request, body=json.dumps(body)).status, 204
+            )
+        self.network.requests.clear()
+
+    def check(self, server):
+        everything = between(MIDNIGHT, self.network.now)
+        expected = pytest.approx(dict(self.network.bytes), rel=1e-3)
+        wait_equal("the volumes", lambda: volumes(server, everything), expected, 30)
+        for customer, volume in volumes(server, everything).items():
+            ports = server.json(f"/history/usage/ALL/json?label.customer={customer}&breakdown=true&{everything}")
+            equal(f"the ports of {customer}", sum(row["in"]["bytes"] for row in ports["rows"]), pytest.approx(volume))
+        for interval, (billed, sampled) in self.closed.items():
+            equal(f"the bills {interval}", bills(server, interval), billed)
+            equal(f"the flows {interval}", flows(server, interval), sampled)
+
+
+def single_server(*arguments):
+    @contextlib.contextmanager
+    def start(path):
+        with serving(*replay(path, *arguments)) as server:
+            server.wait_line("replayed ", 600)
+            yield server
+            equal("the server stops", server.terminate(60), 0)
+
+    return start
+
+
+@pytest.mark.timeout(300)
+@pytest.mark.parametrize("seed", [SEED, *(pytest.param(SEED + more, marks=pytest.mark.exhaustive) for more in (1, 2))])
+def test_one_server_and_then_the_bucket_alone(bucket, directory, seed):  # noqa: F811
+    audit = Audit(seed, 6 * HOUR)
+    audit.run(single_server("--data-dir", directory / "data", *options(bucket.port, directory / "history")), directory)
+    with serving("--sflow-port", "0", *options(bucket.port, directory / "empty")) as server:
+        audit.check(server)
+
+
+@pytest.mark.timeout(400)
+def test_cluster(directory):
+    """With a third worker, shards move, and the counters before a gap are on another worker."""
+    counts = iter([2, 2, 3, 3, 3, 3])
+
+    @contextlib.contextmanager
+    def start(path):
+        count = next(counts)
+        with clustered(workers=0, store=f"file:{directory}/store", options=["--min-workers", count]) as cluster:
+            for number in range(count):
+                cluster.add_worker(f"worker-{number}", "--history-dir", directory / str(number))
+            cluster.wait_map(count, 60)
+            cluster.add_ingest("ingest-1", *replay(path)).wait_line("replayed ", 100)
+            yield cluster.front
+            cluster.ingests[0].kill()
+            for node in cluster.workers:
+                node.signal(signal.SIGTERM)
+            equal("the workers stop", {node.wait_exit(60) for node in cluster.workers}, {0})
+            cluster.front.terminate(60)
+
+    Audit(SEED, 6 * HOUR).run(start, directory, has_leader=False)
+
+
+@pytest.mark.exhaustive
+@pytest.mark.timeout(1200)
+def test_six_weeks(directory):
+    audit = Audit(SEED, 7 * DAY, polling=240)
+    arguments = "--data-dir", directory / "data", "--history-dir", directory / "history"
+    audit.run(single_server(*arguments), directory)
+    audit.network.run(HOUR)
+    with replayed(capture(directory / "last.pcap", audit.network.sent), *arguments) as server:
+        interval = between(MIDNIGHT, MIDNIGHT + 41 * DAY)
+        result = server.json(
+            f"/history/flows/ALL/json?keys=label:inputifindex:customer&aggMode=sum&basedOn=summaries&{interval}"
+        )
+        equal("daily summaries", result["resolution"], 1000 * DAY)
+        totals = {flow["key"]: flow["total"] for flow in result["flows"]}
+        equal("have the labels of their time", totals, pytest.approx(flows(server, interval), rel=0.02))
