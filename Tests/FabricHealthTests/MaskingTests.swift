@@ -92,7 +92,7 @@ private func firstFlaps(port: UInt32, time: Int) -> Bool { port == 1 && time % 1
     }
 
     @Test(arguments: [true, false])
-    func repeatedRebootsExcuseALinkOnce(hasUptime: Bool) throws {
+    func repeatedRebootsGiveALinkOneGracePeriod(hasUptime: Bool) throws {
         var cables = Cables(count: 1, isDown: firstFlaps, isCleared: firstFlaps)
         cables.uptime = { time in hasUptime ? (time + 50).truncatingRemainder(dividingBy: 120) : 0 }
         #expect(try cables.causes(at: 100) == [])

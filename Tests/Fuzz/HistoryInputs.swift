@@ -158,8 +158,8 @@ private struct HistoryFiles {
     init(segment: [UInt8], layer: Int) {
         var index = SegmentIndex()
         index.until = recorded.upperBound
-        index.metadata.holdings.begin(0, .original)
-        index.metadata.holdings.end([0], seen: recorded)
+        index.metadata.ownership.begin(0, .original)
+        index.metadata.ownership.end([0], seen: recorded)
         for form in DatagramForm.allCases where layer == form.pinned {
             index.metadata[pins: form][agent] = Intervals(recorded)
         }
@@ -174,7 +174,7 @@ private struct HistoryFiles {
         if let tier = SummaryTier(layer: layer) {
             index.metadata.summaries.advance(tier, to: recorded.upperBound, adding: Intervals(recorded))
         }
-        let extent = Extent(interval: recorded, bytes: segment.count, rarity: 0)
+        let extent = Extent(interval: recorded, bytes: segment.count, exemptLevels: 0)
         index.segments[layer] = [Segment(number: 1, extent: extent, fileBytes: segment.count, batchCount: 1)]
         contents = ["index": versioned(index.wireBytes), "1.segment": segment]
     }
@@ -195,7 +195,7 @@ private struct HistoryFiles {
             let writer = try SegmentWriter(
                 path: scratchPath, bytesMax: 1 << 20, writesPayload: true, store: store, logger: logger)
             store.setShardCount(1)
-            store.beginHolding([0], .original)
+            store.beginOwnership([0], .original)
             body(store)
             let recorder = Recorder(store)
             recorder.clock.note(arrival: recorded.upperBound + 600 * second)

@@ -22,10 +22,10 @@ func fuzzTenant(_ input: [UInt8]) {
     let filter = TenantFilter(tenant, known: [], corePorts: [])
     guard let original = read(datagram.span.bytes) else { return }
     let selected = original.samples.filter { filter.selects($0, of: original.header.agent) }
-    guard !selected.isEmpty, !TenantStream.isLooping(original.header) else { return }
-    let stream = TenantStream(nodeID: 1)
-    stream.add(selected, of: datagram.span.bytes, original.header)
-    let bytes = stream.list.bytes
+    guard !selected.isEmpty, !TenantEncoder.isLooping(original.header) else { return }
+    let encoder = TenantEncoder(nodeID: 1)
+    encoder.add(selected, of: datagram.span.bytes, original.header)
+    let bytes = encoder.list.bytes
     guard let rebuilt = read(bytes.span.bytes) else { return check(false, "a tenant gets a valid datagram") }
     check(rebuilt.header.agent == original.header.agent, "it has the same agent")
     check(rebuilt.samples.map(\.source) == selected.map(\.source), "it has the selected samples")

@@ -29,7 +29,7 @@ import Wire
     private func worker(_ first: RecordedIntervals.Start) throws -> BucketProcess {
         try BucketProcess(objects) { store in
             store.join(cluster: 1)
-            store.beginHolding([0], first)
+            store.beginOwnership([0], first)
         }
     }
 
@@ -299,7 +299,7 @@ import Wire
         try archive(50..<150)
         let replica = try BucketProcess(objects)
         replica.record(10..<100)
-        replica.history.store.endHolding([0])
+        replica.history.store.endOwnership([0])
         #expect(try await replica.read(0..<150, needsPayload: true) == (90, true))
     }
 

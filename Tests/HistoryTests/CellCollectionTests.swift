@@ -27,12 +27,12 @@ private final class CountedHost: HistoryHost {
         }
     }
 
-    var cells: FlowCells { CellExcerpt(of: table, .all).cells }
+    var cells: FlowCells { ChosenCells(of: table, .all).cells }
 
     func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
-        let excerpt = CellExcerpt(of: table, try CellsRequest(wireBytes: request.wireBytes).choice)
-        sent.add(excerpt.cells.index.count, ordering: .relaxed)
-        return try Request.Response(wireBytes: Scanned(report: ScanReport(), result: excerpt).wireBytes)
+        let chosen = ChosenCells(of: table, try CellsRequest(wireBytes: request.wireBytes).choice)
+        sent.add(chosen.cells.index.count, ordering: .relaxed)
+        return try Request.Response(wireBytes: Scanned(report: ScanReport(), result: chosen).wireBytes)
     }
 }
 

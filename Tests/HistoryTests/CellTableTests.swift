@@ -56,7 +56,7 @@ import Vectors
         let counter = FlowCounter(scan, compiled, selection, countMax: countMax, series: nil)
         _ = [CountedFlow(scan: scan, compiled: compiled, counter: counter)].count(selection, history.context)
         #expect(!counter.cells.isFull)
-        return CellExcerpt(of: counter.cells, .all).cells
+        return ChosenCells(of: counter.cells, .all).cells
     }
 
     /// Each is a key, an agent, a port and a total.

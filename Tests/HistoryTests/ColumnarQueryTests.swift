@@ -243,7 +243,7 @@ private struct HistoryPair {
         for query in queries { expected.append(try await history.flows(query).totals) }
         for (var query, totals) in zip(coordinator.sharingScan(queries), expected) {
             // A scan of its own would find nothing.
-            if query.ticket?.companions.isEmpty == true { query.definition.filter = "vlan=4000" }
+            if query.handle?.sharedScans.isEmpty == true { query.definition.filter = "vlan=4000" }
             #expect(try await coordinator.flows(query).totals == totals && !totals.isEmpty)
         }
     }

@@ -34,7 +34,7 @@ private final class Directory {
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         let writer = try SegmentWriter(
             path: path, bytesMax: 1 << 30, writesPayload: false, store: history.store, logger: logger)
-        history.store.beginHolding([0], .original)
+        history.store.beginOwnership([0], .original)
         return (history, writer)
     }
 

@@ -81,10 +81,10 @@ private struct Traffic {
         let traffic = Traffic(count: 200, samplesMax: 4, seed: 2)
         let single = RecordedHistory()
         let old = RecordedHistory()
-        let new = RecordedHistory(holding: .at(traffic.datagrams[79].arrival + 1))
+        let new = RecordedHistory(ownershipStart: .at(traffic.datagrams[79].arrival + 1))
         traffic.record(in: single)
         traffic.record(in: old, 0..<120)
-        old.store.endHolding([0])
+        old.store.endOwnership([0])
         traffic.record(in: new, 80..<200)
         var query = HistoryFlowsQuery(mode: mode)
         query.step = 100 * second

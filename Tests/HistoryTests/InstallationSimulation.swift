@@ -61,7 +61,7 @@ final class SimulatedCluster {
     {
         try BucketProcess(objects, files: files) { store in
             store.setShardCount(shardCount)
-            store.beginHolding(shards(of: index), first)
+            store.beginOwnership(shards(of: index), first)
             store.setPrimaries((0..<shardCount).filter { $0 % 2 == index })
         }
     }

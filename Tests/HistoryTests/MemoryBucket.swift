@@ -122,7 +122,7 @@ final class BucketProcess {
     init(
         _ objects: MemoryBucket, files: [String: [UInt8]] = [:], cacheBytes: Int = 0, retention: Int64? = nil,
         override: Int? = nil,
-        clockError: Int64 = 0, begin: (HistoryStore) -> Void = { $0.beginHoldingAll() }
+        clockError: Int64 = 0, begin: (HistoryStore) -> Void = { $0.beginOwnershipOfAllShards() }
     ) throws {
         let directory = try DataDirectory(path: path, shared: true)
         for (name, bytes) in files { try directory.create(name).writeAll(bytes) }

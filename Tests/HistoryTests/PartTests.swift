@@ -172,9 +172,9 @@ extension RecordedHistory {
                 to: IPAddress(v4: random.pick([1, .max])),
                 ttl: random.pick([64, 63]), tunnelTTL: random.pick([nil, 64, 62]))
             let source = DataSource(classNumber: 0, index: random.pick([1, 2, 3]))
-            let inlet = Inlet(source: source, isIngress: random.chance(2), input: random.pick([0, 1]))
-            let found = arranged.verdict(for: PacketClass(packet, rules), at: inlet) { packet }
-            #expect(found == rules.verdict(for: packet, at: inlet, rules.exceptions(of: agent)))
+            let ingressPort = IngressPort(source: source, isIngress: random.chance(2), input: random.pick([0, 1]))
+            let found = arranged.verdict(for: PacketClass(packet, rules), at: ingressPort) { packet }
+            #expect(found == rules.verdict(for: packet, at: ingressPort, rules.exceptions(of: agent)))
         }
     }
 
@@ -236,7 +236,7 @@ extension RecordedHistory {
             for time in [start, start + 200 * second] {
                 history.ingest(Datagram(sequence: 1, uptime: 1, []).bytes, at: time)
             }
-            let extent = Extent(interval: start..<start + 200 * second, bytes: 1, rarity: 0)
+            let extent = Extent(interval: start..<start + 200 * second, bytes: 1, exemptLevels: 0)
             let summary = FrameSummary(hashes: 0 ... .max, agentCount: 3, bytes: 1, encodedBytes: bytes.count)
             let chunk = EncodedChunk(encoding: .parts, extent: extent, frames: [(summary, bytes)])
             history.store.add(chunk, to: DatagramForm.compact.layer(rank: 0)) { _ in }

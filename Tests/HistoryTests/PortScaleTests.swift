@@ -79,10 +79,10 @@ private func moved(slots: Int, ports: UInt32, rate: (UInt32, Int) -> Float = noi
     one: [RecordedHistory], two: [RecordedHistory]
 ) {
     let one = RecordedHistory()
-    let two = [RecordedHistory(), RecordedHistory(holding: .at(time(slot: slots / 2) + 1))]
+    let two = [RecordedHistory(), RecordedHistory(ownershipStart: .at(time(slot: slots / 2) + 1))]
     one.poll(slots: 0..<slots, ports: ports, rate: rate)
     two[0].poll(slots: 0..<slots / 2, ports: ports, rate: rate)
-    two[0].store.endHolding([0])
+    two[0].store.endOwnership([0])
     two[1].poll(slots: slots / 2..<slots, ports: ports, rate: rate)
     return ([one], two)
 }
@@ -212,7 +212,7 @@ private func moved(slots: Int, ports: UInt32, rate: (UInt32, Int) -> Float = noi
             rmdir(path)
         }
         func open(_ history: RecordedHistory) throws -> SegmentWriter {
-            defer { history.store.beginHolding([0], .original) }
+            defer { history.store.beginOwnership([0], .original) }
             return try SegmentWriter(
                 path: path, bytesMax: 1 << 30, writesPayload: false, store: history.store, logger: Logger(label: "test")
             )

@@ -24,8 +24,8 @@ import Wire
             cluster.receive(at: time)
             // In a rolling restart each shard leaves and returns. Opening the directory each time would take minutes.
             let store = cluster.workers[0].history.store
-            store.endHolding(cluster.shards(of: 0))
-            store.beginHolding(cluster.shards(of: 0), .at(start + time * second + 1))
+            store.endOwnership(cluster.shards(of: 0))
+            store.beginOwnership(cluster.shards(of: 0), .at(start + time * second + 1))
             if time % 500 == 0 { try cluster.restart(0, retainsDisk: time < 1000, at: time) }
         }
         let (counts, gaps) = try await cluster.coordinator(at: 1000).samples(1...1000)
@@ -48,7 +48,7 @@ import Wire
         let store = cluster.workers[0].history.store
         store.expire(before: start + 25 * second, followedBy: 0)
         let metadata = store.state.withLock { $0.metadata }
-        #expect(metadata.provenance.outages.isEmpty && metadata.holdings.closedCount == 0 && store.runs.count == 1)
+        #expect(metadata.provenance.outages.isEmpty && metadata.ownership.closedCount == 0 && store.runs.count == 1)
     }
 
     @Test(arguments: [false, true]) func anOpenOutageLastsUntilItsEndIsKnown(hasEnded: Bool) async throws {

@@ -56,7 +56,7 @@ private func scan(_ histories: [RecordedHistory], _ interval: Range<Int64>) asyn
     }
 
     @Test func aConnectionOutlastsTheMoveOfItsSwitch() async throws {
-        let histories = [RecordedHistory(), RecordedHistory(holding: .at(start + 95 * second))]
+        let histories = [RecordedHistory(), RecordedHistory(ownershipStart: .at(start + 95 * second))]
         for step in 0..<Int64(20) {
             histories[step < 10 ? 0 : 1].send(from: 0, to: 1, at: start + 10 * step * second)
         }

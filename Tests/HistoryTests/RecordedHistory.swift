@@ -33,11 +33,11 @@ struct RecordedHistory {
     var parallelism = ScanParallelism()
 
     init(
-        bytesMax: Int = 64 << 20, rdmaBytesMax: Int = 64 << 20, holding: RecordedIntervals.Start = .original,
+        bytesMax: Int = 64 << 20, rdmaBytesMax: Int = 64 << 20, ownershipStart: RecordedIntervals.Start = .original,
         threads: any ParallelWork = SerialWork()
     ) {
         store = HistoryStore(bytesMax: bytesMax, rdmaBytesMax: rdmaBytesMax, writers: 1, threads: threads)
-        store.beginHolding([0], holding)
+        store.beginOwnership([0], ownershipStart)
         recorder = Recorder(store)
         shard = Shard(memory: IngestMemory(recorder: recorder))
     }

@@ -40,7 +40,7 @@ private final class Server {
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         let writer = try SegmentWriter(
             path: path, bytesMax: 1 << 30, writesPayload: false, store: history.store, logger: logger)
-        history.store.beginHoldingAll()
+        history.store.beginOwnershipOfAllShards()
         process = (history, writer)
         retention = Retention(period: Server.period)
         try maintain()

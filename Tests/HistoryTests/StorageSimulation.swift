@@ -76,7 +76,7 @@ final class Simulation {
             try SegmentWriter(
                 path: path, bytesMax: diskMax, writesPayload: writesPayload, store: history.store, logger: logger)
         )
-        history.store.beginHoldingAll()
+        history.store.beginOwnershipOfAllShards()
         if let process { bucket = objects?.attach(history.store, process.writer, uploadsPayload: writesPayload) }
         unflushed = []
         now += 5 * second
@@ -94,7 +94,7 @@ final class Simulation {
             let header = try DatagramHeader(bytes.span.bytes, udpSource: IPAddress(v4: 1))
             history.recorder.clock.note(announced: now)
             history.ingest(bytes, at: now)
-            sent[now, default: []].append(Sent(number: number, rank: Layer.rank(of: header, rarity: 0)))
+            sent[now, default: []].append(Sent(number: number, rank: Layer.rank(of: header, exemptLevels: 0)))
             unflushed.append(now)
         }
     }

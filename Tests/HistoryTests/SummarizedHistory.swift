@@ -33,7 +33,7 @@ final class SummarizedHistory {
         writer = try SegmentWriter(
             path: path, bytesMax: diskMax, writesPayload: false, store: history.store, logger: logger)
         summarizer = Summarizer(history.store)
-        history.store.beginHoldingAll()
+        history.store.beginOwnershipOfAllShards()
         history.recorder.clock.note(arrival: start)
     }
 
@@ -56,7 +56,7 @@ final class SummarizedHistory {
     func record(_ bytes: [UInt8]) throws {
         let header = try DatagramHeader(bytes.span.bytes, udpSource: IPAddress(v4: 1))
         let entry = Entry(
-            arrival: now, agent: header.agent, rank: Layer.rank(of: header, rarity: 0),
+            arrival: now, agent: header.agent, rank: Layer.rank(of: header, exemptLevels: 0),
             payloadBytes: RecordedDatagram.prefixBytes(inferredCount: 0) + bytes.count)
         history.recorder.append(entry, to: DatagramForm.compact.layer(rank: entry.rank)) { output in
             RecordedDatagram.writePrefix(udpSource: header.agent, [], to: &output)

@@ -131,8 +131,8 @@ extension HistoryFlow {
         func time(_ minute: Int64) -> Int64 { midnight + minute * 60 * second }
         let workers = try [0..<40, 20..<90 as Range<Int64>].map { held in
             let worker = try SummarizedHistory()
-            worker.history.store.endHolding([0])
-            worker.history.store.beginHolding([0], .at(time(held.lowerBound)))
+            worker.history.store.endOwnership([0])
+            worker.history.store.beginOwnership([0], .at(time(held.lowerBound)))
             for number in 1...UInt32(50) where held.contains(minute) {
                 worker.advance(to: time(minute) + Int64(number) * second)
                 let samples = [number, 99].map {
@@ -141,7 +141,7 @@ extension HistoryFlow {
                 worker.history.ingest(Datagram(sequence: number, uptime: number, samples).bytes, at: worker.now)
             }
             worker.advance(to: time(held.upperBound))
-            worker.history.store.endHolding([0])
+            worker.history.store.endOwnership([0])
             worker.summarize(at: time(90))
             worker.dropSamples()
             return worker

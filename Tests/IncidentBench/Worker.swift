@@ -40,7 +40,7 @@ final class Worker: ShardHost, HistoryHost, @unchecked Sendable {
         topology = definitions.topology
         history = scenario.hasHistory ? HistoryStore(bytesMax: 1 << 30, writers: 1) : nil
         history?.setShardCount(scenario.isCluster ? 2 : 1)
-        history?.beginHolding([index], start)
+        history?.beginOwnership([index], start)
         recorder = history.map { Recorder($0) }
         shard = Shard(memory: IngestMemory(recorder: recorder))
         shard.setThresholds(

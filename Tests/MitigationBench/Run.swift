@@ -51,8 +51,8 @@ package struct Run {
     private var filter = Filter([], appliesRules: true)
     private var score = Score()
     private var attack = Tally(), wholeAttack = Tally(), legitimate = Tally(), untouchable = Tally()
-    /// Until when undropped packets are excused, and when rules were last withdrawn.
-    private var excused: Double, withdrawn: Double?
+    /// Until when undropped packets are tolerated, and when rules were last withdrawn.
+    private var graceEnd: Double, withdrawn: Double?
     private var hasRecurred = false
 
     private static let step = 0.2, epoch = 1.8e9
@@ -69,7 +69,7 @@ package struct Run {
         agents = (0...scenario.routers).map(Agent.init)
         detector = Detector(scenario.policy)
         tap = SampleTap(SamplePoll(protected: detector.protected, serial: 0, previous: 0))
-        excused =
+        graceEnd =
             scenario.attackTime.lowerBound + scenario.timeToSee
             + (scenario.appliesRules ? 0 : scenario.policy.patience + scenario.timeToSee)
         resetCollector()
@@ -81,14 +81,14 @@ package struct Run {
             let now = Double(number) * Run.step
             forward(until: now)
             // What blinds the collector before the attack is mitigated delays the mitigation.
-            let isUnmitigated = now < excused
+            let isUnmitigated = now < graceEnd
             if let time = restart, now >= time {
                 restart = nil
                 failOver(at: now)
-                if isUnmitigated || !scenario.appliesRules { excused = max(excused, now + excusedTime) }
+                if isUnmitigated || !scenario.appliesRules { graceEnd = max(graceEnd, now + gracePeriod) }
             }
             guard scenario.pause?.contains(now) != true else {
-                if isUnmitigated { excused += Run.step }
+                if isUnmitigated { graceEnd += Run.step }
                 continue
             }
             poll(at: now)
@@ -98,7 +98,7 @@ package struct Run {
         return score
     }
 
-    private var excusedTime: Double {
+    private var gracePeriod: Double {
         scenario.appliesRules ? scenario.timeToSee : 2 * scenario.timeToSee + scenario.policy.patience
     }
 
@@ -147,7 +147,7 @@ package struct Run {
             case .attack:
                 wholeAttack.add(packets, isDropped: isDropped)
                 let isWidening = stream.port.map { scenario.timeToSee(changeAt: $0.until).contains(now) } ?? false
-                if now >= excused, !isWidening { attack.add(packets, isDropped: isDropped) }
+                if now >= graceEnd, !isWidening { attack.add(packets, isDropped: isDropped) }
                 if isDropped, score.timeToMitigate == nil {
                     score.timeToMitigate = now - Run.step - scenario.attackTime.lowerBound
                 }
@@ -206,7 +206,7 @@ package struct Run {
         if after.count < before.count, now < scenario.attackTime.upperBound, scenario.hidesAttack {
             // Behind a working filter an attack looks as if it had ended, and must be detected again.
             let isLate = now + scenario.timeToSee > scenario.attackTime.upperBound
-            (excused, hasRecurred) = (
+            (graceEnd, hasRecurred) = (
                 isLate
                     ? .infinity : now + scenario.timeToSee + (scenario.shape == .pulses ? 12 + scenario.timeToSee : 0),
                 true

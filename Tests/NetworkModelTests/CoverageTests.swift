@@ -32,7 +32,7 @@ private struct ReportedLog {
             report.countedSince = (time - countedSeconds) * Nanoseconds.second
             report.samplingRate = 1_000
             report.pollingInterval = 20 * Nanoseconds.second
-            log.add(report, of: StreamID(agent: IPAddress(v4: agent), subAgent: 0), bytesMax: bytesMax) { listening }
+            log.add(report, of: SubAgentID(agent: IPAddress(v4: agent), subAgent: 0), bytesMax: bytesMax) { listening }
         }
     }
 

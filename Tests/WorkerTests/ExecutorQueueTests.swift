@@ -56,7 +56,7 @@ import Worker
 
     @Test func historyQueriesSeeWaitingDatagrams() async throws {
         defer { stop() }
-        history.store.beginHolding([0], .original)
+        history.store.beginOwnership([0], .original)
         let host = try #require(pool.history)
         let second: Int64 = 1_000_000_000
         let coordinator = HistoryCoordinator(hosts: { [host] }, now: { 10 * second })

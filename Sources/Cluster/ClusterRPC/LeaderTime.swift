@@ -7,7 +7,7 @@ package enum LeaderTime {
     /// Between two readings of the leader's clock.
     private static let pause = Duration.seconds(5)
     /// What takes longer says nothing about the time.
-    private static let patience = Duration.seconds(1)
+    private static let timeout = Duration.seconds(1)
 
     /// Reads the leader's clock again and again until the task is cancelled.
     package static func follow(_ leader: PeerClient) async {
@@ -30,7 +30,7 @@ package enum LeaderTime {
                 }
                 SteadyClock.follow(leader: time, readBetween: begin, and: end)
             }
-            group.addTask { try? await Task.sleep(for: patience) }
+            group.addTask { try? await Task.sleep(for: timeout) }
             await group.next()
             group.cancelAll()
         }

@@ -21,12 +21,12 @@ package struct LinkDetails: Sendable {
 }
 
 package struct LinkSelection: Sendable {
-    /// That of the worse end, from the worst to the best.
+    /// The status of a link's worse end. The cases are ordered from the worst to the best.
     package enum Status: String, CaseIterable, Sendable { case disabled, down, unknown, up }
 
-    /// Only the links with an end at one of these; empty for all.
+    /// The agents at which a link must have an end; empty for all links.
     package var agents: Set<IPAddress> = []
-    /// Only the links with an end, or a member of one, at one of these; empty for all.
+    /// The ports at which a link must have an end, or a member of one; empty for all links.
     package var ports: Set<SwitchPort> = []
     package var status: Status?
     /// Whether the cables of servers that run an agent are added.

@@ -67,7 +67,7 @@ extension FabricSurvey {
         return (listed, all.count, all.count { $0.rank.imbalanced > 0 })
     }
 
-    /// Of the groups that have a member in the scope.
+    /// The ranks of a device's load-sharing groups that have a member in the scope.
     private func ranks(of device: Int, in scope: LabelScope) -> [(offset: Int, element: LoadSharingGroup.Rank)] {
         let all = Array(groupRanks(of: device).enumerated())
         guard let ports = scope.ports?[inventory.devices[device].agent], ports != .all else { return all }

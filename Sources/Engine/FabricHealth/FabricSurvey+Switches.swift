@@ -8,7 +8,8 @@ package struct SwitchState: Sendable {
     package let agent: IPAddress
     package let name: String
     package var isSilent = false
-    /// Of its busiest port and direction; nil if no port has a known rate and speed. Unit: percent.
+    /// The utilization of the switch's busiest port and direction; nil if no port has a known rate and speed. Unit:
+    /// percent.
     package var utilization: Double?
     /// The names of the links that are down, or have a member that is.
     package var failedLinks: Set<String> = []

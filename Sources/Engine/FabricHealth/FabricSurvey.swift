@@ -1,5 +1,7 @@
 // The checks that compare the ends of links or the members of groups. Their results are retained for each device, and
 // renewed where the graph has changed.
+//
+// A port takes about 140 bytes here, and up to 500 in its worker, mostly for the packet counts that reveal silent loss.
 
 package import Bytes
 // Reports consist of the model's types, so whoever reads one needs their members too.
@@ -126,7 +128,8 @@ package struct FabricSurvey: Sendable {
     /// Changes whenever the ports or links of a device may have changed.
     package func revision(of device: Int) -> Int { checks[device].revision }
 
-    /// Their links may lack names and LAGs, so they must not be adopted yet.
+    /// Whether some devices have been read only in part. Their links may lack names and LAGs, so they must not be
+    /// adopted yet.
     package var hasPartlyReadDevices: Bool { checks.contains { $0.isPartlyRead } }
 
     package func isPartlyRead(_ agent: IPAddress) -> Bool {
@@ -325,7 +328,7 @@ package struct FabricSurvey: Sendable {
 }
 
 extension FabricReport {
-    /// With the links that there were at the end of an interval.
+    /// The survey with the links that there were at the end of an interval.
     package func survey(during interval: Range<Int64>, formerLinks: [IPAddress: [String]] = [:]) -> FabricSurvey {
         var past = survey
         past.graph.restoreLinks(at: interval.upperBound, from: liveness.inventory, facts: formerLinks)

@@ -1,7 +1,7 @@
 // Numbers in summaries.
 
 extension Double {
-    /// At most three significant digits below 1,000, and no fraction above.
+    /// The number as text, with at most three significant digits below 1,000, and no fraction above.
     package var brief: String {
         guard isFinite, magnitude < 1e15 else { return String(self) }
         var scale = 1.0

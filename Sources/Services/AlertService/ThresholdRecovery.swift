@@ -80,10 +80,10 @@ struct ThresholdRecovery: Sendable {
             return isUninterrupted || now - heard.lowerBound >= timeout ? Recovery(at: reading.arrival) : nil
         }
         // After an interruption, names that a filter needs and slow counters take a while to return.
-        let patience = max(
+        let settlingTime = max(
             3 * report.liveness.pollingInterval(agent), (isUninterrupted ? 10 : 600) * ThresholdRecovery.second)
         guard isComplete, report.listeningSince != nil,
-            heard.upperBound - max(heard.lowerBound, symptom.lastFailing) > patience
+            heard.upperBound - max(heard.lowerBound, symptom.lastFailing) > settlingTime
         else {
             return nil
         }

@@ -49,7 +49,7 @@ package final class DatagramForwarder: Sendable {
 
     /// - Parameters:
     ///   - isLive: false for a capture or the simulator, which wait for room in the queue instead of losing datagrams.
-    ///   - nodeName: distinguishes the tenant streams of different ingest nodes; nil in a single server.
+    ///   - nodeName: distinguishes the tenants' sub-agents of different ingest nodes; nil in a single server.
     package init(isLive: Bool, nodeName: String? = nil) {
         self.isLive = isLive
         self.nodeName = nodeName

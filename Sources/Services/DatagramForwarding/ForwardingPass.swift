@@ -17,7 +17,7 @@ struct ForwardingTargets: Sendable {
 struct ForwardingPass {
     private let nodeID: UInt32
     private let isClustered: Bool
-    private var streams: [String: TenantStream] = [:]
+    private var encoders: [String: TenantEncoder] = [:]
     private var reader = SampleReader()
     /// When the head starts so far are paid for, at one per second, by the monotonic clock.
     private var headStartDebt = Duration.zero
@@ -38,9 +38,9 @@ struct ForwardingPass {
             destination.send(
                 agents.isEmpty ? list.entries : list.entries.filter { agents.contains($0.agent) }, of: list)
         }
-        streams = targets.tenants.reduce(into: [:]) { $0[$1.key] = streams[$1.key] ?? TenantStream(nodeID: nodeID) }
+        encoders = targets.tenants.reduce(into: [:]) { $0[$1.key] = encoders[$1.key] ?? TenantEncoder(nodeID: nodeID) }
         let tenants = targets.tenants.compactMap { name, tenant in
-            streams[name].map { (tenant.destination, tenant.filter, $0) }
+            encoders[name].map { (tenant.destination, tenant.filter, $0) }
         }
         guard !tenants.isEmpty else { return }
         var selected: [SampleSummary] = []
@@ -48,30 +48,30 @@ struct ForwardingPass {
             list.withBytes(of: entry) { bytes in
                 guard let header = try? DatagramHeader(bytes, udpSource: entry.agent) else { return }
                 reader.read(bytes, header)
-                for (destination, filter, stream) in tenants {
+                for (destination, filter, encoder) in tenants {
                     selected.removeAll(keepingCapacity: true)
                     for sample in reader.samples where filter.selects(sample, of: header.agent) {
                         selected.append(sample)
                     }
                     if selected.isEmpty { continue }
-                    if TenantStream.isLooping(header) {
+                    if TenantEncoder.isLooping(header) {
                         destination.count { $0.looped += 1 }
                     } else {
-                        stream.add(selected, of: bytes, header)
+                        encoder.add(selected, of: bytes, header)
                     }
                 }
             }
         }
         // If a tenant leads to another ingest node, a shard recognizes the copies only once it has an original of the
         // agent.
-        if isClustered, streams.values.contains(where: \.hasNewSubAgent) { giveHeadStart() }
-        for (destination, _, stream) in tenants {
-            willSend(stream.list)
-            destination.send(stream.list.entries, of: stream.list, samples: stream.sampleCount)
-            if stream.hasRestarted {
-                destination.report("sequence numbers restarted: more than \(TenantStream.seriesMax) data sources")
+        if isClustered, encoders.values.contains(where: \.hasNewSubAgent) { giveHeadStart() }
+        for (destination, _, encoder) in tenants {
+            willSend(encoder.list)
+            destination.send(encoder.list.entries, of: encoder.list, samples: encoder.sampleCount)
+            if encoder.hasRestarted {
+                destination.report("sequence numbers restarted: more than \(TenantEncoder.seriesMax) data sources")
             }
-            stream.removeAll()
+            encoder.removeAll()
         }
     }
 

@@ -94,13 +94,14 @@ struct VersionedFile {
 extension Segment: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.write(interval: extent.interval)
-        for number in [extent.bytes, extent.rarity, number, fileBytes, batchCount] {
+        for number in [extent.bytes, extent.exemptLevels, number, fileBytes, batchCount] {
             writer.write(unsigned: UInt64(number))
         }
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        extent = Extent(interval: try reader.interval(), bytes: try reader.quantity(), rarity: try reader.quantity())
+        extent = Extent(
+            interval: try reader.interval(), bytes: try reader.quantity(), exemptLevels: try reader.quantity())
         number = try reader.quantity()
         fileBytes = try reader.quantity()
         batchCount = try reader.quantity()

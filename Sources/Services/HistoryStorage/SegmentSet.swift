@@ -8,7 +8,7 @@ internal import Logging
 
 struct SegmentSet {
     /// A sequence of segments. A journal has the entries that await compaction, in small batches.
-    struct Stream: Hashable {
+    struct SegmentSequence: Hashable {
         let layer: Int
         var isJournal = false
     }
@@ -23,8 +23,8 @@ struct SegmentSet {
     private var files: SegmentFiles
     private let logger: Logger
     private var budget: DiskBudget
-    /// The last segment of each stream, while it grows.
-    private var open: [Stream: (number: Int, file: Descriptor)] = [:]
+    /// The last segment of each sequence, while it grows.
+    private var open: [SegmentSequence: (number: Int, file: Descriptor)] = [:]
     /// Segments that have left the index. Those that others replace stay until the index on disk lists these.
     private var evicted: [Int] = [], replaced: [Int] = []
     private var hasReportedLowSpace = false
@@ -72,7 +72,7 @@ struct SegmentSet {
     /// - Returns: whether anything was deleted.
     mutating func recoverFromDeletion() throws(StoreError) -> Bool {
         let deleted = open.filter { $0.value.file.isDeleted }.keys
-        for stream in deleted { close(stream) }
+        for sequence in deleted { close(sequence) }
         let wasDeleted = try directory.recreateIfDeleted() || !deleted.isEmpty
         if wasDeleted || monotonicNow - lastAudit > SegmentSet.auditInterval { audit() }
         guard wasDeleted else { return false }
@@ -85,34 +85,35 @@ struct SegmentSet {
     /// Writes all of them or none, and waits for the disk only once.
     /// - Returns: the number of the segment.
     @discardableResult
-    mutating func append(_ chunks: [EncodedChunk], to stream: Stream) throws(StoreError) -> Int {
+    mutating func append(_ chunks: [EncodedChunk], to sequence: SegmentSequence) throws(StoreError) -> Int {
         assert((1...SegmentSet.batchesPerWriteMax).contains(chunks.count))
-        return try append(batches: chunks.map { (BatchHeader.batch(of: $0), $0.extent) }, to: stream)
+        return try append(batches: chunks.map { (BatchHeader.batch(of: $0), $0.extent) }, to: sequence)
     }
 
     /// Appends a copy of the index to a segment. A journal is best, because it is deleted soon.
     mutating func appendCheckpoint() throws(StoreError) {
-        let stream = open.keys.min { ($0.isJournal ? 0 : 1, $0.layer) < ($1.isJournal ? 0 : 1, $1.layer) }
+        let sequence = open.keys.min { ($0.isJournal ? 0 : 1, $0.layer) < ($1.isJournal ? 0 : 1, $1.layer) }
         var checkpoint = index
-        if stream == nil { checkpoint.nextNumber += 1 }
+        if sequence == nil { checkpoint.nextNumber += 1 }
         _ = try append(
             batches: [(BatchHeader.checkpoint(VersionedFile.bytes(checkpoint.wireBytes)), nil)],
-            to: stream ?? Stream(layer: Layer.ports.lowerBound))
+            to: sequence ?? SegmentSequence(layer: Layer.ports.lowerBound))
     }
 
-    private mutating func append(batches: [(bytes: [UInt8], extent: Extent?)], to stream: Stream) throws(StoreError)
+    private mutating func append(batches: [(bytes: [UInt8], extent: Extent?)], to sequence: SegmentSequence)
+        throws(StoreError)
         -> Int
     {
         let bytes = batches.reduce(into: [UInt8]()) { $0 += $1.bytes }
         try budget.checkRoom(for: bytes.count)
         // After an error the file may end with a part of a batch, so it is not continued.
-        let current = open.removeValue(forKey: stream)
+        let current = open.removeValue(forKey: sequence)
         let number = current?.number ?? takeNumber()
         let file = try write(bytes, to: number, file: current?.file)
-        let layer = stream.layer
+        let layer = sequence.layer
         if current == nil {
             index.segments[layer].append(
-                Segment(number: number, extent: Extent(interval: index.until..<index.until, bytes: 0, rarity: 0)))
+                Segment(number: number, extent: Extent(interval: index.until..<index.until, bytes: 0, exemptLevels: 0)))
         }
         guard let position = index.segments[layer].lastIndex(where: { $0.number == number }) else {
             fatalError("BUG: an unlisted segment is open")
@@ -122,7 +123,7 @@ struct SegmentSet {
         if segment.fileBytes < sizes.segmentBytes,
             segment.batchCount + SegmentSet.batchesPerWriteMax <= SegmentSet.batchesMax
         {
-            open[stream] = (number, file)
+            open[sequence] = (number, file)
         }
         return number
     }
@@ -146,7 +147,7 @@ struct SegmentSet {
         }
     }
 
-    mutating func close(_ stream: Stream) { open[stream] = nil }
+    mutating func close(_ sequence: SegmentSequence) { open[sequence] = nil }
 
     /// Writes the index.
     /// - Parameter publish: called before files are deleted, whether or not the index could be written.
@@ -255,7 +256,7 @@ struct SegmentSet {
         {
             throw error
         }
-        var copy = Segment(number: takeNumber(), extent: Extent(interval: time..<time, bytes: 0, rarity: 0))
+        var copy = Segment(number: takeNumber(), extent: Extent(interval: time..<time, bytes: 0, exemptLevels: 0))
         var target: Descriptor?
         var bytes: [UInt8] = []
         do throws(StoreError) {

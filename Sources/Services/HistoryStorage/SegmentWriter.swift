@@ -149,7 +149,7 @@ final class SegmentWriter {
             }
             guard bytes >= batchBytes || number == blocks.count - 1 else { continue }
             if let chunk = encoder.encode(slices, as: .entries, parts: encoder.partsMax) {
-                try segments.append([chunk], to: SegmentSet.Stream(layer: layer))
+                try segments.append([chunk], to: SegmentSet.SegmentSequence(layer: layer))
             }
             for slice in slices { slice.block.persistedBytes.store(slice.range.upperBound, ordering: .relaxed) }
             (slices, bytes) = ([], 0)
@@ -177,7 +177,7 @@ final class SegmentWriter {
     private var groupBytesMax: Int { min(sizes.segmentBytes, store.workingBytes) / 4 }
 
     private func write(group: [Chunk], to layer: Int) throws(StoreError) {
-        try segments.append(group.map(\.encoded), to: SegmentSet.Stream(layer: layer))
+        try segments.append(group.map(\.encoded), to: SegmentSet.SegmentSequence(layer: layer))
         for chunk in group {
             chunk.isPersisted.store(true, ordering: .relaxed)
             if chunk.generation == journals[layer].generation {
@@ -187,13 +187,13 @@ final class SegmentWriter {
     }
 
     private func writeJournal(_ contents: UnsavedLayer, of layer: Int) throws(StoreError) {
-        let stream = SegmentSet.Stream(layer: layer, isJournal: true)
+        let sequence = SegmentSet.SegmentSequence(layer: layer, isJournal: true)
         if journals[layer].generation != contents.generation {
-            segments.close(stream)
+            segments.close(sequence)
             journals[layer] = Journal(generation: contents.generation)
         }
         guard let chunk = encoder.encode(contents.pending, as: Layer.encoding(of: layer)) else { return }
-        journals[layer].numbers.insert(try segments.append([chunk], to: stream))
+        journals[layer].numbers.insert(try segments.append([chunk], to: sequence))
         for slice in contents.pending { slice.block.journaledBytes.store(slice.range.upperBound, ordering: .relaxed) }
     }
 

@@ -289,7 +289,7 @@ package actor FabricMonitor: PersistentService {
         // been unreachable or have restarted.
         await queries.history.retire(vacated: report.vacatedAddresses)
         do {
-            let statuses = try await queries.history.streamStatuses()
+            let statuses = try await queries.history.subAgentStatuses()
             tracker.note(statuses)
         } catch HistoryError.disabled {
             // Coverage is recorded with the history.

@@ -17,7 +17,7 @@ struct ReportedDrops {
     private static let queueReasons: Set<Substring> = ["no_buffer_space", "red"]
     /// The share of a port's dropped packets that a policy must have denied.
     private static let shareMin = 0.9
-    /// A few denied packets must not excuse a flood of discards. But the counter may cover only a part of the window.
+    /// A few denied packets must not hide a flood of discards. But the counter may cover only a part of the window.
     private static let reportedShareMin = 0.1
     /// Unit: nanoseconds.
     private static let window: Int64 = 60_000_000_000

@@ -18,7 +18,7 @@ actor StoredIdentities {
     static let storeName = "addresses"
     private static let lifetime = Duration.seconds(10)
     /// The history does not depend on the store, so its queries must not wait long for it.
-    private static let patience = Duration.milliseconds(500)
+    private static let timeout = Duration.milliseconds(500)
 
     init(in backend: RecordBackend, logger: Logger) {
         self.backend = backend
@@ -32,7 +32,7 @@ actor StoredIdentities {
             lastRead = clock.elapsed()
             reading = Task { await read() }
         }
-        let remaining = (lastRead ?? .zero) + StoredIdentities.patience - clock.elapsed()
+        let remaining = (lastRead ?? .zero) + StoredIdentities.timeout - clock.elapsed()
         if remaining > .zero { await clock.wait(for: reading, atMost: remaining) }
         return identities
     }

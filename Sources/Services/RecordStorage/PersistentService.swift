@@ -46,7 +46,7 @@ package struct Persistence: Sendable {
     }
 
     /// The longest time for which a load can hold up a job, and how often that is repeated if it has made progress.
-    fileprivate static let loadPatience = Duration.seconds(10)
+    fileprivate static let loadTimeout = Duration.seconds(10)
     fileprivate static let loadExtensionsMax = 2
     fileprivate static let notLeading = JobError("this coordinator is not the leader; try again")
     fileprivate static let interrupted = JobError("the leader has changed, or an earlier write has failed; try again")
@@ -81,7 +81,7 @@ package struct Persistence: Sendable {
         guard let state = current, state.loading != nil, !Task.isCancelled else { return false }
         guard state.loadExtensions < Self.loadExtensionsMax else { return false }
         current?.loadExtensions += 1
-        current?.loadDeadline = clock.elapsed() + Self.loadPatience
+        current?.loadDeadline = clock.elapsed() + Self.loadTimeout
         return true
     }
 
@@ -110,7 +110,7 @@ extension PersistentService {
         let progress = persistence.isLoaded ? 0 : await loadProgress()
         let term = try await beginTerm()
         guard persistence.isAwaitingLoad(on: clock) else { return }
-        let deadline = persistence.current?.loadDeadline ?? clock.elapsed() + Persistence.loadPatience
+        let deadline = persistence.current?.loadDeadline ?? clock.elapsed() + Persistence.loadTimeout
         persistence.current?.loadDeadline = deadline
         _ = queueLoad(in: term)
         await clock.wait(for: persistence.queue, atMost: deadline - clock.elapsed())

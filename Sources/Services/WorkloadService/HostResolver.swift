@@ -134,19 +134,21 @@ package actor HostResolver {
             found.append(AddressObservation(address: host.address, host: name, time: time, isCertain: true))
         }
         let previouslySeen = lastSeen
-        for sighting in found { lastSeen[sighting.address] = max(sighting.time, lastSeen[sighting.address] ?? 0) }
+        for observation in found {
+            lastSeen[observation.address] = max(observation.time, lastSeen[observation.address] ?? 0)
+        }
         let byAddress = Dictionary(grouping: found, by: \.address)
         let optionalCountMax = await service.status.bytesMax / Self.memoryPerOptionalAddress
         try await service.update { table in
-            for (address, sightings) in byAddress {
+            for (address, addressObservations) in byAddress {
                 let isKnown = table.timeline(ofAdapter: address).latest() != nil
-                let isNeeded = isKnown || sightings.contains { table.isAssigned(host: $0.host) }
+                let isNeeded = isKnown || addressObservations.contains { table.isAssigned(host: $0.host) }
                 let hasRoom = table.adapterCount < optionalCountMax
                 guard isNeeded || hasRoom else { continue }
-                let certain = Set(sightings.filter(\.isCertain).map(\.host))
+                let certain = Set(addressObservations.filter(\.isCertain).map(\.host))
                 var times: [String: Int64] = [:]
                 var from = interval.lowerBound
-                for one in sightings
+                for one in addressObservations
                 where certain.isEmpty ? table.isAssigned(host: one.host) : certain.contains(one.host) {
                     times[one.host] = max(one.time, times[one.host] ?? 0)
                 }

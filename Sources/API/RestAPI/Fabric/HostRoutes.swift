@@ -58,7 +58,7 @@ package struct HostRoutes: Sendable {
                 context.traffic, try request.interval(now: context.queries.now, default: 300))
             var found = try await traffic.locations(of: host, in: hosts.directory, survey)
             if found.isEmpty, request.text("to") == nil {
-                found = survey.locator(of: host).nearest(try await edgeSightings(of: address))
+                found = survey.locator(of: host).nearest(try await edgeObservations(of: address))
             }
             var tunnels: [JSONValue]?
             if case .ip(let ip) = address, try request.isSet("tunnels") {
@@ -93,7 +93,7 @@ package struct HostRoutes: Sendable {
     }
 
     /// The shards have these without the history, for sFlow-RT's topology functions.
-    private func edgeSightings(of address: HostAddress) async throws -> [HostObservation] {
+    private func edgeObservations(of address: HostAddress) async throws -> [HostObservation] {
         let query = HostQuery(agents: .topology, address: address, hostsMax: HostRoutes.locationsMax)
         return try await context.queries.gather(query, at: context.queries.now).latestPerPort.map { found in
             var key = HostObservation.Key(mac: found.host.mac, agent: found.agent, source: found.host.ifIndex)

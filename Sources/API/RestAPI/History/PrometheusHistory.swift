@@ -1,5 +1,8 @@
 // Fills the steps before the beginning of the history with port counters from the Prometheus or VictoriaMetrics server
 // that scrapes /prometheus/metrics. Both have the same range query API.
+//
+// This works for `ALL` and for lists of agents. If the server fails, the gap remains and the response has a warning.
+// Credentials in the URL are sent as Basic authentication, and no proxy is used.
 
 internal import Bytes
 internal import HTTPRouter

@@ -17,7 +17,7 @@ struct AccessLists: Sendable {
     private var examined: Set<SwitchPort> = []
 
     /// How long a page waits for the reasons, and how long they may lack a known access list: samples are sparse.
-    private static let patience = 60 * second
+    private static let timeout = 60 * second
     /// A further burst waits only for the next reading, or it would be over before it could page.
     private static let readingTime = 6 * second
 
@@ -25,7 +25,7 @@ struct AccessLists: Sendable {
 
     func isUndecided(_ port: SwitchPort, sustained: Int64, recurred: Int64, at now: Int64) -> Bool {
         guard !isFiltering(port), !examined.contains(port) else { return false }
-        return abs(now - sustained) < Self.patience || abs(now - recurred) < Self.readingTime
+        return abs(now - sustained) < Self.timeout || abs(now - recurred) < Self.readingTime
     }
 
     /// - Parameter examined: nil if the reading has failed or is partial.
@@ -36,7 +36,7 @@ struct AccessLists: Sendable {
         }
         for port in filtering { filters[port] = Filter(confirmed: now) }
         guard examined != nil else { return }
-        filters = filters.filter { abs(now - ($0.value.doubted ?? now)) < Self.patience }
+        filters = filters.filter { abs(now - ($0.value.doubted ?? now)) < Self.timeout }
     }
 
     mutating func expire(at now: Int64) {

@@ -150,7 +150,7 @@ private struct Balance: Sendable {
 }
 
 extension FabricSurvey {
-    /// Of a port or LAG; nil if it has missed its polls.
+    /// The bit rates of a port or LAG; nil if it has missed its polls.
     func currentRates(of end: Endpoint) -> (received: Double, sent: Double)? {
         let oldest = time - silenceLimit(graph.inventory.devices[end.device].pollingInterval)
         var rates: (received: Double, sent: Double)?

@@ -4,17 +4,17 @@ internal import Bytes
 internal import NetworkModel
 
 struct CoverageProblems: Sendable {
-    private let statuses: [StreamID: StreamStatus]
-    private let faults: [StreamStatus]
+    private let statuses: [SubAgentID: SubAgentStatus]
+    private let faults: [SubAgentStatus]
 
-    init(_ statuses: [StreamStatus] = []) {
-        self.statuses = Dictionary(statuses.map { ($0.stream, $0) }) { $0.since >= $1.since ? $0 : $1 }
+    init(_ statuses: [SubAgentStatus] = []) {
+        self.statuses = Dictionary(statuses.map { ($0.subAgentID, $0) }) { $0.since >= $1.since ? $0 : $1 }
         faults = self.statuses.values.filter { $0.state == .silent || $0.state == .unsampled }
     }
 
     func problems(in report: FabricReport) -> [FabricProblem] {
         faults.compactMap { status in
-            let (agent, subAgent) = (status.stream.agent, status.stream.subAgent)
+            let (agent, subAgent) = (status.subAgentID.agent, status.subAgentID.subAgent)
             // The sub-agents of a server come and go with its applications.
             guard report.liveness.inventory.switches[agent]?.isSilent == false else { return nil }
             let location = report.location(agent: agent, ifIndex: nil)
@@ -45,7 +45,7 @@ struct CoverageProblems: Sendable {
     /// For a problem that is no longer reported.
     func state(of kind: FabricProblem.Kind, at agent: IPAddress, subAgent: Double?, now: Int64) -> CheckState {
         guard let number = subAgent.flatMap({ UInt32(exactly: $0) }),
-            let status = statuses[StreamID(agent: agent, subAgent: number)]
+            let status = statuses[SubAgentID(agent: agent, subAgent: number)]
         else { return .unknown }
         switch status.state {
         case .retired: return .ok(since: now, reason: "the sub-agent was retired or replaced")

@@ -4,7 +4,7 @@ internal import Bytes
 internal import ShardEngine
 
 struct Impact {
-    /// Those of some cables that still work.
+    /// How many of some cables still work, and their utilization.
     private struct Remainder {
         let up: Int, total: Int
         let utilization: Float?
@@ -29,7 +29,7 @@ struct Impact {
     /// Less may be only the control traffic of a standby link. Unit: bits per second.
     static let forwardingRateMin: Float = 100e3
     private static let namesMax = 3
-    /// It covers polling intervals of up to two minutes.
+    /// The longest silence that a switch's idleness can explain. It covers polling intervals of up to two minutes.
     private static let idleSilenceMax = 150 * second
 
     init(_ report: FabricReport) { self.report = report }

@@ -11,7 +11,7 @@ struct LinkProblems {
         let effects: ClosedRange<Int64>?
         /// When it was first polled up again; nil while it is down or flapping.
         var recovery: Int64?
-        /// Its latest changes between up and not up.
+        /// The cable's latest changes between up and not up.
         let transitions: [Int64]
 
         /// Whether a problem went on through a whole period in which the cable was up.
@@ -40,7 +40,7 @@ struct LinkProblems {
     private static let busyUtilization: Float = 0.5
 
     /// How long a failed link explains the loss and the load of other links. After that they are reported themselves.
-    private static let lossExcuse = 600 * second, loadExcuse = hour
+    private static let lossAttributionMax = 600 * second, loadAttributionMax = hour
 
     init(_ report: FabricReport) {
         self.report = report
@@ -217,7 +217,7 @@ struct LinkProblems {
             causes.removeAll { $0.recovery ?? .max < measured }
         }
         if problem.kind.isCongestion, let end = ends.first, report.survey.linkAt[end] != nil,
-            !isLossWithoutLoad(problem, at: end), !hasOutlastedExcuse(problem)
+            !isLossWithoutLoad(problem, at: end), !isTooOldToAttribute(problem)
         {
             // Missing capacity explains a high load at any time, but the start of traffic loss is news.
             let mayBeginLater = !problem.losesTraffic || !isStartKnown(of: problem, at: end)
@@ -232,7 +232,7 @@ struct LinkProblems {
                 causes += (failuresAtSwitch[agent] ?? []).filter { failure in
                     guard let effects = failure.effects, problem.start >= effects.lowerBound else { return false }
                     if problem.losesTraffic, failure.hasFlapped(during: problem) { return false }
-                    guard report.time - effects.upperBound < LinkProblems.loadExcuse else { return false }
+                    guard report.time - effects.upperBound < LinkProblems.loadAttributionMax else { return false }
                     if problem.kind == .discards, let episode = problem.episode, episode.worsened > episode.start {
                         guard episode.worsened <= effects.upperBound else { return false }
                     }
@@ -248,9 +248,9 @@ struct LinkProblems {
         return symptom
     }
 
-    private func hasOutlastedExcuse(_ problem: FabricProblem) -> Bool {
+    private func isTooOldToAttribute(_ problem: FabricProblem) -> Bool {
         let age = report.time - (problem.episode?.start ?? problem.start)
-        return age > (problem.losesTraffic ? LinkProblems.lossExcuse : LinkProblems.loadExcuse)
+        return age > (problem.losesTraffic ? LinkProblems.lossAttributionMax : LinkProblems.loadAttributionMax)
     }
 
     /// Whether a link keeps losing traffic although it has capacity to spare, which rerouted traffic cannot explain.

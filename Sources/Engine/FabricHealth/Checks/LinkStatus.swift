@@ -31,7 +31,7 @@ struct LinkStatus {
     /// The port at which the status is reported, and the ports at the other end: several if it is one of a LAG's
     /// members.
     let near: Port, far: [Port]
-    /// Of both ends, also if one has no known port.
+    /// The agents at both ends, also if one has no known port.
     let agents: [IPAddress]
     let link: FabricLink?
     let report: FabricReport
@@ -219,8 +219,8 @@ extension FabricReport {
                 FabricProblem.Location(
                     agent: survey.inventory.devices[end.device].agent, node: "", ifIndex: end.ifIndex)]
         }
-        let excused = (shutdown + agents.map { LinkStatus.endOfBoot($0, self) }).max() ?? .min
-        let oldest = max(time - PortFaults.transitionLifetime, excused + 2 * interval)
+        let graceEnd = (shutdown + agents.map { LinkStatus.endOfBoot($0, self) }).max() ?? .min
+        let oldest = max(time - PortFaults.transitionLifetime, graceEnd + 2 * interval)
         return sides.map { side in
             side.map { end in
                 let agent = survey.inventory.devices[end.device].agent
@@ -237,7 +237,7 @@ extension FabricReport {
                 // Coming up after a shutdown or a reboot is part of it, however long that takes.
                 let beginsWithRecovery = counted.count.isMultiple(of: 2) != (poll.status == .up)
                 if beginsWithRecovery, let fall = transitions.dropLast(counted.count).last,
-                    fall < excused + 2 * interval
+                    fall < graceEnd + 2 * interval
                 {
                     counted = Array(counted.dropFirst())
                 }

@@ -14,7 +14,7 @@ package struct LoadSharingGroup: Sendable {
         package let peer: FabricProblem.Location?
         /// The ports that packet samples may name as their output.
         package let ifIndexes: [UInt32]
-        /// Of the last polling interval and the one before. Unit: bits per second.
+        /// The output rates of the last polling interval and the one before. Unit: bits per second.
         package let rate: Double
         let previousRate: Double, inputRate: Double, speed: Double
         let polled: Int64
@@ -36,9 +36,9 @@ package struct LoadSharingGroup: Sendable {
     package let isLAG: Bool
     /// `uplinks`, the neighbor of parallel links, or the LAG.
     package let name: String
-    /// Those that are up, with a known rate, and not on standby; at least one.
+    /// The members that are up, with a known rate, and not on standby; at least one.
     package let members: [Member]
-    /// Those that are down or shut down.
+    /// The members that are down or shut down.
     package let down: [FabricProblem.Location]
     /// Including those whose rate is not known yet.
     let upCount: Int
@@ -267,7 +267,7 @@ extension Inventory {
         return certain.isEmpty ? distances(from: candidates) : tiers
     }
 
-    /// From leaf to leaf, over two spines and a superspine.
+    /// The number of links from leaf to leaf, over two spines and a superspine.
     private static let distanceBetweenPods = 4
 
     /// Whether a leaf has all of its spines too. A superspine has those of several pods.

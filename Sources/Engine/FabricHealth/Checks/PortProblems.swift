@@ -55,7 +55,7 @@ struct PortProblems {
                 report.memory.episode(of: counterpart, at: SwitchPort(agent, $0.ifIndex))
             }
             if episodes.contains(where: { $0.lastPoll > measuredSince }) { return }
-            let heardSince = report.liveness.contacts[agent].map { max($0.heardSince, $0.excusedUntil) } ?? .min
+            let heardSince = report.liveness.contacts[agent].map { max($0.heardSince, $0.unobservableUntil) } ?? .min
             let isConfirmed =
                 polled - max(fault.start, heardSince) > 3
                 * max(report.liveness.pollingInterval(agent), survey.inventory.devices[end.device].pollingInterval)
@@ -100,7 +100,7 @@ struct PortProblems {
         return inventory[end].flatMap { $0.frames.comeFromOneHost ? $0.frames.pair.remote : nil }
     }
 
-    /// Only a loss that continues is critical.
+    /// The problem with its final severity. Only a loss that continues is critical.
     private func weighed(_ problem: FabricProblem, _ fault: PortFault, at end: Endpoint) -> FabricProblem {
         var problem = problem
         let port = report.survey.inventory.switchPort(end)
@@ -116,7 +116,7 @@ struct PortProblems {
         return report.harmlessReason(of: fault, at: end).map(problem.harmless) ?? problem
     }
 
-    /// With frequent polls, one damaged frame exceeds the lowest rate of errors.
+    /// Whether a fault is only one error. With frequent polls, one damaged frame exceeds the lowest rate of errors.
     private func isSingleError(_ fault: PortFault, at port: SwitchPort) -> Bool {
         guard fault.kind.problemKind == .errors else { return false }
         guard report.memory.episode(of: fault.kind, at: port)?.lastPoll ?? .min <= fault.start else { return false }
@@ -142,7 +142,7 @@ extension FabricReport {
         return isTransfer && survey.carriesRDMA(end) ? "RDMA transfers run at line rate" : nil
     }
 
-    /// Those with a port whose latest poll was the first to show them.
+    /// The agents with a port whose latest poll was the first to show output discards.
     package var agentsWithNewOutputDiscards: [IPAddress] {
         func hasBegun(at port: PortState) -> Bool {
             port.faults?.active.contains { $0.kind == .outputDiscards && $0.start == port.counters.polled } == true

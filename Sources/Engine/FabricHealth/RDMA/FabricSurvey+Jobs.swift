@@ -7,7 +7,8 @@ extension FabricSurvey {
     /// Whether its status and errors are known.
     package func hasCounters(_ port: SwitchPort) -> Bool { polls(port).contains { $0.status != .unknown } }
 
-    /// Of the port, or of a LAG's members that are up; nil if it is down or unknown. Unit: bits per second.
+    /// The speed and output rate of the port, or of a LAG's members that are up; nil if it is down or unknown. Unit:
+    /// bits per second.
     package func load(of port: SwitchPort) -> (speed: Double, output: Double)? {
         let up = polls(port).filter { $0.status == .up }
         let speed = up.reduce(0) { $0 + Double($1.speed) }

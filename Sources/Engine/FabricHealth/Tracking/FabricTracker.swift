@@ -166,7 +166,7 @@ package struct FabricTracker: Sendable {
     /// Records a comparison of the samples and counters of some agents. It shows after the next `update`.
     package mutating func note(_ verdicts: [SamplingVerdict], at now: Int64) { report.sampling.note(verdicts, at: now) }
 
-    /// They show after the next `update`.
+    /// Records what the history shows about the drops of ports. It takes effect with the next `update`.
     package mutating func note(filtering: Set<SwitchPort>, examined: Set<SwitchPort>?, latestDrops: [SwitchPort: Int64])
     {
         report.memory.latestDrops = latestDrops
@@ -192,9 +192,9 @@ package struct FabricTracker: Sendable {
     }
 
     package mutating func note(_ findings: JobFindings) { report.jobs = findings }
-    package mutating func note(_ statuses: [StreamStatus]) { report.coverage = CoverageProblems(statuses) }
+    package mutating func note(_ statuses: [SubAgentStatus]) { report.coverage = CoverageProblems(statuses) }
 
-    /// Those with at least two links to neighbors that are heard, all of which are down. One alone may be a cut.
+    /// The switches with at least two links to neighbors that are heard, all of which are down. One alone may be a cut.
     private var isolatedSwitches: Set<IPAddress> {
         let inventory = report.survey.inventory
         var linksDown: [IPAddress: Int] = [:]
@@ -240,7 +240,7 @@ package struct FabricTracker: Sendable {
         report.shutdowns = report.shutdowns.filter { abs(now - $0.value) < 2 * PortFaults.transitionLifetime }
     }
 
-    /// Also at the other end, which loses its link if the cable is moved.
+    /// Records a shutdown at a port and at the other end, which loses its link if the cable is moved.
     private mutating func noteShutdown(of agent: IPAddress, _ ifIndex: UInt32, at time: Int64) {
         let inventory = report.survey.inventory
         let peer = inventory.endpoint(agent, ifIndex).flatMap { report.survey.peers[$0] }

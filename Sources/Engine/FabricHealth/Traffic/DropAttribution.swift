@@ -22,7 +22,8 @@ private struct FlowAtSwitch: Hashable {
 }
 
 extension [Drop] {
-    /// With fewer notifications, a port has not reached a rate limit, and its other discards have other reasons.
+    /// The notifications that suggest a rate limit. With fewer, a port has not reached a rate limit, and its other
+    /// discards have other reasons.
     private static let limited = (count: 10.0, perSecond: 0.5)
 
     /// Finds the output port of egress drops: where the flow's other packets were dropped or sent, or else the port

@@ -17,7 +17,7 @@ package struct Drop: Sendable {
     package var notifications = 0
     /// Estimated from packet samples that are marked as discarded.
     package var packetsPerSecond = 0.0
-    /// Of that estimate.
+    /// The variance of `packetsPerSecond`.
     package var variance = 0.0
     /// The part of the best estimate that this entry contributes; see `DropAttribution`. Unit: packets per second.
     var estimate = 0.0

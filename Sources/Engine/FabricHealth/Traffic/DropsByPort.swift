@@ -56,7 +56,7 @@ struct DropsByPort {
 
 /// About one direction of one port.
 private struct DropEvidence {
-    /// From samples and notifications, which cover the entire interval.
+    /// The estimate from samples and notifications, which cover the entire interval.
     var estimate = 0.0
     var variance = 0.0
     /// The counter's mean, and the share of the interval that its polls cover.

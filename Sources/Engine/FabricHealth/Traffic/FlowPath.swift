@@ -2,6 +2,9 @@
 //
 // Hops are ordered by TTL, and by the links where no router is between them. So a path needs no topology, and a switch
 // that sends no sFlow leaves a gap in the hop numbers.
+//
+// A Linux router reports the input and the output port in separate samples. If the traffic has several of each, a
+// branch has only one of them.
 
 package import NetworkModel
 internal import Bytes
@@ -28,7 +31,7 @@ package struct FlowPath: Sendable {
     let drops: [Drop]
     /// Whether branches were left out. A switch that it lacks may then have samples.
     package var isTruncated = false
-    /// Those in which each port has received the traffic, the busiest first.
+    /// The tunnels in which each port has received the traffic, the busiest first.
     package var tunnels: [SwitchPort: [Tunnel]] = [:]
 
     /// Ends the search in a forwarding loop.

@@ -48,7 +48,7 @@ package struct Overloads: Sendable {
 }
 
 extension FabricReport {
-    /// Those whose traffic is not known yet, the latest first.
+    /// The overloaded ports whose traffic is not known yet, the latest first.
     package var unreadOverloads: [Overloads.Port] {
         let unread = overloadedPorts.filter { overloads.traffic?[$0] == nil }
         return Array(unread.ordered { $0.start > $1.start }.prefix(Overloads.portsPerRead))

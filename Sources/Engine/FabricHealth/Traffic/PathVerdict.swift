@@ -71,7 +71,7 @@ package struct PathVerdict: Sendable {
     package var unchecked: [String] = []
 
     private static let findingsMax = 50
-    /// With so many samples at one hop, a lack of them at the next is no coincidence.
+    /// The number of samples at one hop from which a lack of them at the next is no coincidence.
     private static let samplesMin = 20
     private let isTruncated: Bool
 

@@ -1,5 +1,8 @@
 // Decides why a job has stopped exchanging data. A stall, a checkpoint, a normal end and a gap in the samples look
 // alike in the traffic.
+//
+// Unless a fault persists, a stalled job without a workload counts as ended once its GPUs are idle, or after a long
+// time without GPU counters.
 
 internal import Bytes
 internal import FabricHealth

@@ -63,11 +63,11 @@ struct StorageNodes {
         let isMinor = 8 * node.largestBytes < peers.map(\.largestBytes).median ?? 0
         // A rank of a ring whose host has no agent has only two such peers.
         let servesGPUs = Double(peers.count(where: \.hasGPUs)) >= max(3, 0.9 * Double(peers.count))
-        return servesGPUs || isMinor || hasMorePeers(by: 1.5) || hasMorePeers(by: 1.1) && hasTwin(nic)
+        return servesGPUs || isMinor || hasMorePeers(by: 1.5) || hasMorePeers(by: 1.1) && hasServerWithSameClients(nic)
     }
 
     /// The servers of a storage cluster have the same clients, and exchange nothing with each other.
-    private func hasTwin(_ nic: IPAddress) -> Bool {
+    private func hasServerWithSameClients(_ nic: IPAddress) -> Bool {
         func peers(of nic: IPAddress) -> [IPAddress: Peers.Exchange] { nodes[nic]?.peers ?? [:] }
         let clients = peers(of: nic)
         guard let client = clients.keys.min() else { return false }

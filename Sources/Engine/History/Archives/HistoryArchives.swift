@@ -29,7 +29,7 @@ package struct ArchiveVersion: Hashable, Sendable {
 package enum ArchiveContents: Comparable, Sendable { case index, namesAndCoverage, facts }
 
 package protocol HistoryArchives: Sendable {
-    /// That of this process.
+    /// The ID of the archive of this process.
     var ownArchive: UInt64 { get }
     /// Unknown until the first upload has ended.
     var health: StorageHealth { get }
@@ -65,9 +65,9 @@ extension HistoryMetadata {
     /// The stored time before which everything is older than a time of the clock.
     package func storedTime(before time: Int64) -> Int64 { timeline.storedTime(before: min(time, historyTimeMax - 1)) }
 
-    /// From the first to the last time of the clock that a directory has recorded.
+    /// The interval from the first to the last time of the clock that a directory has recorded.
     package var recordedInterval: Range<Int64> {
-        timeline.clockTimes(holdings.endedTimes.clamped(to: expiredUntil..<historyTimeMax)).bounds ?? 0..<0
+        timeline.clockTimes(ownership.endedTimes.clamped(to: expiredUntil..<historyTimeMax)).bounds ?? 0..<0
     }
 }
 

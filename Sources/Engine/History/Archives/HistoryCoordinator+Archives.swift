@@ -142,6 +142,6 @@ extension Range<Int64> {
 }
 
 extension RecordedInterval {
-    /// In a survey, a step of the clock shifts the end of an open holding, but not nearly so far.
+    /// In a survey, a step of the clock shifts the end of an open ownership interval, but not nearly so far.
     var isOpen: Bool { interval.upperBound > historyTimeMax / 4 * 3 }
 }

@@ -13,7 +13,7 @@ package enum StorageHealth: Equatable, Sendable {
     package var error: String? { if case .failing(let error) = self { error } else { nil } }
 }
 
-/// Of all hosts. A storage that none of them uses is absent.
+/// The health of each kind of storage on all hosts. A storage that none of them uses is absent.
 package typealias StorageHealths = [StorageKind: StorageHealth]
 
 package enum StorageKind: String, CaseIterable, Sendable { case disk, bucket }

@@ -9,7 +9,7 @@ struct DamagedFrame: Error {}
 final class ColumnReader {
     private let context = unsafe ZSTD_createDCtx()
     private var frame = Buffer()
-    /// Of the table that was read last.
+    /// The columns of the table that was read last.
     private(set) var columns = TableColumns()
     private(set) var head = Buffer()
     private var headOffset = 0, frameOffset = 0

@@ -135,7 +135,8 @@ package final class ChunkEncoder {
                         hash: entry.agent.stableHash, slice: Int32(slice), start: Int32(start),
                         end: Int32(start + entry.byteCount)))
                 let own = Extent(
-                    interval: entry.arrival..<entry.arrival + 1, bytes: entry.byteCount, rarity: entry.rarity)
+                    interval: entry.arrival..<entry.arrival + 1, bytes: entry.byteCount,
+                    exemptLevels: entry.exemptLevels)
                 extent = extent?.adding(own) ?? own
             }
             open.removeAll { ranges[$0].isEmpty }

@@ -16,7 +16,7 @@ struct EntryColumns {
     let arrivals: [Int64]
     /// Where the samples or port points of each entry end.
     let itemEnds: Vector
-    /// A byte each for the weight, the rarity, the rank and the level.
+    /// A byte each for the weight, the exempt levels, the rank and the level.
     let sampling: Vector
     /// Empty unless they were requested.
     private var subAgents = Vector(), sequenceNumbers = Vector(), boots = Vector()
@@ -76,7 +76,7 @@ struct EntryColumns {
         let word = Int(sampling[index])
         return Entry(
             arrival: arrivals[index] &- offset, agent: agent, weight: max(1, UInt8(truncatingIfNeeded: word)),
-            rarity: word >> 8 & 15, rank: word >> 16 & 15, level: word >> 24 & 15)
+            exemptLevels: word >> 8 & 15, rank: word >> 16 & 15, level: word >> 24 & 15)
     }
 
     func selected(by filter: EntryFilter) -> [CompactEntry] {

@@ -5,9 +5,9 @@ internal import Bytes
 
 struct CompactEntry: BitwiseCopyable {
     var entry: Entry
-    /// Its samples or port points, by their numbers in the frame.
+    /// The entry's samples or port points, by their numbers in the frame.
     var firstItem = 0, itemCount = 0
-    /// Of a datagram's header.
+    /// The fields of a datagram's header.
     var subAgent: UInt32 = 0, sequenceNumber: UInt32 = 0, uptime: UInt32 = 0
 
     var items: Range<Int> { firstItem..<firstItem + itemCount }
@@ -34,7 +34,7 @@ struct EntryTable: ~Copyable {
         /// Captures have no nanoseconds, so these have columns of their own.
         var microseconds: UInt64, nanoseconds: UInt32
         var itemCount: UInt32, subAgent: UInt32, sequenceNumber: UInt32, boot: UInt32
-        var weight: UInt8, rarity: UInt8, rank: UInt8, level: UInt8
+        var weight: UInt8, exemptLevels: UInt8, rank: UInt8, level: UInt8
     }
 
     private var agents = Buffer(), rows = Buffer()
@@ -62,7 +62,8 @@ struct EntryTable: ~Copyable {
                 nanoseconds: UInt32(entry.arrival % 1000), itemCount: UInt32(next.itemCount), subAgent: next.subAgent,
                 sequenceNumber: (next.sequenceNumber &- previous.sequenceNumber).zigzag,
                 boot: (next.boot &- previous.boot).zigzag,
-                weight: entry.weight, rarity: UInt8(entry.rarity), rank: UInt8(entry.rank), level: UInt8(entry.level)))
+                weight: entry.weight, exemptLevels: UInt8(entry.exemptLevels), rank: UInt8(entry.rank),
+                level: UInt8(entry.level)))
         previous = next
     }
 

@@ -15,7 +15,7 @@ struct StableHeader: ~Copyable {
     /// Several headers, of which the last begins at `origin`.
     private(set) var bytes = Buffer()
     private var origin = 0
-    /// Of the last header: where it has its fields, and a number that is equal for headers of the same structure.
+    /// Where the last header has its fields, and a number that is equal for headers of the same structure.
     private(set) var shape = HeaderShape()
     private var kind: UInt32 = 0
     private let stack = LayerStack()

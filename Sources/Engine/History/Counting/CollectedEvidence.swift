@@ -15,7 +15,7 @@ package struct CollectedEvidence: Sendable {
     /// Set if some shards are missing all the time.
     package var gap: HistoryGap?
 
-    /// Of the observations. One that was made before and after its shard moved counts twice.
+    /// The number of observations. One that was made before and after its shard moved counts twice.
     package var count: Int { parts.reduce(0) { $0 + $1.count } }
     package var start: Int64 { slots.interval.lowerBound }
     package var hasReleasedWorkers: Bool { parts.contains(where: \.isFromReleasedWorker) }
@@ -36,7 +36,7 @@ package struct CollectedEvidence: Sendable {
         return evidence
     }
 
-    /// Without the gap and the input ports, which only the coordinator needs.
+    /// Encodes the evidence without the gap and the input ports, which only the coordinator needs.
     func encode(into writer: inout WireWriter) {
         var parts = parts
         for index in parts.indices { parts[index].inputPorts = [:] }

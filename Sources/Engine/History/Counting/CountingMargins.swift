@@ -64,12 +64,12 @@ extension CountingMargins {
 }
 
 extension FlowCells {
-    /// Of all flows, for the cells of a worker that does not send them.
+    /// The margins of all flows, for the cells of a worker that does not send them.
     var marginsOfCells: CountingMargins {
         (0..<index.count).reduce(into: CountingMargins()) { $0.add($1, of: self) }
     }
 
-    /// Of the flows with these cells, in their order.
+    /// The margins of the flows with these cells, in their order.
     func margins(of listed: [Int]) -> [CountingMargins] {
         let positions = Dictionary(uniqueKeysWithValues: zip(listed, listed.indices))
         var margins = listed.map { _ in CountingMargins() }

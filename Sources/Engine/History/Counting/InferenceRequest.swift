@@ -10,7 +10,7 @@ package struct InferenceOptions: Sendable {
     package var needsRoles = false
     /// The ports that `InferredRules.uplinks` describes.
     package var unsampledPorts: [IPAddress: Set<UInt32>] = [:]
-    /// They are the result if they still fit.
+    /// The rules of an earlier inference. They are the result if they still fit.
     package var previousRules: CountingRules?
 
     package init() {}

@@ -90,7 +90,7 @@ extension HistoryCoordinator {
         result.allowForUnsampled(atSwitches: received * share, atPorts: atPorts, query, compiled)
     }
 
-    /// Of packets and of octets.
+    /// The total packet rate and octet rate of some agents in one direction.
     private func rates(of agents: AgentSelector, isInput: Bool, in interval: Range<Int64>) async throws -> [Double?] {
         let metrics = isInput ? ["sum:ifinpkts", "sum:ifinoctets"] : ["sum:ifoutpkts", "sum:ifoutoctets"]
         let terms = try metrics.map { try HistoryMetricsQuery.Term($0) }

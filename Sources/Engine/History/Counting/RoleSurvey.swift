@@ -19,7 +19,7 @@ package struct RoleSurvey: Sendable {
         package let hasTransit: Bool
     }
 
-    /// Those with samples, in no particular order.
+    /// The observation points with samples, in no particular order.
     package let points: [Point]
     /// Whether the roles count nearly all packets as the rules do, and the samples lack nearly none.
     package let isSufficient: Bool

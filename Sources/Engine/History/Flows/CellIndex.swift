@@ -32,7 +32,8 @@ struct CellIndex: Sendable {
         var range: Range<Int> { Int(start)..<Int(start) + Int(count) }
     }
 
-    /// With a part of the cell's hash, so that a search reads no other cells: they are rarely in the cache.
+    /// A slot of the hash table. It has a part of the cell's hash, so that a search reads no other cells: they are
+    /// rarely in the cache.
     private struct Slot: Sendable, BitwiseCopyable {
         var tag: UInt32 = 0
         /// -1 if the slot is free.
@@ -41,7 +42,7 @@ struct CellIndex: Sendable {
 
     private var cells: [Cell] = []
     private var bytes: [UInt8] = []
-    /// At most half are used.
+    /// The hash table. At most half of its slots are used.
     private var slots = [Slot](repeating: Slot(), count: 64)
     /// Senders choose the keys, and must not be able to choose colliding ones.
     private let seed = UInt64.random(in: .min ... .max)

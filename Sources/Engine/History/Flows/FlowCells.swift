@@ -10,11 +10,11 @@ struct FlowCells: Sendable {
     private(set) var index = CellIndex()
     private(set) var tallies: Tallies
     var isTruncated = false
-    /// Of all flows, including dropped ones; nil unless the scan had counting rules.
+    /// The counting margins of all flows, including dropped ones; nil unless the scan had counting rules.
     var margins: CountingMargins?
-    /// One tally of the flows that hosts have not sent; nil if they have sent all. See ``CellExcerpt``.
+    /// One tally of the flows that hosts have not sent; nil if they have sent all. See ``ChosenCells``.
     var omitted: Tallies?
-    /// Of the cells that cannot represent their key; see ``FlowScan/keptCell``.
+    /// The number of samples in the cells that cannot represent their key; see ``FlowScan/keptCell``.
     var discardedSamples = 0
     let countMax: Int
 

@@ -9,7 +9,7 @@ struct FlowCounts {
     private(set) var points: Tallies
     /// The same for the times at which no shard is missing; nil if those are all times.
     private(set) var combinablePoints: Tallies?
-    /// Of the values by which the remaining flows were ranked.
+    /// The sum of the values by which the remaining flows were ranked.
     private(set) var sumOfRest = FixedSum()
     private(set) var report = ScanReport()
 

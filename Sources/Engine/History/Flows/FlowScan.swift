@@ -51,7 +51,7 @@ struct FlowScan: Sendable {
             let agents = isByAgent ? AgentPartition.all(count: count)[index] : .all
             let flows = zip(scans, definitions).enumerated().map { position, flow in
                 let (scan, compiled) = flow
-                // The companions together get the memory of one scan.
+                // The shared scans together get the memory of one scan.
                 let countMax = context.cellCountMax / (position == 0 ? 1 : scans.count - 1)
                 let counter = FlowCounter(scan, compiled, times, agents: agents, countMax: countMax, series: nil)
                 return CountedFlow(scan: scan, compiled: compiled, counter: counter)
@@ -83,7 +83,7 @@ struct FlowScan: Sendable {
 }
 
 extension ScanContext {
-    /// Of one scan.
+    /// The limit on the cells of one scan.
     var cellCountMax: Int { min(max(ownStore.bytesMax / 2048, 1 << 14), FlowCells.countMax) }
 }
 
@@ -97,7 +97,7 @@ struct FlowTotalsRequest: HistoryRequest {
 
     func respond(_ context: ScanContext) throws -> Scanned<FlowCells> {
         let totals = try FlowScan.totals(of: [scan], selection, context)[0]
-        return Scanned(report: totals.report, result: CellExcerpt(of: totals.cells, .all).cells)
+        return Scanned(report: totals.report, result: ChosenCells(of: totals.cells, .all).cells)
     }
 }
 
@@ -109,7 +109,7 @@ struct SeriesLayout: Sendable {
     /// Whether that last series also has all cells that are not listed.
     let restHasAll: Bool
 
-    /// Without the cells of the last series whose agents are read by other hosts.
+    /// The layout without the cells of the last series whose agents are read by other hosts.
     fileprivate func limited(to selection: Selection) -> SeriesLayout {
         var isRead = selection.times.map { !$0.isEmpty }
         for shard in selection.sharedShards + selection.shardsOfMovedSwitches { isRead[shard] = true }

@@ -29,7 +29,7 @@ extension HistoryCoordinator {
         var survey = SurveyRequest(
             agents: query.agents, interval: query.interval, reading: .datagrams, needsNames: run.needsNames,
             summaries: needs, needsPayload: run.needsPayload, facts: FactNeeds(links: run.needsNames))
-        for scan in [run.scan] + (query.ticket?.companions ?? []) { survey.facts.add(scan) }
+        for scan in [run.scan] + (query.handle?.sharedScans ?? []) { survey.facts.add(scan) }
         let plan = try await plan(survey, isExact: query.isExact, past: query.past)
         let sources = FlowSources(plan)
         var adapted = sources.hasSummaries ? try FlowQueryRun(query.adapted(to: sources)) : run
@@ -48,19 +48,19 @@ extension HistoryCoordinator {
     /// in their order.
     package func sharingScan(_ queries: [HistoryFlowsQuery]) -> [HistoryFlowsQuery] {
         var queries = queries
-        var ticket = ScanTicket()
+        var handle = ScanHandle()
         var members: [(index: Int, scan: FlowScan)] = []
         let past = past
-        for index in queries.indices.prefix(ScanTicket.companionsMax) {
+        for index in queries.indices.prefix(ScanHandle.sharedScansMax) {
             // Payload is in other layers, and names are updated only by a query's own survey.
             guard let run = try? FlowQueryRun(queries[index]), !run.needsPayload else { continue }
             guard members.isEmpty || !run.needsNames else { continue }
-            queries[index].ticket = ticket.following(by: members.count)
+            queries[index].handle = handle.following(by: members.count)
             queries[index].past = past
             members.append((index, run.scan))
         }
-        ticket.companions = members.dropFirst().map(\.scan)
-        if let first = members.first { queries[first.index].ticket = ticket }
+        handle.sharedScans = members.dropFirst().map(\.scan)
+        if let first = members.first { queries[first.index].handle = handle }
         return queries
     }
 }
@@ -105,12 +105,12 @@ private struct FlowQueryRun {
 
     mutating func allowForLoss(_ coverage: CoverageSummary) {
         // Shared scans are defined before the coverage is known. Their callers use no ranges.
-        if query.ticket == nil { scan.schedule?.excessLoss = coverage.excessLoss }
+        if query.handle == nil { scan.schedule?.excessLoss = coverage.excessLoss }
     }
 
     func result(_ plan: ScanPlan) async throws -> HistoryFlows {
         let first = try await CellCollection(
-            scan, function, largest: mode.isAdditive ? query.count : nil, ticket: query.ticket ?? ScanTicket(),
+            scan, function, largest: mode.isAdditive ? query.count : nil, handle: query.handle ?? ScanHandle(),
             from: plan.parts)
         let cells = first.cells
         let margins = cells.margins ?? CountingMargins()
@@ -184,7 +184,7 @@ private struct FlowQueryRun {
         guard plan.canBeRefined, !needsPayload, !scan.cells.isTruncated else { return nil }
         if let finer = plan.refined(forFilterOf: query.definition, after: scan.cells) { return finer }
         // Queries that share a scan would each choose another level. Their callers allow for the errors.
-        guard function == .rate, query.ticket == nil else { return nil }
+        guard function == .rate, query.handle == nil else { return nil }
         let largest = FlowRanking(scan.cells, mode: mode, count: min(query.count, ScanPlan.accurateFlowCount)).top
         return plan.refined(forLargest: largest.map { scan.cells.tallies.items[$0.cell] }, scan.report)
     }

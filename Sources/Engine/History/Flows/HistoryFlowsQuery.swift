@@ -1,4 +1,9 @@
 // A query for the largest flows of a past interval, and its result.
+//
+// `error` is rough below about 30 samples. If a result is truncated, the listed totals are exact, but `other` may be
+// far too low except with `sum`, `ports` and `dedup`. Downsampling makes `count:` an undercount. Totals have all
+// samples, whereas rates and points that combine agents leave out the times at which a shard is missing, unless there
+// are no others.
 
 package import Bytes
 package import FlowLanguage
@@ -53,7 +58,7 @@ package struct HistoryFlowsQuery: Sendable {
     /// False saves the further scans that keep `other` exact with very many keys.
     package var needsOther = true
     /// Set for queries that share a scan, which must end at the same present.
-    var ticket: ScanTicket?
+    var handle: ScanHandle?
     var past: Range<Int64>?
 
     package static let countMax = 10_000
@@ -110,7 +115,7 @@ package struct HistoryFlows: Sendable {
     package var sources = FlowSources()
     /// The gaps that are due to damage.
     var unreadable = Intervals()
-    /// That of the points. Unit: nanoseconds.
+    /// The step of the points. Unit: nanoseconds.
     package var step: Int64?
     /// A flow with a smaller total in a summary's period may be missing there; 0 if none was left out.
     package var summaryThreshold = 0.0

@@ -4,9 +4,9 @@
 internal import FlowLanguage
 
 extension ScanPlan {
-    /// They give a total within about 1 %.
+    /// The number of samples that gives a total within about 1 %.
     private static let sufficientSamples = 40_000
-    /// With fewer, its error exceeds 10 %.
+    /// The number of samples below which the error of a total exceeds 10 %.
     private static let accurateSamples = 400
     private static let errorMax = 0.1
     /// The number of largest flows that should be that accurate.
@@ -37,6 +37,6 @@ extension ScanPlan {
 
     /// - Parameter factor: by which the number of samples should grow.
     private func refined(byFactor factor: Double, costMax: Int) -> ScanPlan? {
-        refined(by: Layer.ranks.count { Double(Layer.oneIn(level: $0, rarity: 0)) < factor }, costMax: costMax)
+        refined(by: Layer.ranks.count { Double(Layer.oneIn(level: $0, exemptLevels: 0)) < factor }, costMax: costMax)
     }
 }

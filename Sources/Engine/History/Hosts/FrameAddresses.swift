@@ -16,7 +16,7 @@ struct FrameAddresses {
     }
 
     let sourceMAC: MACAddress, destinationMAC: MACAddress
-    /// Of the outermost tag.
+    /// The VLAN ID of the outermost tag.
     private(set) var vlan: UInt16?
     private(set) var source: IPAddress?, destination: IPAddress?
     private(set) var ttl: UInt8?

@@ -1,5 +1,7 @@
 // The dictionary of one address column. A prefix is an IP or MAC address without its last 16 bits, so a data centre has
 // few of them however many hosts it has.
+//
+// An address filter first compares the last 16 bits, so it needs no index.
 
 internal import Bytes
 internal import FlowLanguage

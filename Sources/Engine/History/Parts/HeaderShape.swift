@@ -22,7 +22,7 @@ struct HeaderBits: BitwiseCopyable {
     var offset = 0
     /// 0 if the header lacks them.
     var mask: UInt32 = 0
-    /// Of the lowest bit of their value.
+    /// The position of the value's lowest bit.
     var shift: UInt32 = 0
 }
 
@@ -68,7 +68,7 @@ struct HeaderShape: Hashable, BitwiseCopyable {
     static let depths = 0..<2
     static let wordCount = 6
 
-    /// Without any field.
+    /// Creates a shape without any field.
     init() {}
 
     @inline(__always)
@@ -101,7 +101,7 @@ struct HeaderShape: Hashable, BitwiseCopyable {
     var words: Vector { outer.halves + inner.halves + layerKinds.halves }
     var digest: UInt64 { outer &+ 3 &* inner &+ layerKinds }
 
-    /// That of the innermost IP header; nil if there is none, or if MPLS labels have a TTL too.
+    /// The depth of the innermost IP header; nil if there is none, or if MPLS labels have a TTL too.
     var innermostIPDepth: Int? {
         guard !LayerKindSet(rawValue: layerKinds).contains(.mpls) else { return nil }
         return Self.depths.last { header(.ip, depth: $0) != nil }
@@ -118,7 +118,7 @@ struct HeaderShape: Hashable, BitwiseCopyable {
         return depths.dropFirst(skipped).first.map { FieldColumn(attribute: field.attribute, depth: $0) }
     }
 
-    /// Of the headers that a `TunnelOccurrence` selects; nil for a number.
+    /// The byte offsets of the headers that a `TunnelOccurrence` selects; nil for a number.
     private func offsets(of occurrence: Int) -> Range<Int>? {
         let inner = header(.ip, depth: 1)?.offset ?? 0
         switch occurrence {
@@ -128,7 +128,7 @@ struct HeaderShape: Hashable, BitwiseCopyable {
         }
     }
 
-    /// Of a number, or of the last 16 bits of an address. RFC 791 section 3.1, RFC 8200 section 3.
+    /// The location of a number, or of the last 16 bits of an address. RFC 791 section 3.1, RFC 8200 section 3.
     func bits(of column: FieldColumn) -> HeaderBits {
         if let address = address(column) { return HeaderBits(offset: address.upperBound - 4, mask: 0xFFFF) }
         guard let (kind, start) = header(Family(column.attribute), depth: column.depth) else { return HeaderBits() }
@@ -143,7 +143,7 @@ struct HeaderShape: Hashable, BitwiseCopyable {
         }
     }
 
-    /// Of one word of an address's prefix.
+    /// The location of one word of an address's prefix.
     func prefixBits(of column: FieldColumn, word: Int) -> HeaderBits {
         guard let bytes = address(column)?.dropLast(2).dropFirst(4 * word), !bytes.isEmpty else { return HeaderBits() }
         return HeaderBits(offset: bytes.lowerBound, mask: bytes.count < 4 ? 0xFFFF_0000 : .max)

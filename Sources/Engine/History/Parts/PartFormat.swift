@@ -100,7 +100,7 @@ struct SampleKind: Hashable, BitwiseCopyable {
 
     var words: Vector { [flagsAndFormats, sourceClass, samplingRate] + lowLayouts.halves + highLayouts.halves }
 
-    /// With zeros in all other fields.
+    /// A sample of this kind, with zeros in all other fields.
     var sample: CompactSample {
         @inline(__always) get {
             CompactSample(

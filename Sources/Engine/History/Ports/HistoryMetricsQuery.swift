@@ -9,7 +9,7 @@ package struct HistoryMetricsQuery: Sendable {
     package enum Aggregation: String, CaseIterable, Sendable { case max, min, sum, avg }
 
     package struct Term: Sendable {
-        /// As the client wrote it.
+        /// The term as the client wrote it.
         package let text: String
         /// nil for a series per port.
         package let aggregation: Aggregation?

@@ -97,7 +97,7 @@ struct PortDigest: Sendable {
         longestLastPoll = max(longestLastPoll, other.longestLastPoll)
     }
 
-    /// They remain valid only where both digests have extrapolated to the same time.
+    /// Merges the extrapolated edges. They remain valid only where both digests have extrapolated to the same time.
     private mutating func mergeOwnEdges(of other: PortDigest) {
         guard other.portCount > 0 else { return }
         guard portCount > 0 else {

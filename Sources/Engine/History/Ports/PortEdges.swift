@@ -4,7 +4,7 @@ internal import Wire
 
 struct PortEdges {
     private let steps: Steps
-    /// Those that leave a part of the interval uncovered.
+    /// The first and last polls that leave a part of the interval uncovered.
     private var firsts: [PortTotal.Edge] = [], lasts: [PortTotal.Edge] = []
 
     /// A poll is overdue after so many polling intervals.

@@ -8,7 +8,7 @@ struct PortSources: Sendable {
     typealias Part = (host: any HistoryHost, selection: Selection)
 
     let parts: [Part]
-    /// Those of the switches' current addresses, in ascending order.
+    /// The shards of the switches' current addresses, in ascending order.
     private let shards: [Int]
     private let spreadShards: Set<Int>
 

@@ -12,12 +12,12 @@ struct SelectedPolls {
     let columns: PollColumns
     let tier: Int
     private(set) var rows = Vector()
-    /// With their current addresses and ifIndexes.
+    /// The ports, with their current addresses and ifIndexes.
     private(set) var ports: [PortID] = []
     /// The selected part of each row's time.
     private(set) var intervals: [Range<Int64>] = []
 
-    /// It has the ifIndex of its time.
+    /// One selected poll. It has the ifIndex of its time.
     func point(_ index: Int) -> PortPoint { columns.point(Int(rows[index]), during: intervals[index]) }
 
     /// - Parameter times: to which the polls are clamped.

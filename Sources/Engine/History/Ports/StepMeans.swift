@@ -17,7 +17,7 @@ struct StepMeans {
         }
     }
 
-    /// Of the latest poll. The next one usually has the same.
+    /// How the latest poll is divided among the steps. The next one is usually divided alike.
     private var division: Division
     private let entireStep: Mean.Weight
     private let steps: Steps

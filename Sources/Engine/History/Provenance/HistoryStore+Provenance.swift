@@ -44,7 +44,7 @@ extension HistoryStore {
     package var runs: [RecordedRun] {
         let open = seen.map { $0.lowerBound..<historyTimeMax }
         let metadata = state.withLock { $0.currentMetadata(until: 0) }
-        return metadata.provenance.runs(in: metadata.holdings.times(seen: open), metadata.timeline)
+        return metadata.provenance.runs(in: metadata.ownership.times(seen: open), metadata.timeline)
     }
 
     /// The recorded times at which the bucket may have traffic of another installation. Until the bucket has been
@@ -70,7 +70,7 @@ extension HistoryStore {
         let seen = seen
         state.withLock { state in
             let retained = state.metadata.expiredUntil..<historyTimeMax
-            let stored = state.metadata.holdings.times(seen: seen).clamped(to: retained)
+            let stored = state.metadata.ownership.times(seen: seen).clamped(to: retained)
             guard let start = state.metadata.timeline.clockTimes(stored).bounds?.lowerBound else { return }
             let relevant = outages.clamped(to: start..<historyTimeMax)
             state.run.openOutages = Intervals(union: relevant.ranges.filter { $0.upperBound == historyTimeMax })

@@ -47,7 +47,7 @@ struct Provenance: Sendable {
 
 extension HistoryMetadata {
     /// The runs of a directory or an archive, oldest first.
-    package var storedRuns: [RecordedRun] { provenance.runs(in: holdings.endedTimes, timeline) }
+    package var storedRuns: [RecordedRun] { provenance.runs(in: ownership.endedTimes, timeline) }
 
     /// Migrates a directory from before format 5. Each run counts as active from its first datagram to its last.
     /// - Parameters:
@@ -57,11 +57,11 @@ extension HistoryMetadata {
         let layers = DatagramForm.compact.layers
         let arrivals = Intervals(union: layers.flatMap(extents))
         let unknown = Intervals(union: missing[layers].flatMap(\.ranges))
-        let serverRuns = holdings.singleShardRuns.map { $0.clamped(to: 0..<historyTimeMax) }
+        let serverRuns = ownership.singleShardRuns.map { $0.clamped(to: 0..<historyTimeMax) }
         for end in [0] + serverRuns.map(\.upperBound) { provenance.begin(.unidentifiedCluster, at: end) }
         // All copies of a directory must arrive at the same ID.
         for run in serverRuns { provenance.begin(.server(UInt64(run.lowerBound)), at: run.lowerBound) }
-        let recorded = holdings.endedTimes
+        let recorded = ownership.endedTimes
         let active = recorded.ranges.compactMap { arrivals.clamped(to: $0).bounds }
         provenance.add(active: Intervals(union: active).union(recorded.intersection(unknown)))
     }

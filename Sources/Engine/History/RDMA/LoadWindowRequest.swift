@@ -8,7 +8,7 @@ struct PassScope: Sendable {
     let archive: UInt64?
     /// The same for all requests of an analysis.
     let analysis: UInt64
-    /// They get one part in so many of the host's memory for RDMA.
+    /// The samples get one part in so many of the host's memory for RDMA.
     let budgetDivisor: Int
     let bins: TimeBins
     let selection: Selection

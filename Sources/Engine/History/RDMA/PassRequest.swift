@@ -7,7 +7,7 @@ package import Wire
 protocol RDMAPass: WireCodable, Sendable {
     associatedtype Result: PassResult
 
-    /// That of its request.
+    /// The number of the pass's request.
     static var number: UInt8 { get }
 
     func run(on window: SampleWindow, _ scope: PassScope) -> Result

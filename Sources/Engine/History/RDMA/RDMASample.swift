@@ -40,7 +40,7 @@ extension ScanContext {
 }
 
 private struct RDMACollector: FlowSampleVisitor {
-    /// Those of the latest datagram.
+    /// The RDMA samples of the latest datagram.
     private(set) var samples: [RDMASample] = []
     private let stack = LayerStack()
     private var inferred = InferredSamples()

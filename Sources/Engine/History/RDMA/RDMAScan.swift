@@ -9,7 +9,7 @@ package struct RDMAScan: Sendable {
     package enum Source: UInt8, Sendable, WireCodable {
         /// The hosts advance their live window to the interval.
         case live
-        /// They read the history.
+        /// The hosts read the history.
         case past
     }
 
@@ -144,7 +144,7 @@ extension HistoryCoordinator {
         if scan.lacksSparseAddresses { return plan.refined(by: Layer.ranks.count, costMax: costMax) }
         let samples = scan.addresses.values.reduce(0) { $0 + $1.sentSamples }
         let samplesMax = ScanPlan.costMax / RDMAScan.bytesPerSample
-        let levels = Layer.ranks.dropFirst().count { samples <= samplesMax / Layer.oneIn(level: $0, rarity: 0) }
+        let levels = Layer.ranks.dropFirst().count { samples <= samplesMax / Layer.oneIn(level: $0, exemptLevels: 0) }
         return samples > 0 ? plan.refined(by: levels, costMax: costMax) : nil
     }
 }

@@ -51,21 +51,21 @@ extension HistoryFlows {
 extension HistoryCoordinator {
     /// The sub-agents that fail or have changed lately.
     /// - Throws: ``HistoryError``, or `HostUnavailable`.
-    package func streamStatuses() async throws -> [StreamStatus] {
+    package func subAgentStatuses() async throws -> [SubAgentStatus] {
         // Only a shard's current host knows its present.
         let present = SurveyRequest(
             agents: .all, interval: max(0, past.upperBound - second)..<past.upperBound, reading: .ports)
-        return Array(try await plan(present, isExact: true).collect { StreamStatusRequest(selection: $0) }.joined())
+        return Array(try await plan(present, isExact: true).collect { SubAgentStatusRequest(selection: $0) }.joined())
     }
 
     /// Accepts the current gap of a sub-agent, or of all those of an agent, as intended.
     package func retire(_ agent: IPAddress, subAgent: UInt32?) async {
-        await broadcast(RetireStreamRequest(downtimes: [agent: .max], subAgent: subAgent))
+        await broadcast(RetireSubAgentRequest(downtimes: [agent: .max], subAgent: subAgent))
     }
 
     /// - Parameter vacated: former addresses of switches, with the time until each was heard at its new one.
     package func retire(vacated: [IPAddress: Int64]) async {
-        if !vacated.isEmpty { await broadcast(RetireStreamRequest(downtimes: vacated, subAgent: nil)) }
+        if !vacated.isEmpty { await broadcast(RetireSubAgentRequest(downtimes: vacated, subAgent: nil)) }
     }
 }
 
@@ -107,14 +107,14 @@ struct CoverageRequest: HistoryRequest {
     }
 }
 
-struct StreamStatusRequest: HistoryRequest {
+struct SubAgentStatusRequest: HistoryRequest {
     let selection: Selection
 
     static let number: UInt8 = 21
     static let protocolVersion = 6
     static let needsMemory = false
 
-    func respond(_ context: ScanContext) -> [StreamStatus] {
+    func respond(_ context: ScanContext) -> [SubAgentStatus] {
         guard let now = context.store.seen?.upperBound else { return [] }
         let timeline = context.store.state.withLock { $0.metadata.timeline }
         var statuses = context.store.withCoverage { log, _ in
@@ -129,7 +129,7 @@ struct StreamStatusRequest: HistoryRequest {
     }
 }
 
-struct RetireStreamRequest: HistoryRequest {
+struct RetireSubAgentRequest: HistoryRequest {
     /// For each agent, the longest time after its last datagram that lacks traffic. Unit: nanoseconds.
     let downtimes: [IPAddress: Int64]
     let subAgent: UInt32?
@@ -160,13 +160,13 @@ extension CoverageRequest {
     }
 }
 
-extension StreamStatusRequest {
+extension SubAgentStatusRequest {
     func encode(into writer: inout WireWriter) { writer.write(selection) }
 
     init(from reader: inout WireReader) throws(WireError) { self.init(selection: try reader.value()) }
 }
 
-extension RetireStreamRequest {
+extension RetireSubAgentRequest {
     func encode(into writer: inout WireWriter) {
         writer.write(downtimes)
         writer.write(subAgent)

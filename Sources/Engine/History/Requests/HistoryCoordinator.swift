@@ -137,7 +137,8 @@ package final class HistoryCoordinator: Sendable {
         if request.agents != .all { request.moves = identities.filter(\.hasMoved) }
         var surveys = try await survey(request)
         // The choice of summaries must depend on who has recorded the interval, or scaling would change results.
-        let holderCount = max(1, surveys.count { $0.survey.holdings.contains { $0.interval.overlaps(interval) } })
+        let holderCount = max(
+            1, surveys.count { $0.survey.ownershipIntervals.contains { $0.interval.overlaps(interval) } })
         let hasSplitPeriods = request.summaries?.avoidSplitPeriods(in: surveys) ?? false
         if let assumed = request.summaries?.hostCount, assumed != holderCount || hasSplitPeriods {
             request.summaries?.hostCount = holderCount
@@ -151,7 +152,7 @@ package final class HistoryCoordinator: Sendable {
     private func survey(_ request: SurveyRequest) async throws -> Surveys {
         var present = try await survey(request, of: hosts())
         // A worker that was removed for its silence may not know yet that it receives nothing. Its archive does.
-        present.removeAll { $0.host.isDeparting && $0.survey.holdings.contains(where: \.isOpen) }
+        present.removeAll { $0.host.isDeparting && $0.survey.ownershipIntervals.contains(where: \.isOpen) }
         return try await addingArchives(to: present, for: request)
     }
 

@@ -88,7 +88,7 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
     private static let types: [any HistoryRequest.Type] = [
         ArchiveListRequest.self, StorageRequest.self, FactPagesRequest.self, ReportedDevicesRequest.self,
         ResumptionsRequest.self, LastCountersRequest.self, StoreGapsRequest.self,
-        CoverageRequest.self, StreamStatusRequest.self, RetireStreamRequest.self, FilteredPortsRequest.self,
+        CoverageRequest.self, SubAgentStatusRequest.self, RetireSubAgentRequest.self, FilteredPortsRequest.self,
         HostObservationsRequest.self, PrimaryAddressesRequest.self,
         PortDigestRequest.self, UsageRowsRequest.self, UsageTalliesRequest.self, UsageSumRequest.self,
         SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self,
@@ -121,7 +121,7 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
 
 /// A worker's message in return.
 package enum HistoryReply<Response: WireCodable & Sendable>: WireCodable, Sendable {
-    /// With the CPU time of its scan; nil from earlier releases.
+    /// A response with the CPU time of its scan; nil from earlier releases.
     case response(Response, scanNanoseconds: Int?)
     case failure(HistoryError)
 

@@ -70,7 +70,7 @@ struct ScanPlan: Sendable {
     static let selectiveCostMax = 32 * costMax
     /// For other filters, which are evaluated for every sample.
     static let filteredCostMax = 4 * costMax
-    /// To make the largest flows accurate: about 30 million samples, which take a few seconds.
+    /// The budget for making the largest flows accurate: about 30 million samples, which take a few seconds.
     static let accurateCostMax = 64 * costMax
     private static let exclusionsMax = 8
 
@@ -125,17 +125,17 @@ struct ScanPlan: Sendable {
         var left = Array(repeating: Intervals(interval), count: shardCount)
         // The time that each host is read for and that it holds: a replica's costs are not incurred.
         var shares = Array(repeating: (read: 0.0, held: 0.0), count: surveys.count)
-        for (host, holding) in ShardPreference.candidates(in: surveys, shardCount: shardCount, needed: needed) {
-            let taken = left[holding.shard].clamped(to: holding.interval).subtracting(surveys[host].survey.withheld)
-            times[host][holding.shard].formUnion(taken)
+        for (host, owned) in ShardPreference.candidates(in: surveys, shardCount: shardCount, needed: needed) {
+            let taken = left[owned.shard].clamped(to: owned.interval).subtracting(surveys[host].survey.withheld)
+            times[host][owned.shard].formUnion(taken)
             held.formUnion(taken)
-            for range in taken.ranges { left[holding.shard].remove(range) }
+            for range in taken.ranges { left[owned.shard].remove(range) }
             // A host without traffic is no substitute for an unreadable one that had some.
             if !unread.isEmpty {
                 outages.formUnion(taken.intersection(surveys[host].survey.bypassed).intersection(unread))
             }
             shares[host].read += Double(taken.duration)
-            shares[host].held += Double(holding.interval.clamped(to: interval).count)
+            shares[host].held += Double(owned.interval.clamped(to: interval).count)
         }
         for shard in needed { missing[shard] = left[shard] }
         return (times, shares.map { $0.read / max(1, $0.held) })
@@ -148,7 +148,8 @@ struct ScanPlan: Sendable {
             var selection = Selection(
                 agents: agents, times: times[index], level: level, summaries: one.survey.summaries, facts: facts)
             // The current host of an agent has seen its new ifIndexes itself.
-            let open = one.survey.holdings.filter(\.isOpen).divided(from: one.survey.shardCount, into: shardCount)
+            let open = one.survey.ownershipIntervals.filter(\.isOpen).divided(
+                from: one.survey.shardCount, into: shardCount)
             let current = Set(open.map(\.shard))
             selection.identities = identities.filter { use in
                 let shard = Selection.shard(of: use.address, count: shardCount)

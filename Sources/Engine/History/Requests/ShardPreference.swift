@@ -11,7 +11,7 @@ enum ShardPreference {
     /// it up.
     static func candidates(in surveys: Surveys, shardCount: Int, needed: Set<Int>) -> [Candidate] {
         let all: [Candidate] = surveys.enumerated().flatMap { host, one in
-            one.survey.holdings.divided(from: one.survey.shardCount, into: shardCount).map { (host, $0) }
+            one.survey.ownershipIntervals.divided(from: one.survey.shardCount, into: shardCount).map { (host, $0) }
         }
         let originals = extendedToClusterStart(all.filter(\.recorded.isOriginal), surveys)
         let relevant = (originals + all.filter { !$0.recorded.isOriginal }).filter {

@@ -41,8 +41,10 @@ struct SurveyRequest: HistoryRequest {
         let offered =
             summaries.map { SummaryChoice(snapshot, $0, in: interval, agents: recorded).times } ?? SummaryTimes()
         let summarized = reading == .status ? snapshot.retainedSummaries.all : offered.all
-        let (shardCount, holdings) = holdings(in: snapshot, since: seen?.lowerBound, summarized: summarized)
-        var survey = Survey(shardCount: shardCount, agents: listed?.ordered() ?? [], holdings: holdings)
+        let (shardCount, ownershipIntervals) = ownershipIntervals(
+            in: snapshot, since: seen?.lowerBound, summarized: summarized)
+        var survey = Survey(
+            shardCount: shardCount, agents: listed?.ordered() ?? [], ownershipIntervals: ownershipIntervals)
         survey.summaries = offered
         survey.archivedElsewhere = context.store.foreignTraffic.clamped(to: interval)
         survey.outages = snapshot.metadata.provenance.outages.clamped(to: interval)
@@ -76,8 +78,8 @@ struct SurveyRequest: HistoryRequest {
     private var fromStart: Range<Int64> { interval.lowerBound..<Int64.max }
 
     /// - Parameter start: the first stored time of this process.
-    private func holdings(in snapshot: HistorySnapshot, since start: Int64?, summarized: Intervals) -> (
-        shardCount: Int, holdings: [RecordedInterval]
+    private func ownershipIntervals(in snapshot: HistorySnapshot, since start: Int64?, summarized: Intervals) -> (
+        shardCount: Int, ownershipIntervals: [RecordedInterval]
     ) {
         let coarsest =
             switch reading {
@@ -88,26 +90,26 @@ struct SurveyRequest: HistoryRequest {
         var deleted = coarsest.reduce(Intervals(0..<historyTimeMax)) { $0.intersection(snapshot.missing(of: $1)) }
         deleted = deleted.subtracting(summarized).union(snapshot.expired)
         func times(_ stored: Range<Int64>) -> Intervals { snapshot.timeline.clockTimes(Intervals(stored)) }
-        let recorded = snapshot.metadata.holdings
+        let recorded = snapshot.metadata.ownership
         let (shardCount, all) = recorded.survey(seen: (start ?? historyTimeMax - 1)..<historyTimeMax) { group in
             let retained = times(group.bounds).subtracting(deleted)
             // Another number of shards changes the unit in which gaps are counted.
             guard group.shardCount == recorded.shardCount else { return retained.overlaps(interval) }
             return retained.overlaps(group.isOriginal ? fromStart : interval.withHandoverMargin)
         }
-        let holdings = all.flatMap { holding in
+        let ownershipIntervals = all.flatMap { owned in
             // A worker that has received nothing yet still holds its original shards.
-            if start == nil, holding.interval.upperBound == historyTimeMax {
-                return holding.isOriginal ? [holding] : []
+            if start == nil, owned.interval.upperBound == historyTimeMax {
+                return owned.isOriginal ? [owned] : []
             }
-            let first = holding.interval.lowerBound - snapshot.timeline.span(at: holding.interval.lowerBound).offset
-            return times(holding.interval).subtracting(deleted).ranges.map {
-                let isOriginal = holding.isOriginal && $0.lowerBound == first
+            let first = owned.interval.lowerBound - snapshot.timeline.span(at: owned.interval.lowerBound).offset
+            return times(owned.interval).subtracting(deleted).ranges.map {
+                let isOriginal = owned.isOriginal && $0.lowerBound == first
                 return RecordedInterval(
-                    shard: holding.shard, interval: $0, isOriginal: isOriginal, isPrimary: holding.isPrimary)
+                    shard: owned.shard, interval: $0, isOriginal: isOriginal, isPrimary: owned.isPrimary)
             }
         }
-        return (shardCount, holdings)
+        return (shardCount, ownershipIntervals)
     }
 }
 
@@ -130,7 +132,7 @@ struct Survey: Sendable {
     let shardCount: Int
     /// The addresses of listed agents, including those that only the host knows by name.
     let agents: [IPAddress]
-    var holdings: [RecordedInterval] = []
+    var ownershipIntervals: [RecordedInterval] = []
     /// By level; levels that are left out cost no more than the last one.
     var costs: [Int] = []
     var status: HistoryStatus?
@@ -177,7 +179,7 @@ extension Survey: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.write(shardCount)
         writer.write(agents)
-        writer.write(holdings)
+        writer.write(ownershipIntervals)
         writer.write(costs)
         writer.write(status)
         writer.write(summaries.all.isEmpty ? nil : summaries, tag: .offeredSummaries)
@@ -190,7 +192,7 @@ extension Survey: WireCodable {
     init(from reader: inout WireReader) throws(WireError) {
         self.init(
             shardCount: try reader.integer(in: 1...RecordedIntervals.shardsMax), agents: try reader.value(),
-            holdings: try reader.value(),
+            ownershipIntervals: try reader.value(),
             costs: try reader.value(), status: try reader.value())
         summaries = try reader.value(SummaryTimes.self, tag: .offeredSummaries) ?? SummaryTimes()
         lastResort = try reader.value(Intervals.self, tag: .unwrittenTimes) ?? Intervals()

@@ -3,6 +3,8 @@
 // The polls are divided into three consecutive windows. A mismatch must show in each of them, which makes it lasting,
 // and in their sum with a high significance, which prevents false positives among many ports. It must also show in both
 // packets and bytes: offloads change the number of packets, and agents count different headers.
+//
+// The test needs a polling interval of at most 80 seconds. From 120 seconds on it has no result.
 
 internal import SFlow
 internal import ShardEngine
@@ -78,7 +80,7 @@ private struct Pairing {
 private struct DeviationTest {
     /// The factor beyond which amounts differ.
     let tolerance: Double
-    /// See `DatagramStream`.
+    /// See `SubAgentSequence`.
     let lossFactor: Double
     /// Unit: standard deviations.
     let significance: Double
@@ -109,7 +111,8 @@ struct PortComparison {
     /// The range of the agent's counter of samples that it could not send.
     private var lowestDrops = UInt32.max, highestDrops: UInt32 = 0
 
-    /// With fewer in any window, the direction is not sampled all the time, or too rarely to tell.
+    /// The samples that each window needs. With fewer, the direction is not sampled all the time, or too rarely to
+    /// tell.
     private static let samplesMin = 20
     /// With more loss, or after a restart of the agent, the tolerance is so wide that a mismatch would pass for
     /// agreement.
@@ -120,7 +123,7 @@ struct PortComparison {
         }
     }
 
-    /// Those that polls need.
+    /// The port metrics that the comparison reads.
     static var metrics: Set<Int> { Set(columns.joined()) }
 
     /// All polls must be added before the samples.

@@ -86,7 +86,7 @@ extension SamplingRequest {
 }
 
 /// The datagrams of a sub-agent. A restart looks like a heavy loss.
-private struct DatagramStream {
+private struct SubAgentSequence {
     var lowest = UInt32.max, highest: UInt32 = 0
     var received = 0.0
 
@@ -102,7 +102,7 @@ private struct DatagramStream {
 
 private struct SampleCollector: FlowSampleVisitor {
     var ports: [PortID: PortComparison] = [:]
-    private var streams: [IPAddress: [UInt32: DatagramStream]] = [:]
+    private var sequences: [IPAddress: [UInt32: SubAgentSequence]] = [:]
     // Of the current datagram.
     private var agent = IPAddress(v4: 0), arrival: Int64 = 0, weight = 1, number = 0
     private var inferred = InferredSamples()
@@ -110,12 +110,12 @@ private struct SampleCollector: FlowSampleVisitor {
     private var sample: FlowSample?
     private var frameLength: UInt32 = 0
 
-    private static let streamsPerAgentMax = 256
+    private static let subAgentsPerAgentMax = 256
 
     init() {}
 
     var verdicts: [SamplingVerdict] {
-        let lossFactors = streams.mapValues { $0.values.map(\.lossFactor).max() ?? 1 }
+        let lossFactors = sequences.mapValues { $0.values.map(\.lossFactor).max() ?? 1 }
         return ports.compactMap { port, comparison in
             comparison.verdict(for: port, lossFactor: lossFactors[port.agent] ?? 1)
         }
@@ -141,8 +141,10 @@ private struct SampleCollector: FlowSampleVisitor {
         arrival = entry.arrival
         self.weight = weight
         number += 1
-        guard streams[agent]?.count ?? 0 < Self.streamsPerAgentMax || streams[agent]?[subAgent] != nil else { return }
-        streams[entry.agent, default: [:]][subAgent, default: DatagramStream()].add(sequenceNumber, weight: weight)
+        guard sequences[agent]?.count ?? 0 < Self.subAgentsPerAgentMax || sequences[agent]?[subAgent] != nil else {
+            return
+        }
+        sequences[entry.agent, default: [:]][subAgent, default: SubAgentSequence()].add(sequenceNumber, weight: weight)
     }
 
     mutating func beginFlowSample(_ sample: FlowSample) -> Bool {

@@ -150,11 +150,12 @@ final class DatagramScan {
         let isPinned = agent.pins.contains(entry.arrival)
         let level = max(part.level, entry.level)
         guard isPinned == Layer.isPinned(part.layer), entry.rank >= level else { return nil }
-        let weight = Int(entry.weight) * Layer.oneIn(level: level, rarity: entry.rarity)
+        let weight = Int(entry.weight) * Layer.oneIn(level: level, exemptLevels: entry.exemptLevels)
         // Downsampling may have left none of the agent's datagrams in the coarsest interval.
-        let coarsest = levelMax == 0 ? 1 : Layer.oneIn(level: agent.coarsestLevel(among: parts), rarity: entry.rarity)
+        let coarsest =
+            levelMax == 0 ? 1 : Layer.oneIn(level: agent.coarsestLevel(among: parts), exemptLevels: entry.exemptLevels)
         report.coarsest = max(report.coarsest, weight, coarsest)
-        if !isPinned, level > entry.rarity { hasSeenDownsampling = true }
+        if !isPinned, level > entry.exemptLevels { hasSeenDownsampling = true }
         agent.isSeen = true
         return weight
     }

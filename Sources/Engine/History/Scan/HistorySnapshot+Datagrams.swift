@@ -4,11 +4,11 @@ internal import Bytes
 
 /// What a scan does with datagrams.
 enum DatagramUse {
-    /// It needs the original form.
+    /// The scan needs the original form.
     case payload
-    /// It decodes single datagrams. Those that are still in memory need not be restored.
+    /// The scan decodes single datagrams. Those that are still in memory need not be restored.
     case datagrams
-    /// It evaluates whole compact frames, which is faster than reading the originals.
+    /// The scan evaluates whole compact frames, which is faster than reading the originals.
     case frames
 }
 
@@ -92,7 +92,9 @@ extension HistorySnapshot {
 
     /// The downsampling of the busiest agent at a level.
     func oneIn(level: Int, in interval: Range<Int64>) -> Int {
-        let rarities = DatagramForm.allCases.flatMap(\.layers).flatMap { extents(of: $0, in: interval).map(\.rarity) }
-        return Layer.oneIn(level: level, rarity: rarities.min() ?? 0)
+        let exemptions = DatagramForm.allCases.flatMap(\.layers).flatMap {
+            extents(of: $0, in: interval).map(\.exemptLevels)
+        }
+        return Layer.oneIn(level: level, exemptLevels: exemptions.min() ?? 0)
     }
 }

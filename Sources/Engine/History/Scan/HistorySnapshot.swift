@@ -81,7 +81,7 @@ final class HistorySnapshot {
 
     func missing(of layer: Int) -> Intervals { missing[layer] }
 
-    /// Those that overlap an interval; their own are in stored time.
+    /// The extents of a layer that overlap an interval. Their own intervals are in stored time.
     func extents(of layer: Int, in interval: Range<Int64>) -> [Extent] {
         let stored = pieces(of: [Part(layer: layer, interval: interval)]).map {
             $0.part.interval.shifted(by: $0.offset)

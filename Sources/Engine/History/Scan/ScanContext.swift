@@ -13,7 +13,7 @@ package import Workloads
 /// Groups, maps, the topology and routes are those of the time of the query. `Selection.facts` has what differed.
 package struct ScanContext: Sendable {
     let store: HistoryStore
-    /// That of this process, whose memory budget also applies to the scan of an archive.
+    /// The store of this process, whose memory budget also applies to the scan of an archive.
     private(set) var ownStore: HistoryStore
     let environment: FlowEnvironment
     let topology: Topology

@@ -10,7 +10,7 @@ internal import Synchronization
 /// The switch that had an address at some time.
 struct RecordedSwitch {
     let currentAddress: IPAddress
-    /// Its names at that time.
+    /// The switch's names at that time.
     let profile: AgentProfile?
     /// The last one that it had at the address.
     let hostName: String?
@@ -39,7 +39,7 @@ final class ScannedIdentities {
         }
     }
 
-    /// Those whose data may need a translation.
+    /// The agent addresses whose data may need a translation.
     var changedAddresses: Set<IPAddress> { Set(byAddress.keys).union(context.numberings.keys) }
 
     /// The part of some times in which an address belonged to a selected switch.
@@ -115,7 +115,7 @@ final class ScannedIdentities {
 }
 
 extension ScanContext {
-    /// Those under which the listed agents of a selection have data; nil if it does not list them.
+    /// The addresses under which the listed agents of a selection have data; nil if it does not list them.
     func recordedAddresses(_ selection: Selection) -> Set<IPAddress>? {
         addresses(selection.agents).map(selection.identities.recordedAddresses)
     }

@@ -22,7 +22,7 @@ final class ScannedNames: TopologyNames, HostDirectory, @unchecked Sendable {
         usesCurrentPorts ? current?.renumbering?.formerIfIndex(of: ifIndex) ?? ifIndex : ifIndex
     }
 
-    /// As keys and filters see it.
+    /// An agent's address as keys and filters see it.
     func address(of agent: ScannedAgent) -> IPAddress { usesCurrentPorts ? agent.currentAddress : agent.address }
 
     private func agent(_ address: IPAddress) -> ScannedAgent? { current.map(self.address) == address ? current : nil }

@@ -25,7 +25,7 @@ struct SelectedDatagrams {
     private(set) var agents: [AgentIdentity] = []
     /// Finds the details of the agents that were listed without them.
     var findAgent: ((IPAddress) -> ScannedAgent?)?
-    /// Of the last elements of `agents`.
+    /// The details of the last elements of `agents`.
     private var details: [ScannedAgent] = []
 
     var count: Int { arrivals.count }

@@ -14,7 +14,7 @@ struct Selection: Sendable {
     var level = 0
     /// The times at which summaries are read instead of samples.
     var summaries = SummaryTimes()
-    /// Those with switches of which other hosts may read other times.
+    /// The shards with switches of which other hosts may read other times.
     var sharedShards: [Int] = []
     var identities = IdentityHistory()
     /// nil if the current labels, links and hosts apply.

@@ -7,17 +7,17 @@ package import Synchronization
 
 /// The summary of a block, a chunk or a segment on disk.
 package struct Extent: Sendable {
-    /// From the earliest arrival to just after the latest.
+    /// The interval from the earliest arrival to just after the latest.
     package var interval: Range<Int64>
     /// Size of the entries, not compressed.
     package var bytes: Int
-    /// The lowest rarity of an entry.
-    package var rarity: Int
+    /// The lowest number of exempt levels of an entry.
+    package var exemptLevels: Int
 
-    package init(interval: Range<Int64>, bytes: Int, rarity: Int) {
+    package init(interval: Range<Int64>, bytes: Int, exemptLevels: Int) {
         self.interval = interval
         self.bytes = bytes
-        self.rarity = rarity
+        self.exemptLevels = exemptLevels
     }
 
     /// The share of the extent's time that is in `range`.
@@ -29,7 +29,7 @@ package struct Extent: Sendable {
         Extent(
             interval: min(
                 interval.lowerBound, other.interval.lowerBound)..<max(interval.upperBound, other.interval.upperBound),
-            bytes: bytes + other.bytes, rarity: min(rarity, other.rarity))
+            bytes: bytes + other.bytes, exemptLevels: min(exemptLevels, other.exemptLevels))
     }
 }
 
@@ -41,12 +41,12 @@ package struct BlockSlice: Sendable {
     /// Up to the entry that was appended last.
     package init(_ block: Block, from start: Int) { (self.block, range) = (block, start..<block.usedBytes) }
 
-    /// That of the whole block; nil if the slice is empty.
+    /// The extent of the whole block; nil if the slice is empty.
     var extent: Extent? { range.isEmpty ? nil : block.extent }
 
     var firstArrival: Int64? { withBytes { try? Int64(truncatingIfNeeded: $0.uint64(at: 0)) } }
 
-    /// Without the entries that are in a journal on disk.
+    /// The slice without the entries that are in a journal on disk.
     package var unjournaled: BlockSlice {
         BlockSlice(
             block: block,
@@ -68,7 +68,7 @@ package final class Block: @unchecked Sendable {
     private let memory: BlockMemory
     private let base: UnsafeMutableRawPointer
     private let byteCount = Atomic(0)
-    private let first = Atomic(Int64.max), last = Atomic<Int64>(0), rarity = Atomic(Int.max)
+    private let first = Atomic(Int64.max), last = Atomic<Int64>(0), exemptLevels = Atomic(Int.max)
     /// A Bloom filter of the agents: the index with which a scan for some agents skips most blocks.
     private let agents0 = Atomic<UInt64>(0), agents1 = Atomic<UInt64>(0), agents2 = Atomic<UInt64>(0),
         agents3 = Atomic<UInt64>(0)
@@ -100,7 +100,7 @@ package final class Block: @unchecked Sendable {
         guard bytes > 0 else { return nil }
         return Extent(
             interval: first.load(ordering: .relaxed)..<last.load(ordering: .relaxed) + 1, bytes: bytes,
-            rarity: rarity.load(ordering: .relaxed))
+            exemptLevels: exemptLevels.load(ordering: .relaxed))
     }
 
     /// - Parameter payload: writes exactly `entry.payloadBytes`, for which the caller has checked that there is room.
@@ -114,7 +114,9 @@ package final class Block: @unchecked Sendable {
         precondition(output.room == 0, "BUG: a history entry is shorter than its header says")
         if entry.arrival < first.load(ordering: .relaxed) { first.store(entry.arrival, ordering: .relaxed) }
         if entry.arrival > last.load(ordering: .relaxed) { last.store(entry.arrival, ordering: .relaxed) }
-        if entry.rarity < rarity.load(ordering: .relaxed) { rarity.store(entry.rarity, ordering: .relaxed) }
+        if entry.exemptLevels < exemptLevels.load(ordering: .relaxed) {
+            exemptLevels.store(entry.exemptLevels, ordering: .relaxed)
+        }
         withFilter(of: entry.agent.stableHash) { word, bits in
             word.store(word.load(ordering: .relaxed) | bits, ordering: .relaxed)
         }

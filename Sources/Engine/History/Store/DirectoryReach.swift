@@ -15,7 +15,7 @@ package final class DirectoryReach {
     private let agents: [IPAddress]
     private let rate: Double
     private let scale: Int
-    private let rarity: Int
+    private let exemptLevels: Int
     private let interval: Range<Int64>
     private var random = UniformNumbers(seed: 1)
     private var recordedCount = 0
@@ -45,7 +45,7 @@ package final class DirectoryReach {
         agents = Set(datagrams.map(\.agent)).ordered()
         // As `AgentActivity` rates agents of equal size.
         let perWindow = rate / Double(agents.count) * 0x1p34 / Double(second)
-        rarity = UInt16(max(1, min(perWindow, Double(UInt16.max)))).leadingZeroBitCount / 4
+        exemptLevels = UInt16(max(1, min(perWindow, Double(UInt16.max)))).leadingZeroBitCount / 4
         let start = 20_000 * SummaryTier.daily.period
         interval = start..<start + Self.duration / Int64(scale)
     }
@@ -58,7 +58,7 @@ package final class DirectoryReach {
         summarizer.hoursPerDirectory = max(1, summarizer.hoursPerDirectory / scale)
         summarizer.samplesPerSecondMax = Self.summarizedPerSecond
         var flushedCount = 0
-        store.beginHoldingAll()
+        store.beginOwnershipOfAllShards()
         for time in stride(from: interval.lowerBound, to: interval.upperBound, by: Int(second)) {
             recorder.clock.note(arrival: time)
             recorder.clock.note(processed: time)
@@ -82,9 +82,9 @@ package final class DirectoryReach {
 
     private func recordDatagrams(inSecondFrom start: Int64, rateMax: Double) {
         for level in Layer.ranks {
-            let rank = min(level + rarity, Layer.ranks.upperBound - 1)
+            let rank = min(level + exemptLevels, Layer.ranks.upperBound - 1)
             let layer = DatagramForm.compact.layer(rank: rank)
-            let ownRate = rate * 0.75 / Double(Layer.oneIn(level: level, rarity: 0))
+            let ownRate = rate * 0.75 / Double(Layer.oneIn(level: level, exemptLevels: 0))
             guard ownRate <= rateMax else {
                 omittedUntil[layer] = start + second
                 continue
@@ -94,7 +94,7 @@ package final class DirectoryReach {
                 let (agent, bytes) = datagrams[recordedCount % datagrams.count]
                 let microseconds = Int64((Double(index) + random.next()) / Double(count) * 1e6)
                 let entry = Entry(
-                    arrival: start + 1_000 * microseconds, agent: agent, rarity: rarity, rank: rank,
+                    arrival: start + 1_000 * microseconds, agent: agent, exemptLevels: exemptLevels, rank: rank,
                     payloadBytes: RecordedDatagram.prefixBytes(inferredCount: 0) + bytes.count)
                 recorder.append(entry, to: layer) { output in
                     RecordedDatagram.writePrefix(udpSource: agent, [], to: &output)
@@ -126,9 +126,9 @@ package final class DirectoryReach {
 
     /// The time that the directory retains of each tier, multiplied by the scale. Unit: seconds.
     package var tiers: [(name: String, reach: Int)] {
-        var tiers = Layer.ranks.dropFirst(rarity).map { level in
+        var tiers = Layer.ranks.dropFirst(exemptLevels).map { level in
             let finest = DatagramForm.compact.layers.dropFirst(level).map(timeSinceEviction).min() ?? 0
-            return (name: "samples_one_in_\(Layer.oneIn(level: level, rarity: rarity))", reach: finest)
+            return (name: "samples_one_in_\(Layer.oneIn(level: level, exemptLevels: exemptLevels))", reach: finest)
         }
         for (step, layer) in zip(Layer.portSteps, Layer.ports) {
             tiers.append(("ports_step_\(step / second)", reach(of: layer)))

@@ -7,7 +7,7 @@ internal import Wire
 struct EndedIntervals: Sendable {
     let shardCount: Int
     let isOriginal: Bool
-    /// From the earliest start to the common end.
+    /// The interval from the earliest start to the common end.
     let bounds: Range<Int64>
     /// In order of time, and never empty.
     private let starts: [(shard: Int, time: Int64)]

@@ -2,8 +2,8 @@
 //
 //     0   arrival
 //     8   agent address, 16 bytes
-//     24  unused (8 bits), IPv6 flag, level, rank, rarity (4 bits each), weight (8 bits), length of the payload (32
-//         bits)
+//     24  unused (8 bits), IPv6 flag, level, rank, exempt levels (4 bits each), weight (8 bits), length of the
+//         payload (32 bits)
 
 package import Bytes
 
@@ -12,7 +12,8 @@ package struct Entry: Sendable, BitwiseCopyable {
     package var agent: IPAddress
     /// For datagrams: see `AcceptedDatagram` and ``Layer``.
     var weight: UInt8 = 1
-    package var rarity = 0
+    /// The number of downsampling levels from which the datagram is exempt; see `AgentActivity`.
+    package var exemptLevels = 0
     var rank = 0
     /// For pinned datagrams: the level of their time when they were copied.
     var level = 0
@@ -27,7 +28,7 @@ package struct Entry: Sendable, BitwiseCopyable {
         output.put(UInt64(arrival))
         output.put(agent.high)
         output.put(agent.low)
-        let nibbles = (agent.isIPv6 ? 1 << 12 : 0) | level << 8 | rank << 4 | rarity
+        let nibbles = (agent.isIPv6 ? 1 << 12 : 0) | level << 8 | rank << 4 | exemptLevels
         output.put(UInt64(nibbles) << 40 | UInt64(weight) << 32 | UInt64(payloadBytes))
     }
 
@@ -57,7 +58,7 @@ extension Entry {
         agent = word >> 52 & 1 == 1 ? try bytes.ipv6(at: offset + 8) : try bytes.ipv4(at: offset + 20)
         level = word >> 48 & 15
         rank = word >> 44 & 15
-        rarity = word >> 40 & 15
+        exemptLevels = word >> 40 & 15
         weight = max(1, UInt8(truncatingIfNeeded: word >> 32))
         payloadBytes = word & 0xFFFF_FFFF
     }

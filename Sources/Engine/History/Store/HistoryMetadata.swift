@@ -4,7 +4,7 @@ internal import Bytes
 package import Wire
 
 package struct HistoryMetadata: Sendable {
-    var holdings = RecordedIntervals()
+    var ownership = RecordedIntervals()
     var provenance = Provenance()
     var timeline = Timeline()
     private var originalPins: [IPAddress: Intervals] = [:], compactPins: [IPAddress: Intervals] = [:]
@@ -43,7 +43,7 @@ package struct HistoryMetadata: Sendable {
 
 extension HistoryMetadata {
     package func encode(into writer: inout WireWriter) {
-        holdings.encode(into: &writer)
+        ownership.encode(into: &writer)
         writer.write(originalPins)
         writer.write(rolledUntil)
         writer.write(compactPins)
@@ -59,7 +59,7 @@ extension HistoryMetadata {
 
     /// - Parameter format: the version of the history directory.
     package init(from reader: inout WireReader, format: Int) throws(WireError) {
-        holdings = try RecordedIntervals(from: &reader, format: format)
+        ownership = try RecordedIntervals(from: &reader, format: format)
         originalPins = try reader.value()
         rolledUntil = try reader.value()
         if format > 1 {

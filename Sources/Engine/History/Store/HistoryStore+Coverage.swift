@@ -19,11 +19,11 @@ final class ListeningTimes {
     private func read() -> [Intervals] {
         let metadata = store.state.withLock { $0.metadata }
         let seen = (store.seen?.lowerBound ?? historyTimeMax - 1)..<historyTimeMax
-        let (count, holdings) = metadata.holdings.survey(seen: seen) { _ in true }
+        let (count, ownershipIntervals) = metadata.ownership.survey(seen: seen) { _ in true }
         var times = Array(repeating: Intervals(), count: count)
-        for holding in holdings {
+        for owned in ownershipIntervals {
             for span in metadata.timeline.spans {
-                times[holding.shard].insert(holding.interval.clamped(to: span.stored))
+                times[owned.shard].insert(owned.interval.clamped(to: span.stored))
             }
         }
         return times
@@ -36,9 +36,9 @@ extension HistoryStore {
 
     private var coverageBytesMax: Int { bytesMax / 8 }
 
-    func enqueue(_ report: StreamReport, of stream: StreamID) {
+    func enqueue(_ report: StreamReport, of subAgentID: SubAgentID) {
         let count = queuedReports.withLock { reports in
-            reports.append((stream, report))
+            reports.append((subAgentID, report))
             return reports.count
         }
         if count >= HistoryStore.queuedReportsMax { withCoverage { _, _ in } }
@@ -48,8 +48,8 @@ extension HistoryStore {
     func withCoverage<Result: Sendable>(_ body: (inout CoverageLog, ListeningTimes) -> Result) -> Result {
         coverage.withLock { log in
             let listening = ListeningTimes(self)
-            for (stream, report) in queuedReports.withLock({ exchange(&$0, with: []) }) {
-                log.add(report, of: stream, bytesMax: coverageBytesMax) { listening[stream.agent] }
+            for (subAgentID, report) in queuedReports.withLock({ exchange(&$0, with: []) }) {
+                log.add(report, of: subAgentID, bytesMax: coverageBytesMax) { listening[subAgentID.agent] }
             }
             state.withLock { [byteCount = log.byteCount] in $0.coverageBytes = byteCount }
             return body(&log, listening)
@@ -104,7 +104,7 @@ extension HistoryStore {
     package func coverageHandover(of shard: Int) -> CoverageHandover {
         var handover = CoverageHandover()
         guard let now = seen?.upperBound else { return handover }
-        let (count, offset) = state.withLock { ($0.metadata.holdings.shardCount, $0.metadata.timeline.last.offset) }
+        let (count, offset) = state.withLock { ($0.metadata.ownership.shardCount, $0.metadata.timeline.last.offset) }
         handover.storedTime = now
         handover.time = max(0, now - offset)
         handover.log = withCoverage { log, listening in

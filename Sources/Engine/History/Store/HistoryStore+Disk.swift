@@ -40,7 +40,7 @@ package struct Unsaved<Content: AnyObject> {
 }
 
 package struct UnsavedLayer {
-    /// Of a layer of originals.
+    /// The unsaved blocks of a layer of originals.
     package fileprivate(set) var blocks: [Unsaved<Block>] = []
     package fileprivate(set) var chunks: [Unsaved<Chunk>] = []
     /// The entries that await compaction and are in no journal, and the generation of the chunk that will have them.
@@ -70,7 +70,7 @@ extension HistoryStore {
         state.withLock { state in
             state.disk = disk
             state.floor = until
-            let held = metadata.holdings.endedTimes.clamped(to: 0..<until)
+            let held = metadata.ownership.endedTimes.clamped(to: 0..<until)
             for span in metadata.timeline.spans { state.recordedBeforeRestart.formUnion(held.clamped(to: span.stored)) }
             state.metadata = metadata
             state.metadata.timeline.end(at: until)
@@ -89,7 +89,7 @@ extension HistoryStore {
         let (state, pending) = encoder.withLock { _ in self.state.withLock { ($0, $0.pendingSlices) } }
         let until = max(state.floor, seen?.upperBound ?? 0)
         var metadata = state.currentMetadata(until: until)
-        metadata.holdings = metadata.holdings.ended(seen: seen?.clamped(to: state.floor..<historyTimeMax))
+        metadata.ownership = metadata.ownership.ended(seen: seen?.clamped(to: state.floor..<historyTimeMax))
         let layers = state.layers.enumerated().map { layer, contents in
             var unsaved = UnsavedLayer(generation: contents.generation, lost: contents.lost)
             if !Layer.isOriginal(layer) {

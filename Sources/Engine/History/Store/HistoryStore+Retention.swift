@@ -16,7 +16,7 @@ extension HistoryStore {
             let until = max(state.metadata.expiredUntil, min(timeline.storedTime(before: cutoff), certain))
             state.hiddenUntil = cutoff
             state.metadata.expiredUntil = until
-            state.metadata.holdings.expire(before: until)
+            state.metadata.ownership.expire(before: until)
             state.metadata.provenance.expire(before: until, timeline)
             for layer in 0..<Layer.count {
                 let expiry = state.metadata.expiry(of: layer, at: until)

@@ -17,10 +17,10 @@ package final class HistoryStore: Sendable {
     let openPartLock = Mutex(())
     let state = Mutex(State())
     let retainedTotals = RetainedTotals()
-    /// Their memory comes on top of `bytesMax`.
+    /// The cached windows of RDMA samples. Their memory comes on top of `bytesMax`.
     let rdmaWindows: RetainedWindows
     let coverage = Mutex(CoverageLog())
-    let queuedReports = Mutex<[(stream: StreamID, report: StreamReport)]>([])
+    let queuedReports = Mutex<[(subAgentID: SubAgentID, report: StreamReport)]>([])
     let requestCompaction: (@Sendable () -> Void)?
     /// The earliest arrival, and for each executor the time up to which it has recorded everything.
     private let oldest = Atomic(Int64.max)
@@ -35,7 +35,7 @@ package final class HistoryStore: Sendable {
 
     struct State {
         var layers = Array(repeating: LayerContents(), count: Layer.count)
-        /// Of all blocks and chunks, and the limit for that.
+        /// The size of all blocks and chunks, and the limit for that.
         var bytes = 0, bytesMax = 0
         var metadata = HistoryMetadata()
         var run = CurrentRun()
@@ -98,7 +98,7 @@ package final class HistoryStore: Sendable {
         if arrival < oldest.load(ordering: .relaxed) { _ = oldest.min(arrival, ordering: .relaxed) }
         guard awaitsTime.load(ordering: .relaxed) else { return }
         state.withLock { state in
-            state.metadata.holdings.resolve(arrival)
+            state.metadata.ownership.resolve(arrival)
             awaitsTime.store(false, ordering: .relaxed)
         }
     }
@@ -137,34 +137,34 @@ package final class HistoryStore: Sendable {
 
     // MARK: Shards
 
-    package func setShardCount(_ count: Int) { state.withLock { $0.metadata.holdings.setShardCount(count) } }
+    package func setShardCount(_ count: Int) { state.withLock { $0.metadata.ownership.setShardCount(count) } }
 
     /// For a single server. It has one shard here, however many threads it uses.
-    package func beginHoldingAll() {
+    package func beginOwnershipOfAllShards() {
         state.withLock { $0.run.installation = .server(.random(in: 0 ... .max)) }
         setShardCount(1)
-        beginHolding([0], .original)
+        beginOwnership([0], .original)
     }
 
     /// Does nothing for shards that are being recorded already.
     /// - Parameter start: by the clock.
-    package func beginHolding(_ shards: [Int], _ start: RecordedIntervals.Start) {
+    package func beginOwnership(_ shards: [Int], _ start: RecordedIntervals.Start) {
         state.withLock { state in
             let span = state.metadata.timeline.last
             let stored = state.start == nil ? start : start.shifted(by: span.offset, floor: max(state.floor, span.base))
-            for shard in shards { state.metadata.holdings.begin(shard, stored) }
+            for shard in shards { state.metadata.ownership.begin(shard, stored) }
             if start == .next { awaitsTime.store(true, ordering: .relaxed) }
         }
     }
 
-    package func endHolding(_ shards: [Int]) {
-        state.withLock { $0.metadata.holdings.end(shards, seen: seen) }
+    package func endOwnership(_ shards: [Int]) {
+        state.withLock { $0.metadata.ownership.end(shards, seen: seen) }
     }
 
     /// Grows when the oldest times become unreadable because shards have moved too often.
-    package var ownershipDroppedUntil: Int64 { state.withLock { $0.metadata.holdings.droppedUntil } }
+    package var ownershipDroppedUntil: Int64 { state.withLock { $0.metadata.ownership.droppedUntil } }
 
-    package func setPrimaries(_ shards: [Int]) { state.withLock { $0.metadata.holdings.primaries = Set(shards) } }
+    package func setPrimaries(_ shards: [Int]) { state.withLock { $0.metadata.ownership.primaries = Set(shards) } }
 
     // MARK: Names
 

@@ -20,7 +20,7 @@ package struct Intervals: Hashable, Sendable {
 
     package var isEmpty: Bool { ranges.isEmpty }
 
-    /// From the first time to the last.
+    /// The interval from the first time to the last.
     package var bounds: Range<Int64>? { ranges.first.map { $0.lowerBound..<ranges[ranges.count - 1].upperBound } }
 
     package var duration: Int64 { ranges.reduce(0) { $0 + ($1.upperBound - $1.lowerBound) } }

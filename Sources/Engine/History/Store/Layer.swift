@@ -2,8 +2,8 @@
 //
 // A hash gives each datagram a rank: 0 for three of four datagrams, 1 for three of sixteen, and so on. Rank k has a
 // layer in each form. The layers from rank k on therefore hold a random sample of 1 in 4^k, called level k, and
-// downsampling copies nothing: it deletes old blocks of the lowest layers. A datagram's rarity (`AgentActivity`) is
-// added to its rank.
+// downsampling copies nothing: it deletes old blocks of the lowest layers. A datagram's number of exempt levels
+// (`AgentActivity`) is added to its rank.
 
 internal import Bytes
 internal import SFlow
@@ -55,15 +55,15 @@ package enum Layer {
 
     /// Depends only on the datagram's header, so that replicas retain the same datagrams.
     @inline(__always)
-    static func rank(of header: DatagramHeader, rarity: UInt8) -> Int {
+    static func rank(of header: DatagramHeader, exemptLevels: UInt8) -> Int {
         // The uptime makes the choice random for agents that do not number their datagrams.
         let number = UInt64(header.sequenceNumber) << 32 | UInt64(header.uptimeMilliseconds)
         let hash = IPAddress(v6High: header.agent.stableHash &+ UInt64(header.subAgent), low: number).stableHash
-        return min(hash.leadingZeroBitCount / 2 + Int(rarity), ranks.upperBound - 1)
+        return min(hash.leadingZeroBitCount / 2 + Int(exemptLevels), ranks.upperBound - 1)
     }
 
     /// The number of datagrams that one represents at a level.
-    static func oneIn(level: Int, rarity: Int) -> Int { 1 << (2 * max(0, level - rarity)) }
+    static func oneIn(level: Int, exemptLevels: Int) -> Int { 1 << (2 * max(0, level - exemptLevels)) }
 
     /// Compact datagrams are not evicted while they take less than this percentage of the evictable bytes.
     static let compactShare = 36

@@ -8,7 +8,7 @@ struct LayerContents {
         let block: Block
         /// The entries before this offset are in chunks.
         var start = 0
-        /// Those from there to this offset are in `openChunks`.
+        /// The entries from `start` to this offset are in `openChunks`.
         fileprivate var openEnd = 0
         var isFull = false
 
@@ -28,7 +28,7 @@ struct LayerContents {
     var stagedBytes = 0
     /// The part of `sealedBytes` that comes from the allocator.
     private(set) var allocatedBytes = 0
-    /// That of the next chunk.
+    /// The generation of the next chunk.
     private(set) var generation = 0
     /// Earlier entries may have been evicted, or were recorded before a restart. They are read from disk only.
     var horizon: Int64 = 0

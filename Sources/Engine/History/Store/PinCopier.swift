@@ -3,6 +3,10 @@
 //
 // Each run copies the times that have become due. For the other pinned times it copies what has been recorded since the
 // previous run's snapshot: late datagrams, which it finds among the originals in memory.
+//
+// Originals that are downsampled before they are due are pinned downsampled. A late datagram is missing from its pin,
+// although `oneIn` is 1, if its original is evicted before the next run, or if an old interval is pinned from disk
+// before the datagram has been written there.
 
 internal import Bytes
 internal import Synchronization

@@ -20,7 +20,7 @@ package struct RecordedIntervals: Sendable {
         /// No other process has received datagrams of the shard.
         case original
         case at(Int64)
-        /// With the next datagram.
+        /// Recording starts with the next datagram.
         case next
 
         func shifted(by offset: Int64, floor: Int64) -> Start {
@@ -61,7 +61,7 @@ package struct RecordedIntervals: Sendable {
     /// The open intervals and the wanted ones, in a number of shards that is a multiple of each number with which they
     /// were recorded.
     func survey(seen: Range<Int64>, isWanted: (EndedIntervals) -> Bool)
-        -> (shardCount: Int, holdings: [RecordedInterval])
+        -> (shardCount: Int, ownershipIntervals: [RecordedInterval])
     {
         var byCount: [Int: [RecordedInterval]] = [:]
         var common = shardCount
@@ -96,7 +96,7 @@ package struct RecordedIntervals: Sendable {
         var ended: [RecordedInterval] = []
         for shard in shards {
             guard let start = open.removeValue(forKey: shard), let seen else { continue }
-            if let interval = holding(shard, start, seen) { ended.append(interval) }
+            if let interval = ownershipInterval(shard, start, seen) { ended.append(interval) }
         }
         closed += EndedIntervals.groups(of: ended, shardCount: shardCount)
         while closedCount > RecordedIntervals.closedMax, let oldest = closed.map(\.bounds.upperBound).min() {
@@ -111,7 +111,7 @@ package struct RecordedIntervals: Sendable {
 
     /// - Parameter seen: the times that open intervals cover.
     private func current(seen: Range<Int64>?) -> [RecordedInterval] {
-        open.compactMap { shard, start in seen.flatMap { holding(shard, start, $0) } }
+        open.compactMap { shard, start in seen.flatMap { ownershipInterval(shard, start, $0) } }
     }
 
     /// The times of all ended intervals, whatever their shard.
@@ -134,7 +134,7 @@ package struct RecordedIntervals: Sendable {
         return result
     }
 
-    private func holding(_ shard: Int, _ start: Start, _ seen: Range<Int64>) -> RecordedInterval? {
+    private func ownershipInterval(_ shard: Int, _ start: Start, _ seen: Range<Int64>) -> RecordedInterval? {
         let from: Int64
         switch start {
         case .original: from = seen.lowerBound
@@ -149,14 +149,14 @@ package struct RecordedIntervals: Sendable {
 }
 
 extension [RecordedInterval] {
-    /// The same holdings for a multiple of their number of shards. An agent's shard is its hash modulo that number. The
-    /// oldest are left out if there would be too many.
+    /// The same ownership intervals for a multiple of their number of shards. An agent's shard is its hash modulo that
+    /// number. The oldest are left out if there would be too many.
     func divided(from count: Int, into multiple: Int) -> [RecordedInterval] {
         guard multiple > count else { return self }
-        return suffix(RecordedIntervals.closedMax / (multiple / count)).flatMap { holding in
-            stride(from: holding.shard, to: multiple, by: count).map {
+        return suffix(RecordedIntervals.closedMax / (multiple / count)).flatMap { owned in
+            stride(from: owned.shard, to: multiple, by: count).map {
                 RecordedInterval(
-                    shard: $0, interval: holding.interval, isOriginal: holding.isOriginal, isPrimary: holding.isPrimary)
+                    shard: $0, interval: owned.interval, isOriginal: owned.isOriginal, isPrimary: owned.isPrimary)
             }
         }
     }
@@ -178,7 +178,7 @@ extension RecordedInterval: WireCodable {
     }
 }
 
-/// Only ended holdings are encoded.
+/// Only ended ownership intervals are encoded.
 extension RecordedIntervals {
     static let shardsMax = 16_384
 
@@ -196,11 +196,12 @@ extension RecordedIntervals {
         }
         let latest: [RecordedInterval] = try reader.value()
         let earlier: [Int: [RecordedInterval]] = format > 1 ? try reader.value() : [:]
-        for (count, holdings) in earlier.ordered(by: { $0.key < $1.key }) + [(count, latest)] {
-            guard (1...RecordedIntervals.shardsMax).contains(count), holdings.allSatisfy({ $0.shard < count }) else {
+        for (count, ownershipIntervals) in earlier.ordered(by: { $0.key < $1.key }) + [(count, latest)] {
+            guard (1...RecordedIntervals.shardsMax).contains(count), ownershipIntervals.allSatisfy({ $0.shard < count })
+            else {
                 throw reader.fault(.badValue)
             }
-            closed += EndedIntervals.groups(of: holdings, shardCount: count)
+            closed += EndedIntervals.groups(of: ownershipIntervals, shardCount: count)
         }
     }
 }

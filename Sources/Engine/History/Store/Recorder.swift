@@ -28,8 +28,8 @@ package final class Recorder: DatagramRecorder {
         guard let arrival = clock.storedTime(datagram.arrival) else { return }
         if active?.extend(to: arrival) != true { active = store.beginActivePeriod(at: arrival, after: active) }
         let entry = Entry(
-            arrival: arrival, agent: datagram.header.agent, weight: datagram.weight, rarity: Int(datagram.rarity),
-            rank: Layer.rank(of: datagram.header, rarity: datagram.rarity),
+            arrival: arrival, agent: datagram.header.agent, weight: datagram.weight, exemptLevels: Int(datagram.rarity),
+            rank: Layer.rank(of: datagram.header, exemptLevels: datagram.rarity),
             payloadBytes: RecordedDatagram.prefixBytes(inferredCount: inferred.count) + bytes.byteCount)
         append(entry, to: DatagramForm.compact.layer(rank: entry.rank)) { output in
             RecordedDatagram.writePrefix(udpSource: datagram.udpSource, inferred, to: &output)
@@ -47,7 +47,7 @@ package final class Recorder: DatagramRecorder {
         stored.lastArrival = arrival
         stored.firstArrival = max(0, report.firstArrival + offset)
         stored.countedSince = min(report.countedSince, report.lastArrival) + offset
-        store.enqueue(stored, of: StreamID(agent: agent, subAgent: subAgent))
+        store.enqueue(stored, of: SubAgentID(agent: agent, subAgent: subAgent))
     }
 
     package func record(_ profile: AgentProfile, of agent: IPAddress, since: Int64) {

@@ -70,7 +70,7 @@ package struct RecordingClock {
             if let start = state.start { return (start, state.floor) }
             state.metadata.timeline.resume(at: time, until: state.floor)
             let start = (span: state.metadata.timeline.last, time: time)
-            state.metadata.holdings.shiftStarts(by: start.span.offset, floor: max(state.floor, start.span.base))
+            state.metadata.ownership.shiftStarts(by: start.span.offset, floor: max(state.floor, start.span.base))
             state.start = start
             return (start, state.floor)
         }

@@ -5,6 +5,9 @@
 // Each step begins a new span. Times that the clock skipped are in no span, and are a gap. Where it passes the same
 // times again, the newer span hides the older one, because live queries need the present. If the step back is
 // undone, the older one returns.
+//
+// After a start with a clock that was ahead, the apparent downtime stays an outage. Data that is recorded for those
+// times later is returned, but listed in `gaps`.
 
 internal import Wire
 

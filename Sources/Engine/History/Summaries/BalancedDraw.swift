@@ -14,7 +14,7 @@ struct UniformNumbers {
 
     init(seed: UInt64) { self.seed = seed }
 
-    /// From 0 to below 1.
+    /// A random number from 0 to below 1.
     mutating func next() -> Double {
         count += 1
         return Double(IPAddress(v6High: seed, low: count).stableHash >> 11) * 0x1p-53
@@ -22,7 +22,7 @@ struct UniformNumbers {
 }
 
 struct BalancedDraw: ~Copyable {
-    /// With the edge to its parent.
+    /// A vertex of the forest, with the edge to its parent.
     struct Vertex: BitwiseCopyable {
         var parent = BalancedDraw.noParent
         var row = 0
@@ -32,7 +32,7 @@ struct BalancedDraw: ~Copyable {
     }
 
     private static var noParent: Int { -1 }
-    /// Of rounding errors, relative to the threshold.
+    /// The tolerance for rounding errors, relative to the threshold.
     private static var tolerance: Double { 1e-13 }
 
     private let threshold: Double

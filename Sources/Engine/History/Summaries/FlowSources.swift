@@ -30,7 +30,7 @@ package struct FlowSources: Sendable {
 }
 
 extension ScanPlan {
-    /// Those that it reads at these times.
+    /// The summaries that the plan reads at these times.
     func summaries(at times: Intervals) -> SummaryTimes {
         var found = SummaryTimes()
         for part in parts {
@@ -74,7 +74,7 @@ extension HistoryFlowsQuery {
         return isSubset ? .subset : .overview
     }
 
-    /// With a step no shorter than the summaries, unless it is fixed.
+    /// The query with a step no shorter than the summaries, unless it is fixed.
     func adapted(to sources: FlowSources) -> HistoryFlowsQuery {
         guard let step, !isStepFixed else { return self }
         var query = self

@@ -15,7 +15,7 @@ final class SampleReducer {
     private static let nominalBytes = 512.0
     /// The header of the sample that wraps one which an ACL has triggered.
     private static let aclBytes = 16
-    /// Of the records sampled_ethernet, sampled_ipv4 and sampled_ipv6.
+    /// The sFlow tags of the records sampled_ethernet, sampled_ipv4 and sampled_ipv6.
     private static let ethernetTag: UInt32 = 2, ipv4Tag: UInt32 = 3, ipv6Tag: UInt32 = 4
     private static let transports: [UInt32: LayerKind] = [6: .tcp, 17: .udp]
 
@@ -35,7 +35,7 @@ final class SampleReducer {
             let entry = datagram.entry
             // Datagrams also arrive shortly before and after a worker has their shard. Another worker counts those.
             guard recorded[entry.agent].reversed().contains(where: { $0.contains(entry.arrival) }) else { continue }
-            let weight = Int(entry.weight) * Layer.oneIn(level: level, rarity: entry.rarity)
+            let weight = Int(entry.weight) * Layer.oneIn(level: level, exemptLevels: entry.exemptLevels)
             table.oneIn = max(table.oneIn, weight)
             for index in datagram.items { add(sample: index, of: frame, in: datagram, weight: Double(weight)) }
         }

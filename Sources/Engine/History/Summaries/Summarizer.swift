@@ -1,6 +1,9 @@
 // Makes the summary of each hour from the recorded samples, and that of each day from those of its hours. Its progress
 // is stored with them, so a restart skips no period. A busy hour is read in parts, before its samples are downsampled;
 // after a restart it is read again from what remains. All times are stored times.
+//
+// Making a summary takes up to about 40 MB per thread besides `history.memory`, and a busy hour retains as much between
+// its parts.
 
 internal import Bytes
 internal import Packets
@@ -72,7 +75,7 @@ package struct Summarizer: Sendable {
             let aligned = settled - settled % Self.partAlignment
             let mayHavePart = tier == .hourly && aligned > examined
             guard mayHavePart || tier.end(ofStored: done, in: metadata.timeline) <= settled else { continue }
-            let recorded = metadata.holdings.endedTimes.union(Intervals(seen))
+            let recorded = metadata.ownership.endedTimes.union(Intervals(seen))
             guard let start = recorded.clamped(to: done..<Int64.max).bounds?.lowerBound else { continue }
             let period = start..<tier.end(ofStored: start, in: metadata.timeline)
             let isComplete = period.upperBound <= settled

@@ -22,7 +22,7 @@ struct SummaryNeeds: Sendable {
     let purpose: Purpose
     /// The coarsest tier that suits its step; nil if that is shorter than an hour.
     var tierMax: SummaryTier? = .daily
-    /// They share the query's budget for samples.
+    /// The number of hosts, which share the query's budget for samples.
     var hostCount = 1
     var damaged = SummaryTimes()
     var damagedSamples = Intervals()

@@ -16,7 +16,7 @@ struct EvidenceRow {
 }
 
 extension CountingEvidenceRequest {
-    /// Of all hosts and times together. This leaves room for the samples of other times.
+    /// The limit on the samples of all hosts and times together. This leaves room for the samples of other times.
     private static let samplesMax = Double(CountingEvidence.observationsMax / 2)
     /// See `TimeSlots`.
     private static let slotsMax = 32.0
@@ -77,7 +77,7 @@ extension CountingEvidenceRequest {
 }
 
 extension SummaryRow {
-    /// With a random time and ephemeral port.
+    /// A copy of the row with a random time and ephemeral port.
     fileprivate func another(within times: Range<Int64>, using random: inout UniformNumbers) -> SummaryRow {
         var row = self
         let first = SummaryInputs.ephemeralPortMin

@@ -16,7 +16,7 @@ private struct StoredRow: BitwiseCopyable {
     /// The quantum divided by the bytes, which is 1 for most drawn rows.
     var relativeVariance: Float
     var sourceQuantum: Float
-    /// From the start of the period.
+    /// The row's time, counted from the start of the period.
     var seconds: UInt32
     var ephemeralPort: UInt16
     var flags: UInt8
@@ -27,7 +27,7 @@ private struct StoredRow: BitwiseCopyable {
 
     static let byteCount = MemoryLayout<StoredRow>.size
     static let sliceCount: Int64 = 240
-    /// Only forged samples reach it.
+    /// The largest stored number. Only forged samples reach it.
     static let numberMax: Float = 0x1p100
 
     static func sliceLength(of period: Range<Int64>) -> Int64 { Int64(period.count - 1) / sliceCount + 1 }
@@ -44,7 +44,7 @@ private struct StoredRow: BitwiseCopyable {
         isIPv6 == 1 ? IPAddress(v6High: agentHigh, low: agentLow) : IPAddress(v4: UInt32(truncatingIfNeeded: agentLow))
     }
 
-    /// With so many bits after the leading one. The others would be noise, which does not compress.
+    /// Rounds a number to so many bits after the leading one. The others would be noise, which does not compress.
     static func rounded(_ number: Double, bits: Int) -> Float {
         let unit: UInt32 = 1 << (Float.significandBitCount - bits)
         let bounded = min(Float(max(0, number)), numberMax)
@@ -76,7 +76,7 @@ extension SummaryTable {
         let frame = writer.finish()
         let bytes = max(1, rows.count) * SummaryFrame.rowCost
         let summary = FrameSummary(hashes: 0...UInt64.max, agentCount: 1, bytes: bytes, encodedBytes: frame.count)
-        let extent = Extent(interval: period, bytes: bytes, rarity: 0)
+        let extent = Extent(interval: period, bytes: bytes, exemptLevels: 0)
         return EncodedChunk(encoding: .summary, extent: extent, frames: [(summary, frame)])
     }
 

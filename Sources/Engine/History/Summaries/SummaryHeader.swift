@@ -146,8 +146,8 @@ enum SummaryHeader {
     /// The source is that at one input and TTL, so all its packets have the same counting rule.
     static func endpoints(of sample: RawSpan, agent: IPAddress, _ stack: LayerStack) -> RowEndpoints {
         func mix(_ a: UInt64, _ b: UInt64) -> UInt64 { IPAddress(v6High: a, low: b).stableHash }
-        let inlet = mix(sample.bigEndianWord(at: dataSourceOffset), sample.bigEndianWord(at: inputOffset))
-        var source = mix(agent.stableHash, inlet)
+        let ingressPort = mix(sample.bigEndianWord(at: dataSourceOffset), sample.bigEndianWord(at: inputOffset))
+        var source = mix(agent.stableHash, ingressPort)
         var destination: UInt64 = 0
         var headerCount = 0
         var isFirstHop = false

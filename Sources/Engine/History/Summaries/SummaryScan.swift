@@ -1,5 +1,8 @@
 // Counts the rows of summaries for a flow query. Their samples take the same path as recorded ones, but each represents
 // its row's amount, spread evenly over the times at which its agent was recorded.
+//
+// Queries by source leave out the variance of the draws that preserved the source's total. For destinations and large
+// conversations, `error` is too high. `samples` is the number of independent samples that would be as precise.
 
 internal import Bytes
 internal import FlowLanguage

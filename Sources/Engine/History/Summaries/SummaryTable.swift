@@ -15,9 +15,11 @@ struct SummaryRow: BitwiseCopyable {
     }
 
     var flags: Flags
-    /// That of one of its samples, drawn by size. Workloads, counting rules and port names are those of this time.
+    /// The arrival time of one of the row's samples, drawn by size. Workloads, counting rules and port names are those
+    /// of this time.
     var arrival: Int64
-    /// That of the same sample, or 0. The evidence for counting rules must distinguish connections.
+    /// The ephemeral port of the sample that gave `arrival`, or 0. The evidence for counting rules must distinguish
+    /// connections.
     var ephemeralPort: UInt16
     var bytes: Double
     var frames: Double
@@ -25,7 +27,7 @@ struct SummaryRow: BitwiseCopyable {
     var quantum: Double
     /// The same without the draws that preserved the total of its source.
     var sourceQuantum: Double
-    /// From its first sample to its last; nil if only `arrival` is known.
+    /// The time from the row's first sample to its last; nil if only `arrival` is known.
     var active: (from: Int64, to: Int64)?
 
     private var activeOrArrival: (from: Int64, to: Int64) { active ?? (arrival, arrival + 1) }
@@ -64,7 +66,7 @@ struct SummaryTable: Sendable {
     private var random: UniformNumbers
     private let capacity: Int
 
-    /// Of a sample, on average. One with IPv6 in a tunnel is a little shorter.
+    /// The limit on the mean size of a sample. One with IPv6 in a tunnel is a little shorter.
     static let sampleBytesMax = 256
 
     /// - Parameter rowsMax: of the finished summary.

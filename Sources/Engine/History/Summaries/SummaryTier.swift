@@ -73,7 +73,7 @@ extension SummaryTimes: WireCodable {
 struct SummaryProgress: Sendable {
     /// Each tier has one range, from 0.
     private var attempted = SummaryTimes()
-    /// Without the times whose samples or hourly summaries could not be read.
+    /// The summarized times, without those whose samples or hourly summaries could not be read.
     private(set) var summarized = SummaryTimes()
 
     init() {}

@@ -8,7 +8,7 @@ struct SlotSum: Sendable {
     /// The parts that were added, and those of them that cover most of the slot. A port whose shard has moved has
     /// several parts.
     private(set) var partCount = 0, majorCount = 0
-    /// Of the latter, so that each port counts once, with its own rate.
+    /// The summed rates of the parts in `majorCount`, so that each port counts once, with its own rate.
     private var inputRate = FixedSum(), outputRate = FixedSum()
     /// Unit: Mbit/s.
     private(set) var speed = FixedSum()

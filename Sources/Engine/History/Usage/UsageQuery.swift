@@ -89,7 +89,7 @@ package struct UsageRow: Equatable, Sendable {
     /// nil for a sum.
     var port: PortID?
     package var interfaceName: String?
-    /// Of the entire interval, followed by those of the steps.
+    /// The figures of the entire interval, followed by those of the steps.
     var figures: [UsageFigures]
     /// For a sum: the largest number of ports that it had at one time.
     package var portCount: Int?

@@ -56,7 +56,7 @@ struct PortTallies: Sendable {
         }
     }
 
-    /// Their figures are those of the steps.
+    /// One row for each port that has data, with the figures of each step.
     func rows(_ steps: Steps) -> [UsageRow] {
         ports.compactMap { id, port in
             let figures = port.tallies.indices.map { port.tallies[$0].figures(of: steps[$0]) }

@@ -133,7 +133,7 @@ struct UsageSumRequest: HistoryRequest {
     static let number: UInt8 = 73
     static let protocolVersion = 6
 
-    /// As many as fit in one response: about 30 for a month.
+    /// The number of groups that fit in one response: about 30 for a month.
     static func groupsMax(in interval: Range<Int64>) -> Int {
         let slotCount = max(1, PortHour.slots(overlapping: interval).count)
         return max(1, PortTallies.messageBytesMax / (slotCount * MemoryLayout<SlotSum>.stride))

@@ -38,7 +38,7 @@ struct UsageTally: Sendable {
     private var inputRates = LargestRates(), outputRates = LargestRates()
     private var rateCount = 0, coarseCount = 0
     private var gapSeconds = FixedSum()
-    /// That of all rates, as long as they have only one; 0 if unknown. Unit: Mbit/s.
+    /// The port speed of all rates, as long as they have only one; 0 if unknown. Unit: Mbit/s.
     private var speed: Float = 0
     /// Otherwise these have each rate divided by its own speed, for both directions.
     private var loads: [LargestRates] = []

@@ -64,24 +64,27 @@ package final class AgentRules {
     }
 
     /// Whether the port takes two samples of such packets, which look identical. Each then counts half.
-    package func isSampledTwice(at inlet: Inlet, output: UInt32) -> Bool {
-        exceptions.isSampledTwice(at: inlet, output: output)
+    package func isSampledTwice(at ingressPort: IngressPort, output: UInt32) -> Bool {
+        exceptions.isSampledTwice(at: ingressPort, output: output)
     }
 
     package var hasDoubledHairpins: Bool { !exceptions.doubledHairpins.isEmpty }
 
     /// - Parameter identity: is called only if the port has rules for single sources.
-    package func verdict(for packet: PacketClass, at inlet: Inlet, identity: () -> PacketIdentity) -> CountingVerdict {
-        let mayBeTransit = inlet.sampling != .egress && !exceptions.transitPorts.isEmpty
-        if mayBeTransit, slots[slot(port: inlet.port, classNumber: Self.transitClass)] != nil { return .repeated }
-        let number = TrafficClass(sampling: inlet.sampling, origin: packet.origin, tunnel: packet.tunnel).number
-        let rule = slots[slot(port: inlet.port, classNumber: UInt8(truncatingIfNeeded: number))]
+    package func verdict(for packet: PacketClass, at ingressPort: IngressPort, identity: () -> PacketIdentity)
+        -> CountingVerdict
+    {
+        let mayBeTransit = ingressPort.sampling != .egress && !exceptions.transitPorts.isEmpty
+        if mayBeTransit, slots[slot(port: ingressPort.port, classNumber: Self.transitClass)] != nil { return .repeated }
+        let number = TrafficClass(sampling: ingressPort.sampling, origin: packet.origin, tunnel: packet.tunnel).number
+        let rule = slots[slot(port: ingressPort.port, classNumber: UInt8(truncatingIfNeeded: number))]
         var verdict = rule?.verdict ?? byClass[number]
         if rule?.dependsOnSource == true {
-            let selector = CountingRules.Selector(classNumber: number, port: inlet.port, source: identity().source)
+            let selector = CountingRules.Selector(
+                classNumber: number, port: ingressPort.port, source: identity().source)
             verdict = exceptions.verdicts[selector] ?? verdict
         }
-        return packet.isMulticast ? verdict.forMulticast(at: inlet) : verdict
+        return packet.isMulticast ? verdict.forMulticast(at: ingressPort) : verdict
     }
 
     /// The one with that rule, or a free one.

@@ -129,8 +129,8 @@ package struct CountingEvidence: Sendable {
         var found: [IPAddress: Set<UInt32>] = [:]
         for (observation, _) in observations {
             let point = points[Int(observation.point)].id
-            let inlet = Inlet(source: point.source, isIngress: point.isIngress, input: observation.input)
-            if let ifIndex = inlet.ifIndex { found[point.agent, default: []].insert(ifIndex) }
+            let ingressPort = IngressPort(source: point.source, isIngress: point.isIngress, input: observation.input)
+            if let ifIndex = ingressPort.ifIndex { found[point.agent, default: []].insert(ifIndex) }
         }
         return found.mapValues { $0.ordered() }
     }

@@ -31,8 +31,8 @@ package struct CountingRules: Equatable, Sendable {
         var doubledHairpins: [UInt64] = []
         var transitPorts: [UInt32] = []
 
-        func isSampledTwice(at inlet: Inlet, output: UInt32) -> Bool {
-            inlet.isHairpin(output: output) && doubledHairpins.contains(inlet.port)
+        func isSampledTwice(at ingressPort: IngressPort, output: UInt32) -> Bool {
+            ingressPort.isHairpin(output: output) && doubledHairpins.contains(ingressPort.port)
         }
     }
 
@@ -41,7 +41,7 @@ package struct CountingRules: Equatable, Sendable {
     /// Whether some packets seem to have other addresses after the port at which they count.
     package internal(set) var hasAddressTranslation = false
     var localNetworks: Set<UInt32> = []
-    /// Those of their subnets that are not local. The size of the evidence bounds their number.
+    /// The subnets of `localNetworks` that are not local. The size of the evidence bounds their number.
     var foreignSubnets: Set<UInt32> = []
     var byClass = TrafficClass.all.map(\.presumedVerdict)
     var byAgent: [IPAddress: [Selector: CountingVerdict]] = [:]
@@ -54,7 +54,7 @@ package struct CountingRules: Equatable, Sendable {
     /// A smaller share of uncertain packets gets no rule of its own.
     package static let resolution = 0.015
 
-    /// Of the node protocol. Earlier releases would ignore the transit ports.
+    /// The first version of the node protocol with transit ports. Earlier releases would ignore the transit ports.
     package static let transitPortsVersion = 7
 
     init() {}
@@ -83,23 +83,23 @@ package struct CountingRules: Equatable, Sendable {
         return exceptions
     }
 
-    func verdict(for packet: PacketIdentity, at inlet: Inlet, _ exceptions: Exceptions) -> CountingVerdict {
-        if let input = inlet.input, exceptions.transitPorts.includes(input) { return .repeated }
-        let verdict = mostSpecificRule(for: packet, at: inlet, exceptions)
-        return packet.isMulticast ? verdict.forMulticast(at: inlet) : verdict
+    func verdict(for packet: PacketIdentity, at ingressPort: IngressPort, _ exceptions: Exceptions) -> CountingVerdict {
+        if let input = ingressPort.input, exceptions.transitPorts.includes(input) { return .repeated }
+        let verdict = mostSpecificRule(for: packet, at: ingressPort, exceptions)
+        return packet.isMulticast ? verdict.forMulticast(at: ingressPort) : verdict
     }
 
-    func trafficClass(of packet: PacketIdentity, _ sampling: Inlet.Sampling) -> TrafficClass {
+    func trafficClass(of packet: PacketIdentity, _ sampling: IngressPort.Sampling) -> TrafficClass {
         TrafficClass(of: packet, sampling, localNetworks: localNetworks, foreignSubnets: foreignSubnets)
     }
 
-    private func mostSpecificRule(for packet: PacketIdentity, at inlet: Inlet, _ exceptions: Exceptions)
+    private func mostSpecificRule(for packet: PacketIdentity, at ingressPort: IngressPort, _ exceptions: Exceptions)
         -> CountingVerdict
     {
-        let number = trafficClass(of: packet, inlet.sampling).number
+        let number = trafficClass(of: packet, ingressPort.sampling).number
         guard !exceptions.verdicts.isEmpty else { return byClass[number] }
-        return exceptions.verdicts[Selector(classNumber: number, port: inlet.port, source: packet.source)]
-            ?? exceptions.verdicts[Selector(classNumber: number, port: inlet.port)]
+        return exceptions.verdicts[Selector(classNumber: number, port: ingressPort.port, source: packet.source)]
+            ?? exceptions.verdicts[Selector(classNumber: number, port: ingressPort.port)]
             ?? exceptions.verdicts[Selector(classNumber: number)]
             ?? byClass[number]
     }
@@ -153,14 +153,14 @@ extension CountingRules {
     private func isHalved(_ observation: FlowObservation, in evidence: CountingEvidence) -> Bool {
         guard !doubledHairpins.isEmpty else { return false }
         let point = evidence.points[Int(observation.point)].id
-        let inlet = Inlet(source: point.source, isIngress: point.isIngress, input: observation.input)
-        return exceptions(of: point.agent).isSampledTwice(at: inlet, output: observation.output)
+        let ingressPort = IngressPort(source: point.source, isIngress: point.isIngress, input: observation.input)
+        return exceptions(of: point.agent).isSampledTwice(at: ingressPort, output: observation.output)
     }
 
     private func verdict(for observation: FlowObservation, in evidence: CountingEvidence) -> CountingVerdict {
         let point = evidence.points[Int(observation.point)].id
-        let inlet = Inlet(source: point.source, isIngress: point.isIngress, input: observation.input)
-        return verdict(for: observation.packet, at: inlet, exceptions(of: point.agent))
+        let ingressPort = IngressPort(source: point.source, isIngress: point.isIngress, input: observation.input)
+        return verdict(for: observation.packet, at: ingressPort, exceptions(of: point.agent))
     }
 }
 

@@ -23,7 +23,8 @@ package struct CountingTimeline: Sendable {
     package static let epoch: Int64 = 300_000_000_000
     /// Older epochs are not added.
     private static let recentEpochCount: Int64 = 3
-    /// Of the encoded rules. Times that do not fit are inferred from the history when they are requested.
+    /// The size limit of the encoded rules. Times that do not fit are inferred from the history when they are
+    /// requested.
     private static let bytesMax = 768 << 10
     private static let periodBytesMax = 256 << 10
 
@@ -87,7 +88,7 @@ package struct CountingTimeline: Sendable {
 
 /// The part of the model that a worker needs for one query.
 package struct CountingSchedule: Sendable {
-    /// Of the timeline, in order.
+    /// The periods of the timeline, in order.
     package var periods: [CountingPeriod] = []
     /// For the other times.
     package var windows: [CountingPeriod] = []
@@ -142,7 +143,7 @@ extension CountingSchedule: WireCodable {
         periods = try reader.value()
         windows = try reader.value()
         excessLoss = try reader.value()
-        guard excessLoss.values.allSatisfy({ $0 >= 0 && $0 <= StreamCoverage.amountMax }) else {
+        guard excessLoss.values.allSatisfy({ $0 >= 0 && $0 <= SubAgentCoverage.amountMax }) else {
             throw reader.fault(.badValue)
         }
     }

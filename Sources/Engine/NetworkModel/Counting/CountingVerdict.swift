@@ -8,7 +8,7 @@ package struct CountingVerdict: Equatable, Sendable, BitwiseCopyable {
 
     /// No earlier port samples these packets.
     package static let first = CountingVerdict(isCounted: true, uncertainty: 0)
-    /// They count at an earlier port.
+    /// These packets count at an earlier port.
     static let repeated = CountingVerdict(isCounted: false, uncertainty: 0)
     static let probablyFirst = CountingVerdict(isCounted: true, uncertainty: 1)
     static let probablyRepeated = CountingVerdict(isCounted: false, uncertainty: 1)
@@ -26,8 +26,8 @@ package struct CountingVerdict: Equatable, Sendable, BitwiseCopyable {
     var high: Double { isCounted ? 1 : uncertainty }
 
     /// A switch that samples on egress does so for each copy that it sends.
-    func forMulticast(at inlet: Inlet) -> CountingVerdict {
-        isCounted && inlet.sampling == .forwarded ? .probablyFirst : self
+    func forMulticast(at ingressPort: IngressPort) -> CountingVerdict {
+        isCounted && ingressPort.sampling == .forwarded ? .probablyFirst : self
     }
 
     func uncertain(byAtLeast share: Double) -> CountingVerdict {
@@ -63,7 +63,7 @@ package struct VerdictMix: Sendable {
         high += verdict.high * packets
     }
 
-    /// That of the majority, with the others as its uncertainty.
+    /// The verdict of the majority, with the others as its uncertainty.
     var verdict: CountingVerdict {
         let isCounted = 2 * counted > packets
         return CountingVerdict(isCounted: isCounted, uncertainty: isCounted ? 1 - low / packets : high / packets)

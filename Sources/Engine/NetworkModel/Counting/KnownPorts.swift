@@ -39,7 +39,7 @@ package struct KnownPorts: Sendable {
 }
 
 extension Inventory {
-    /// Of its ports and LAGs, because samples may name either.
+    /// The ifIndexes of a device's ports and LAGs, because samples may name either.
     fileprivate func ifIndexes(of device: Int) -> [UInt32] {
         devices[device].ports.map(\.ifIndex) + lagsOfDevice[device].map(\.ifIndex)
     }

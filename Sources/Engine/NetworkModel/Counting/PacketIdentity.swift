@@ -45,14 +45,14 @@ package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
     var destination: UInt32 = 0
     /// The source without its initial TTL, as it would be as a destination.
     var sender: UInt32 = 0
-    /// Of the /16 or /48 prefix.
+    /// The hash of the /16 or /48 prefix.
     var sourceNetwork: UInt32 = 0
     var destinationNetwork: UInt32 = 0
-    /// Of the /24 or /64 prefix.
+    /// The hash of the /24 or /64 prefix.
     var sourceSubnet: UInt32 = 0
-    /// Of the addresses and ports.
+    /// The hash of the addresses and ports.
     var flow: UInt32 = 0
-    /// Of the outermost Ethernet header.
+    /// The hash of the source address in the outermost Ethernet header.
     var sourceMAC: UInt32 = 0
     var destinationMAC: UInt32 = 0
     var position = PathPosition(rawValue: 0)
@@ -64,7 +64,7 @@ package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
     /// - Parameter stack: has dissected the header.
     package init(_ header: RawSpan, _ stack: LayerStack) { try? read(header, stack) }
 
-    /// With only what counting rules read, from the innermost IP header.
+    /// Creates an identity with only what counting rules read, from the innermost IP header.
     package init(from: IPAddress, to: IPAddress, ttl: UInt8, tunnelTTL: UInt8?) {
         setAddresses(from: from, to: to, ttl: ttl)
         position = PathPosition(ttl: ttl, tunnelTTL: tunnelTTL)
@@ -145,7 +145,7 @@ package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
 extension Layer {
     fileprivate var hasIPAddresses: Bool { kind == .ipv4 && length >= 20 || kind == .ipv6 && length >= 40 }
 
-    /// Of an IP or MPLS header.
+    /// The TTL of an IP or MPLS header.
     fileprivate func ttl(in header: RawSpan) throws(OutOfBounds) -> UInt8 {
         switch kind {
         case .ipv4: try header.uint8(at: Int(offset) + 8)

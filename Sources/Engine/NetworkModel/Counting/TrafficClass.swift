@@ -3,8 +3,9 @@
 internal import Packets
 package import SFlow
 
-/// Where a device has received the packets of a sample.
-package struct Inlet: Hashable, Sendable, BitwiseCopyable {
+/// The port at which a device has received the packets of a sample, and how it sampled them. If an egress sample names
+/// no input, its output port stands in.
+package struct IngressPort: Hashable, Sendable, BitwiseCopyable {
     enum Sampling: UInt8, CaseIterable {
         case ingress
         /// On egress, with the input port, which `port` is.
@@ -26,7 +27,7 @@ package struct Inlet: Hashable, Sendable, BitwiseCopyable {
     func isHairpin(output: UInt32) -> Bool { sampling == .ingress && output != 0 && output == ifIndex }
 }
 
-extension Inlet {
+extension IngressPort {
     /// - Parameter input: 0 if unknown.
     package init(source: DataSource, isIngress: Bool, input: UInt32) {
         if !isIngress, input != 0 {
@@ -40,21 +41,21 @@ extension Inlet {
 
 struct TrafficClass: Hashable, Sendable, BitwiseCopyable {
     enum Origin: UInt8, CaseIterable {
-        /// It has passed no router and is in no tunnel.
+        /// The packet has passed no router and is in no tunnel.
         case attached
-        /// From a network whose hosts are attached to ports that sample.
+        /// The packet comes from a network whose hosts are attached to ports that sample.
         case local
         case remote
     }
 
     enum Tunnel: UInt8, CaseIterable { case none, beforeRouter, afterRouter }
 
-    let sampling: Inlet.Sampling
+    let sampling: IngressPort.Sampling
     let origin: Origin
     let tunnel: Tunnel
 
     /// In the order of their numbers.
-    static let all = Inlet.Sampling.allCases.flatMap { sampling in
+    static let all = IngressPort.Sampling.allCases.flatMap { sampling in
         Origin.allCases.flatMap { origin in
             Tunnel.allCases.map { TrafficClass(sampling: sampling, origin: origin, tunnel: $0) }
         }
@@ -77,8 +78,10 @@ struct TrafficClass: Hashable, Sendable, BitwiseCopyable {
 
 extension TrafficClass {
     /// Scans assume that this reads no more than ``PacketClass`` lists.
-    init(of packet: PacketIdentity, _ sampling: Inlet.Sampling, localNetworks: Set<UInt32>, foreignSubnets: Set<UInt32>)
-    {
+    init(
+        of packet: PacketIdentity, _ sampling: IngressPort.Sampling, localNetworks: Set<UInt32>,
+        foreignSubnets: Set<UInt32>
+    ) {
         let position = packet.position
         self.sampling = sampling
         tunnel = position.tunnelTTL.map { InitialTTL.contains($0) ? .beforeRouter : .afterRouter } ?? .none

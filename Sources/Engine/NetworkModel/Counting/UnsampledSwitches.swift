@@ -6,7 +6,7 @@ package import Bytes
 internal import ShardEngine
 
 package struct UnsampledSwitches: Sendable {
-    /// Those that hide traffic, the most first. Its share follows from the current rates.
+    /// The switches that hide traffic, the most first. Its share follows from the current rates.
     private let switches: [(agent: IPAddress, interval: Range<Int64>, hidden: Double, received: Double)]
 
     /// - Parameter intervals: when each has forwarded traffic without sampling it.
@@ -24,7 +24,7 @@ package struct UnsampledSwitches: Sendable {
 
     package var agents: [IPAddress] { switches.map(\.agent) }
 
-    /// From the first to the last time at which any of them was without samples.
+    /// The interval from the first to the last time at which any of the switches was without samples.
     package var interval: Range<Int64> {
         (switches.map(\.interval.lowerBound).min() ?? 0)..<(switches.map(\.interval.upperBound).max() ?? 0)
     }
@@ -62,7 +62,7 @@ private struct Balance {
     }
 }
 
-/// Of a port. Unit: whole bits per second, whose sums do not depend on their order.
+/// The input and output rates of a port. Unit: whole bits per second, whose sums do not depend on their order.
 private struct Rates {
     let input: Double, output: Double
 

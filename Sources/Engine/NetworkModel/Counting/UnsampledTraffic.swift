@@ -26,7 +26,7 @@ extension StoredInventory {
         return found
     }
 
-    /// Of the selected switches that lacked sampling at any of these times.
+    /// The absence of sampling at the selected switches that lacked it at any of these times.
     package func samplingAbsence(overlapping times: Range<Int64>, isSelected: (IPAddress) -> Bool) -> SamplingAbsence {
         var absence = SamplingAbsence()
         // Records are expensive to copy.
@@ -36,7 +36,7 @@ extension StoredInventory {
             let agent = switches.keys[index]
             guard !ports.isEmpty || !unsampled.isEmpty, isSelected(agent) else { continue }
             let record = switches.values[index]
-            let reported = 0..<(record.isSilent ? record.lastSeen + StreamCoverage.estimatedSilenceMax : .max)
+            let reported = 0..<(record.isSilent ? record.lastSeen + SubAgentCoverage.estimatedSilenceMax : .max)
             func relevant(_ interval: Range<Int64>) -> Range<Int64>? {
                 interval.clamped(to: reported).overlaps(times) ? interval.clamped(to: reported) : nil
             }
@@ -54,7 +54,7 @@ package struct UnsampledTraffic: Sendable {
     /// Ports of switches that sample others, whose counters are read together.
     package struct PortGroup: Sendable {
         package fileprivate(set) var ifIndexes: [IPAddress: [UInt32]] = [:]
-        /// From the first to the last time at which any of them had no sampling.
+        /// The interval from the first to the last time at which any of the ports had no sampling.
         package fileprivate(set) var interval: Range<Int64>
         /// False for switches that sample only on egress, where packets are missed as they leave.
         package let isInput: Bool

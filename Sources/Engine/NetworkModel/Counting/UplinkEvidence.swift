@@ -124,10 +124,10 @@ extension UplinkEvidence: WireCodable {
 
 /// Where each address is sampled as a source.
 private struct SampledSources {
-    private typealias Sighting = (point: Int, position: PathPosition)
+    private typealias PathPoint = (point: Int, position: PathPosition)
 
     private let points: [CountingEvidence.Point]
-    private var sightings: [UInt32: [Sighting]] = [:]
+    private var pathOfSource: [UInt32: [PathPoint]] = [:]
     /// By point: the agents that have had any of its sources before it, or at the same time.
     private var earlierAgents: [Int: Set<IPAddress>] = [:]
     /// The points with the most packets from other networks.
@@ -149,11 +149,11 @@ private struct SampledSources {
             }
         }
         let points = points
-        sightings = all.mapValues { own in
+        pathOfSource = all.mapValues { own in
             let ordered = own.ordered { ($1.value, points[$0.key].id) < ($0.value, points[$1.key].id) }
             return ordered.prefix(pointsMax).map { ($0.key, $0.value) }
         }
-        for path in sightings.values where path.count > 1 {
+        for path in pathOfSource.values where path.count > 1 {
             for earlier in path where agents.contains(points[earlier.point].id.agent) {
                 for later in path where later.position <= earlier.position {
                     earlierAgents[later.point, default: []].insert(points[earlier.point].id.agent)
@@ -165,7 +165,7 @@ private struct SampledSources {
     }
 
     func enters(_ address: UInt32, elsewhereThan agent: IPAddress) -> Bool {
-        sightings[address]?.contains { isIndependent($0.point, of: agent) } ?? false
+        pathOfSource[address]?.contains { isIndependent($0.point, of: agent) } ?? false
     }
 
     func hasBorder(elsewhereThan agent: IPAddress) -> Bool { borders.contains { isIndependent($0, of: agent) } }

@@ -4,13 +4,13 @@ package import Bytes
 package import Wire
 
 /// A sub-agent: a member of a stack, a line card, or usually the whole device.
-package struct StreamID: Hashable, Comparable, Sendable {
+package struct SubAgentID: Hashable, Comparable, Sendable {
     package let agent: IPAddress
     package let subAgent: UInt32
 
     package init(agent: IPAddress, subAgent: UInt32) { (self.agent, self.subAgent) = (agent, subAgent) }
 
-    package static func < (a: StreamID, b: StreamID) -> Bool { (a.agent, a.subAgent) < (b.agent, b.subAgent) }
+    package static func < (a: SubAgentID, b: SubAgentID) -> Bool { (a.agent, a.subAgent) < (b.agent, b.subAgent) }
 }
 
 package struct CoverageGap: Hashable, Sendable {
@@ -23,14 +23,14 @@ package struct CoverageGap: Hashable, Sendable {
         case unsampled
     }
 
-    package let stream: StreamID
+    package let subAgentID: SubAgentID
     package internal(set) var interval: Range<Int64>
     package let cause: Cause
     /// False if no samples were expected: the sub-agent sent none before, or was retired.
     let lacksTraffic: Bool
 }
 
-extension StreamID: WireCodable {
+extension SubAgentID: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(agent)
         writer.write(subAgent)
@@ -43,7 +43,7 @@ extension StreamID: WireCodable {
 
 extension CoverageGap: WireCodable {
     package func encode(into writer: inout WireWriter) {
-        writer.write(stream)
+        writer.write(subAgentID)
         writer.write(interval.lowerBound)
         writer.write(interval.upperBound)
         writer.write(cause)
@@ -52,7 +52,7 @@ extension CoverageGap: WireCodable {
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(
-            stream: try reader.value(), interval: try reader.coveredInterval(), cause: try reader.value(),
+            subAgentID: try reader.value(), interval: try reader.coveredInterval(), cause: try reader.value(),
             lacksTraffic: try reader.value())
     }
 }

@@ -1,65 +1,69 @@
 // The coverage of all agents that one process has recorded, within a budget.
+//
+// A sub-agent's state moves with its shard, so a silence continues to count on the next worker. A fault that is
+// detected only after a move counts from the move. A worker that takes over without that state does not know the agents
+// that had stopped before.
 
 package import Bytes
 package import ShardEngine
 package import Wire
 
 package struct CoverageLog: Sendable {
-    struct Stream: Sendable {
+    struct Entry: Sendable {
         let subAgent: UInt32
-        var coverage: StreamCoverage
+        var coverage: SubAgentCoverage
     }
 
-    private(set) var byAgent: [IPAddress: [Stream]] = [:]
-    private var streamCount = 0, spanCount = 0
+    private(set) var byAgent: [IPAddress: [Entry]] = [:]
+    private var entryCount = 0, spanCount = 0
     /// The first arrival in any report. An earlier release may have recorded datagrams before it.
     package private(set) var start: Int64?
 
     /// The limit for the spans of one sub-agent, depending on the budget.
     static let spanCounts = 8...512
-    /// As many as a shard accepts.
-    private static let streamsPerAgentMax = 256
-    /// With the overhead of their collections.
-    private static let streamBytes = MemoryLayout<Stream>.stride + 128
+    /// The number of sub-agents that a shard accepts.
+    private static let subAgentsPerAgentMax = 256
+    /// The sizes of entries, with the overhead of their collections.
+    private static let entryBytes = MemoryLayout<Entry>.stride + 128
     private static let spanBytes = MemoryLayout<CoverageSpan>.stride * 3 / 2
 
     package init() {}
 
     /// An estimate of the memory.
-    package var byteCount: Int { streamCount * CoverageLog.streamBytes + spanCount * CoverageLog.spanBytes }
+    package var byteCount: Int { entryCount * CoverageLog.entryBytes + spanCount * CoverageLog.spanBytes }
 
     package var agents: [IPAddress] { Array(byAgent.keys) }
 
     /// - Parameter listening: the times at which the agent's datagrams would have been recorded, in order.
     package mutating func add(
-        _ report: StreamReport, of stream: StreamID, bytesMax: Int, listening: () -> [Range<Int64>]
+        _ report: StreamReport, of subAgentID: SubAgentID, bytesMax: Int, listening: () -> [Range<Int64>]
     ) {
         start = min(start ?? .max, report.firstArrival)
-        guard let index = open(stream, at: report.firstArrival, bytesMax: bytesMax) else { return }
-        let affordable = (bytesMax / streamCount - CoverageLog.streamBytes) / CoverageLog.spanBytes
+        guard let index = open(subAgentID, at: report.firstArrival, bytesMax: bytesMax) else { return }
+        let affordable = (bytesMax / entryCount - CoverageLog.entryBytes) / CoverageLog.spanBytes
         let spansMax = min(max(affordable, CoverageLog.spanCounts.lowerBound), CoverageLog.spanCounts.upperBound)
-        func update(_ streams: inout [Stream]) -> Int {
-            let spansBefore = streams[index].coverage.spans.all.count
-            streams[index].coverage.add(report, listening: listening)
-            streams[index].coverage.spans.shrink(to: spansMax)
-            if streams.count > 1, report.pollingInterval > 0 {
-                streams.retireReplaced(by: report)
-                streams.retireAll(replacedAt: streams[index].coverage.firstArrival, now: report.lastArrival)
+        func update(_ entries: inout [Entry]) -> Int {
+            let spansBefore = entries[index].coverage.spans.all.count
+            entries[index].coverage.add(report, listening: listening)
+            entries[index].coverage.spans.shrink(to: spansMax)
+            if entries.count > 1, report.pollingInterval > 0 {
+                entries.retireReplaced(by: report)
+                entries.retireAll(replacedAt: entries[index].coverage.firstArrival, now: report.lastArrival)
             }
-            return streams[index].coverage.spans.all.count - spansBefore
+            return entries[index].coverage.spans.all.count - spansBefore
         }
-        let added = update(&byAgent[stream.agent, default: []])
+        let added = update(&byAgent[subAgentID.agent, default: []])
         spanCount += added
     }
 
     /// Accepts the current gap of a sub-agent, or of all, as intended. It lacks no traffic from now on, nor
     /// later than `downtime` after its last datagram.
     package mutating func retire(_ agent: IPAddress, subAgent: UInt32?, after downtime: Int64, at time: Int64) {
-        for (index, stream) in byAgent[agent, default: []].enumerated()
-        where stream.subAgent == subAgent ?? stream.subAgent {
-            let last = stream.coverage.lastArrival
+        for (index, entry) in byAgent[agent, default: []].enumerated()
+        where entry.subAgent == subAgent ?? entry.subAgent {
+            let last = entry.coverage.lastArrival
             let end = last + max(0, min(downtime, time - last))
-            byAgent[agent]?[index].coverage.retired = stream.coverage.retired ?? end
+            byAgent[agent]?[index].coverage.retired = entry.coverage.retired ?? end
         }
     }
 
@@ -68,9 +72,9 @@ package struct CoverageLog: Sendable {
         of isMoving: (IPAddress) -> Bool, at time: Int64, listening: (IPAddress) -> [Range<Int64>]
     ) -> CoverageLog {
         var part = CoverageLog()
-        for (agent, streams) in byAgent where isMoving(agent) {
-            part.byAgent[agent] = streams.map {
-                Stream(subAgent: $0.subAgent, coverage: $0.coverage.handedOver(at: time) { listening(agent) })
+        for (agent, entries) in byAgent where isMoving(agent) {
+            part.byAgent[agent] = entries.map {
+                Entry(subAgent: $0.subAgent, coverage: $0.coverage.handedOver(at: time) { listening(agent) })
             }
         }
         return part
@@ -80,14 +84,14 @@ package struct CoverageLog: Sendable {
     package mutating func adopt(
         _ handover: CoverageLog, offset: Int64, bytesMax: Int, listening: (IPAddress) -> [Range<Int64>]
     ) {
-        for (agent, streams) in handover.byAgent {
-            for var stream in streams {
-                stream.coverage.shift(by: offset)
-                let id = StreamID(agent: agent, subAgent: stream.subAgent)
-                guard let index = open(id, at: stream.coverage.lastArrival, bytesMax: bytesMax) else { continue }
+        for (agent, entries) in handover.byAgent {
+            for var entry in entries {
+                entry.coverage.shift(by: offset)
+                let id = SubAgentID(agent: agent, subAgent: entry.subAgent)
+                guard let index = open(id, at: entry.coverage.lastArrival, bytesMax: bytesMax) else { continue }
                 guard var own = byAgent[agent]?[index].coverage else { continue }
                 spanCount -= own.spans.all.count
-                own.adopt(stream.coverage) { listening(agent) }
+                own.adopt(entry.coverage) { listening(agent) }
                 own.spans.shrink(to: CoverageLog.spanCounts.upperBound)
                 spanCount += own.spans.all.count
                 byAgent[agent]?[index].coverage = own
@@ -97,43 +101,45 @@ package struct CoverageLog: Sendable {
 
     /// Continues a stored log that is older than the stored datagrams.
     package mutating func skip(_ unsaved: Range<Int64>) {
-        changeStreams {
+        changeEntries {
             $0.skip(unsaved)
             return true
         }
     }
 
     package mutating func remove(before time: Int64) {
-        changeStreams {
+        changeEntries {
             $0.spans.remove(before: time)
             return $0.expectedUntil >= time
         }
     }
 
-    private mutating func open(_ stream: StreamID, at time: Int64, bytesMax: Int) -> Int? {
-        if let index = byAgent[stream.agent]?.firstIndex(where: { $0.subAgent == stream.subAgent }) { return index }
-        guard byAgent[stream.agent]?.count ?? 0 < CoverageLog.streamsPerAgentMax else { return nil }
-        let smallest = CoverageLog.streamBytes + CoverageLog.spanCounts.lowerBound * CoverageLog.spanBytes
-        if streamCount >= max(4, bytesMax / smallest) { evictQuarter() }
-        streamCount += 1
-        byAgent[stream.agent, default: []].append(
-            Stream(subAgent: stream.subAgent, coverage: StreamCoverage(firstArrival: time)))
-        return byAgent[stream.agent]?.indices.last
+    private mutating func open(_ subAgentID: SubAgentID, at time: Int64, bytesMax: Int) -> Int? {
+        if let index = byAgent[subAgentID.agent]?.firstIndex(where: { $0.subAgent == subAgentID.subAgent }) {
+            return index
+        }
+        guard byAgent[subAgentID.agent]?.count ?? 0 < CoverageLog.subAgentsPerAgentMax else { return nil }
+        let smallest = CoverageLog.entryBytes + CoverageLog.spanCounts.lowerBound * CoverageLog.spanBytes
+        if entryCount >= max(4, bytesMax / smallest) { evictQuarter() }
+        entryCount += 1
+        byAgent[subAgentID.agent, default: []].append(
+            Entry(subAgent: subAgentID.subAgent, coverage: SubAgentCoverage(firstArrival: time)))
+        return byAgent[subAgentID.agent]?.indices.last
     }
 
-    /// Those go first that were heard most briefly and longest ago, so that forged agents displace each other.
+    /// Evicts the sub-agents that were heard most briefly and longest ago, so that forged agents displace each other.
     private mutating func evictQuarter() {
-        func rank(_ stream: StreamCoverage) -> Int64 { stream.lastArrival - stream.firstArrival / 2 }
-        let limit = byAgent.values.joined().map { rank($0.coverage) }.ordered()[streamCount / 4]
-        changeStreams { rank($0) > limit }
+        func rank(_ coverage: SubAgentCoverage) -> Int64 { coverage.lastArrival - coverage.firstArrival / 2 }
+        let limit = byAgent.values.joined().map { rank($0.coverage) }.ordered()[entryCount / 4]
+        changeEntries { rank($0) > limit }
     }
 
-    /// - Parameter change: returns whether the stream remains.
-    private mutating func changeStreams(_ change: (inout StreamCoverage) -> Bool) {
+    /// - Parameter change: returns whether the sub-agent remains.
+    private mutating func changeEntries(_ change: (inout SubAgentCoverage) -> Bool) {
         for agent in agents {
-            let remaining = byAgent[agent, default: []].compactMap { stream -> Stream? in
-                var stream = stream
-                return change(&stream.coverage) ? stream : nil
+            let remaining = byAgent[agent, default: []].compactMap { entry -> Entry? in
+                var entry = entry
+                return change(&entry.coverage) ? entry : nil
             }
             byAgent[agent] = remaining.isEmpty ? nil : remaining
         }
@@ -141,12 +147,12 @@ package struct CoverageLog: Sendable {
     }
 
     private mutating func recount() {
-        streamCount = byAgent.values.reduce(0) { $0 + $1.count }
+        entryCount = byAgent.values.reduce(0) { $0 + $1.count }
         spanCount = byAgent.values.joined().reduce(0) { $0 + $1.coverage.spans.all.count }
     }
 }
 
-extension [CoverageLog.Stream] {
+extension [CoverageLog.Entry] {
     /// A sub-agent whose ports another one has taken over is not missing. A failover or a restart can do that.
     fileprivate mutating func retireReplaced(by report: StreamReport) {
         for index in indices where self[index].coverage.firstPort == report.firstPort {
@@ -167,13 +173,13 @@ extension [CoverageLog.Stream] {
     }
 }
 
-extension StreamCoverage {
+extension SubAgentCoverage {
     fileprivate var isExpected: Bool { retired == nil && (pollingInterval > 0 || usualRate > 0) }
 
     fileprivate func hasMissedPoll(at time: Int64) -> Bool { time - lastArrival > pollingInterval / 2 * 3 }
 }
 
-extension CoverageLog.Stream: WireCodable {
+extension CoverageLog.Entry: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.write(subAgent)
         writer.write(coverage)

@@ -153,6 +153,6 @@ extension WireReader {
     mutating func coveredAmount() throws(WireError) -> Double {
         let amount = try finiteNumber()
         guard amount >= 0 else { throw fault(.badValue) }
-        return min(amount, StreamCoverage.amountMax)
+        return min(amount, SubAgentCoverage.amountMax)
     }
 }

@@ -15,7 +15,7 @@ package struct CoverageSummary: Equatable, Sendable {
     fileprivate var sampledByAgent: [IPAddress: Double] = [:], missingByAgent: [IPAddress: Double] = [:]
     /// Whether an earlier release has recorded some of the samples, so that their loss is unknown.
     package var isPartial = false
-    /// Those that lack traffic first, and then the longest.
+    /// The gaps: those that lack traffic first, and then the longest.
     package fileprivate(set) var gaps: [CoverageGap] = []
     /// For each step, the change of the number of gaps, and of the missing minus the sampled rate.
     fileprivate var gapChanges: [Double] = [], deficitChanges: [Double] = []
@@ -48,7 +48,7 @@ package struct CoverageSummary: Equatable, Sendable {
         var ratios: [IPAddress: Double] = [:]
         for (agent, ownSampled) in sampledByAgent {
             let excess = missingByAgent[agent, default: 0] / ownSampled - missing / sampled
-            if (CoverageSummary.notableShare...StreamCoverage.amountMax).contains(excess) { ratios[agent] = excess }
+            if (CoverageSummary.notableShare...SubAgentCoverage.amountMax).contains(excess) { ratios[agent] = excess }
         }
         return ratios
     }
@@ -79,14 +79,16 @@ package struct CoverageSummary: Equatable, Sendable {
         deficitChanges = sum(deficitChanges, other.deficitChanges)
         // Two workers each have a part of a gap during which its shard moved.
         let parts = exchange(&gaps, with: []) + other.gaps
-        for gap in parts.ordered(by: { ($0.stream, $0.interval.lowerBound) < ($1.stream, $1.interval.lowerBound) }) {
+        for gap in parts.ordered(by: {
+            ($0.subAgentID, $0.interval.lowerBound) < ($1.subAgentID, $1.interval.lowerBound)
+        }) {
             append(gap)
         }
         rankGaps()
     }
 
     fileprivate mutating func append(_ gap: CoverageGap) {
-        guard let last = gaps.last, last.stream == gap.stream, last.cause == gap.cause,
+        guard let last = gaps.last, last.subAgentID == gap.subAgentID, last.cause == gap.cause,
             last.lacksTraffic == gap.lacksTraffic, last.interval.upperBound == gap.interval.lowerBound
         else { return gaps.append(gap) }
         gaps[gaps.count - 1].interval = last.interval.lowerBound..<gap.interval.upperBound
@@ -95,8 +97,8 @@ package struct CoverageSummary: Equatable, Sendable {
     fileprivate mutating func rankGaps() {
         let ranked = gaps.ordered {
             guard $0.lacksTraffic == $1.lacksTraffic else { return $0.lacksTraffic }
-            return ($1.interval.count, $0.stream, $0.interval.lowerBound) < (
-                $0.interval.count, $1.stream, $1.interval.lowerBound
+            return ($1.interval.count, $0.subAgentID, $0.interval.lowerBound) < (
+                $0.interval.count, $1.subAgentID, $1.interval.lowerBound
             )
         }
         gaps = Array(ranked.prefix(CoverageSummary.gapsMax))
@@ -136,11 +138,11 @@ package struct CoverageReader {
     package mutating func add(
         _ agent: IPAddress, of log: CoverageLog, in windows: [Window], isListed: Bool, listening: () -> [Range<Int64>]
     ) {
-        let streams = log.byAgent[agent] ?? []
+        let entries = log.byAgent[agent] ?? []
         let before = (sampled: result.sampled, missing: result.missing)
-        for stream in streams {
+        for entry in entries {
             add(
-                stream.coverage, of: StreamID(agent: agent, subAgent: stream.subAgent), in: windows,
+                entry.coverage, of: SubAgentID(agent: agent, subAgent: entry.subAgent), in: windows,
                 listening: listening)
         }
         if result.notableShares[agent] != nil {
@@ -148,23 +150,23 @@ package struct CoverageReader {
             result.missingByAgent[agent] = result.missing - before.missing
         }
         guard isListed, let start = log.start else { return }
-        let unheard = start..<max(start, streams.map(\.coverage.firstArrival).min() ?? now)
+        let unheard = start..<max(start, entries.map(\.coverage.firstArrival).min() ?? now)
         for silence in SilenceRule.silences(in: unheard, limit: SilenceRule.defaultLimit, listening: listening) {
             for part in parts(of: silence, in: windows) { markSteps(overlapping: part) }
         }
     }
 
     private mutating func add(
-        _ stream: StreamCoverage, of id: StreamID, in windows: [Window], listening: () -> [Range<Int64>]
+        _ coverage: SubAgentCoverage, of id: SubAgentID, in windows: [Window], listening: () -> [Range<Int64>]
     ) {
         let before = (sampled: result.sampled, missing: result.missing)
-        for span in stream.spans.all { add(span, of: id, in: windows) }
-        for silence in stream.silences(until: now, listening: listening) {
-            let expected = silence.clamped(to: 0..<stream.expectedUntil)
-            add(CoverageSpan(interval: expected, missing: stream.expectedRate, gap: .silent), of: id, in: windows)
+        for span in coverage.spans.all { add(span, of: id, in: windows) }
+        for silence in coverage.silences(until: now, listening: listening) {
+            let expected = silence.clamped(to: 0..<coverage.expectedUntil)
+            add(CoverageSpan(interval: expected, missing: coverage.expectedRate, gap: .silent), of: id, in: windows)
             for part in parts(of: silence, in: windows) { markSteps(overlapping: part) }
         }
-        if let latest = stream.unreportedSpan(until: now, listening: listening) { add(latest, of: id, in: windows) }
+        if let latest = coverage.unreportedSpan(until: now, listening: listening) { add(latest, of: id, in: windows) }
         let share = CoverageSummary.share(result.missing - before.missing, sampled: result.sampled - before.sampled)
         result.worstShare = max(result.worstShare, share)
         if share >= max(CoverageSummary.notableShare, result.notableShares[id.agent] ?? 0) {
@@ -173,7 +175,7 @@ package struct CoverageReader {
         if result.gaps.count > CoverageReader.unrankedGapsMax { result.rankGaps() }
     }
 
-    private mutating func add(_ span: CoverageSpan, of stream: StreamID, in windows: [Window]) {
+    private mutating func add(_ span: CoverageSpan, of subAgentID: SubAgentID, in windows: [Window]) {
         for part in parts(of: span.interval, in: windows) {
             let seconds = Double(part.count) / 1e9
             result.sampled += (Double(span.sampled) * seconds).rounded()
@@ -184,7 +186,8 @@ package struct CoverageReader {
             result.deficitChanges[boundary(nearest: part.upperBound)] -= deficit
             guard let cause = span.gap else { continue }
             markSteps(overlapping: part)
-            result.append(CoverageGap(stream: stream, interval: part, cause: cause, lacksTraffic: span.missing > 0))
+            result.append(
+                CoverageGap(subAgentID: subAgentID, interval: part, cause: cause, lacksTraffic: span.missing > 0))
         }
     }
 

@@ -12,7 +12,7 @@ package struct Liveness: Sendable {
         /// The same, but only for interruptions in which a poll of this agent may have been missed.
         package internal(set) var gapEnd = Int64.min
         /// The last time at which its shard was missing, or nobody at all was heard.
-        package internal(set) var excusedUntil = Int64.min
+        package internal(set) var unobservableUntil = Int64.min
         /// When it came back from silence or a reboot.
         package internal(set) var returned = Int64.min
         /// The longest polling interval that its shard has reported since a time, in which that was about the same.
@@ -49,22 +49,23 @@ package struct Liveness: Sendable {
             if contacts[agent] == nil {
                 var contact =
                     before[agent]
-                    ?? Contact(lastArrival: record.lastSeen, heardSince: now, excusedUntil: now, interval: (0, now))
+                    ?? Contact(
+                        lastArrival: record.lastSeen, heardSince: now, unobservableUntil: now, interval: (0, now))
                 contact.isPresent = false
                 // The clock may have been set back.
                 contact.lastArrival = min(contact.lastArrival, now)
-                contact.excusedUntil = isShardMissing ? now : min(contact.excusedUntil, now)
+                contact.unobservableUntil = isShardMissing ? now : min(contact.unobservableUntil, now)
                 contacts[agent] = contact
             }
             // A poll that was due while nobody was heard does not count. This applies once, or an idle network would
-            // excuse it forever.
+            // hide its silence forever.
             let interval = record.pollingInterval
             if previous > .min, newestArrival - previous > interval, let contact = contacts[agent],
-                contact.excusedUntil <= contact.lastArrival + interval, contact.lastArrival <= previous
+                contact.unobservableUntil <= contact.lastArrival + interval, contact.lastArrival <= previous
             {
                 // A gap of about one interval is normal in an idle network, but may also have swallowed two polls.
                 let isLong = newestArrival - previous > interval / 4 * 5 + 2 * Nanoseconds.second
-                contacts[agent]?.excusedUntil = isLong ? newestArrival : contact.lastArrival + interval
+                contacts[agent]?.unobservableUntil = isLong ? newestArrival : contact.lastArrival + interval
             }
         }
     }
@@ -85,12 +86,12 @@ package struct Liveness: Sendable {
         contact.heardSince = min(arrival, max(contact.heardSince, device.firstArrival))
         if known == nil || arrival - contact.lastArrival > usual + usual / 4 { contact.gapEnd = contact.heardSince }
         contact.gapEnd = min(contact.gapEnd, arrival)
-        contact.excusedUntil = min(contact.excusedUntil, now)
+        contact.unobservableUntil = min(contact.unobservableUntil, now)
         contact.returned = min(max(contact.returned, record?.returned ?? .min), now)
         if device.pollingInterval == 0 {
             // An outage must not hide the next one, so a pause raises a known interval only step by step.
             let pauseMax = record.map { $0.pollingInterval / 4 } ?? .max
-            let pause = known == nil ? 0 : arrival - max(contact.lastArrival, listeningSince, contact.excusedUntil)
+            let pause = known == nil ? 0 : arrival - max(contact.lastArrival, listeningSince, contact.unobservableUntil)
             contact.longestPause = max(contact.longestPause, min(pause, pauseMax))
         }
         contact.lastArrival = arrival
@@ -101,8 +102,8 @@ package struct Liveness: Sendable {
             contact.interval = (device.pollingInterval, arrival)
         }
         contact.interval.length = max(contact.interval.length, device.pollingInterval)
-        // The switch has rebooted, perhaps too quickly to be silent. That excuses its links only once in the period in
-        // which flaps are counted, or repeated resets would hide their faults forever.
+        // The switch has rebooted, perhaps too quickly to be silent. Its links get a grace period only once in the
+        // period in which flaps are counted, or repeated resets would hide their faults forever.
         let rebootSpacing = max(PortFaults.transitionLifetime, silenceLimit(usual))
         for index in device.ports.indices where device.ports[index].counters.wasReset {
             let poll = device.ports[index].counters
@@ -144,12 +145,12 @@ package struct Liveness: Sendable {
         let heardUntil = reporting.count < Liveness.quorum ? now : newestArrival
         for (agent, interval) in reporting {
             guard let contact = contacts[agent] else { continue }
-            // A missing ingest node does not excuse a switch that was heard without it, or that its neighbors have lost
-            // too.
+            // A missing ingest node does not explain a silent switch that was heard without it, or that its neighbors
+            // have lost too.
             let unaffected = partialOutageSince.flatMap {
                 contact.lastArrival - 5 * Nanoseconds.second > $0 || isolated.contains(agent) ? $0 : nil
             }
-            let since = max(contact.lastArrival, contact.excusedUntil, unaffected ?? listeningSince)
+            let since = max(contact.lastArrival, contact.unobservableUntil, unaffected ?? listeningSince)
             // A switch that seemed silent may have a longer interval now. Otherwise a longer one means that datagrams
             // were lost.
             let hasReturned = contact.returned > contact.lastArrival - 6 * contact.interval.length
@@ -177,7 +178,7 @@ package struct Liveness: Sendable {
         }
     }
 
-    /// Those that have just missed a poll, and may be falling silent.
+    /// The switches that have just missed a poll, and may be falling silent.
     package func lateSwitches(at now: Int64) -> [IPAddress] {
         inventory.switches.compactMap { agent, record in
             let silence = now - (contacts[agent]?.lastArrival ?? record.lastSeen)

@@ -10,7 +10,7 @@ package struct FabricLink: Sendable {
     package private(set) var first: Endpoint, second: Endpoint?
     /// Whether only the stored inventory has it.
     let isRemembered: Bool
-    /// Of a discovered link.
+    /// The evidence for a discovered link.
     package var evidence: [LinkEvidence] = []
 
     package init(name: String, ends: [Endpoint], evidence: [LinkEvidence] = []) {
@@ -39,7 +39,7 @@ package struct FabricLink: Sendable {
         return link
     }
 
-    /// Of a link that is not configured.
+    /// The name of a link that is not configured.
     package static func name(_ ends: [NetworkLocation]) -> String {
         var name: [UInt8] = []
         name.reserveCapacity(64)
@@ -54,7 +54,7 @@ package struct FabricLink: Sendable {
 }
 
 package struct LinkEvidence: Sendable {
-    /// From the most to the least reliable.
+    /// The kinds of evidence, from the most to the least reliable.
     package enum Kind: String, CaseIterable, Sendable {
         case lldpMIB = "lldp-mib"
         case lldp, lacp, lag, mac, adapter, counters, inventory

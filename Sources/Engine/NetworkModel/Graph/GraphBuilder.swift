@@ -104,7 +104,7 @@ package struct GraphBuilder: Sendable {
         return digests
     }
 
-    /// Those with a link that waits for packet counts.
+    /// The agents with a link that waits for packet counts.
     package func agentsInDoubt(in graph: NetworkGraph) -> [IPAddress] {
         discovered.devicesInDoubt.map { graph.inventory.devices[$0].agent }
     }
@@ -203,7 +203,8 @@ package struct GraphBuilder: Sendable {
         }
     }
 
-    /// Those whose links are not stored yet. Absent switches are never read, but their evidence and links expire too.
+    /// The agents whose links are not stored yet. Absent switches are never read, but their evidence and links expire
+    /// too.
     private mutating func takeOverdueAgents(among devices: [DeviceState], _ reading: FabricReading, at now: Int64)
         -> [IPAddress]
     {

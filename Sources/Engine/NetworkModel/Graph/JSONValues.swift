@@ -20,7 +20,7 @@ extension JSONValue {
 
     package var text: String? { if case .string(let text) = self { text } else { nil } }
     package var elements: [JSONValue] { if case .array(let elements) = self { elements } else { [] } }
-    /// Of a number of milliseconds.
+    /// The value, a number of milliseconds, converted to nanoseconds.
     package var nanoseconds: Int64? {
         if case .number(let number) = self, (0..<9.2e12).contains(number) { Int64(number) * 1_000_000 } else { nil }
     }

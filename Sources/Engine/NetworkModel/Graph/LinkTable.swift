@@ -110,7 +110,7 @@ package struct LinkTable: Sequence, Sendable {
         return !byDevice[first.device][index].isRemembered
     }
 
-    /// Of the link at a port, without copying its name and evidence.
+    /// The ends of the link at a port, without copying its name and evidence.
     func ends(at port: Endpoint) -> Ends? { firstEnds[port].last.flatMap { ends(startingAt: $0.target) } }
 
     private func ends(startingAt first: Endpoint) -> Ends? {
@@ -144,7 +144,7 @@ package struct LinkTable: Sequence, Sendable {
         }
     }
 
-    /// Those with any end at a device.
+    /// The links with any end at a device.
     package func all(at device: Int) -> [FabricLink] {
         firstEnds.byDevice[device].compactMap { entry in
             guard let index = index(of: entry.target) else { return nil }
@@ -161,7 +161,7 @@ package struct LinkTable: Sequence, Sendable {
         return link.second == end ? link.first : nil
     }
 
-    /// At the other end of the link at a port or at its LAG.
+    /// The device at the other end of the link at a port or at its LAG.
     func peerDevice(at port: Endpoint) -> Int? {
         guard let first = firstEnds[port].last?.target else { return nil }
         return first.device == port.device ? ends(startingAt: first)?.second?.device : first.device

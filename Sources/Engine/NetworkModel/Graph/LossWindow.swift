@@ -122,7 +122,7 @@ extension Inventory {
         !devices[end.device].series.isEmpty || physicalPorts(end).allSatisfy { farSeries[$0] != nil }
     }
 
-    /// From the shortest to the longest; empty if the ends cannot be compared.
+    /// The loss windows, from the shortest to the longest; empty if the ends cannot be compared.
     package func lossWindows(from sender: Endpoint, to receiver: Endpoint) -> [LossWindow] {
         // Servers count offloaded segments as one packet, and the members of an MLAG lead to different switches.
         let senders = physicalPorts(sender).compactMap(series)

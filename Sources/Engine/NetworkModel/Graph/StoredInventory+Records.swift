@@ -32,7 +32,7 @@ extension StoredInventory {
         var unsampledPorts: [UInt32: Range<Int64>] = [:]
         /// At most one, and only while the record is on its way to or from storage; see `takeovers`.
         var storedTakeover: [AddressTakeover] = []
-        /// Of the ports that are or were in use.
+        /// The names of the ports that are or were in use.
         var portNames: [UInt32: String] = [:]
         var renumbering: Renumbering?
         var fingerprint = Fingerprint()
@@ -48,7 +48,7 @@ extension StoredInventory {
         var peerPort: SwitchPort { SwitchPort(peer, peerIfIndex) }
     }
 
-    /// With the peer's address and the ifIndexes of its time.
+    /// A link that has ended, with the peer's address and the ifIndexes of its time.
     struct FormerLink: Equatable, Sendable {
         let ifIndex: UInt32
         let link: Link

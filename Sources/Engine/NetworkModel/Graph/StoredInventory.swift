@@ -12,7 +12,7 @@ package struct StoredInventory: Sendable {
     package internal(set) var retired: [IPAddress: (time: Int64, reason: String)] = [:]
     /// The switches whose stored records are outdated, and when each was last written.
     private var changed: Set<IPAddress> = [], written: [IPAddress: Int64] = [:]
-    /// Those of them with a change that a successor could not learn from the shards.
+    /// The switches with a change that a successor could not learn from the shards.
     private var urgent: Set<IPAddress> = []
     /// The last switch that was written while others had to wait.
     private var lastWritten: IPAddress?

@@ -20,10 +20,10 @@ package struct EntryPoints {
     }
 
     package enum Entry {
-        /// At the port that the directory has.
+        /// The packets enter at the port that the directory has.
         case known(SwitchPort, points: Set<Int>)
         case edge(points: Set<Int>)
-        /// Its own switch does not sample.
+        /// The source's own switch does not sample.
         case transit(points: Set<Int>)
         case unknown
     }

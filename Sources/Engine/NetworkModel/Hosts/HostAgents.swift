@@ -8,7 +8,7 @@ package struct HostAgent: Sendable {
     package var name: String?, hostName: String?
     package var macs: [MACAddress] = []
     package var isServer = false
-    /// Its last datagram. Unit: nanoseconds since the Unix epoch.
+    /// The time of the agent's last datagram. Unit: nanoseconds since the Unix epoch.
     package var seen: Int64
 
     package init(address: IPAddress, seen: Int64) {

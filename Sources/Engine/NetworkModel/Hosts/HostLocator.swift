@@ -1,5 +1,8 @@
 // Picks a host's switch port among all ports that have received its packets. Links are only one clue, so no topology is
 // needed.
+//
+// Without links, a trunk that receives only this host cannot be ruled out, and a hypervisor's port is omitted if most
+// of its VMs use other trunks than this one.
 
 package import Bytes
 
@@ -58,7 +61,8 @@ package struct HostLocator: Sendable {
     private static let gatewayFactor = 4
     /// Samples within this time are simultaneous. Unit: nanoseconds.
     fileprivate static let simultaneity: Int64 = 60_000_000_000
-    /// Of ports that receive the host within this time, one with tagged frames is more likely a trunk.
+    /// The age added to a tagged observation. Of ports that receive the host within this time, one with tagged frames
+    /// is more likely a trunk.
     private static let tagPenalty: Int64 = 20_000_000_000
 
     /// - Parameter port: the switch port of an observation; nil at a server.
@@ -94,7 +98,7 @@ package struct HostLocator: Sendable {
         return latestFirst(found)
     }
 
-    /// Those that are closest to the host, the latest first.
+    /// The attachments that are closest to the host, the latest first.
     package func nearest(_ observations: [HostObservation]) -> [HostAttachment] {
         let all = attachments(observations)
         let least = all.map(\.distance).min()

@@ -7,11 +7,11 @@ package import Wire
 package struct HostObservation: Equatable, Sendable {
     /// What the packets say about the two addresses.
     package enum Evidence: UInt8, Sendable, WireCodable {
-        /// They are the source, and no router has forwarded the packets: both belong to one host.
+        /// The addresses are the source, and no router has forwarded the packets: both belong to one host.
         case initialTTL
-        /// They are the source of packets that stay on their link, such as ARP. A proxy may have sent them.
+        /// The addresses are the source of packets that stay on their link, such as ARP. A proxy may have sent them.
         case onLink
-        /// They are the source, and the MAC address is that of a router.
+        /// The addresses are the source, and the MAC address is that of a router.
         case routed
         case destination
 

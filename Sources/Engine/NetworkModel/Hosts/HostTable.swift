@@ -8,11 +8,11 @@ package struct KnownHost: Equatable, Sendable {
 
     /// Never empty; IPv4 first.
     package fileprivate(set) var addresses: [IPAddress]
-    /// Those that were sampled at its NICs and at no other host's. The first is its primary address, which stands for
-    /// it in flows: that of an agent is often on a management network.
+    /// The addresses that were sampled at the host's NICs and at no other host's. The first is its primary address,
+    /// which stands for it in flows: that of an agent is often on a management network.
     package fileprivate(set) var sampledAddresses: [IPAddress] = []
-    /// Those of them that no other host has used before either. Only they are grouped, since queries about the past
-    /// use the same groups.
+    /// The sampled addresses that no other host has used before either. Only they are grouped, since queries about the
+    /// past use the same groups.
     package fileprivate(set) var groupedAddresses: [IPAddress] = []
     package var name: String?, nameSource: NameSource?
     package fileprivate(set) var agent: IPAddress?
@@ -29,7 +29,7 @@ package struct HostTable: Sendable {
     /// The agents whose observations were refused for lack of room since the last expiry.
     package private(set) var crowdedAgents: Set<IPAddress> = []
 
-    /// Of one NIC. IPv6 hosts have several temporary addresses.
+    /// The limit on the addresses of one NIC. IPv6 hosts have several temporary addresses.
     private static let addressesMax = 8
     /// A NIC has given up an address when it has used only others for this long. Unit: nanoseconds.
     private static let addressLifetime: Int64 = 900_000_000_000

@@ -22,7 +22,7 @@ package struct ObservationIndex: Sendable {
 
     package var addresses: [IPAddress] { macsOfAddress.addresses }
 
-    /// Those that have appeared at a port, or with a MAC address, since a time.
+    /// The IP addresses that have appeared at a port, or with a MAC address, since a time.
     package func addresses(newSince time: Int64) -> Set<IPAddress> {
         Set(storage.filter { $0.resumed >= time }.compactMap(\.key.address))
     }

@@ -1,6 +1,9 @@
 // Makes the archive equal to the directory: it deletes what is obsolete, uploads the missing objects, and then a
 // manifest. It reads segments as a scan does, so nothing waits for it. If it does not get through, the manifest has the
 // remaining layers as they were, so a slow bucket has recent times downsampled instead of not at all.
+//
+// Growing segments are uploaded too, because one of a coarse layer takes days to fill. Deletions come first, so that
+// lower limits make room in a full bucket.
 
 internal import Bytes
 internal import Clocks

@@ -1,4 +1,8 @@
 // Explains a spike or a dip: what has grown and shrunk most against a baseline.
+//
+// The margin of a change grows with the number of keys, so that a list of steady flows is empty at least 99 % of the
+// time. If a key is not among the largest of one interval, its rate there is an upper bound (`atLeast`). A port has the
+// larger of its ingress and egress samples, whatever the aggregation mode.
 
 package import Bytes
 internal import FlowLanguage

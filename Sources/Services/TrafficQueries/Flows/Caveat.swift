@@ -121,8 +121,8 @@ extension [CoverageGap] {
     /// Names the agent of the first one; nil if there is none.
     package func text(naming name: (IPAddress) -> String = \.description) -> String? {
         guard let first else { return nil }
-        let others = contains { $0.stream.agent != first.stream.agent } ? " and others" : ""
+        let others = contains { $0.subAgentID.agent != first.subAgentID.agent } ? " and others" : ""
         let what = first.cause == .unsampled ? "packet samples" : "sFlow"
-        return "\(name(first.stream.agent))\(others) stopped sending \(what)"
+        return "\(name(first.subAgentID.agent))\(others) stopped sending \(what)"
     }
 }

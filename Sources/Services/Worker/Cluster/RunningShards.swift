@@ -109,8 +109,8 @@ final class RunningShards: Sendable {
         guard let store = pool.history?.service.store else { return }
         let assigned = change.complete.subtracting(change.ended).shards
         let lost = assigned.filter { map.owners[$0].lostIn > state.ownership.epoch }
-        store.endHolding(change.given.union(change.dropped).shards + change.begun.keys + lost)
-        store.beginHolding(assigned.filter { map.owners[$0].lostIn == 0 }, .original)
+        store.endOwnership(change.given.union(change.dropped).shards + change.begun.keys + lost)
+        store.beginOwnership(assigned.filter { map.owners[$0].lostIn == 0 }, .original)
         store.setPrimaries(change.primary.shards)
         state.awaited = state.awaited.filter { change.complete.contains($0.key) }
         for shard in lost { state.awaited[shard] = map.owners[shard].lostIn }
@@ -123,7 +123,7 @@ final class RunningShards: Sendable {
         state.withLock { state in
             let due = state.awaited.filter { $0.value <= epoch }.keys
             guard !due.isEmpty, let time = time(), (1..<historyTimeMax).contains(time) else { return }
-            pool.history?.service.store.beginHolding(Array(due), .at(time))
+            pool.history?.service.store.beginOwnership(Array(due), .at(time))
             for shard in due { state.awaited[shard] = nil }
         }
     }

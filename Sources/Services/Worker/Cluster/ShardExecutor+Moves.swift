@@ -132,7 +132,7 @@ extension ShardExecutor {
             for place in places {
                 // Without a verified snapshot, the history has the shard from the first datagram that is counted now.
                 let first = owned.coming[place]?.datagrams.first?.arrival
-                history?.beginHolding([index + place * executorCount], first.map { .at($0) } ?? .next)
+                history?.beginOwnership([index + place * executorCount], first.map { .at($0) } ?? .next)
                 owned.finish(place)
             }
             report(owned)
@@ -267,7 +267,7 @@ extension ShardExecutor {
                     lastArrival == nil
                     ? ShardExecutor.clockTime(announcing: check.advanced) : min(max(recordedAfter, check.advanced), historyTimeMax)
             }
-            history?.beginHolding([shard], recordedAfter > 0 ? .at(recordedAfter + 1) : wasLost ? .next : .original)
+            history?.beginOwnership([shard], recordedAfter > 0 ? .at(recordedAfter + 1) : wasLost ? .next : .original)
             owned.finish(place, upTo: check.positions)
             return .agrees
         }

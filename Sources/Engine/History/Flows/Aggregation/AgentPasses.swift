@@ -6,7 +6,7 @@ internal import Bytes
 internal import Vectors
 
 struct AgentPasses {
-    /// Of the current pass.
+    /// The range of agent hashes of the current pass.
     private(set) var hashes: ClosedRange<UInt64>
     private let lastHash: UInt64
     private var count = 1

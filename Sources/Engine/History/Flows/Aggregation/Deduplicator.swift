@@ -76,10 +76,11 @@ final class Deduplicator {
                         classes[group] = (interval.upperBound, PacketClass(identity(position), period.rules))
                     }
                     guard let packet = classes[group]?.value else { continue }
-                    let inlet = Inlet(source: source.dataSource, isIngress: source.isIngress, input: source.input)
+                    let ingressPort = IngressPort(
+                        source: source.dataSource, isIngress: source.isIngress, input: source.input)
                     decisions[position] = Decision(
-                        verdict: rules.verdict(for: packet, at: inlet) { identity(position) },
-                        isSampledTwice: hasHairpins && rules.isSampledTwice(at: inlet, output: source.output))
+                        verdict: rules.verdict(for: packet, at: ingressPort) { identity(position) },
+                        isSampledTwice: hasHairpins && rules.isSampledTwice(at: ingressPort, output: source.output))
                 }
                 remaining = end..<all.upperBound
             }

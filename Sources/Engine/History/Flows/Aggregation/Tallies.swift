@@ -89,7 +89,7 @@ struct Tally: Sendable, BitwiseCopyable {
 }
 
 extension Tally {
-    /// Of a summary's row.
+    /// Creates the tally of a summary's row.
     init(_ value: Double, _ term: SummaryTerm, arrival: Int64) {
         let bounded = min(value, FixedSum.termMax)
         self.init(samples: term.samples, lastArrival: arrival, number: term.relativeVariance * bounded * bounded)
@@ -125,7 +125,7 @@ struct Tallies: Sendable {
         append(count: count)
     }
 
-    /// Without the contents of sketches.
+    /// The size of one tally, without the contents of sketches.
     var bytesPerItem: Int { MemoryLayout<Tally>.stride + (function == .count || function.isPercentile ? 64 : 0) }
     var sampleCount: Int { items.reduce(0) { $0 &+ $1.samples } }
 

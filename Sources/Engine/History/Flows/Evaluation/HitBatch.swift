@@ -27,7 +27,7 @@ struct HitBatch {
 
     var count: Int { datagramOfHit.count }
 
-    /// Without what is needed only to find cells.
+    /// The batch without what is needed only to find cells.
     var forTallies: HitBatch {
         var batch = HitBatch(
             datagramOfHit: datagramOfHit, scales: scales, firstDatagramNumber: firstDatagramNumber,
@@ -120,7 +120,7 @@ struct KeyColumns {
         return KeyColumns(columns: merged, rowCount: rowCount, rowOfHit: rowOfHit)
     }
 
-    /// Of the hits that have all components; nil for all.
+    /// The positions of the hits that have all components; nil for all.
     var completePositions: Vector? {
         guard let least = leastCodes else { return nil }
         guard let rowOfHit else { return least.nonzeroIndices }

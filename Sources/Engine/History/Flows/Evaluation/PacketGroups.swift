@@ -64,7 +64,7 @@ private final class PacketColumns {
     private let depthOfRow: Vector
     private let outer: IPColumns
     private var inner: IPColumns?
-    /// Of the rows that need their entire header, by their first class input.
+    /// The packets of the rows that need their entire header, by their first class input.
     private var restored: [PacketIdentity] = []
 
     /// Replaces the depth of those rows.

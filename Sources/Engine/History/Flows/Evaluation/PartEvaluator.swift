@@ -9,7 +9,7 @@ internal import Vectors
 final class PartEvaluator {
     private typealias Path = EvaluationPath
 
-    /// Of the datagrams so far.
+    /// The number of datagrams evaluated so far.
     private(set) var evaluatedCount = 0
     private let counter: FlowCounter
     private let inputs: InputColumns

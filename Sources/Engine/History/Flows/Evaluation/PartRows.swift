@@ -33,7 +33,7 @@ final class ScannedPart {
         return samples.map { sample in UInt32(ends.partitionPoint { $0 <= sample }) }
     }
 
-    /// Those whose datagram and kind both take the columnar path.
+    /// The samples whose datagram and kind both take the columnar path.
     func columnarSamples(byDatagram: [EvaluationPath], byKind: [EvaluationPath]) throws -> PartRows {
         var rows = PartRows(.samples, of: self)
         guard byKind.contains(.columnar) else { return rows.subset([]) }

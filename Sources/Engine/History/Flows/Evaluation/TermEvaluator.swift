@@ -86,7 +86,7 @@ final class TermEvaluator<Result: BitwiseCopyable> {
     private var known = TupleNumbering(width: 0)
     /// By the number of the inputs.
     private var results: [Result] = []
-    /// Of the codes in both.
+    /// The generation of the value codes in the cached results.
     private var generation: Int?
     /// 1 for each result that depends on the time. Few labels and hosts change, so only their rows are evaluated again,
     /// by an evaluator that has the time as a further input.

@@ -13,7 +13,7 @@ final class ValueCodes {
 
     /// The code of an absent value.
     static var absent: UInt32 { 0 }
-    /// That of 0. The numbers below 65,536 follow.
+    /// The code of the number 0. The numbers below 65,536 follow.
     static var firstNumber: UInt32 { 1 << 16 }
     private static var firstAddress: UInt32 { 2 << 16 }
     private static var firstOther: UInt32 { 1 << 31 }

@@ -8,7 +8,7 @@ struct CellCollection {
     private(set) var cells: FlowCells
     private(set) var report = ScanReport()
     private let scan: FlowScan
-    private var ticket: ScanTicket
+    private var handle: ScanHandle
     private let isOnlyHost: Bool
     /// The hosts that have omitted cells, and what the others have sent.
     private var pending: [ScanPlan.Part]
@@ -21,11 +21,11 @@ struct CellCollection {
 
     /// - Parameter count: the number of largest sums that are needed; nil for all cells.
     init(
-        _ scan: FlowScan, _ function: ValueFunction, largest count: Int?, ticket: ScanTicket = ScanTicket(),
+        _ scan: FlowScan, _ function: ValueFunction, largest count: Int?, handle: ScanHandle = ScanHandle(),
         from parts: [ScanPlan.Part]
     ) async throws {
         self.scan = scan
-        self.ticket = ticket
+        self.handle = handle
         pending = parts
         isOnlyHost = parts.count == 1
         cells = FlowCells(function)
@@ -58,28 +58,28 @@ struct CellCollection {
         pending = []
         missingMax = 0
         var best = parts.count > 1 && cells.tallies.function == .rate ? scan.keptCell.map(BestCells.init) : nil
-        try await withThrowingTaskGroup(of: (Int, Scanned<CellExcerpt>).self) { group in
+        try await withThrowingTaskGroup(of: (Int, Scanned<ChosenCells>).self) { group in
             for (index, part) in parts.enumerated() {
                 let request = CellsRequest(
-                    selection: part.selection, scan: scan, ticket: ticket, choice: choice, isOnlyHost: isOnlyHost)
+                    selection: part.selection, scan: scan, handle: handle, choice: choice, isOnlyHost: isOnlyHost)
                 group.addTask { (index, try await part.host.cells(request)) }
             }
             for try await (index, response) in group {
-                let excerpt = response.result
-                var own = excerpt.cells
+                let chosen = response.result
+                var own = chosen.cells
                 guard own.tallies.function == cells.tallies.function else { throw HistoryError.invalidResponse }
                 if scan.grouping == .role, own.margins == nil { own.margins = own.marginsOfCells }
                 report.merge(response.report)
-                if excerpt.isComplete {
+                if chosen.isComplete {
                     complete.merge(best?.take(from: own, parts[index].selection) ?? own)
                 } else {
                     partial.merge(own)
                     pending.append(parts[index])
-                    missingMax += excerpt.cutoff
+                    missingMax += chosen.cutoff
                 }
             }
         }
-        ticket.companions = []
+        handle.sharedScans = []
         if let best { complete.merge(best.cells) }
         cells = complete
         cells.merge(partial)
@@ -88,12 +88,12 @@ struct CellCollection {
 
 extension HistoryHost {
     /// Workers of earlier releases send all cells.
-    fileprivate func cells(_ request: CellsRequest) async throws -> Scanned<CellExcerpt> {
+    fileprivate func cells(_ request: CellsRequest) async throws -> Scanned<ChosenCells> {
         do {
             return try await respond(to: request)
         } catch HistoryError.unsupported where request.scan.partition == nil {
             let all = try await respond(to: FlowTotalsRequest(selection: request.selection, scan: request.scan))
-            return Scanned(report: all.report, result: CellExcerpt(complete: all.result))
+            return Scanned(report: all.report, result: ChosenCells(complete: all.result))
         }
     }
 }

@@ -4,20 +4,20 @@ internal import FlowLanguage
 internal import Wire
 
 /// Names a scan, so that several requests can use it.
-struct ScanTicket: Sendable {
+struct ScanHandle: Sendable {
     var id = UInt64.random(in: .min ... .max)
-    /// They are counted in the same pass, for the tickets that follow.
-    var companions: [FlowScan] = []
+    /// Further scans that are counted in the same pass. Their results are retained under the IDs that follow.
+    var sharedScans: [FlowScan] = []
 
-    static let companionsMax = 8
+    static let sharedScansMax = 8
 
-    func following(by distance: Int) -> ScanTicket { ScanTicket(id: id &+ UInt64(distance)) }
+    func following(by distance: Int) -> ScanHandle { ScanHandle(id: id &+ UInt64(distance)) }
 }
 
 struct CellsRequest: HistoryRequest {
     let selection: Selection
     let scan: FlowScan
-    let ticket: ScanTicket
+    let handle: ScanHandle
     let choice: CellChoice
     /// No other host has samples, so the largest cells are those of the result.
     var isOnlyHost = false
@@ -26,21 +26,21 @@ struct CellsRequest: HistoryRequest {
     static let protocolVersion = 6
     var contentVersion: Int { scan.definition.protocolVersion }
 
-    func respond(_ context: ScanContext) throws -> Scanned<CellExcerpt> {
+    func respond(_ context: ScanContext) throws -> Scanned<ChosenCells> {
         let retained = context.ownStore.retainedTotals
-        let key = RetainedTotals.Key(ticket.id, selection)
+        let key = RetainedTotals.Key(handle.id, selection)
         let totals = try retained.take(key) ?? count(context)
-        let excerpt = CellExcerpt(of: totals.cells, choice, isOnlyHost: isOnlyHost)
-        let isLast = if case .listed = choice { true } else { excerpt.isComplete }
+        let chosen = ChosenCells(of: totals.cells, choice, isOnlyHost: isOnlyHost)
+        let isLast = if case .listed = choice { true } else { chosen.isComplete }
         if !isLast, !context.isCancelled() { retained.retain(totals, as: key, context) }
-        return Scanned(report: totals.report, result: excerpt)
+        return Scanned(report: totals.report, result: chosen)
     }
 
     private func count(_ context: ScanContext) throws -> ScanTotals {
-        let all = try FlowScan.totals(of: [scan] + ticket.companions, selection, context)
-        // A cancelled scan is incomplete, and a truncated companion has more room in a scan of its own.
+        let all = try FlowScan.totals(of: [scan] + handle.sharedScans, selection, context)
+        // A cancelled scan is incomplete, and a truncated shared scan has more room in a scan of its own.
         for index in all.indices.dropFirst() where !context.isCancelled() && !all[index].cells.summary.isTruncated {
-            let key = RetainedTotals.Key(ticket.following(by: index).id, selection)
+            let key = RetainedTotals.Key(handle.following(by: index).id, selection)
             context.ownStore.retainedTotals.retain(all[index], as: key, context)
         }
         return all[0]
@@ -52,8 +52,8 @@ extension CellsRequest {
         writer.write(scan)
         writer.write(scan.partition)
         writer.write(selection)
-        writer.write(word: ticket.id)
-        writer.write(ticket.companions)
+        writer.write(word: handle.id)
+        writer.write(handle.sharedScans)
         writer.write(choice)
         writer.write(flag: isOnlyHost, tag: .isOnlyHost)
     }
@@ -63,9 +63,9 @@ extension CellsRequest {
         scan.partition = try reader.value()
         self.scan = scan
         selection = try reader.value()
-        ticket = ScanTicket(id: try reader.word(), companions: try reader.value())
+        handle = ScanHandle(id: try reader.word(), sharedScans: try reader.value())
         choice = try reader.value()
         isOnlyHost = try reader.flag(tag: .isOnlyHost)
-        guard ticket.companions.count <= ScanTicket.companionsMax else { throw reader.fault(.badValue) }
+        guard handle.sharedScans.count <= ScanHandle.sharedScansMax else { throw reader.fault(.badValue) }
     }
 }

@@ -24,7 +24,7 @@ final class RetainedTotals: Sendable {
 
     /// For queries that were cancelled.
     private static let lifetime = Duration.seconds(10)
-    /// A scan and its companions.
+    /// A scan and those that share its pass.
     private static let fullScansMax = 2
     private static let entriesMax = 64
 

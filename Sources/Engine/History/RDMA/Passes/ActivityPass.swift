@@ -81,7 +81,7 @@ extension ActivityPass {
 }
 
 package struct ServerActivity: PassResult {
-    /// From the first to the last sample of each connection.
+    /// The seconds from the first to the last sample of each connection.
     package fileprivate(set) var connected = SecondSet()
     /// The last sample of each connection that had enough samples for its end to show.
     package private(set) var ends = SecondSet()

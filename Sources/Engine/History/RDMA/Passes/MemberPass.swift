@@ -69,7 +69,7 @@ package struct GroupMembers: PassResult {
     package var components = DisjointSets()
     /// The data samples of a component are the sum over its groups.
     package fileprivate(set) var samples: [Int: Int] = [:]
-    /// Those in which each NIC has exchanged data.
+    /// The groups in which each NIC has exchanged data.
     package fileprivate(set) var groups: [IPAddress: [Int]] = [:]
 
     package init() {}

@@ -100,7 +100,7 @@ package struct Peers: PassResult {
     package fileprivate(set) var listed: [IPAddress: Exchange] = [:]
     /// The most that one switch has counted for any peer, listed or not.
     package fileprivate(set) var largestBytes = 0.0
-    /// With all peers, listed or not.
+    /// The exchange with all peers, listed or not.
     package fileprivate(set) var total = Exchange()
 
     package init() {}

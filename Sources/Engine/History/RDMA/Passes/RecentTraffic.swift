@@ -22,7 +22,7 @@ struct RecentTraffic {
     private var sums: [UInt32: [UInt32: Sum]] = [:]
     private var inputBytes: [UInt32: Double] = [:]
 
-    /// Of its input's traffic. Sprayed traffic has no large share at any output.
+    /// The share of its input's traffic from which a flow is large. Sprayed traffic has no large share at any output.
     private static let largeShare = 0.4
     /// Samples in one slot are simultaneous. Without timestamps, a slot is a second.
     private static let slotBinsMin = 4, samplesPerSlot = 3.0, sharedSlotsMin = 3

@@ -17,7 +17,7 @@ struct SeriesPass: RDMAPass {
     let jobs: [IPAddress: Assignment]
 
     static let number: UInt8 = 35
-    /// Of all jobs together, which take 50 MB.
+    /// The limit on the bins of all jobs together, which take 50 MB.
     private static let binsMax = 1 << 21
     static let jobsMax = 256
 
@@ -79,7 +79,7 @@ package struct JobSeries: PassResult {
 
     /// In order.
     private var occupied: [Bin] = []
-    /// Those with a timestamp.
+    /// The number of samples with a timestamp.
     package private(set) var stampedSamples = 0
 
     package init() {}

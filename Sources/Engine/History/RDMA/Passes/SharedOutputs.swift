@@ -7,7 +7,7 @@ package struct SharedOutput: Sendable {
     /// By large input: the part of its traffic that leaves here.
     package let shares: [UInt32: Double]
     package let samples: Int
-    /// That of the first simultaneous burst.
+    /// The time bin of the first simultaneous burst.
     package let firstBin: Int
     /// Unit: bits per second.
     package let burstRate: Double

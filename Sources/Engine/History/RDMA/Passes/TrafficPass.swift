@@ -90,7 +90,8 @@ extension TrafficPass.LastHop: WireCodable {
 }
 
 extension SwitchSamples {
-    /// Their egress samples count instead of the ingress samples, because they show this switch's own ECN marks.
+    /// The destinations with egress samples. These count instead of the ingress samples, because they show this
+    /// switch's own ECN marks.
     fileprivate func egressDestinations(_ lastHops: [TrafficPass.LastHop]) -> Set<Int> {
         guard points.values.contains(where: { !$0.isIngress }) else { return [] }
         var found: Set<Int> = []

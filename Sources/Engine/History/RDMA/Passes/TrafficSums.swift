@@ -10,7 +10,7 @@ package struct TrafficLayout: Sendable, WireCodable {
     package let bursts: Range<Int>
     package let trend: (start: Int, width: Int, count: Int)
 
-    /// Of either chart.
+    /// The limit on the points of either chart.
     private static let pointsMax = 60 * TimeBins.perSecond
 
     package init(start: Int = 0, bursts: Range<Int> = 0..<0, trend: (start: Int, width: Int, count: Int) = (0, 1, 0)) {
@@ -31,7 +31,7 @@ package struct TrafficLayout: Sendable, WireCodable {
 }
 
 package struct TrafficTotals: PassResult {
-    /// At the first hop.
+    /// The totals at the first hop.
     package fileprivate(set) var bytes = 0.0, externalBytes = 0.0, notifications = 0.0
     /// Data packets at the last hop.
     fileprivate var delivered = 0.0, marked = 0.0
@@ -68,7 +68,7 @@ package struct TrafficSums: PassResult {
     package private(set) var totals = TrafficTotals(), trend: [TrafficTotals] = []
     /// Bytes by bin.
     package private(set) var bursts: [Double] = []
-    /// At the first hop: all, and those with a timestamp.
+    /// The numbers of samples at the first hop: all, and those with a timestamp.
     package private(set) var samples = 0, stampedSamples = 0
     package private(set) var nakSamples = 0
     /// Data at the first hop, whatever the reported times.

@@ -6,7 +6,8 @@ internal import Packets
 
 /// Sorts by the pair of addresses, whatever the direction. Addresses are numbers in ``SampleWindow/addresses``.
 struct ConnectionKey: Equatable {
-    /// From the highest: the lower address, the higher one, whether that is the source, and the queue pair.
+    /// The packed key, from the highest bits: the lower address, the higher one, whether that is the source, and the
+    /// queue pair.
     let bits: UInt64
 
     static let addressesMax = 1 << 20
@@ -42,7 +43,7 @@ struct SwitchSamples: Sendable {
         var point: UInt16, output: UInt16
         let frameBytes: UInt16
         let binsUntilArrival: UInt8
-        /// It is 1 in 2^level samples.
+        /// The downsampling level: this sample stands for 2^level samples.
         var level: UInt8
         let kind: RDMAPacket.Kind
         let isMarked: Bool, hasTimestamp: Bool
@@ -105,7 +106,7 @@ struct SwitchSamples: Sendable {
         return true
     }
 
-    /// Also frees the memory of removed samples.
+    /// Sorts the samples by connection, and frees the memory of removed samples.
     mutating func sort() {
         unsorted.sort { $0.key.bits < $1.key.bits }
         var merged: [Sample] = []

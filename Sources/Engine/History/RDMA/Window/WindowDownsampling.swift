@@ -4,7 +4,7 @@
 internal import Bytes
 
 struct WindowDownsampling {
-    /// They retain 1 in 2^level samples.
+    /// The downsampling levels of earlier and of recent samples. Each retains 1 in 2^level samples.
     private(set) var earlierLevel = 0, recentLevel = 0
     let recent: TimeBins
     private let seed: UInt64

@@ -5,12 +5,12 @@ struct AddressTranslation {
     /// The outbound traffic of the sources that first appear after the same number of routers.
     private struct Level {
         var entering = Volume()
-        var sightings: [Int] = []
+        var observations: [Int] = []
         /// All packets, and those that are not sampled again.
         var sent: [SampledTraffic.Output: (all: Volume, last: Double)] = [:]
     }
 
-    /// By sighting: the share of its packets that may have been counted with another source address.
+    /// By observation: the share of its packets that may have been counted with another source address.
     private(set) var repeatedShares: [Int: Double] = [:]
     /// The outputs by which translated packets leave; nil without a NAT.
     private(set) var exits: Set<SampledTraffic.Output>?
@@ -45,9 +45,9 @@ struct AddressTranslation {
                 untranslated.samples == 0 && vanished > Self.significantShare * level.entering.packets
                 ? 1 : min(1, 2 * vanished / level.entering.packets)
             if share == 1, untranslated.samples == 0 { translatedLevels.insert(routers) }
-            for index in level.sightings {
+            for index in level.observations {
                 repeatedShares[index] =
-                    share * outbound.volumes[index].packets / traffic.sightings[index].volume.packets
+                    share * outbound.volumes[index].packets / traffic.observations[index].volume.packets
             }
         }
     }
@@ -55,21 +55,23 @@ struct AddressTranslation {
     private static func levels(_ traffic: SampledTraffic, _ traits: PortTraits, _ outbound: OutboundTraffic) -> [Level]
     {
         var levels = Array(repeating: Level(), count: TrafficClass.localRoutersMax + 1)
-        let tunneled = traffic.sightings.lazy.filter { $0.position.tunnelTTL != nil && $0.position.routersPassed == 0 }
+        let tunneled = traffic.observations.lazy.filter {
+            $0.position.tunnelTTL != nil && $0.position.routersPassed == 0
+        }
         let guestNetworks = Set(tunneled.map { traffic.packet(of: $0).sourceNetwork })
         for source in traffic.sources {
             let path = traits.order[source].filter { outbound.volumes[$0].samples > 0 }
-            let first = traffic.sightings[traits.order[source.lowerBound]]
-            let isLocal = traffic.streams[first.stream].trafficClass.origin == .local
+            let first = traffic.observations[traits.order[source.lowerBound]]
+            let isLocal = traffic.portClasses[first.portClass].trafficClass.origin == .local
             let isMissedHost = isLocal && first.volume.samples < SampledTraffic.conclusiveSamples
             let isGuest =
                 traits[first.port].hasTunnelEndpoint || guestNetworks.contains(traffic.packet(of: first).sourceNetwork)
             let isRoutedByHypervisor = first.position.routersPassed == 1 && isGuest
             let routers = isMissedHost || isRoutedByHypervisor ? 0 : first.position.routersPassed
-            guard routers < levels.count, let start = path.first.map({ traffic.sightings[$0] }) else { continue }
-            levels[routers].sightings += path
-            for index in path where !isMissedHost && traffic.sightings[index].position == start.position {
-                let isBridged = traits[traffic.sightings[index].port].isInner && !traits[start.port].isInner
+            guard routers < levels.count, let start = path.first.map({ traffic.observations[$0] }) else { continue }
+            levels[routers].observations += path
+            for index in path where !isMissedHost && traffic.observations[index].position == start.position {
+                let isBridged = traits[traffic.observations[index].port].isInner && !traits[start.port].isInner
                 if !isBridged { levels[routers].entering += outbound.volumes[index] }
             }
             let rows = outbound.rows(of: path)

@@ -27,8 +27,8 @@ struct Conservation {
         self.traffic = traffic
         self.traits = traits
         var counted = Array(repeating: 0.0, count: traffic.ports.count)
-        for (sighting, verdict) in zip(traffic.sightings, verdicts) where verdict == .first {
-            counted[sighting.port] += sighting.volume.packets
+        for (observation, verdict) in zip(traffic.observations, verdicts) where verdict == .first {
+            counted[observation.port] += observation.volume.packets
         }
         isEdge = zip(traits.ports, counted).map {
             $0.isExit && !$0.isInner || $0.leadsToHosts && $1 >= Self.edgeShareMin * $0.volume.packets
@@ -38,12 +38,12 @@ struct Conservation {
     private func isDelivered(_ row: SampledTraffic.Row) -> Bool { row.outputPort.map { isEdge[$0] } ?? false }
 
     /// The packets that have entered without being counted, as far as conversations show them.
-    /// - Parameter sources: the sightings of each.
+    /// - Parameter sources: the observations of each.
     func excess(ofSources sources: [some Collection<Int>], _ verdicts: [CountingVerdict]) -> Double {
         var balance = ConversationBalance()
         var counted = Volume()
         for source in sources {
-            let entries = source.filter { verdicts[$0].isCounted }.map { traffic.sightings[$0].volume }
+            let entries = source.filter { verdicts[$0].isCounted }.map { traffic.observations[$0].volume }
             guard let scale = entries.map(\.scale).max() else { continue }
             for volume in entries { counted += volume }
             balance.add(passages(of: source, verdicts), entryScale: scale)
@@ -51,12 +51,12 @@ struct Conservation {
         return balance.excess(entryScale: counted.weightedScale)
     }
 
-    private func passages(of sightings: some Collection<Int>, _ verdicts: [CountingVerdict]) -> [Passage] {
+    private func passages(of observations: some Collection<Int>, _ verdicts: [CountingVerdict]) -> [Passage] {
         var passages: [Passage] = []
-        for index in sightings {
+        for index in observations {
             let start = passages.count
             // Switches replicate multicast packets.
-            for number in traffic.sightings[index].rows where !traffic.rows[number].packet.isMulticast {
+            for number in traffic.observations[index].rows where !traffic.rows[number].packet.isMulticast {
                 let row = traffic.rows[number]
                 // Most destinations outside the site have one sample, so they are taken together.
                 let destination = outbound.isOutbound[number] ? 0 : row.packet.destination
@@ -69,7 +69,7 @@ struct Conservation {
                         passages.append(new)
                     }
                 }
-                add(to: verdicts[index].isCounted ? .counted : .stream(row.stream))
+                add(to: verdicts[index].isCounted ? .counted : .portClass(row.portClass))
                 if isDelivered(row) { add(to: .delivery) }
                 if isAtRouter[number] { add(to: .routers(depth: row.packet.position.depth)) }
             }
@@ -77,15 +77,15 @@ struct Conservation {
         return passages
     }
 
-    /// Makes the uncounted ones among these sightings as uncertain as their excess requires.
+    /// Makes the uncounted ones among these observations as uncertain as their excess requires.
     /// - Parameters:
-    ///   - sightings: all of some sources.
+    ///   - observations: all of some sources.
     ///   - excess: what their conversations show.
-    func check(_ sightings: [Int], excess: Double = 0, _ verdicts: inout [CountingVerdict]) {
+    func check(_ observations: [Int], excess: Double = 0, _ verdicts: inout [CountingVerdict]) {
         var bySlot: [UInt32: Balance] = [:]
-        for index in sightings {
-            let mayHaveNewPackets = !traits[traffic.sightings[index].port].isTransit
-            for number in traffic.sightings[index].rows {
+        for index in observations {
+            let mayHaveNewPackets = !traits[traffic.observations[index].port].isTransit
+            for number in traffic.observations[index].rows {
                 let row = traffic.rows[number]
                 let isDelivered = isDelivered(row)
                 let depth = isAtRouter[number] ? row.packet.position.depth : nil
@@ -99,7 +99,7 @@ struct Conservation {
         let missing = Self.safetyFactor * excess
         let deviations = isNearInterruption ? Self.deviations.nearInterruption : Self.deviations.usual
         let share = max(all.missingShare(deviations: deviations), worstSlot, all.share(ofMissing: missing))
-        for index in sightings where share > 0 && !verdicts[index].isCounted {
+        for index in observations where share > 0 && !verdicts[index].isCounted {
             let uncertainty = verdicts[index].uncertainty
             verdicts[index] = verdicts[index].uncertain(byAtLeast: uncertainty + (1 - uncertainty) * share)
         }

@@ -10,7 +10,7 @@ struct Passage {
         static let counted = Layer(number: 0)
         static let delivery = Layer(number: 1)
         static func routers(depth: Int) -> Layer { Layer(number: 2 + UInt32(depth)) }
-        static func stream(_ index: Int) -> Layer { Layer(number: 2 + PathPosition.rawValueLimit + UInt32(index)) }
+        static func portClass(_ index: Int) -> Layer { Layer(number: 2 + PathPosition.rawValueLimit + UInt32(index)) }
     }
 
     let destination: UInt32
@@ -24,7 +24,7 @@ struct Passage {
 struct ConversationBalance {
     /// The conversations that a layer has: their packets there, and their counted ones.
     private var layers: [Passage.Layer: (carried: Volume, counted: Double)] = [:]
-    /// Of the conversations that are conclusive on their own.
+    /// The excess packets of the conversations that are conclusive on their own.
     private var conclusiveExcess = 0.0
 
     /// A site has thousands of passages, and tens of layers.

@@ -1,6 +1,6 @@
 // Derives the counting rules from the graph and, for the ports that it does not decide, from the evidence. A source
-// with enough samples is judged on its own. The others are judged together, stream by stream, because the port at which
-// one of them happened to be sampled means nothing.
+// with enough samples is judged on its own. The others are judged together, by port and traffic class, because the port
+// at which one of them happened to be sampled means nothing.
 
 internal import Bytes
 
@@ -12,40 +12,40 @@ extension CountingRules {
         }
         let inference = CountingInference(evidence, known)
         self = RuleCompiler(inference).rules
-        allowForSparseSummaries(evidence)
+        widenUncertaintyIfSparse(evidence)
     }
 }
 
 struct CountingInference {
     let traffic: SampledTraffic
     private(set) var traits: PortTraits
-    /// By sighting.
+    /// By observation.
     private(set) var verdicts: [CountingVerdict]
     private(set) var isFrequent: [Bool]
     private let outbound: OutboundTraffic
     let translation: AddressTranslation
     private let recurrence: [FlowRecurrence]
-    /// By stream.
-    private var streamRecurrence: [FlowRecurrence]
+    /// By port class.
+    private var portClassRecurrence: [FlowRecurrence]
 
-    /// Frequent sources with this share of a stream stand for its rare ones.
+    /// Frequent sources with this share of a port class stand for its rare ones.
     private static let representativeShare = 0.3
 
     init(_ evidence: CountingEvidence, _ known: KnownPorts) {
         traffic = SampledTraffic(evidence, isSubset: known.isSubset)
         traits = PortTraits(traffic, evidence, known)
-        verdicts = Array(repeating: .repeated, count: traffic.sightings.count)
-        isFrequent = Array(repeating: false, count: traffic.sightings.count)
+        verdicts = Array(repeating: .repeated, count: traffic.observations.count)
+        isFrequent = Array(repeating: false, count: traffic.observations.count)
         outbound = OutboundTraffic(traffic)
         translation = AddressTranslation(traffic, traits, outbound)
         outbound.markOutputs(in: &traits, translation)
         traits.orderPaths()
         recurrence = FlowRecurrence.all(in: traffic, order: traits.order)
-        streamRecurrence = Array(repeating: FlowRecurrence(), count: traffic.streams.count)
-        // Nothing recurs at the first sighting of a source.
+        portClassRecurrence = Array(repeating: FlowRecurrence(), count: traffic.portClasses.count)
+        // Nothing recurs at the first observation of a source.
         for source in traffic.sources {
             for index in traits.order[source].dropFirst() {
-                streamRecurrence[traffic.sightings[index].stream] += recurrence[index]
+                portClassRecurrence[traffic.observations[index].portClass] += recurrence[index]
             }
         }
 
@@ -57,26 +57,27 @@ struct CountingInference {
             verdicts[index] = verdicts[index].uncertain(byAtLeast: share)
         }
         applyGraph()
-        assert(traffic.sources.allSatisfy { traits.order[$0].ordered() == Array($0) }, "BUG: a path lacks a sighting")
+        assert(
+            traffic.sources.allSatisfy { traits.order[$0].ordered() == Array($0) }, "BUG: a path lacks an observation")
     }
 
     private mutating func applyGraph() {
-        for (index, sighting) in traffic.sightings.enumerated() {
-            if let decided = traits[sighting.port].graphVerdict { verdicts[index] = decided }
+        for (index, observation) in traffic.observations.enumerated() {
+            if let decided = traits[observation.port].graphVerdict { verdicts[index] = decided }
         }
     }
 
-    private func stop(_ index: Int) -> PathStop {
-        let sighting = traffic.sightings[index]
+    private func hop(_ index: Int) -> PathHop {
+        let observation = traffic.observations[index]
         let own = recurrence[index]
-        return PathStop(
-            port: sighting.port, position: sighting.position, volume: sighting.volume,
-            flows: own.isConclusive ? own : streamRecurrence[sighting.stream],
+        return PathHop(
+            port: observation.port, position: observation.position, volume: observation.volume,
+            flows: own.isConclusive ? own : portClassRecurrence[observation.portClass],
             sharesSourceMAC: own.sharesSourceMAC,
             sharesMACPair: own.sharesMACPair)
     }
 
-    private func origin(of stream: Int) -> TrafficClass.Origin { traffic.streams[stream].trafficClass.origin }
+    private func origin(of portClass: Int) -> TrafficClass.Origin { traffic.portClasses[portClass].trafficClass.origin }
 
     // MARK: Frequent sources
 
@@ -86,26 +87,28 @@ struct CountingInference {
         for source in traffic.sources {
             let path = traits.order[source]
             guard isEntryKnown(path, coarsestEdge: coarsestEdge) else { continue }
-            for (index, verdict) in zip(path, judge.verdicts(for: path.map(stop))) {
+            for (index, verdict) in zip(path, judge.verdicts(for: path.map(hop))) {
                 verdicts[index] = verdict
                 isFrequent[index] = true
             }
         }
     }
 
-    /// Whether a port before the first sighting would have sampled the source too.
+    /// Whether a port before the first observation would have sampled the source too.
     /// - Parameter coarsestEdge: the largest sampling rate of a port at which it might enter.
     private func isEntryKnown(_ path: ArraySlice<Int>, coarsestEdge: Double) -> Bool {
-        let first = traffic.sightings[path[path.startIndex]]
+        let first = traffic.observations[path[path.startIndex]]
         guard traffic.packet(of: first).hasHeader, !traits[first.port].isTransit else { return false }
         let isAttached = first.position.routersPassed <= 1 && !traits[first.port].isInner
         var volume = first.volume
-        for index in path.dropFirst() where traffic.sightings[index].position == first.position {
-            if !first.position.isInitial, !recurrence[index].sharesMACPair { volume += traffic.sightings[index].volume }
+        for index in path.dropFirst() where traffic.observations[index].position == first.position {
+            if !first.position.isInitial, !recurrence[index].sharesMACPair {
+                volume += traffic.observations[index].volume
+            }
         }
         let isNearby = first.position.routersPassed <= PathJudge.nearbyRoutersMax
-        for index in path where isNearby && traffic.sightings[index].volume.packets > volume.packets {
-            volume = traffic.sightings[index].volume
+        for index in path where isNearby && traffic.observations[index].volume.packets > volume.packets {
+            volume = traffic.observations[index].volume
         }
         guard volume.samples >= SampledTraffic.conclusiveSamples else { return false }
         return isAttached || volume.packets >= Double(SampledTraffic.conclusiveSamples) * coarsestEdge
@@ -114,47 +117,49 @@ struct CountingInference {
     // MARK: Rare sources
 
     private mutating func judgeRareSources() {
-        var frequent = Array(repeating: VerdictMix(), count: traffic.streams.count)
-        for (index, sighting) in traffic.sightings.enumerated() where isFrequent[index] {
-            frequent[sighting.stream].add(verdicts[index], packets: sighting.volume.packets)
+        var frequent = Array(repeating: VerdictMix(), count: traffic.portClasses.count)
+        for (index, observation) in traffic.observations.enumerated() where isFrequent[index] {
+            frequent[observation.portClass].add(verdicts[index], packets: observation.volume.packets)
         }
         let hosts = RareHosts(traffic, traits, isFrequent: isFrequent)
         let routingHosts = RoutingHosts(traffic, traits, isFrequent: isFrequent)
-        let isRemote = traffic.streams.indices.map(hosts.comesFromElsewhere)
-        let nearby = pooledVerdicts { isRemote[traffic.sightings[$0].stream] && outbound.isFromSite[$0] }
-        let distant = pooledVerdicts { isRemote[traffic.sightings[$0].stream] && !outbound.isFromSite[$0] }
-        for (index, sighting) in traffic.sightings.enumerated() where !isFrequent[index] {
-            let stream = sighting.stream
-            var own: CountingVerdict { hosts.verdict(of: stream, flows: streamRecurrence[stream]) }
-            if let entering = routingHosts.verdict(of: sighting) {
+        let isRemote = traffic.portClasses.indices.map(hosts.comesFromElsewhere)
+        let nearby = pooledVerdicts { isRemote[traffic.observations[$0].portClass] && outbound.isFromSite[$0] }
+        let distant = pooledVerdicts { isRemote[traffic.observations[$0].portClass] && !outbound.isFromSite[$0] }
+        for (index, observation) in traffic.observations.enumerated() where !isFrequent[index] {
+            let portClass = observation.portClass
+            var own: CountingVerdict { hosts.verdict(of: portClass, flows: portClassRecurrence[portClass]) }
+            if let entering = routingHosts.verdict(of: observation) {
                 verdicts[index] = entering
-            } else if frequent[stream].packets < Self.representativeShare * traffic.streams[stream].volume.packets {
-                verdicts[index] = (outbound.isFromSite[index] ? nearby : distant)[stream] ?? own
-            } else if !frequent[stream].verdict.isCounted, hosts.hasOwnHosts(stream) {
+            } else if frequent[portClass].packets < Self.representativeShare
+                * traffic.portClasses[portClass].volume.packets
+            {
+                verdicts[index] = (outbound.isFromSite[index] ? nearby : distant)[portClass] ?? own
+            } else if !frequent[portClass].verdict.isCounted, hosts.hasOwnHosts(portClass) {
                 verdicts[index] = own.uncertain(byAtLeast: 1)
             } else {
-                verdicts[index] = frequent[stream].verdict
+                verdicts[index] = frequent[portClass].verdict
             }
         }
     }
 
-    /// By stream. Treats some rare sources as one.
-    private func pooledVerdicts(where isIncluded: (_ sighting: Int) -> Bool) -> [Int: CountingVerdict] {
-        var stops: [Int: PathStop] = [:]
+    /// By port class. Treats some rare sources as one.
+    private func pooledVerdicts(where isIncluded: (_ observation: Int) -> Bool) -> [Int: CountingVerdict] {
+        var hops: [Int: PathHop] = [:]
         var frames: [Int: Set<UInt64>] = [:]
-        for (index, sighting) in traffic.sightings.enumerated() where !isFrequent[index] {
+        for (index, observation) in traffic.observations.enumerated() where !isFrequent[index] {
             guard isIncluded(index) else { continue }
-            frames[sighting.stream, default: []].insert(traffic.packet(of: sighting).macPair)
-            var all = stops[sighting.stream] ?? stop(index)
-            if stops[sighting.stream] != nil { all.volume += sighting.volume }
-            if sighting.position.depth < all.position.depth { all.position = sighting.position }
-            all.flows = streamRecurrence[sighting.stream]
-            stops[sighting.stream] = all
+            frames[observation.portClass, default: []].insert(traffic.packet(of: observation).macPair)
+            var all = hops[observation.portClass] ?? hop(index)
+            if hops[observation.portClass] != nil { all.volume += observation.volume }
+            if observation.position.depth < all.position.depth { all.position = observation.position }
+            all.flows = portClassRecurrence[observation.portClass]
+            hops[observation.portClass] = all
         }
-        func key(_ stream: Int, _ stop: PathStop) -> (Int, Int, Int, Int) {
-            (traits[stop.port].isInner ? 1 : 0, stop.position.depth, traits.ranks[stop.port], stream)
+        func key(_ portClass: Int, _ hop: PathHop) -> (Int, Int, Int, Int) {
+            (traits[hop.port].isInner ? 1 : 0, hop.position.depth, traits.ranks[hop.port], portClass)
         }
-        var path = stops.ordered { key($0.key, $0.value) < key($1.key, $1.value) }
+        var path = hops.ordered { key($0.key, $0.value) < key($1.key, $1.value) }
         var earlierFrames: Set<UInt64> = []
         for index in path.indices {
             let own = frames[path[index].key] ?? []
@@ -171,7 +176,7 @@ struct CountingInference {
 
     /// Where the same flows come from a known sender, unequal amounts show inexact sampling and not another entry.
     private func mayHaveUnsampledEntry(_ index: Int) -> Bool {
-        let port = traffic.sightings[index].port
+        let port = traffic.observations[index].port
         guard !verdicts[index].isCounted, traffic.sampling(at: port) != .egress else { return false }
         return traits[port].neighbor == nil || !recurrence[index].isMatched
     }
@@ -184,19 +189,19 @@ struct CountingInference {
         var local: [Int] = []
         var remote: [Int] = []
         for source in traffic.sources {
-            let first = traffic.sightings[traits.order[source.lowerBound]]
-            if origin(of: first.stream) == .remote { remote += source } else { local += source }
+            let first = traffic.observations[traits.order[source.lowerBound]]
+            if origin(of: first.portClass) == .remote { remote += source } else { local += source }
             if isFrequent[source.lowerBound] { byEntryAgent[traffic.agent(of: first), default: []].append(source) }
         }
         for sources in byEntryAgent.values {
-            let sightings = sources.flatMap { $0 }
-            let unexplained = sightings.filter(mayHaveUnsampledEntry).map { traffic.sightings[$0].volume.packets }
+            let observations = sources.flatMap { $0 }
+            let unexplained = observations.filter(mayHaveUnsampledEntry).map { traffic.observations[$0].volume.packets }
             let excess = min(conservation.excess(ofSources: sources, verdicts), unexplained.reduce(0, +))
-            conservation.check(sightings, excess: excess, &verdicts)
+            conservation.check(observations, excess: excess, &verdicts)
         }
         // Distant sources are compared together, by their destinations, which a NAT changes.
         if translation.exits == nil {
-            let distant = traffic.sightings.indices.filter { !outbound.isFromSite[$0] }
+            let distant = traffic.observations.indices.filter { !outbound.isFromSite[$0] }
             let excess = conservation.excess(ofSources: [distant], verdicts)
             if excess > 0 { conservation.check(distant, excess: excess, &verdicts) }
         }

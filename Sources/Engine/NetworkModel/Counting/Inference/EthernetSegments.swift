@@ -16,19 +16,19 @@ struct EthernetSegments {
         var sources: Set<AtAgent<UInt32>> = []
         var destinations: Set<AtAgent<UInt32>> = []
         var packets: [AtAgent<UInt64>: Double] = [:]
-        for sighting in traffic.sightings {
-            let port = traffic.ports[sighting.port]
+        for observation in traffic.observations {
+            let port = traffic.ports[observation.port]
             var run = 0.0
-            for index in sighting.rows {
+            for index in observation.rows {
                 let row = traffic.rows[index]
                 run += row.volume.packets
                 // Most rows have the addresses of the next one.
-                let isLast = index + 1 == sighting.rows.upperBound
+                let isLast = index + 1 == observation.rows.upperBound
                 guard isLast || traffic.rows[index + 1].packet.macPair != row.packet.macPair else { continue }
                 packets[AtAgent(value: row.packet.macPair, agent: port.agent), default: 0] += run
                 run = 0
                 // An egress sample may have the addresses of either link.
-                guard port.inlet.sampling == .ingress, row.packet.destinationMAC != 0 else { continue }
+                guard port.ingressPort.sampling == .ingress, row.packet.destinationMAC != 0 else { continue }
                 sources.insert(AtAgent(value: row.packet.sourceMAC, agent: port.agent))
                 destinations.insert(AtAgent(value: row.packet.destinationMAC, agent: port.agent))
             }
@@ -45,7 +45,7 @@ struct EthernetSegments {
 
     func router(with mac: UInt32) -> Int? { routers[mac] ?? nil }
 
-    /// Of the agents that have frames with these addresses, the one with most of them.
+    /// The agent that has the most frames with this packet's MAC addresses.
     func busiestObserver(of packet: PacketIdentity) -> Int? { observers[packet.macPair]?.busiest }
 
     /// Whether no other agent has the frame after this one.

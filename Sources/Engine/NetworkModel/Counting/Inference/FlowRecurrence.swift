@@ -1,5 +1,5 @@
-// Whether the flows of a sighting were also sampled earlier on their source's paths. Long flows are sampled at every
-// port that they pass, so this tells ports in a row from parallel ones, such as those of an MLAG.
+// Whether the flows of an observation were also sampled earlier on their source's paths. Long flows are sampled at
+// every port that they pass, so this tells ports in a row from parallel ones, such as those of an MLAG.
 
 struct FlowRecurrence {
     private var flowCount = 0
@@ -11,7 +11,7 @@ struct FlowRecurrence {
     private var knownDestinationCount = 0
     private var packets = 0.0
     private var newDestinationPackets = 0.0
-    /// Of the flows that are conclusive on their own.
+    /// The packets of the flows that are conclusive on their own.
     private var longPackets = 0.0
     private var newPackets = 0.0
     private var newSurprise = 0.0
@@ -60,13 +60,13 @@ struct FlowRecurrence {
         a.newPackets += b.newPackets
     }
 
-    /// By sighting.
+    /// By observation.
     static func all(in traffic: SampledTraffic, order: [Int]) -> [FlowRecurrence] {
-        var all = Array(repeating: FlowRecurrence(), count: traffic.sightings.count)
+        var all = Array(repeating: FlowRecurrence(), count: traffic.observations.count)
         for source in traffic.sources where source.count > 1 {
-            guard traffic.packet(of: traffic.sightings[source.lowerBound]).hasHeader else { continue }
-            var earlier = EarlierSightings()
-            for index in order[source] { all[index] = earlier.add(traffic.sightings[index], of: traffic) }
+            guard traffic.packet(of: traffic.observations[source.lowerBound]).hasHeader else { continue }
+            var earlier = EarlierObservations()
+            for index in order[source] { all[index] = earlier.add(traffic.observations[index], of: traffic) }
         }
         return all
     }
@@ -82,7 +82,7 @@ struct FlowRecurrence {
         }
     }
 
-    private struct EarlierSightings {
+    private struct EarlierObservations {
         private var flows: [UInt32: Flow] = [:]
         private var destinations: Set<UInt32> = []
         private var scale = 0.0
@@ -90,14 +90,15 @@ struct FlowRecurrence {
         private var sourceMACs: Set<UInt32> = []
         private var macPairs: Set<UInt64> = []
 
-        mutating func add(_ sighting: SampledTraffic.Sighting, of traffic: SampledTraffic) -> FlowRecurrence {
+        mutating func add(_ observation: SampledTraffic.SourceObservation, of traffic: SampledTraffic) -> FlowRecurrence
+        {
             var result = FlowRecurrence()
-            if sighting.position != position {
-                position = sighting.position
+            if observation.position != position {
+                position = observation.position
                 sourceMACs = []
                 macPairs = []
             }
-            let rows = traffic.rows[sighting.rows]
+            let rows = traffic.rows[observation.rows]
             result.sharesSourceMAC = rows.contains { sourceMACs.contains($0.packet.sourceMAC) }
             result.sharesMACPair = rows.contains { macPairs.contains($0.packet.macPair) }
             var flow = Flow()
@@ -129,7 +130,7 @@ struct FlowRecurrence {
                 }
                 toNewDestination = Volume()
             }
-            scale = max(scale, sighting.volume.scale)
+            scale = max(scale, observation.volume.scale)
             return result
         }
     }

@@ -12,38 +12,38 @@ struct OutboundTraffic {
     }
 
     private let traffic: SampledTraffic
-    /// By sighting: whether its source is in a network of the site.
+    /// By observation: whether its source is in a network of the site.
     let isFromSite: [Bool]
     /// By row: whether its destination is in another network.
     let isOutbound: [Bool]
-    /// By sighting: its packets to other networks.
+    /// By observation: its packets to other networks.
     let volumes: [Volume]
 
     private static let exitShareMin = 0.9
 
     init(_ traffic: SampledTraffic) {
         self.traffic = traffic
-        let nearby = traffic.sightings.lazy.filter { $0.position.routersPassed <= PathJudge.nearbyRoutersMax }
+        let nearby = traffic.observations.lazy.filter { $0.position.routersPassed <= PathJudge.nearbyRoutersMax }
         let ownNetworks = Set(nearby.map { traffic.packet(of: $0).sourceNetwork })
-        isFromSite = traffic.sightings.map { ownNetworks.contains(traffic.packet(of: $0).sourceNetwork) }
+        isFromSite = traffic.observations.map { ownNetworks.contains(traffic.packet(of: $0).sourceNetwork) }
         let isOutbound = traffic.rows.map { !ownNetworks.contains($0.packet.destinationNetwork) }
         self.isOutbound = isOutbound
-        volumes = traffic.sightings.map { sighting in
-            sighting.rows.reduce(into: Volume()) { sum, row in
+        volumes = traffic.observations.map { observation in
+            observation.rows.reduce(into: Volume()) { sum, row in
                 if isOutbound[row] { sum += traffic.rows[row].volume }
             }
         }
     }
 
-    func rows(of sightings: [Int]) -> [SampledTraffic.Row] {
-        sightings.flatMap { traffic.sightings[$0].rows }.filter { isOutbound[$0] }.map { traffic.rows[$0] }
+    func rows(of observations: [Int]) -> [SampledTraffic.Row] {
+        observations.flatMap { traffic.observations[$0].rows }.filter { isOutbound[$0] }.map { traffic.rows[$0] }
     }
 
     /// Marks the ports after which outbound packets are sampled again, and those after which they are not.
     func markOutputs(in traits: inout PortTraits, _ translation: AddressTranslation) {
         var outputs: [Int: Output] = [:]
         for source in traffic.sources {
-            let routers = traffic.sightings[traits.order[source.lowerBound]].position.routersPassed
+            let routers = traffic.observations[traits.order[source.lowerBound]].position.routersPassed
             guard routers <= (translation.exits == nil ? PathJudge.nearbyRoutersMax : TrafficClass.localRoutersMax)
             else { continue }
             let rows = rows(of: source.filter { volumes[$0].samples > 0 })

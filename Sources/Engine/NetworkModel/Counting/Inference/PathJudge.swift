@@ -2,7 +2,7 @@
 // cannot have passed an earlier one, and is uncertain if they may have.
 
 /// The packets of a source at a port.
-struct PathStop {
+struct PathHop {
     let port: Int
     var position: PathPosition
     var volume: Volume
@@ -30,176 +30,176 @@ struct PathJudge {
         self.hasTranslation = hasTranslation
     }
 
-    /// - Parameter stops: in the order of the paths.
-    mutating func verdicts(for stops: [PathStop]) -> [CountingVerdict] {
+    /// - Parameter hops: in the order of the paths.
+    mutating func verdicts(for hops: [PathHop]) -> [CountingVerdict] {
         earlierAgents = []
         entryAgents = []
         entryPorts = [:]
-        return stops.indices.map { index in
-            let stop = stops[index]
+        return hops.indices.map { index in
+            let hop = hops[index]
             let verdict =
-                traits[stop.port].graphVerdict ?? (index == 0 ? .first : inferredVerdict(for: stop, after: stops[0]))
-            earlierAgents.insert(agent(stop))
+                traits[hop.port].graphVerdict ?? (index == 0 ? .first : inferredVerdict(for: hop, after: hops[0]))
+            earlierAgents.insert(agent(hop))
             if verdict.isCounted {
-                entryAgents.insert(agent(stop))
-                entryPorts[stop.port] = verdict
+                entryAgents.insert(agent(hop))
+                entryPorts[hop.port] = verdict
             }
             return verdict
         }
     }
 
-    private func inferredVerdict(for stop: PathStop, after entry: PathStop) -> CountingVerdict {
-        let verdict = verdict(for: stop, after: entry)
-        return verdict.isCounted && areAcrossTranslation(stop, entry) ? .probablyFirst : verdict
+    private func inferredVerdict(for hop: PathHop, after entry: PathHop) -> CountingVerdict {
+        let verdict = verdict(for: hop, after: entry)
+        return verdict.isCounted && areAcrossTranslation(hop, entry) ? .probablyFirst : verdict
     }
 
-    private func agent(_ stop: PathStop) -> Int { traffic.ports[stop.port].agent }
-    private func isFar(_ stop: PathStop) -> Bool { stop.position.routersPassed > Self.nearbyRoutersMax }
-    private func isServer(_ stop: PathStop) -> Bool {
-        stop.position.isInitial && traffic.sampling(at: stop.port) == .egress
+    private func agent(_ hop: PathHop) -> Int { traffic.ports[hop.port].agent }
+    private func isFar(_ hop: PathHop) -> Bool { hop.position.routersPassed > Self.nearbyRoutersMax }
+    private func isServer(_ hop: PathHop) -> Bool {
+        hop.position.isInitial && traffic.sampling(at: hop.port) == .egress
     }
 
-    private func repeated(_ stop: PathStop) -> CountingVerdict {
-        CountingVerdict(isCounted: false, uncertainty: stop.flows.newShare)
+    private func repeated(_ hop: PathHop) -> CountingVerdict {
+        CountingVerdict(isCounted: false, uncertainty: hop.flows.newShare)
     }
 
-    private func verdict(for stop: PathStop, after entry: PathStop) -> CountingVerdict {
-        let port = traits[stop.port]
+    private func verdict(for hop: PathHop, after entry: PathHop) -> CountingVerdict {
+        let port = traits[hop.port]
 
-        if isServer(stop) || isServer(entry) { return verdict(withServer: stop, entry) }
+        if isServer(hop) || isServer(entry) { return verdict(withServer: hop, entry) }
         // A NAT gives inbound flows another destination.
-        let mayBeTranslated = mayBeTranslated(stop, after: entry)
-        if stop.flows.isDistinct, mayBeTranslated { return .probablyRepeated }
+        let mayBeTranslated = mayBeTranslated(hop, after: entry)
+        if hop.flows.isDistinct, mayBeTranslated { return .probablyRepeated }
         // So does a load balancer.
-        if stop.flows.isDistinct {
-            return port.isInner && stop.position.routersPassed > entry.position.routersPassed ? .probablyFirst : .first
+        if hop.flows.isDistinct {
+            return port.isInner && hop.position.routersPassed > entry.position.routersPassed ? .probablyFirst : .first
         }
-        if isFedByEarlierStop(stop) { return repeated(stop) }
-        if mayFollowMiddlebox(stop, entry) || mayBeOtherTenant(stop, entry) { return .probablyRepeated }
+        if isFedByEarlierHop(hop) { return repeated(hop) }
+        if mayFollowMiddlebox(hop, entry) || mayBeOtherTenant(hop, entry) { return .probablyRepeated }
         let isAtDestination = port.isReceiver && !traits[entry.port].isReceiver
-        if port.isInner || isAtDestination { return verdict(atInnerPort: stop, after: entry) }
-        let hasReturned = stop.flows.isMatched && !traffic.doubledHairpins.contains(stop.port)
-        if let verdict = entryPorts[stop.port], !hasReturned { return verdict }
-        let hasSameFrames = hasReturned && stop.sharesMACPair
-        if !hasSameFrames, traits.twins[entry.port].contains(stop.port) { return .first }
-        if stop.position.depth == entry.position.depth
+        if port.isInner || isAtDestination { return verdict(atInnerPort: hop, after: entry) }
+        let hasReturned = hop.flows.isMatched && !traffic.doubledHairpins.contains(hop.port)
+        if let verdict = entryPorts[hop.port], !hasReturned { return verdict }
+        let hasSameFrames = hasReturned && hop.sharesMACPair
+        if !hasSameFrames, traits.mlagPorts[entry.port].contains(hop.port) { return .first }
+        if hop.position.depth == entry.position.depth
             || port.leadsToHosts && traits.isNextToHost(entry.port, entry.position)
         {
-            return verdict(besideEntry: stop, entry)
+            return verdict(besideEntry: hop, entry)
         }
-        if stop.flows.isMatched || entry.position.isInitial { return repeated(stop) }
+        if hop.flows.isMatched || entry.position.isInitial { return repeated(hop) }
         if mayBeTranslated { return .probablyRepeated }
         // Another provider, whose path from the source is longer.
-        if entryAgents.contains(agent(stop)) { return .first }
+        if entryAgents.contains(agent(hop)) { return .first }
         // A border router that does not sample outbound packets makes the port before it look like an exit.
         if port.isExit { return traits[entry.port].isExit ? .first : .probablyFirst }
         return traits.isConfigured ? .probablyFirst : .probablyRepeated
     }
 
     /// Inbound packets have local destinations only after a NAT, whichever port their TTLs put first.
-    private func areAcrossTranslation(_ stop: PathStop, _ entry: PathStop) -> Bool {
+    private func areAcrossTranslation(_ hop: PathHop, _ entry: PathHop) -> Bool {
         guard hasTranslation, isFar(entry) else { return false }
-        return (traits[stop.port].localShare == 0) != (traits[entry.port].localShare == 0)
+        return (traits[hop.port].localShare == 0) != (traits[entry.port].localShare == 0)
     }
 
-    private func mayBeTranslated(_ stop: PathStop, after entry: PathStop) -> Bool {
-        guard isFar(entry), stop.position != entry.position else { return false }
-        let gainsLocalDestinations = traits[entry.port].localShare == 0 && traits[stop.port].localShare > 0.5
+    private func mayBeTranslated(_ hop: PathHop, after entry: PathHop) -> Bool {
+        guard isFar(entry), hop.position != entry.position else { return false }
+        let gainsLocalDestinations = traits[entry.port].localShare == 0 && traits[hop.port].localShare > 0.5
         return gainsLocalDestinations && entry.volume.samples >= SampledTraffic.conclusiveSamples
-            || hasTranslation && !traits[stop.port].isExit
+            || hasTranslation && !traits[hop.port].isExit
     }
 
     /// The ports before and after a transparent firewall have the same frames, like a LAG, but other outputs.
-    private func mayFollowMiddlebox(_ stop: PathStop, _ entry: PathStop) -> Bool {
-        guard isFar(entry), agent(stop) == agent(entry), stop.sharesMACPair, !stop.flows.isMatched else { return false }
-        return traits[stop.port].outputs & traits[entry.port].outputs == 0
+    private func mayFollowMiddlebox(_ hop: PathHop, _ entry: PathHop) -> Bool {
+        guard isFar(entry), agent(hop) == agent(entry), hop.sharesMACPair, !hop.flows.isMatched else { return false }
+        return traits[hop.port].outputs & traits[entry.port].outputs == 0
     }
 
     /// A link from the host's switch would have other sources too.
-    private func mayBeOtherTenant(_ stop: PathStop, _ entry: PathStop) -> Bool {
-        let port = traits[stop.port]
-        guard port.isInner, port.sourceCount == 1, port.neighbor == nil, !stop.flows.isMatched else { return false }
-        return entry.position.isInitial && stop.position.routersPassed == 1 && traits.hostPortCounts[agent(entry)] > 1
-            && stop.volume.samples >= SampledTraffic.conclusiveSamples
+    private func mayBeOtherTenant(_ hop: PathHop, _ entry: PathHop) -> Bool {
+        let port = traits[hop.port]
+        guard port.isInner, port.sourceCount == 1, port.neighbor == nil, !hop.flows.isMatched else { return false }
+        return entry.position.isInitial && hop.position.routersPassed == 1 && traits.hostPortCounts[agent(entry)] > 1
+            && hop.volume.samples >= SampledTraffic.conclusiveSamples
     }
 
     /// Either a server's interfaces count its packets, or its switch ports.
-    private func verdict(withServer stop: PathStop, _ entry: PathStop) -> CountingVerdict {
-        let isOtherInterface = isServer(stop) && isServer(entry) && !stop.flows.isMatched
-        let isOtherHost = stop.position.isInitial && !stop.sharesSourceMAC && !traits[stop.port].isInner
-        return isOtherInterface || isOtherHost || stop.flows.isDistinct ? .first : repeated(stop)
+    private func verdict(withServer hop: PathHop, _ entry: PathHop) -> CountingVerdict {
+        let isOtherInterface = isServer(hop) && isServer(entry) && !hop.flows.isMatched
+        let isOtherHost = hop.position.isInitial && !hop.sharesSourceMAC && !traits[hop.port].isInner
+        return isOtherInterface || isOtherHost || hop.flows.isDistinct ? .first : repeated(hop)
     }
 
-    private func isFedByEarlierStop(_ stop: PathStop) -> Bool {
+    private func isFedByEarlierHop(_ hop: PathHop) -> Bool {
         // A router sends what it has received.
-        let sender = traffic.sampling(at: stop.port) == .egress ? agent(stop) : traits[stop.port].neighbor
+        let sender = traffic.sampling(at: hop.port) == .egress ? agent(hop) : traits[hop.port].neighbor
         return sender.map(earlierAgents.contains) ?? false
     }
 
     /// Whether the source has no way around this port and its parallel ones.
-    private func isAttachment(_ entry: PathStop) -> Bool {
+    private func isAttachment(_ entry: PathHop) -> Bool {
         let port = traits[entry.port]
         return port.isStatedEdge || !port.isInner && traits.isNextToHost(entry.port, entry.position)
     }
 
     /// Routers that receive a packet with the same TTL cannot both have had it.
-    private func isParallelRouter(_ stop: PathStop, _ entry: PathStop) -> Bool {
-        let hasOtherFrames = stop.position.isInitial ? !stop.sharesSourceMAC : !stop.sharesMACPair
-        return stop.position.depth == entry.position.depth && hasOtherFrames && !stop.flows.isMatched
+    private func isParallelRouter(_ hop: PathHop, _ entry: PathHop) -> Bool {
+        let hasOtherFrames = hop.position.isInitial ? !hop.sharesSourceMAC : !hop.sharesMACPair
+        return hop.position.depth == entry.position.depth && hasOtherFrames && !hop.flows.isMatched
     }
 
-    private func verdict(atInnerPort stop: PathStop, after entry: PathStop) -> CountingVerdict {
+    private func verdict(atInnerPort hop: PathHop, after entry: PathHop) -> CountingVerdict {
         // The frames that a switch samples after rewriting them are those that the next one receives.
         let isRewritten = traffic.sampling(at: entry.port) == .forwarded && !entry.position.isInitial && !isFar(entry)
-        if isRewritten, isParallelRouter(stop, entry), !stop.sharesSourceMAC { return .probablyFirst }
-        if isAttachment(entry) || stop.flows.isMatched { return repeated(stop) }
+        if isRewritten, isParallelRouter(hop, entry), !hop.sharesSourceMAC { return .probablyFirst }
+        if isAttachment(entry) || hop.flows.isMatched { return repeated(hop) }
         let entersAtBorder = isFar(entry) && !traits[entry.port].isInner
-        let isSameLAG = agent(stop) == agent(entry) && stop.position.depth == entry.position.depth && isFar(entry)
-        if !entersAtBorder, isSameLAG || isParallelRouter(stop, entry) { return .first }
-        return isFar(entry) ? repeated(stop) : .probablyRepeated
+        let isSameLAG = agent(hop) == agent(entry) && hop.position.depth == entry.position.depth && isFar(entry)
+        if !entersAtBorder, isSameLAG || isParallelRouter(hop, entry) { return .first }
+        return isFar(entry) ? repeated(hop) : .probablyRepeated
     }
 
     /// The ports of an MLAG have about the same sources, and each of its switches has only one peer.
-    private func areUnlike(_ stop: PathStop, _ entry: PathStop) -> Bool {
-        let hasOtherPeer = traits.twins.peers[agent(stop)]?.contains(agent(entry)) == false
-        let isMuchLarger = traits[stop.port].sourceCount > Self.unlikeSourcesFactor * traits[entry.port].sourceCount
+    private func areUnlike(_ hop: PathHop, _ entry: PathHop) -> Bool {
+        let hasOtherPeer = traits.mlagPorts.peers[agent(hop)]?.contains(agent(entry)) == false
+        let isMuchLarger = traits[hop.port].sourceCount > Self.unlikeSourcesFactor * traits[entry.port].sourceCount
         return hasOtherPeer || isMuchLarger
     }
 
-    private func verdict(besideEntry stop: PathStop, _ entry: PathStop) -> CountingVerdict {
+    private func verdict(besideEntry hop: PathHop, _ entry: PathHop) -> CountingVerdict {
         // The members of a LAG. With the same flows, it is a round-robin bond or a device with several bridges.
-        if entryAgents.contains(agent(stop)), stop.position.depth == entry.position.depth {
+        if entryAgents.contains(agent(hop)), hop.position.depth == entry.position.depth {
             // The peer link of an MLAG repeats the frames of its other switch.
-            if entryAgents.count > 1, stop.flows.isMatched, stop.sharesMACPair { return repeated(stop) }
-            return stop.flows.isMatched ? .probablyFirst : .first
+            if entryAgents.count > 1, hop.flows.isMatched, hop.sharesMACPair { return repeated(hop) }
+            return hop.flows.isMatched ? .probablyFirst : .first
         }
-        if isParallelRouter(stop, entry) {
+        if isParallelRouter(hop, entry) {
             // Distant sources have equal TTLs by chance. Only outbound packets show that the ports are parallel.
-            let lacksOutbound = [stop, entry].contains { traits.hasUnsampledPorts[agent($0)] }
-            let hasExit = [stop, entry].contains { traits[$0.port].isExit }
+            let lacksOutbound = [hop, entry].contains { traits.hasUnsampledPorts[agent($0)] }
+            let hasExit = [hop, entry].contains { traits[$0.port].isExit }
             return isFar(entry) && lacksOutbound && hasExit ? .probablyFirst : .first
         }
-        if stop.position.isInitial, stop.sharesMACPair, !stop.flows.isMatched, areUnlike(stop, entry) {
+        if hop.position.isInitial, hop.sharesMACPair, !hop.flows.isMatched, areUnlike(hop, entry) {
             return .probablyRepeated
         }
         // A link between the two switches would also carry their other hosts.
-        let mayBeMLAG = [stop, entry].allSatisfy {
+        let mayBeMLAG = [hop, entry].allSatisfy {
             traits.hostPortCounts[agent($0)] > 1 && traits[$0.port].leadsToHosts
         }
-        let areUnrelated = traits[stop.port].isUnfed && traits[entry.port].isUnfed
+        let areUnrelated = traits[hop.port].hasNoSampledUpstream && traits[entry.port].hasNoSampledUpstream
         // Egress samples lack what a port receives for outputs without sampling, so its sender may go unrecognized.
-        let mayBePartial = [stop, entry].contains { traffic.sampling(at: $0.port) == .forwarded }
+        let mayBePartial = [hop, entry].contains { traffic.sampling(at: $0.port) == .forwarded }
         let parallel: CountingVerdict = mayBePartial && !isFar(entry) ? .probablyFirst : .first
         // A bridge between them would preserve the frames, so matching flows are chance.
-        let hasOtherGateway = stop.sharesSourceMAC && !stop.sharesMACPair
-        if mayBeMLAG || hasOtherGateway, areUnrelated, traits[stop.port].hasOneHost { return parallel }
+        let hasOtherGateway = hop.sharesSourceMAC && !hop.sharesMACPair
+        if mayBeMLAG || hasOtherGateway, areUnrelated, traits[hop.port].hasOneHost { return parallel }
         // A host may spray a flow over several NICs. With one MAC address, only `Conservation` shows that.
-        if stop.flows.isMatched {
-            return (mayBeMLAG || stop.position.isInitial) && !stop.sharesSourceMAC ? .probablyRepeated : repeated(stop)
+        if hop.flows.isMatched {
+            return (mayBeMLAG || hop.position.isInitial) && !hop.sharesSourceMAC ? .probablyRepeated : repeated(hop)
         }
-        if mayBeMLAG || traits[stop.port].isUnfed || traits[stop.port].isExit { return parallel }
+        if mayBeMLAG || traits[hop.port].hasNoSampledUpstream || traits[hop.port].isExit { return parallel }
         // The switches of an MLAG are alike, and a hypervisor and its switch are not.
-        let areAlike = (traits.hostPortCounts[agent(stop)] > 1) == (traits.hostPortCounts[agent(entry)] > 1)
-        return stop.position.isInitial && areAlike ? .probablyFirst : .probablyRepeated
+        let areAlike = (traits.hostPortCounts[agent(hop)] > 1) == (traits.hostPortCounts[agent(entry)] > 1)
+        return hop.position.isInitial && areAlike ? .probablyFirst : .probablyRepeated
     }
 }

@@ -9,7 +9,7 @@ struct PortTraits {
         var volume = Volume()
         var sourceCount = 0
         var macCount = 0
-        /// Of the packets that have passed at most one router, which may be its own switch.
+        /// The number of packets that have passed at most one router, which may be its own switch.
         var nearbyPackets = 0.0
         var packetsToLocalNetworks = 0.0
         /// A bit for each output of its packets.
@@ -28,7 +28,7 @@ struct PortTraits {
         /// Whether some of its hosts are seen at no other port before a router.
         var hasOwnHosts = false
         /// Whether none of the other agents that sample its sources sends what it receives.
-        var isUnfed = false
+        var hasNoSampledUpstream = false
         /// Whether it receives tunnels that no router has forwarded, as from a hypervisor.
         var hasTunnelEndpoint = false
         /// Whether it is an interface of a server, where paths end.
@@ -43,7 +43,8 @@ struct PortTraits {
         var isInner: Bool { graphVerdict.map { !$0.isCounted } ?? (neighbor != nil || isTrunk || facesSampling) }
         /// A host has a few addresses and initial TTLs.
         var hasOneHost: Bool { macCount == 1 && sourceCount <= 4 }
-        /// As the port of a hypervisor. Ports with more sources are ordered by their sizes.
+        /// Whether the port has as few sources as the port of a hypervisor. Ports with more sources are ordered by
+        /// their sizes.
         var isSmall: Bool { sourceCount <= PortTraits.smallPortSourcesMax }
         var localShare: Double { packetsToLocalNetworks / volume.packets }
         var leadsToHosts: Bool { !isInner && 2 * nearbyPackets > volume.packets }
@@ -53,11 +54,11 @@ struct PortTraits {
     let segments: EthernetSegments
     let transit: PortsByAgent
     var ports: [Port]
-    private(set) var twins = TwinPorts()
+    private(set) var mlagPorts = MLAGPeerPorts()
     /// By agent: whether it forwards much to ports whose input it does not sample.
     private(set) var hasUnsampledPorts: [Bool] = []
     private(set) var ranks: [Int] = []
-    /// The indices of the sightings. Those of each source are in the order of its paths.
+    /// The indices of the observations. Those of each source are in the order of its paths.
     private(set) var order: [Int] = []
     /// By agent: the number of its ports that lead to hosts.
     private(set) var hostPortCounts: [Int] = []
@@ -82,7 +83,7 @@ struct PortTraits {
         findReceivers()
         findUnsampledPorts()
         addLinks(evidence, known)
-        twins = TwinPorts(traffic, ports: ports)
+        mlagPorts = MLAGPeerPorts(traffic, ports: ports)
         addSampledLinks()
         addRoutersByMAC()
         findTrunksBetweenRouters()
@@ -106,22 +107,23 @@ struct PortTraits {
     private mutating func countSources() {
         var macs: Set<UInt64> = []
         var previous: (source: UInt32, port: Int)?
-        for sighting in traffic.sightings {
-            let port = sighting.port
-            ports[port].volume += sighting.volume
-            if sighting.position.routersPassed <= 1 { ports[port].nearbyPackets += sighting.volume.packets }
-            for row in traffic.rows[sighting.rows] where traffic.localNetworks.contains(row.packet.destinationNetwork) {
+        for observation in traffic.observations {
+            let port = observation.port
+            ports[port].volume += observation.volume
+            if observation.position.routersPassed <= 1 { ports[port].nearbyPackets += observation.volume.packets }
+            for row in traffic.rows[observation.rows]
+            where traffic.localNetworks.contains(row.packet.destinationNetwork) {
                 ports[port].packetsToLocalNetworks += row.volume.packets
             }
-            for row in traffic.rows[sighting.rows] { ports[port].outputs |= 1 &<< row.output }
-            if traffic.streams[sighting.stream].trafficClass.tunnel == .beforeRouter {
+            for row in traffic.rows[observation.rows] { ports[port].outputs |= 1 &<< row.output }
+            if traffic.portClasses[observation.portClass].trafficClass.tunnel == .beforeRouter {
                 ports[port].hasTunnelEndpoint = true
             }
-            let current = (traffic.packet(of: sighting).source, port)
+            let current = (traffic.packet(of: observation).source, port)
             guard previous.map({ $0 != current }) ?? true else { continue }
             previous = current
             ports[port].sourceCount += 1
-            let mac = traffic.packet(of: sighting).sourceMAC
+            let mac = traffic.packet(of: observation).sourceMAC
             if macs.insert(UInt64(port) << 32 | UInt64(mac)).inserted { ports[port].macCount += 1 }
         }
     }
@@ -129,15 +131,15 @@ struct PortTraits {
     /// A server sends its own packets, and forwards none.
     private mutating func findReceivers() {
         var forwards = Array(repeating: false, count: traffic.agents.count)
-        for sighting in traffic.sightings where traffic.sampling(at: sighting.port) != .egress {
-            for row in traffic.rows[sighting.rows] where row.output != 0 { forwards[traffic.agent(of: row)] = true }
+        for observation in traffic.observations where traffic.sampling(at: observation.port) != .egress {
+            for row in traffic.rows[observation.rows] where row.output != 0 { forwards[traffic.agent(of: row)] = true }
         }
-        for stream in traffic.streams where stream.trafficClass.sampling == .egress {
-            let own = traffic.ports[stream.port]
-            guard stream.trafficClass.origin == .attached, self[stream.port].hasOneHost else { continue }
-            guard let input = own.inlet.ifIndex.flatMap({ traffic.port($0, of: own.agent) }) else { continue }
+        for portClass in traffic.portClasses where portClass.trafficClass.sampling == .egress {
+            let own = traffic.ports[portClass.port]
+            guard portClass.trafficClass.origin == .attached, self[portClass.port].hasOneHost else { continue }
+            guard let input = own.ingressPort.ifIndex.flatMap({ traffic.port($0, of: own.agent) }) else { continue }
             // A switch that reports no outputs sends a few packets of its own too.
-            let isBusy = stream.volume.samples >= SampledTraffic.conclusiveSamples
+            let isBusy = portClass.volume.samples >= SampledTraffic.conclusiveSamples
             if isBusy, !forwards[own.agent] { ports[input].isReceiver = true }
         }
     }
@@ -152,8 +154,8 @@ struct PortTraits {
     }
 
     private mutating func addLinks(_ evidence: CountingEvidence, _ known: KnownPorts) {
-        for (index, port) in traffic.ports.enumerated() where port.inlet.sampling != .egress {
-            guard let ifIndex = port.inlet.ifIndex else { continue }
+        for (index, port) in traffic.ports.enumerated() where port.ingressPort.sampling != .egress {
+            guard let ifIndex = port.ingressPort.ifIndex else { continue }
             let agent = traffic.agents[port.agent]
             ports[index].neighbor = known.neighbors[agent]?[ifIndex].flatMap { traffic.indexOfAgent[$0] }
             ports[index].isTransit = transit[agent].includes(ifIndex)
@@ -174,15 +176,15 @@ struct PortTraits {
     private mutating func addRoutersByMAC() {
         var fromRouters = Array(repeating: 0.0, count: ports.count)
         let firstHops = portsWithoutEarlierSamples()
-        for sighting in traffic.sightings where sighting.position.depth > 1 {
-            let port = sighting.port
+        for observation in traffic.observations where observation.position.depth > 1 {
+            let port = observation.port
             // A switch that only bridges frames to a hypervisor seems to own its MAC address.
-            let leadsToHypervisor = self[port].isUnfed && self[port].hasTunnelEndpoint
+            let leadsToHypervisor = self[port].hasNoSampledUpstream && self[port].hasTunnelEndpoint
             guard !leadsToHypervisor, !firstHops[port] else { continue }
-            guard let router = segments.router(with: traffic.packet(of: sighting).sourceMAC),
-                router != traffic.agent(of: sighting)
+            guard let router = segments.router(with: traffic.packet(of: observation).sourceMAC),
+                router != traffic.agent(of: observation)
             else { continue }
-            fromRouters[port] += sighting.volume.packets
+            fromRouters[port] += observation.volume.packets
             if 2 * fromRouters[port] > self[port].volume.packets { ports[port].facesSampling = true }
             if self[port].macCount == 1, self[port].neighbor == nil { ports[port].neighbor = router }
         }
@@ -192,9 +194,10 @@ struct PortTraits {
     private func portsWithoutEarlierSamples() -> [Bool] {
         var isFirst = ports.map { $0.isSmall && $0.volume.samples >= $0.sourceCount + SampledTraffic.conclusiveSamples }
         for source in traffic.sources {
-            let isAttached = traffic.sightings[source].contains(where: \.position.isInitial)
-            for sighting in traffic.sightings[source] where isAttached || !traffic.mayBeAtFirstSwitch(sighting) {
-                isFirst[sighting.port] = false
+            let isAttached = traffic.observations[source].contains(where: \.position.isInitial)
+            for observation in traffic.observations[source] where isAttached || !traffic.mayBeAtFirstSwitch(observation)
+            {
+                isFirst[observation.port] = false
             }
         }
         return isFirst
@@ -203,24 +206,26 @@ struct PortTraits {
     private mutating func addSampledLinks() {
         let links = SampledLinks(traffic, self)
         for (port, neighbor) in links.neighbors where ports[port].neighbor == nil { ports[port].neighbor = neighbor }
-        for port in links.unfed { ports[port].isUnfed = true }
+        for port in links.portsWithoutSampledUpstream { ports[port].hasNoSampledUpstream = true }
     }
 
     /// As at an internet exchange, where the sources are distant but the routers' MAC addresses recur.
     private mutating func findTrunksBetweenRouters() {
-        let routed = traffic.sightings.filter {
+        let routed = traffic.observations.filter {
             $0.position.routersPassed > 0 && traffic.sampling(at: $0.port) == .ingress
         }
         var ownPort: [UInt64: Int] = [:]
-        for sighting in routed where self[sighting.port].macCount == 1 {
-            ownPort[traffic.packet(of: sighting).macPair] = sighting.port
+        for observation in routed where self[observation.port].macCount == 1 {
+            ownPort[traffic.packet(of: observation).macPair] = observation.port
         }
         var feeder: [Int: Int] = [:]
-        for sighting in routed where self[sighting.port].macCount > 1 {
-            guard let own = ownPort[traffic.packet(of: sighting).macPair],
-                traffic.ports[own].agent != traffic.agent(of: sighting)
+        for observation in routed where self[observation.port].macCount > 1 {
+            guard let own = ownPort[traffic.packet(of: observation).macPair],
+                traffic.ports[own].agent != traffic.agent(of: observation)
             else { continue }
-            if feeder.updateValue(own, forKey: sighting.port) ?? own != own { ports[sighting.port].isTrunk = true }
+            if feeder.updateValue(own, forKey: observation.port) ?? own != own {
+                ports[observation.port].isTrunk = true
+            }
         }
     }
 
@@ -228,7 +233,7 @@ struct PortTraits {
     private mutating func rank() {
         let keys = ports.indices.map { index in
             let port = ports[index]
-            let isServer = traffic.ports[index].inlet.sampling == .egress
+            let isServer = traffic.ports[index].ingressPort.sampling == .egress
             let drawbacks = [
                 !port.isStatedEdge, port.neighbor != nil, port.isTrunk, port.isInner, port.isReceiver, !port.isExit,
                 isServer,
@@ -240,27 +245,27 @@ struct PortTraits {
         var ranks = Array(repeating: 0, count: ports.count)
         for (rank, key) in keys.sorted(by: <).enumerated() { ranks[key.4] = rank }
         self.ranks = ranks
-        order = Array(traffic.sightings.indices)
+        order = Array(traffic.observations.indices)
         for source in traffic.sources where source.count > 1 { order.replaceSubrange(source, with: path(of: source)) }
     }
 
     private func path(of source: Range<Int>) -> [Int] {
-        let sightings = traffic.sightings[source]
-        let isFar = sightings.allSatisfy { $0.position.routersPassed > PathJudge.nearbyRoutersMax }
-        let tunnelEntries = sightings.filter {
+        let observations = traffic.observations[source]
+        let isFar = observations.allSatisfy { $0.position.routersPassed > PathJudge.nearbyRoutersMax }
+        let tunnelEntries = observations.filter {
             $0.position.tunnelTTL != nil && traffic.mayBeAtFirstSwitch($0) && !self[$0.port].isInner
         }
         let entersBridgedTunnel = tunnelEntries.contains { $0.position.depth == 1 }
         let lastEntry = tunnelEntries.map(\.position).min()
-        func position(_ sighting: SampledTraffic.Sighting) -> PathPosition {
-            guard self[sighting.port].isInner else { return sighting.position }
+        func position(_ observation: SampledTraffic.SourceObservation) -> PathPosition {
+            guard self[observation.port].isInner else { return observation.position }
             // A distant source or a guest may enter with several TTLs, which later ports have together.
-            let spansEntry = lastEntry.map { sighting.lastPosition < $0 && $0 < sighting.position } ?? false
-            if isFar || spansEntry { return sighting.lastPosition }
-            let isDecapsulated = entersBridgedTunnel && sighting.position.isInitial
-            return isDecapsulated ? sighting.position.decapsulated : sighting.position
+            let spansEntry = lastEntry.map { observation.lastPosition < $0 && $0 < observation.position } ?? false
+            if isFar || spansEntry { return observation.lastPosition }
+            let isDecapsulated = entersBridgedTunnel && observation.position.isInitial
+            return isDecapsulated ? observation.position.decapsulated : observation.position
         }
-        let keys = source.map { (-Int(position(sightings[$0]).rawValue), ranks[sightings[$0].port], index: $0) }
+        let keys = source.map { (-Int(position(observations[$0]).rawValue), ranks[observations[$0].port], index: $0) }
         return keys.sorted { $0 < $1 }.map(\.index)
     }
 
@@ -268,14 +273,14 @@ struct PortTraits {
         var repeated = Array(repeating: Volume(), count: ports.count)
         var feeder = [Int?](repeating: nil, count: ports.count)
         for source in traffic.sources {
-            let path = order[source].map { traffic.sightings[$0] }
+            let path = order[source].map { traffic.observations[$0] }
             let first = path[0]
             guard traffic.packet(of: first).hasHeader, isNextToHost(first.port, first.position) else { continue }
             // A hypervisor, or a switch that samples on egress, routes some of a host's packets and bridges others.
             let lastAtEntry = path.lazy.filter { $0.port == first.port }.map(\.lastPosition).min() ?? first.position
             var isAlone = true
             for later in path where later.port != first.port {
-                if twins[first.port].contains(later.port) {
+                if mlagPorts[first.port].contains(later.port) {
                     isAlone = false
                     continue
                 }
@@ -315,31 +320,32 @@ struct PortTraits {
     private mutating func preferLargest(_ source: Range<Int>) {
         var before = Volume()
         for position in source {
-            let sighting = traffic.sightings[order[position]]
-            let isSwitchPort = traffic.sampling(at: sighting.port) != .egress
-            guard sighting.position.isInitial, !self[sighting.port].isInner, !self[sighting.port].isStatedEdge else {
+            let observation = traffic.observations[order[position]]
+            let isSwitchPort = traffic.sampling(at: observation.port) != .egress
+            guard observation.position.isInitial, !self[observation.port].isInner, !self[observation.port].isStatedEdge
+            else {
                 return
             }
-            if isSwitchPort, before.samples > 0, sighting.volume.exceeds(before, deviations: 3) {
+            if isSwitchPort, before.samples > 0, observation.volume.exceeds(before, deviations: 3) {
                 order.swapAt(source.lowerBound, position)
             }
-            before += sighting.volume
+            before += observation.volume
         }
     }
 
     /// A server's agent has all of its packets. Its switch ports count them instead only if they have all of them too.
     private mutating func preferServer(_ source: Range<Int>) {
-        let sightings = traffic.sightings
+        let observations = traffic.observations
         let own = order[source].filter {
-            sightings[$0].position.isInitial && traffic.sampling(at: sightings[$0].port) == .egress
+            observations[$0].position.isInitial && traffic.sampling(at: observations[$0].port) == .egress
         }
-        guard !own.isEmpty, !self[sightings[order[source.lowerBound]].port].isStatedEdge else { return }
+        guard !own.isEmpty, !self[observations[order[source.lowerBound]].port].isStatedEdge else { return }
         let others = order[source].filter {
-            !sightings[$0].position.isInitial || traffic.sampling(at: sightings[$0].port) != .egress
+            !observations[$0].position.isInitial || traffic.sampling(at: observations[$0].port) != .egress
         }
-        let attached = others.filter { sightings[$0].position.isInitial && !self[sightings[$0].port].isInner }
-        func volume(_ indices: [Int]) -> Volume { indices.reduce(into: Volume()) { $0 += sightings[$1].volume } }
-        let hasOwnPorts = attached.count >= own.count && attached.allSatisfy { self[sightings[$0].port].hasOneHost }
+        let attached = others.filter { observations[$0].position.isInitial && !self[observations[$0].port].isInner }
+        func volume(_ indices: [Int]) -> Volume { indices.reduce(into: Volume()) { $0 += observations[$1].volume } }
+        let hasOwnPorts = attached.count >= own.count && attached.allSatisfy { self[observations[$0].port].hasOneHost }
         guard !hasOwnPorts || volume(own).exceeds(volume(attached), deviations: 3) else { return }
         order.replaceSubrange(source, with: own + others)
     }

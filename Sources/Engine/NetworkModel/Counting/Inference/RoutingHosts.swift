@@ -32,33 +32,35 @@ struct RoutingHosts {
         self.traffic = traffic
         self.traits = traits
         for source in traffic.sources where !isFrequent[source.lowerBound] {
-            let first = traffic.sightings[traits.order[source.lowerBound]]
+            let first = traffic.observations[traits.order[source.lowerBound]]
             let hasEntry = mayBeEntry(first)
-            for sighting in traffic.sightings[source] where !sighting.position.isInitial {
-                let isFound = hasEntry && first.position > sighting.position
-                if !mayBeEntry(sighting) {
+            for observation in traffic.observations[source] where !observation.position.isInitial {
+                let isFound = hasEntry && first.position > observation.position
+                if !mayBeEntry(observation) {
                     inFabric.add(isFound: isFound)
-                } else if traits[sighting.port].neighbor == nil {
-                    atCandidates[classNumber(of: sighting)].add(isFound: isFound)
+                } else if traits[observation.port].neighbor == nil {
+                    atCandidates[classNumber(of: observation)].add(isFound: isFound)
                 }
             }
         }
     }
 
     /// For a rare source; nil unless it enters at this port.
-    func verdict(of sighting: SampledTraffic.Sighting) -> CountingVerdict? {
-        guard !sighting.position.isInitial, mayBeEntry(sighting), !traits[sighting.port].isInner else { return nil }
-        let candidates = atCandidates[classNumber(of: sighting)]
+    func verdict(of observation: SampledTraffic.SourceObservation) -> CountingVerdict? {
+        guard !observation.position.isInitial, mayBeEntry(observation), !traits[observation.port].isInner else {
+            return nil
+        }
+        let candidates = atCandidates[classNumber(of: observation)]
         let due = candidates.sources * inFabric.share
         guard due >= Self.dueSourcesMin, candidates.found <= Self.repeatedShareMax * due else { return nil }
         return CountingVerdict(isCounted: true, uncertainty: candidates.found / due)
     }
 
-    private func mayBeEntry(_ sighting: SampledTraffic.Sighting) -> Bool {
-        !traits[sighting.port].isTransit && traffic.mayBeAtFirstSwitch(sighting)
+    private func mayBeEntry(_ observation: SampledTraffic.SourceObservation) -> Bool {
+        !traits[observation.port].isTransit && traffic.mayBeAtFirstSwitch(observation)
     }
 
-    private func classNumber(of sighting: SampledTraffic.Sighting) -> Int {
-        traffic.streams[sighting.stream].trafficClass.number
+    private func classNumber(of observation: SampledTraffic.SourceObservation) -> Int {
+        traffic.portClasses[observation.portClass].trafficClass.number
     }
 }

@@ -12,7 +12,7 @@ struct SampledLinks {
         /// The other direction of the link; nil if it is not sampled.
         func reversed(in traffic: SampledTraffic) -> Candidate? {
             let own = traffic.ports[port]
-            guard let ifIndex = own.inlet.ifIndex, let far = traffic.port(output.ifIndex, of: output.agent) else {
+            guard let ifIndex = own.ingressPort.ifIndex, let far = traffic.port(output.ifIndex, of: output.agent) else {
                 return nil
             }
             return Candidate(output: SampledTraffic.Output(agent: own.agent, ifIndex: ifIndex), port: far)
@@ -71,7 +71,7 @@ struct SampledLinks {
     /// By port: the agent that sends to it.
     private(set) var neighbors: [Int: Int] = [:]
     /// The ports that were compared with all outputs that send their sources, and resemble none.
-    private(set) var unfed: Set<Int> = []
+    private(set) var portsWithoutSampledUpstream: Set<Int> = []
 
     private static let deviations = 3.5
     /// If only one of two ports seems to feed the other, their volumes have less to prove.
@@ -86,7 +86,7 @@ struct SampledLinks {
         guard !candidates.isEmpty else { return }
         // An agent that samples on egress seems to sample hairpins on ingress, which splits an interface in two.
         let interfaces = traffic.ports.enumerated().map { index, port in
-            guard port.inlet.sampling == .forwarded, let ifIndex = port.inlet.ifIndex else { return index }
+            guard port.ingressPort.sampling == .forwarded, let ifIndex = port.ingressPort.ifIndex else { return index }
             return traffic.port(ifIndex, of: port.agent) ?? index
         }
         var sent: [SampledTraffic.Output: Conversations] = [:]
@@ -98,9 +98,9 @@ struct SampledLinks {
         for row in traffic.rows {
             sent[traffic.output(of: row)]?.add(row)
         }
-        for sighting in traffic.sightings {
-            guard let index = received.index(forKey: interfaces[sighting.port]) else { continue }
-            for row in traffic.rows[sighting.rows] { received.values[index].add(row) }
+        for observation in traffic.observations {
+            guard let index = received.index(forKey: interfaces[observation.port]) else { continue }
+            for row in traffic.rows[observation.rows] { received.values[index].add(row) }
         }
         func isBalanced(_ one: Candidate) -> Bool {
             guard let sent = sent[one.output], let received = received[interfaces[one.port]] else { return false }
@@ -118,7 +118,7 @@ struct SampledLinks {
         }
         var senders: [Int: Set<Int>] = [:]
         let plausible = candidates.filter { one in
-            let isFromPeer = traits.twins[one.port].contains { traffic.ports[$0].agent == one.output.agent }
+            let isFromPeer = traits.mlagPorts[one.port].contains { traffic.ports[$0].agent == one.output.agent }
             return !isFromPeer && isBalanced(one) && isBalancedInReverse(one) && hasFittingHeaders(one)
         }
         func directions(_ one: Candidate) -> [Candidate] { [one, one.reversed(in: traffic)].compactMap(\.self) }
@@ -139,7 +139,7 @@ struct SampledLinks {
             }
         }
         for (port, agents) in senders {
-            if agents.isEmpty { unfed.insert(port) }
+            if agents.isEmpty { portsWithoutSampledUpstream.insert(port) }
         }
         removeCycles(traffic, traits, senders: senders)
     }
@@ -147,12 +147,12 @@ struct SampledLinks {
     /// If two hosts talk only to each other, the port that delivers to one seems to feed the port of the other. A link
     /// is real only if a source of its port can have entered elsewhere.
     private mutating func removeCycles(_ traffic: SampledTraffic, _ traits: PortTraits, senders: [Int: Set<Int>]) {
-        func feeds(_ sender: SampledTraffic.Sighting, _ receiver: SampledTraffic.Sighting) -> Bool {
+        func feeds(_ sender: SampledTraffic.SourceObservation, _ receiver: SampledTraffic.SourceObservation) -> Bool {
             senders[receiver.port]?.contains(traffic.agent(of: sender)) ?? false
         }
-        func mayPrecede(_ other: SampledTraffic.Sighting, _ own: SampledTraffic.Sighting) -> Bool {
+        func mayPrecede(_ other: SampledTraffic.SourceObservation, _ own: SampledTraffic.SourceObservation) -> Bool {
             guard traffic.agent(of: other) != traffic.agent(of: own) else { return false }
-            guard !traits.twins[own.port].contains(other.port) else { return false }
+            guard !traits.mlagPorts[own.port].contains(other.port) else { return false }
             guard other.position == own.position else { return other.position > own.position }
             if traits[other.port].sourceCount < traits[own.port].sourceCount { return true }
             guard traits[other.port].isSmall, feeds(other, own) || neighbors[other.port] == nil else { return false }
@@ -165,7 +165,7 @@ struct SampledLinks {
         }
         var fedPorts: Set<Int> = []
         for source in traffic.sources where source.count > 1 && !neighbors.isEmpty {
-            let nearby = Self.nearbySightings(of: source, traffic).filter { !traits[$0.port].isReceiver }
+            let nearby = Self.nearbyObservations(of: source, traffic).filter { !traits[$0.port].isReceiver }
             for own in nearby where neighbors[own.port] != nil && nearby.contains(where: { mayPrecede($0, own) }) {
                 fedPorts.insert(own.port)
             }
@@ -173,8 +173,10 @@ struct SampledLinks {
         neighbors = neighbors.filter { fedPorts.contains($0.key) || traits[$0.key].isReceiver }
     }
 
-    private static func nearbySightings(of source: Range<Int>, _ traffic: SampledTraffic) -> [SampledTraffic.Sighting] {
-        let nearby = traffic.sightings[source].filter {
+    private static func nearbyObservations(of source: Range<Int>, _ traffic: SampledTraffic) -> [SampledTraffic
+        .SourceObservation]
+    {
+        let nearby = traffic.observations[source].filter {
             $0.position.routersPassed <= 1 && traffic.sampling(at: $0.port) != .egress
         }
         return nearby.count <= outputsMax ? nearby : []
@@ -183,16 +185,16 @@ struct SampledLinks {
     private static func candidates(_ traffic: SampledTraffic, _ ports: [PortTraits.Port]) -> Set<Candidate> {
         var candidates: Set<Candidate> = []
         for source in traffic.sources where source.count > 1 {
-            let nearby = nearbySightings(of: source, traffic)
-            for sighting in nearby where ports[sighting.port].isSmall {
-                guard ports[sighting.port].volume.samples >= SampledTraffic.conclusiveSamples else { continue }
-                for earlier in nearby where earlier.position >= sighting.position {
+            let nearby = nearbyObservations(of: source, traffic)
+            for observation in nearby where ports[observation.port].isSmall {
+                guard ports[observation.port].volume.samples >= SampledTraffic.conclusiveSamples else { continue }
+                for earlier in nearby where earlier.position >= observation.position {
                     if ports[earlier.port].isReceiver { continue }
-                    guard traffic.agent(of: earlier) != traffic.agent(of: sighting) else { continue }
+                    guard traffic.agent(of: earlier) != traffic.agent(of: observation) else { continue }
                     var previous: UInt32?
                     for row in traffic.rows[earlier.rows] where row.output != previous {
                         previous = row.output
-                        candidates.insert(Candidate(output: traffic.output(of: row), port: sighting.port))
+                        candidates.insert(Candidate(output: traffic.output(of: row), port: observation.port))
                     }
                 }
             }

@@ -1,4 +1,4 @@
-// The evidence, arranged by inlet and by source in an order that does not depend on how it was collected.
+// The evidence, arranged by ingress port and by source in an order that does not depend on how it was collected.
 
 internal import Bytes
 
@@ -47,7 +47,7 @@ struct SampledTraffic {
     struct Port: Equatable {
         /// Index into `agents`.
         let agent: Int
-        let inlet: Inlet
+        let ingressPort: IngressPort
     }
 
     struct Output: Hashable {
@@ -63,25 +63,25 @@ struct SampledTraffic {
         let output: UInt32
         let slot: UInt32
         var amount: CountingEvidence.Amount
-        var stream: Int
+        var portClass: Int
         /// The index of its output as an input; nil if nothing that arrives there was sampled.
         var outputPort: Int?
-        /// That of its stream, which would take two cache misses to look up.
+        /// The agent of the row's port class, which would take two cache misses to look up.
         fileprivate var agent: Int32 = 0
 
         var volume: Volume { Volume(amount) }
     }
 
-    /// One class of traffic at one port.
-    struct Stream {
+    /// A port class: the packets of one traffic class at one port.
+    struct PortClass {
         let port: Int
         let trafficClass: TrafficClass
         var volume = Volume()
     }
 
-    /// One source in one stream.
-    struct Sighting {
-        let stream: Int
+    /// The packets of one source address in one port class.
+    struct SourceObservation {
+        let portClass: Int
         let port: Int
         var rows: Range<Int>
         /// The earliest and the latest.
@@ -96,15 +96,15 @@ struct SampledTraffic {
     let foreignSubnets: Set<UInt32>
     /// By agent, interface and sampling.
     private(set) var ports: [Port] = []
-    private(set) var streams: [Stream] = []
+    private(set) var portClasses: [PortClass] = []
     /// By port: whether it has egress samples of packets that the same agent samples on ingress. They have no rows.
     private(set) var repeatsIngress: [Bool] = []
     /// The ports that sample a packet twice if it leaves where it has arrived. Such rows have half their packets.
     private(set) var doubledHairpins: Set<Int> = []
-    /// By source, stream, destination and flow.
+    /// By source, port class, destination and flow.
     private(set) var rows: [Row] = []
-    private(set) var sightings: [Sighting] = []
-    /// The sightings of each source.
+    private(set) var observations: [SourceObservation] = []
+    /// The observations of each source.
     private(set) var sources: [Range<Int>] = []
 
     /// A port that should have had this many samples, and has none, does not sample them: with 99.7 %.
@@ -117,21 +117,21 @@ struct SampledTraffic {
         indexOfAgent = Dictionary(uniqueKeysWithValues: zip(agents, agents.indices))
         localNetworks = Self.localNetworks(in: evidence)
         foreignSubnets = isSubset ? evidence.foreignSubnets(of: localNetworks) : []
-        findStreams(in: evidence)
+        findPortClasses(in: evidence)
         removeSecondSamples()
-        findSightings()
+        findObservations()
     }
 
-    func agent(of sighting: Sighting) -> Int { ports[sighting.port].agent }
+    func agent(of observation: SourceObservation) -> Int { ports[observation.port].agent }
     func agent(of row: Row) -> Int { Int(row.agent) }
     func output(of row: Row) -> Output { Output(agent: agent(of: row), ifIndex: row.output) }
-    func sampling(at port: Int) -> Inlet.Sampling { ports[port].inlet.sampling }
-    func packet(of sighting: Sighting) -> PacketIdentity { rows[sighting.rows.lowerBound].packet }
+    func sampling(at port: Int) -> IngressPort.Sampling { ports[port].ingressPort.sampling }
+    func packet(of observation: SourceObservation) -> PacketIdentity { rows[observation.rows.lowerBound].packet }
 
     /// A hypervisor may have routed the packets or added a tunnel, and an egress sample may show one more router.
-    func mayBeAtFirstSwitch(_ sighting: Sighting) -> Bool {
-        let position = sighting.position
-        switch sampling(at: sighting.port) {
+    func mayBeAtFirstSwitch(_ observation: SourceObservation) -> Bool {
+        let position = observation.position
+        switch sampling(at: observation.port) {
         case .ingress: return position.routersPassed <= 1 && position.tunnelRoutersPassed == 0
         case .forwarded: return position.routersPassed <= 2 && position.tunnelRoutersPassed <= 1
         case .egress: return false
@@ -139,12 +139,12 @@ struct SampledTraffic {
     }
 
     /// The share of packets that leave where they have arrived. Their samples look like ingress samples in any case.
-    func hairpinShare(of sighting: Sighting) -> Double {
-        let inlet = ports[sighting.port].inlet
-        let packets = rows[sighting.rows].reduce(0) {
-            $0 + (inlet.isHairpin(output: $1.output) ? $1.volume.packets : 0)
+    func hairpinShare(of observation: SourceObservation) -> Double {
+        let ingressPort = ports[observation.port].ingressPort
+        let packets = rows[observation.rows].reduce(0) {
+            $0 + (ingressPort.isHairpin(output: $1.output) ? $1.volume.packets : 0)
         }
-        return packets / sighting.volume.packets
+        return packets / observation.volume.packets
     }
 
     /// The index of an interface as an input, in whichever direction its packets are sampled.
@@ -152,11 +152,11 @@ struct SampledTraffic {
         var range = ports.indices
         while !range.isEmpty {
             let middle = range.lowerBound + range.count / 2
-            let isBefore = (ports[middle].agent, ports[middle].inlet.port) < (agent, UInt64(ifIndex))
+            let isBefore = (ports[middle].agent, ports[middle].ingressPort.port) < (agent, UInt64(ifIndex))
             range = isBefore ? middle + 1..<range.upperBound : range.lowerBound..<middle
         }
-        guard let port = ports[range.lowerBound...].first, port.inlet.sampling != .egress else { return nil }
-        return port.agent == agent && port.inlet.ifIndex == ifIndex ? range.lowerBound : nil
+        guard let port = ports[range.lowerBound...].first, port.ingressPort.sampling != .egress else { return nil }
+        return port.agent == agent && port.ingressPort.ifIndex == ifIndex ? range.lowerBound : nil
     }
 
     private static func localNetworks(in evidence: CountingEvidence) -> Set<UInt32> {
@@ -175,32 +175,32 @@ struct SampledTraffic {
         return Set(largest.prefix(CountingRules.localNetworksMax).map(\.key))
     }
 
-    private mutating func findStreams(in evidence: CountingEvidence) {
+    private mutating func findPortClasses(in evidence: CountingEvidence) {
         let agentOfPoint = evidence.points.map { indexOfAgent[$0.id.agent] ?? 0 }
         var keys: [(port: Port, trafficClass: TrafficClass, row: Int)] = []
         rows.reserveCapacity(evidence.count)
         keys.reserveCapacity(evidence.count)
         for (one, amount) in evidence.observations {
             let point = evidence.points[Int(one.point)].id
-            let inlet = Inlet(source: point.source, isIngress: point.isIngress, input: one.input)
+            let ingressPort = IngressPort(source: point.source, isIngress: point.isIngress, input: one.input)
             let trafficClass = TrafficClass(
-                of: one.packet, inlet.sampling, localNetworks: localNetworks, foreignSubnets: foreignSubnets)
-            keys.append((Port(agent: agentOfPoint[Int(one.point)], inlet: inlet), trafficClass, rows.count))
-            rows.append(Row(packet: one.packet, output: one.output, slot: one.slot, amount: amount, stream: 0))
+                of: one.packet, ingressPort.sampling, localNetworks: localNetworks, foreignSubnets: foreignSubnets)
+            keys.append((Port(agent: agentOfPoint[Int(one.point)], ingressPort: ingressPort), trafficClass, rows.count))
+            rows.append(Row(packet: one.packet, output: one.output, slot: one.slot, amount: amount, portClass: 0))
         }
         keys.sort {
-            ($0.port.agent, $0.port.inlet.port, $0.trafficClass.number)
-                < ($1.port.agent, $1.port.inlet.port, $1.trafficClass.number)
+            ($0.port.agent, $0.port.ingressPort.port, $0.trafficClass.number)
+                < ($1.port.agent, $1.port.ingressPort.port, $1.trafficClass.number)
         }
         for (port, trafficClass, row) in keys {
             let isNewPort = port != ports.last
             if isNewPort { ports.append(port) }
-            if isNewPort || trafficClass != streams.last?.trafficClass {
-                streams.append(Stream(port: ports.count - 1, trafficClass: trafficClass))
+            if isNewPort || trafficClass != portClasses.last?.trafficClass {
+                portClasses.append(PortClass(port: ports.count - 1, trafficClass: trafficClass))
             }
-            rows[row].stream = streams.count - 1
+            rows[row].portClass = portClasses.count - 1
             rows[row].agent = Int32(port.agent)
-            streams[streams.count - 1].volume += rows[row].volume
+            portClasses[portClasses.count - 1].volume += rows[row].volume
         }
         // In this order, consecutive searches read the same memory.
         for key in keys { rows[key.row].outputPort = port(rows[key.row].output, of: key.port.agent) }
@@ -211,18 +211,18 @@ struct SampledTraffic {
         var ingress = Array(repeating: Volume(), count: agents.count)
         var forwarded = ingress
         for row in rows {
-            let index = streams[row.stream].port
+            let index = portClasses[row.portClass].port
             let port = ports[index]
             // The direction of a sample is not known if the packet leaves where it has arrived.
-            guard row.output == 0 || row.output != port.inlet.ifIndex else { continue }
+            guard row.output == 0 || row.output != port.ingressPort.ifIndex else { continue }
             samples[index] += row.volume.samples
-            if port.inlet.sampling == .ingress { ingress[port.agent] += row.volume }
-            if port.inlet.sampling == .forwarded { forwarded[port.agent] += row.volume }
+            if port.ingressPort.sampling == .ingress { ingress[port.agent] += row.volume }
+            if port.ingressPort.sampling == .forwarded { forwarded[port.agent] += row.volume }
         }
         let alsoOnIngress = samplesOfSendersOnIngress()
         repeatsIngress = ports.indices.map { index in
             let port = ports[index]
-            guard port.inlet.sampling == .forwarded, let ifIndex = port.inlet.ifIndex else { return false }
+            guard port.ingressPort.sampling == .forwarded, let ifIndex = port.ingressPort.ifIndex else { return false }
             if let input = self.port(ifIndex, of: port.agent), input != index, samples[input] > 0 { return true }
             // Ingress samples may name the members of a LAG, and egress samples the LAG.
             if 10 * alsoOnIngress[index] > 9 * samples[index] { return true }
@@ -231,22 +231,24 @@ struct SampledTraffic {
             return mostlySamplesIngress && samples[index] < Self.conclusiveSamples
         }
         halveHairpins()
-        rows.removeAll { [repeatsIngress, streams] in repeatsIngress[streams[$0.stream].port] }
+        rows.removeAll { [repeatsIngress, portClasses] in repeatsIngress[portClasses[$0.portClass].port] }
     }
 
-    private func isHairpin(_ row: Row) -> Bool { ports[streams[row.stream].port].inlet.isHairpin(output: row.output) }
+    private func isHairpin(_ row: Row) -> Bool {
+        ports[portClasses[row.portClass].port].ingressPort.isHairpin(output: row.output)
+    }
 
     /// A port's other packets show in which directions it samples. Without any, it is like its agent's other ports.
     private mutating func halveHairpins() {
         guard rows.contains(where: isHairpin) else { return }
-        let repeated = rows.filter { repeatsIngress[streams[$0.stream].port] }
+        let repeated = rows.filter { repeatsIngress[portClasses[$0.portClass].port] }
         let agents = Set(repeated.map { agent(of: $0) })
         let used = Set(rows.filter { agents.contains(agent(of: $0)) && !isHairpin($0) }.map(output))
         let withoutEgress = used.subtracting(repeated.map(output))
         for index in rows.indices where agents.contains(agent(of: rows[index])) && isHairpin(rows[index]) {
-            let port = streams[rows[index].stream].port
-            let forwarded = Inlet(port: UInt64(rows[index].output), sampling: .forwarded)
-            let hasForwarded = ports[(port + 1)...].first == Port(agent: ports[port].agent, inlet: forwarded)
+            let port = portClasses[rows[index].portClass].port
+            let forwarded = IngressPort(port: UInt64(rows[index].output), sampling: .forwarded)
+            let hasForwarded = ports[(port + 1)...].first == Port(agent: ports[port].agent, ingressPort: forwarded)
             let lacksIngress = hasForwarded && !repeatsIngress[port + 1]
             guard !lacksIngress, !withoutEgress.contains(output(of: rows[index])) else { continue }
             doubledHairpins.insert(port)
@@ -257,29 +259,29 @@ struct SampledTraffic {
     /// By port: its egress samples whose source or source MAC address the same agent has sampled on ingress.
     private func samplesOfSendersOnIngress() -> [Int] {
         func key(_ row: Row, _ address: UInt32) -> UInt64 { UInt64(agent(of: row)) << 32 | UInt64(address) }
-        let forwarding = Set(ports.lazy.filter { $0.inlet.sampling == .forwarded }.map(\.agent))
+        let forwarding = Set(ports.lazy.filter { $0.ingressPort.sampling == .forwarded }.map(\.agent))
         var senders: Set<UInt64> = []
         for row in rows where forwarding.contains(agent(of: row)) && row.packet.hasHeader {
-            let inlet = ports[streams[row.stream].port].inlet
-            guard inlet.sampling == .ingress, row.output != inlet.ifIndex else { continue }
+            let ingressPort = ports[portClasses[row.portClass].port].ingressPort
+            guard ingressPort.sampling == .ingress, row.output != ingressPort.ifIndex else { continue }
             senders.insert(key(row, row.packet.source))
             senders.insert(key(row, row.packet.sourceMAC))
         }
         var samples = Array(repeating: 0, count: ports.count)
-        for row in rows where sampling(at: streams[row.stream].port) == .forwarded {
+        for row in rows where sampling(at: portClasses[row.portClass].port) == .forwarded {
             guard senders.contains(key(row, row.packet.source)) || senders.contains(key(row, row.packet.sourceMAC))
             else { continue }
-            samples[streams[row.stream].port] += row.volume.samples
+            samples[portClasses[row.portClass].port] += row.volume.samples
         }
         return samples
     }
 
-    private mutating func findSightings() {
+    private mutating func findObservations() {
         // Keys are faster to move than rows.
         var keys = rows.enumerated().map { index, row in
-            let sighting = UInt64(row.packet.source) << 32 | UInt64(row.stream)
+            let observation = UInt64(row.packet.source) << 32 | UInt64(row.portClass)
             let flow = UInt64(row.packet.destination) << 32 | UInt64(row.packet.flow)
-            return (sighting, flow, row.packet.macPair, row: index)
+            return (observation, flow, row.packet.macPair, row: index)
         }
         keys.sort { $0 < $1 }
         rows = keys.map { rows[$0.row] }
@@ -287,22 +289,22 @@ struct SampledTraffic {
         for (index, row) in rows.enumerated() {
             let isNewSource = index > 0 && row.packet.source != rows[index - 1].packet.source
             if isNewSource {
-                sources.append(firstOfSource..<sightings.count)
-                firstOfSource = sightings.count
+                sources.append(firstOfSource..<observations.count)
+                firstOfSource = observations.count
             }
-            if isNewSource || row.stream != sightings.last?.stream {
-                let port = streams[row.stream].port
-                sightings.append(
-                    Sighting(
-                        stream: row.stream, port: port, rows: index..<index, position: row.packet.position,
+            if isNewSource || row.portClass != observations.last?.portClass {
+                let port = portClasses[row.portClass].port
+                observations.append(
+                    SourceObservation(
+                        portClass: row.portClass, port: port, rows: index..<index, position: row.packet.position,
                         lastPosition: row.packet.position))
             }
-            let last = sightings.count - 1
-            sightings[last].rows = sightings[last].rows.lowerBound..<index + 1
-            sightings[last].position = max(sightings[last].position, row.packet.position)
-            sightings[last].lastPosition = min(sightings[last].lastPosition, row.packet.position)
-            sightings[last].volume += row.volume
+            let last = observations.count - 1
+            observations[last].rows = observations[last].rows.lowerBound..<index + 1
+            observations[last].position = max(observations[last].position, row.packet.position)
+            observations[last].lastPosition = min(observations[last].lastPosition, row.packet.position)
+            observations[last].volume += row.volume
         }
-        if !sightings.isEmpty { sources.append(firstOfSource..<sightings.count) }
+        if !observations.isEmpty { sources.append(firstOfSource..<observations.count) }
     }
 }

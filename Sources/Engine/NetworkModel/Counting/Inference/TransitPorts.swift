@@ -54,8 +54,8 @@ struct TransitPorts {
         }
         senders = Dictionary(uniqueKeysWithValues: zip(traffic.agents, sampled))
         for row in traffic.rows {
-            let port = traffic.ports[traffic.streams[row.stream].port]
-            guard let ifIndex = port.inlet.input, let sender = neighbors[port.agent][ifIndex] else { continue }
+            let port = traffic.ports[traffic.portClasses[row.portClass].port]
+            guard let ifIndex = port.ingressPort.input, let sender = neighbors[port.agent][ifIndex] else { continue }
             senders[sender, default: Sender()].overall.delivered += row.volume
             senders[sender]?.bySlot[row.slot, default: Balance()].delivered += row.volume
         }

@@ -17,7 +17,7 @@ struct UnresolvedPort {
 struct CounterMatching {
     let inventory: Inventory
     let stored: StoredInventory
-    /// Those that are confirmed or stored.
+    /// The links that are confirmed or stored.
     let links: LinkTable
 
     /// Fewer may agree by chance.

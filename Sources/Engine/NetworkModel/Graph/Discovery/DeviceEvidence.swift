@@ -24,9 +24,9 @@ struct DeviceEvidence: Sendable {
         }
     }
 
-    /// Of everything but `receptions`.
+    /// The digest of everything but `receptions`.
     private var digest = 0
-    /// Its names, adapters and LACP identities.
+    /// The device's names, adapters and LACP identities.
     private var identities: [EvidenceKey] = []
     /// Ordered by their local address.
     private(set) var receptions: [Reception] = []
@@ -105,7 +105,8 @@ struct DeviceEvidence: Sendable {
         return start..<end
     }
 
-    /// It includes the conditions that depend on the time, so evidence that expires is a change too.
+    /// The digest of a device's evidence. It includes the conditions that depend on the time, so evidence that expires
+    /// is a change too.
     private static func digest(of device: DeviceState, polled: PolledDevice?, in discovery: LinkDiscovery) -> Int {
         var hasher = Hasher()
         hasher.combine(device.outline)

@@ -186,7 +186,7 @@ extension LinkSearch {
 }
 
 extension Inventory {
-    /// That of the port's LAG if that has several members.
+    /// The port's ifIndex, or that of its LAG if that has several members.
     func logicalIfIndex(_ ifIndex: UInt32, of device: Int) -> UInt32 {
         guard !lagsOfDevice[device].isEmpty, let port = self[Endpoint(device: device, ifIndex: ifIndex)] else {
             return ifIndex
@@ -198,7 +198,7 @@ extension Inventory {
 /// The addresses at all ports of a device.
 private struct AddressSummary {
     private let adapters: Set<MACAddress>
-    /// Of the frames that its ports receive.
+    /// The MAC addresses of the frames that the device's ports receive.
     private var sources: AddressCounts, destinations: AddressCounts
     /// Whether packets leave through a port at which none have arrived.
     private var hasOneWayOutput = false

@@ -23,7 +23,7 @@ package struct PolledDevice: Sendable {
     package var names: DeviceNames?
     /// What it advertises about itself.
     package var systemName: String?, chassisMAC: MACAddress?, ports: [Port] = []
-    /// With the agent's own port.
+    /// The LLDP neighbors, each with the agent's own port.
     package var neighbors: [(ifIndex: UInt32, neighbor: LLDPNeighbor)] = []
 
     package init(agent: IPAddress) { self.agent = agent }

@@ -13,7 +13,7 @@ struct LinkProposal: Sendable {
 
     var restsOnAddresses: Bool { evidence.kind == .mac || evidence.kind == .adapter }
 
-    /// Without a name.
+    /// The proposed link, without a name.
     var link: FabricLink {
         var evidence = evidence
         if target < origin { evidence.pair = evidence.pair.map { ($1, $0) } }
@@ -92,7 +92,7 @@ struct LinkSearch {
         return index[key]
     }
 
-    /// Only between two switches. A server's port must remain an edge port.
+    /// Proposes a link, but only between two switches. A server's port must remain an edge port.
     mutating func propose(_ origin: Endpoint, _ target: Endpoint, _ evidence: LinkEvidence) {
         guard origin.device != target.device, !inventory.devices[target.device].isHost else { return }
         findings.proposals.append(LinkProposal(origin: origin, target: target, evidence: evidence))

@@ -11,7 +11,7 @@ package struct SwitchPast: Equatable, Sendable {
     /// When it took its current address; nil if that is its first.
     var arrived: Int64?
 
-    /// Of each kind.
+    /// The number of retained changes of each kind.
     static let changesMax = 8
 
     package var isEmpty: Bool { addresses.isEmpty && renumberings.isEmpty }

@@ -8,7 +8,7 @@ package import ShardEngine
 
 /// A change of a switch's ifIndexes.
 struct Renumbering: Equatable, Sendable {
-    /// From the first to the last poll that showed it. Unit: nanoseconds since the Unix epoch.
+    /// The period from the first to the last poll that showed the change. Unit: nanoseconds since the Unix epoch.
     let period: ClosedRange<Int64>
     /// The new ifIndex for each old one.
     let moves: [UInt32: UInt32]

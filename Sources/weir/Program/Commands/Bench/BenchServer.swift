@@ -24,7 +24,7 @@ struct BenchServer: Sendable {
     static var cores: Int { max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN))) }
 
     init(_ load: BenchLoad, _ definitions: BenchDefinitions, history: HistoryService? = nil) async {
-        history?.store.beginHoldingAll()
+        history?.store.beginOwnershipOfAllShards()
         let cores = BenchServer.cores
         pool = ExecutorPool(executors: cores, shards: cores, expiry: .standard, catalogue: .standard, history: history)
         await pool.setTopology(definitions.topology)

@@ -45,7 +45,7 @@ struct ServeCommand {
         let events = EventLog(eventsMax: settings.eventsMax, flowsMax: settings.flowsMax, exports: exports)
         let order = settings.replay == nil ? nil : ReplayOrder(events)
         let history = try historyService(settings, clock: clock, logger: logger)
-        history?.store.beginHoldingAll()
+        history?.store.beginOwnershipOfAllShards()
         let pool = makePool(order ?? events, history)
         let counters = IngestCounters(allowLists: allowLists(settings))
         let speaker = bgpSpeaker(settings, logger, deliver: { await pool.setRoutes($0) })

@@ -1,11 +1,11 @@
 // Builds a tenant's datagrams from its samples. Sequence numbers and sample pools are counted anew, so that its
-// collector sees a stream without losses and learns nothing about other traffic.
+// collector sees a sequence without losses and learns nothing about other traffic.
 
 internal import Bytes
 internal import SFlow
 internal import ShardEngine
 
-final class TenantStream {
+final class TenantEncoder {
     private struct Series: Hashable {
         let agent: IPAddress, subAgent: UInt32
         /// nil for the datagrams themselves.
@@ -42,7 +42,7 @@ final class TenantStream {
 
     /// Adds a datagram with these samples of the original one.
     func add(_ samples: [SampleSummary], of original: RawSpan, _ header: DatagramHeader) {
-        if counts.count > TenantStream.seriesMax {
+        if counts.count > TenantEncoder.seriesMax {
             counts = [:]
             hasRestarted = true
         }

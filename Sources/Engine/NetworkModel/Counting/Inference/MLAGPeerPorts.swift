@@ -2,14 +2,14 @@
 // in a row. But devices in a row exchange all their hosts over one link, and the switches of an MLAG have a pair of
 // ports for each.
 
-struct TwinPorts {
+struct MLAGPeerPorts {
     private struct Pair: Hashable {
         let first: Int
         let second: Int
     }
 
     /// By port.
-    private var twins: [Int: [Int]] = [:]
+    private var peerPorts: [Int: [Int]] = [:]
     /// By agent.
     private(set) var peers: [Int: Set<Int>] = [:]
 
@@ -34,26 +34,26 @@ struct TwinPorts {
             peers[agents.first, default: []].insert(agents.second)
             peers[agents.second, default: []].insert(agents.first)
             for pair in pairs {
-                twins[pair.first, default: []].append(pair.second)
-                twins[pair.second, default: []].append(pair.first)
+                peerPorts[pair.first, default: []].append(pair.second)
+                peerPorts[pair.second, default: []].append(pair.first)
             }
         }
     }
 
-    subscript(port: Int) -> [Int] { twins[port] ?? [] }
+    subscript(port: Int) -> [Int] { peerPorts[port] ?? [] }
 
     private static func sharedSourceCounts(_ traffic: SampledTraffic, _ ports: [PortTraits.Port]) -> [Pair: Int] {
-        func follows(_ later: SampledTraffic.Sighting, _ earlier: SampledTraffic.Sighting) -> Bool {
+        func follows(_ later: SampledTraffic.SourceObservation, _ earlier: SampledTraffic.SourceObservation) -> Bool {
             earlier.position.isInitial && !later.position.isInitial && traffic.sampling(at: later.port) == .ingress
         }
         var counts: [Pair: Int] = [:]
-        var nearby: [SampledTraffic.Sighting] = []
+        var nearby: [SampledTraffic.SourceObservation] = []
         for source in traffic.sources where source.count > 1 {
             nearby.removeAll(keepingCapacity: true)
-            for sighting in traffic.sightings[source] where sighting.port != nearby.last?.port {
-                guard ports[sighting.port].isSmall, traffic.mayBeAtFirstSwitch(sighting) else { continue }
-                guard !ports[sighting.port].isInner, ports[sighting.port].volume.samples > 1 else { continue }
-                nearby.append(sighting)
+            for observation in traffic.observations[source] where observation.port != nearby.last?.port {
+                guard ports[observation.port].isSmall, traffic.mayBeAtFirstSwitch(observation) else { continue }
+                guard !ports[observation.port].isInner, ports[observation.port].volume.samples > 1 else { continue }
+                nearby.append(observation)
             }
             guard nearby.count <= portsPerSourceMax else { continue }
             for first in nearby {

@@ -3,7 +3,7 @@
 internal import ShardEngine
 internal import Wire
 
-struct StreamCoverage: Sendable {
+struct SubAgentCoverage: Sendable {
     /// Sums in which older reports count less.
     private struct Recent: Sendable {
         var seconds = 0.0, datagrams = 0.0
@@ -56,11 +56,11 @@ struct StreamCoverage: Sendable {
     /// The datagrams that count as lost and may still arrive, their estimated packets, and the time of the latest.
     private var overdue = (datagrams: 0.0, packets: 0.0, time: Int64(0))
 
-    /// Only forged datagrams give larger numbers of packets.
+    /// The limit on numbers of packets. Only forged datagrams exceed it.
     static let amountMax = 1e24
     /// So many samples are never absent by chance.
     private static let absentSamplesMin = 30.0
-    /// They must be due within this time, or the control frames of an idle port would add up to them.
+    /// The absent samples must be due within this time, or the control frames of an idle port would add up to them.
     private static let absenceMax = 1_800 * Nanoseconds.second
     /// A sub-agent that is silent for longer has probably been removed, and is no longer assumed to carry traffic.
     static let estimatedSilenceMax = 3_600 * Nanoseconds.second
@@ -74,17 +74,17 @@ struct StreamCoverage: Sendable {
         checkSinceSample = check
     }
 
-    /// Without polls, only the absence of its usual samples shows a silence.
+    /// The longest pause that is not a silence. Without polls, only the absence of its usual samples shows a silence.
     var pauseMax: Int64 {
         if pollingInterval > 0 { return silenceLimit(pollingInterval) }
-        let absence = StreamCoverage.absentSamplesMin * samplingRate / usualRate * 1e9
-        guard absence < Double(StreamCoverage.estimatedSilenceMax) else { return .max }
+        let absence = SubAgentCoverage.absentSamplesMin * samplingRate / usualRate * 1e9
+        guard absence < Double(SubAgentCoverage.estimatedSilenceMax) else { return .max }
         return max(SilenceRule.defaultLimit, Int64(absence))
     }
 
     /// The time until which a current silence lacks traffic.
     var expectedUntil: Int64 {
-        max(lastArrival, min(retired ?? .max, lastArrival + StreamCoverage.estimatedSilenceMax))
+        max(lastArrival, min(retired ?? .max, lastArrival + SubAgentCoverage.estimatedSilenceMax))
     }
 
     /// The packet rate that a gap lacks.
@@ -111,7 +111,7 @@ struct StreamCoverage: Sendable {
 
     private func includingHandover(_ listening: [Range<Int64>]) -> [Range<Int64>] {
         guard handover > lastArrival else { return listening }
-        // The holding of this process may begin a moment after the handover.
+        // The ownership interval of this process may begin a moment after the handover.
         let adjoining = listening.prefix { $0.lowerBound <= handover + StreamReport.period }
         let end = max(handover, adjoining.last?.upperBound ?? 0)
         return [lastArrival..<end] + listening.dropFirst(adjoining.count)
@@ -120,8 +120,8 @@ struct StreamCoverage: Sendable {
     /// - Parameter listening: the times at which the sub-agent's datagrams would have been recorded, in order.
     mutating func add(_ report: StreamReport, listening: () -> [Range<Int64>]) {
         var report = report
-        report.sampled.clamp(lowerBound: .zero, upperBound: .init(repeating: StreamCoverage.amountMax))
-        report.counted.clamp(lowerBound: .zero, upperBound: .init(repeating: StreamCoverage.amountMax))
+        report.sampled.clamp(lowerBound: .zero, upperBound: .init(repeating: SubAgentCoverage.amountMax))
+        report.counted.clamp(lowerBound: .zero, upperBound: .init(repeating: SubAgentCoverage.amountMax))
         if report.samplingRate > 0 { samplingRate = Double(report.samplingRate) }
         var explained = 0.0
         if report.datagrams > 0 {
@@ -172,7 +172,7 @@ struct StreamCoverage: Sendable {
         let estimateEnd = hasRestarted || retired != nil ? min(end, expectedUntil) : end
         // If Weir was away, the last report does not show when the sub-agent stopped.
         let wasWatched = listenedThroughout(lastArrival..<end, listening)
-        let isBrief = end - lastArrival <= min(pauseMax, StreamCoverage.estimatedSilenceMax)
+        let isBrief = end - lastArrival <= min(pauseMax, SubAgentCoverage.estimatedSilenceMax)
         let isQuickRestart = hasRestarted && isBrief && wasWatched
         if !wasWatched, let unreported = unreportedSpan(until: end, listening: listening) { spans.append(unreported) }
         for gap in isQuickRestart ? [lastArrival..<end] : silences {
@@ -200,7 +200,7 @@ struct StreamCoverage: Sendable {
         guard case .continued = report.continuity, report.lostDatagrams <= 0 else { return }
         guard pollingInterval > 0 else { return }
         formerPollingInterval = pollingInterval
-        pollingInterval = min(pause, StreamCoverage.pollingIntervalMax)
+        pollingInterval = min(pause, SubAgentCoverage.pollingIntervalMax)
     }
 
     /// While another worker has the shard, the sub-agent's sequence numbers and counters continue without this log.
@@ -218,7 +218,7 @@ struct StreamCoverage: Sendable {
         guard report.pollingInterval > 0 else { return }
         if report.lastArrival - heardSince > pollingInterval { formerPollingInterval = nil }
         if let former = formerPollingInterval, report.pollingInterval <= former / 2 * 3 { pollingInterval = former }
-        let longest = min(pollingInterval > 0 ? pollingInterval / 2 * 3 : .max, StreamCoverage.pollingIntervalMax)
+        let longest = min(pollingInterval > 0 ? pollingInterval / 2 * 3 : .max, SubAgentCoverage.pollingIntervalMax)
         pollingInterval = max(min(report.pollingInterval, longest), pollingInterval / 8 * 7, Nanoseconds.second)
         firstPort = min(firstPort, report.firstPort)
     }
@@ -233,7 +233,7 @@ struct StreamCoverage: Sendable {
         let lost = skipped * recent.sampled / max(1, recent.datagrams)
         noteOverdue(datagrams: skipped, packets: lost)
         let explained = lost + report.droppedPackets
-        let missing = min(max(explained, report.sampled.x * shortfall), StreamCoverage.amountMax)
+        let missing = min(max(explained, report.sampled.x * shortfall), SubAgentCoverage.amountMax)
         recent.missing += missing
         if unsampledSince != nil, retired == nil {
             span.gap = .unsampled
@@ -276,7 +276,7 @@ struct StreamCoverage: Sendable {
         let found = check.shortfall(samplingRate: samplingRate)
         if found > 0 {
             spans.revise(from: check.start) {
-                $0.missing = max($0.missing, Float(min(Double($0.sampled) * found, StreamCoverage.amountMax)))
+                $0.missing = max($0.missing, Float(min(Double($0.sampled) * found, SubAgentCoverage.amountMax)))
             }
         }
         shortfall = found
@@ -290,12 +290,12 @@ struct StreamCoverage: Sendable {
         let start = checkSinceSample.start
         let absence = report.lastArrival - start
         let duePackets = min(checkSinceSample.countedWithin.x, usualRate * Double(absence) / 1e9)
-        if absence > SilenceRule.defaultLimit, duePackets >= StreamCoverage.absentSamplesMin * samplingRate {
+        if absence > SilenceRule.defaultLimit, duePackets >= SubAgentCoverage.absentSamplesMin * samplingRate {
             unsampledSince = start
             sampledSince = nil
             let rate = expectedRate
             spans.revise(from: start) { $0 = CoverageSpan(interval: $0.interval, missing: rate, gap: .unsampled) }
-        } else if absence > StreamCoverage.absenceMax {
+        } else if absence > SubAgentCoverage.absenceMax {
             checkSinceSample = CounterCheck(start: report.lastArrival)
         }
     }
@@ -303,9 +303,9 @@ struct StreamCoverage: Sendable {
 
 // MARK: Moving shards
 
-extension StreamCoverage {
+extension SubAgentCoverage {
     /// The state with which the next owner of the shard continues. The past stays with the datagrams.
-    func handedOver(at time: Int64, listening: () -> [Range<Int64>]) -> StreamCoverage {
+    func handedOver(at time: Int64, listening: () -> [Range<Int64>]) -> SubAgentCoverage {
         var state = self
         state.spans = CoverageSpans()
         if let latest = spans.all.last { state.spans.append(latest) }
@@ -335,7 +335,7 @@ extension StreamCoverage {
     }
 
     /// Continues with a handed-over state, after the spans from when this process had the shard before.
-    mutating func adopt(_ state: StreamCoverage, listening: () -> [Range<Int64>]) {
+    mutating func adopt(_ state: SubAgentCoverage, listening: () -> [Range<Int64>]) {
         guard state.lastArrival >= lastArrival else { return }
         var past = spans
         if let unreported = unreportedSpan(until: state.lastArrival, listening: listening) { past.append(unreported) }
@@ -354,7 +354,7 @@ extension StreamCoverage {
     }
 }
 
-extension StreamCoverage: WireCodable {
+extension SubAgentCoverage: WireCodable {
     func encode(into writer: inout WireWriter) {
         for time in [firstArrival, lastArrival, heardSince, pollingInterval] { writer.write(time) }
         for time in [unsampledSince, retired] { writer.write(time ?? 0) }
@@ -373,7 +373,7 @@ extension StreamCoverage: WireCodable {
         self.init(firstArrival: try reader.coveredTime())
         lastArrival = try reader.coveredTime()
         heardSince = try reader.coveredTime()
-        pollingInterval = min(try reader.coveredTime(), StreamCoverage.pollingIntervalMax)
+        pollingInterval = min(try reader.coveredTime(), SubAgentCoverage.pollingIntervalMax)
         if case let time = try reader.coveredTime(), time > 0 { unsampledSince = time }
         if case let time = try reader.coveredTime(), time > 0 { retired = time }
         firstPort = try reader.value()

@@ -13,7 +13,7 @@ enum CellChoice: Sendable {
     case listed(CellIndex)
 }
 
-struct CellExcerpt: Sendable {
+struct ChosenCells: Sendable {
     private(set) var cells: FlowCells
     /// No omitted cell is larger.
     private(set) var cutoff = 0.0
@@ -149,7 +149,7 @@ extension CellChoice: WireCodable {
     }
 }
 
-extension CellExcerpt: WireCodable {
+extension ChosenCells: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.write(cells)
         writer.write(cells.omitted)

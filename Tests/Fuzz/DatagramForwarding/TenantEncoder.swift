@@ -1,0 +1,1 @@
+../../../Sources/Services/DatagramForwarding/TenantEncoder.swift

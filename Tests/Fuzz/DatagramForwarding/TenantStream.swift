@@ -1,1 +1,0 @@
-../../../Sources/Services/DatagramForwarding/TenantStream.swift
