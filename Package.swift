@@ -162,8 +162,8 @@ let package = Package(
         module(
             "Engine/History",
             [
-                "BGP", "Bytes", "CPrefetch", "CZstd", "FlowLanguage", "Labels", "NetworkModel", "NetworkTopology", "Packets", "Queries",
-                "SFlow", "ShardEngine", "Vectors", "Wire", "Workloads",
+                "BGP", "Bytes", "CPrefetch", "CZstd", "FlowLanguage", "JSON", "Labels", "NetworkModel", "NetworkTopology", "Packets",
+                "Queries", "SFlow", "ShardEngine", "Timestamps", "Vectors", "Wire", "Workloads",
             ],
             pure + busy + quicklyOptimized),
 
@@ -192,7 +192,7 @@ let package = Package(
             "Services/ActiveDefinitions",
             [
                 "AddressDatabases", "BGP", "Bytes", "Clocks", "DataFiles", "Datagrams", "Definitions", "FlowExport", "FlowLanguage", "JSON",
-                "NetworkTopology", "ShardEngine", "Supervision",
+                "NetworkTopology", "Protection", "ShardEngine", "Supervision", "YAML",
             ], pure + requests),
         module(
             "Services/BGPSpeaker", ["BGP", "Bytes", "CSocket", "DataFiles", "Transport", nioCore, nioPosix, logging], common + requests),
@@ -344,7 +344,8 @@ let package = Package(
                 "Diagnosis", "EventLogs", "FabricHealth", "FlowExport", "FlowLanguage", "History", "HistoryStorage", "Labels",
                 "ObjectStorage",
                 "HTTPRouter", "Ingest",
-                "JSON", "Membership", "Monitors", "NetBox", "NetworkTopology", "Notifications", "OutboundHTTP", "Prometheus",
+                "JSON", "Membership", "Monitors", "NetBox", "NetworkModel", "NetworkTopology", "Notifications",
+                "OutboundHTTP", "Prometheus",
                 "ProtectionService", "Queries", "QueryDistribution", "RecordStorage", "Resolver", "RestAPI", "ScriptRuntime", "Secrets",
                 "Settings", "SFlow", "ShardEngine", "Simulator", "SNMP", "SNMPPolling", "Supervision", "Timestamps", "Transport", "WebUI",
                 "Wire", "Worker", "Workloads", "WorkloadService", "YAML", nioCore, nioPosix, logging, "TrafficQueries",

@@ -115,6 +115,7 @@ BENCH_RUNS = [
     "--seeds 0..<100",
     "--seeds 0..<30 --overlay",
     "--properties 0..<10",
+    "--known",
     # Rare cases: Linux routers that a new shard takes for servers, and a single damaged frame.
     "--seed 9100367",
     "--seed 9100565",

@@ -57,6 +57,7 @@ if $needs_peers; then
     unpack_python kubernetes-validate 1.37.0 || echo "kubernetes-validate is missing and could not be installed." &
     unpack_python openapi-spec-validator 0.9.0 || echo "openapi-spec-validator is missing and could not be installed." &
     unpack_python openapi-python-client 0.29.1 || echo "openapi-python-client is missing and could not be installed." &
+    unpack_libraries analysis duckdb==2.0.1 pandas==3.1.2 chdb==4.6.0 || echo "DuckDB, pandas and chDB could not be installed." &
     unpack_conda helm kubernetes-helm=4 || echo "helm is missing and micromamba could not install it: put Helm on the PATH to test the chart." &
     unpack_conda weed seaweedfs=4.18 || echo "SeaweedFS is missing and micromamba could not install it: put weed on the PATH to test the bucket." &
     unpack prometheus prometheus || echo "prometheus is missing and could not be unpacked."

@@ -86,6 +86,13 @@ unpack_python() {
     python3 -m venv "$folder" && "$folder/bin/pip" install -q "$program==$2" || { rm -rf "$folder"; return 1; }
 } >/dev/null 2>&1
 
+# unpack_libraries NAME REQUIREMENT... : Python libraries, in an environment of their own.
+unpack_libraries() {
+    local folder="$weir_cache/$1"
+    [ -e "$folder/complete" ] && return 0
+    python3 -m venv "$folder" && "$folder/bin/pip" install -q --no-compile "${@:2}" && touch "$folder/complete"
+} >/dev/null 2>&1
+
 # unpack_conda PROGRAM PACKAGE : the same from conda-forge, on a machine with micromamba.
 unpack_conda() {
     command -v "$1" || [ -x "$weir_cache/$1/bin/$1" ] || micromamba create -q -y -p "$weir_cache/$1" --override-channels -c conda-forge "$2"

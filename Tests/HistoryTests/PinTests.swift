@@ -194,7 +194,9 @@ private struct PinnedTraffic {
         func restored(format: Int, droppingLast count: Int = 0) throws -> HistoryMetadata {
             var writer = WireWriter()
             metadata.encode(into: &writer)
-            let addedLater = metadata.summaries.wireBytes + metadata.usageUntil.wireBytes + Provenance().wireBytes
+            let addedLater =
+                metadata.summaries.wireBytes + metadata.usageUntil.wireBytes + Provenance().wireBytes
+                + metadata.gapsFilledUntil.wireBytes
             var bytes = Array(writer.bytes.dropLast(count + addedLater.count))
             // Before format 5, intervals with other numbers of shards had a dictionary of their own.
             bytes.insert(0, at: 2)

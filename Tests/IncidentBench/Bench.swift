@@ -28,13 +28,15 @@ struct Bench {
         case ("--gpu-seeds", let first?, let end?) where first < end:
             for seed in first..<end { try bench.runGPU(seed, isTraced: false) }
         case ("--gpu-seed", let seed?, _): try bench.runGPU(seed, isTraced: arguments.contains("--trace"))
+        case ("--known", _, _):
+            for seed in knownFailures.keys.sorted() { try bench.run(seed, isTraced: false) }
         case ("--week", _, _): try bench.runHealthy(days: 7)
         case ("--days", let days?, _): try bench.runHealthy(days: days)
         default:
             print(
                 """
                 Usage: incident-bench --seeds A..<B | --seed N [--trace] | --gpu-seeds A..<B | --gpu-seed N [--trace] \
-                | --properties A..<B | --week | --days N
+                | --properties A..<B | --known | --week | --days N
                 --overlay after --seeds or --seed puts the sampled traffic into tunnels
                 """
             )
@@ -139,6 +141,10 @@ struct Bench {
             let isKnown = knownFailures[seed]?.contains(finding.kind) == true
             print("seed \(seed): \(finding.kind.rawValue)\(isKnown ? " (known)" : ""): \(finding.text)")
             if !isKnown { findingCount += 1 }
+        }
+        for kind in knownFailures[seed] ?? [] where !judge.findings.contains(where: { $0.kind == kind }) {
+            print("seed \(seed): \(kind.rawValue) was expected; remove it from KnownFailures.swift")
+            findingCount += 1
         }
         fflush(nil)
         count("scenarios", 1)

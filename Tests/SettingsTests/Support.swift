@@ -55,6 +55,7 @@ extension Setting {
         if commands.contains(.ingest) { return ["ingest"] + (name == "coordinator" ? [] : ["--coordinator", "c:7343"]) }
         if commands.contains(.doctor) { return ["doctor"] }
         if commands.contains(.app) { return ["app"] + (name == "app.source" ? [] : ["--app-source", "x"]) }
+        if commands.contains(.definitions) { return ["definitions"] }
         if commands.contains(.dns) { return ["dns"] + (name == "collectors" ? [] : ["collector.example"]) }
         return ["bench"] + (name == "job" ? [] : ["decode"]) + (name == "replay" ? [] : ["--replay", "a.pcap"])
     }
@@ -66,7 +67,7 @@ extension Setting {
             "all", "10.0.0.1", "fast", "recorded", "loop", "hold", "exit", "debug", "warning", "query", "decode", "*", "install", "new",
             "text", "json", "5m", "2GB", "2c", "10.0.0.1=192.168.0.1", "10.0.0.2=2001:db8::2",
             "/tmp/a file.pcap", "a=b # c", "\"a\" \"b\"", "ünïcödé", "add", "list", "read", "admin", "noc=read", "a b=admin",
-            "100", "200", "30d",
+            "100", "200", "30d", "export", "diff", "yaml",
         ]
         return pool.filter { canonical($0) != nil }.map { expectsUnit && Int($0) != nil ? $0 + "s" : $0 }
     }

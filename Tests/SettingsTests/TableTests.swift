@@ -10,6 +10,7 @@ import Testing
     @Test func everyKeyIsInTheTableOnce() {
         let keys: [Any] = [
             SettingKeys.shared, SecurityKeys.shared, SNMPKeys.shared, GPUSimulationKeys.shared, WorkloadKeys.shared, NetBoxKeys.shared,
+            DefinitionsKeys.shared,
         ]
         let members = keys.reduce(0) {
             $0 + Mirror(reflecting: $1).children.count

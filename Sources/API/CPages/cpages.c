@@ -251,6 +251,9 @@ static const unsigned char data_urls_js[] = {
 static const unsigned char data_usage_js[] = {
 #embed "../WebUI/Pages/data/usage.js"
 };
+static const unsigned char data_alert_url_js[] = {
+#embed "../WebUI/Pages/data/alert-url.js"
+};
 static const unsigned char data_view_alerts_js[] = {
 #embed "../WebUI/Pages/data/view-alerts.js"
 };
@@ -564,6 +567,7 @@ static const struct cpages_file files[] = {
     FILE_OF("data/time-range.js", data_time_range_js),
     FILE_OF("data/urls.js", data_urls_js),
     FILE_OF("data/usage.js", data_usage_js),
+    FILE_OF("data/alert-url.js", data_alert_url_js),
     FILE_OF("data/view-alerts.js", data_view_alerts_js),
     FILE_OF("data/warnings.js", data_warnings_js),
     FILE_OF("data/workloads.js", data_workloads_js),

@@ -15,12 +15,14 @@ package struct RouteRequest: Sendable {
     package let labelParameters: [(name: String, value: String)]
     /// Notes for the client that accompany the answer.
     package let warnings: ResponseWarnings
+    package let auditedParts: AuditedParts
 
     init(_ http: HTTPRequest, caller: Caller, parameters: [String: String], warnings: ResponseWarnings) throws {
         self.http = http
         self.caller = caller
         self.parameters = parameters
         self.warnings = warnings
+        auditedParts = AuditedParts(of: caller)
         let pairs = try RouteRequest.parse(http.query ?? "")
         query = pairs.filter { LabelSelector.labelName(in: $0.name) == nil }
         labelParameters = pairs.filter { LabelSelector.labelName(in: $0.name) != nil }

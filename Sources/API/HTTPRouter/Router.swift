@@ -103,6 +103,7 @@ package struct Router: HTTPResponder {
         if route.state != nil { await locks.lock(resource) }
         let previous = route.state?(request), response: HTTPResponse
         do { response = try await route.handler(request) } catch { response = self.response(for: error, request.http) }
+        request.auditedParts.all.forEach(access.record)
         // After a server error the change may have been made all the same.
         if !(400..<500).contains(response.status) {
             access.record(

@@ -25,9 +25,13 @@ package struct DefineFile: Sendable {
         } catch {
             throw StoreError(cannot: "read \(path)", error)
         }
+        let text: DefinitionText
+        do throws(DefinitionError) { text = try DefinitionText(bytes, sizeMax: DefinitionStore.fileSizeMax) } catch {
+            throw StoreError(.damaged, "\(path): \(error)")
+        }
         do throws(DefinitionError) {
-            var warnings: [String] = []
-            document = try DefinitionDocument(text: bytes, sizeMax: DefinitionStore.fileSizeMax) { warnings.append("\(path): \($0)") }
+            let warnings = text.duplicates.map { "\(path): \($0)" }
+            document = try DefinitionDocument(json: text.json)
             var suspect: [DefinitionError] = []
             var empty = DefinitionSet.empty
             // The number of definitions is checked when they are merged with others.
@@ -36,7 +40,7 @@ package struct DefineFile: Sendable {
             if let ambiguous = suspect.first(where: { $0.reason == .ambiguous }) { throw ambiguous }
             messages = warnings + DefinitionStore.messages(suspect: suspect.map(\.description), in: path)
         } catch {
-            throw StoreError(.damaged, "\(path): \(error)")
+            throw StoreError(.damaged, "\(path): \(text.describe(error))")
         }
     }
 

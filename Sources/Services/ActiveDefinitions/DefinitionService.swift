@@ -15,7 +15,7 @@ package import Definitions
 package import FlowLanguage
 internal import NetworkTopology
 package import ShardEngine
-package import Supervision
+internal import Supervision
 internal import Synchronization
 
 package actor DefinitionService {
@@ -49,7 +49,7 @@ package actor DefinitionService {
     private var unreplicated: Set<DefinitionKind> = []
     private var isReplicating = false
     /// Whether the definitions come from another node.
-    private var isFollower = false
+    private(set) var isFollower = false
     private var received = ReceivedDefinitions()
 
     private struct Waiting {
@@ -112,6 +112,25 @@ package actor DefinitionService {
         try await inTurn { try await $0.add(document, by: script) }
     }
 
+    package var declared: DeclaredDefinitions {
+        DeclaredDefinitions(set: current, scriptData: gracePeriods.data, reservedMetricNames: reservedMetricNames)
+    }
+
+    /// No other change comes between making the plan and committing it.
+    package func apply(plan make: @escaping @Sendable (DeclaredDefinitions) throws -> DefinitionPlan) async throws
+        -> DefinitionPlan
+    {
+        try await inTurn { service in
+            await service.followFiles()
+            let plan = try make(service.declared)
+            let set = plan.new.begun(at: DefinitionService.now)
+            let kinds = DefinitionKind.allCases.filter { !set.isSame(as: plan.old, in: $0) }
+            try await service.commit(set, service.programs.changed(from: plan.old, to: set), kinds: kinds)
+            service.gracePeriods.data.subtract(plan.parsed.map(\.id))
+            return plan
+        }
+    }
+
     /// Called before a script runs: what it has defined earlier must be set again within the grace period.
     package func scriptWillStart(_ script: String) async {
         try? await inTurn { $0.gracePeriods.restart(script, owning: $0.current.definitionsByScript[script] ?? []) }
@@ -144,29 +163,7 @@ package actor DefinitionService {
     /// The groups, maps and databases, for definitions that are evaluated over the history.
     package var flowEnvironment: FlowEnvironment { programs.environment }
 
-    /// Reopens the address databases if they were replaced.
-    package nonisolated var addressDatabaseJob: Job {
-        Job("address-databases", every: .seconds(60)) { _ in try await self.reopenFiles() }
-    }
-
     package func reopenFiles() async throws { try await inTurn { await $0.followFiles() } }
-
-    /// Removes routes and rules that have expired. It is not leader-only: a leader that has lost the store must still
-    /// withdraw those of scripts.
-    /// - Parameter connected: names of the BGP neighbours with a session.
-    package nonisolated func expiryJob(connected: @escaping @Sendable () async -> Set<String>) -> Job {
-        Job("route-expiry", every: .seconds(1)) { clock in
-            guard await !self.isFollower else { return }
-            guard await !self.active.removals(at: Double(clock.now()) / 1e9, connected: connected()).isEmpty else {
-                return
-            }
-            try await self.inTurn { service in
-                // Checked again: a route that was added meanwhile may be for a session that did not exist before.
-                let connected = await connected()
-                try await service.remove(service.current.removals(at: Double(clock.now()) / 1e9, connected: connected))
-            }
-        }
-    }
 
     /// Unit: seconds since the Unix epoch.
     private static var now: Double { Double(StateClock(.machine).now) / 1e9 }
@@ -175,14 +172,16 @@ package actor DefinitionService {
 
     /// Runs `body` after all changes started before have ended: the actor alone would let another change begin at every
     /// suspension. It runs in its own task, so that a client that disconnects cannot interrupt a change.
-    private func inTurn(_ body: @escaping @Sendable (isolated DefinitionService) async throws -> Void) async throws {
+    func inTurn<Value: Sendable>(_ body: @escaping @Sendable (isolated DefinitionService) async throws -> Value)
+        async throws -> Value
+    {
         let before = lastTurn
         let turn = Task {
             await before?.value
-            try await body(self)
+            return try await body(self)
         }
         lastTurn = Task { _ = await turn.result }
-        try await turn.value
+        return try await turn.value
     }
 
     private func load(_ define: DefineFile?) async throws {
@@ -204,6 +203,9 @@ package actor DefinitionService {
             let stored = set
             define.messages.forEach(report)
             set = try define.put(into: stored).begun(at: DefinitionService.now)
+            for (name, old) in stored.neighbors where old.password != nil && set.neighbors[name]?.password == nil {
+                report("the --define file has removed the password of the BGP neighbor \(name)")
+            }
             if define.set.protection != .none, set.protection != define.set.protection {
                 report(
                     """
@@ -246,7 +248,7 @@ package actor DefinitionService {
         if let script { for id in document.definitionIDs { gracePeriods.confirm(id, of: script) } }
     }
 
-    private func remove(_ removals: [DefinitionChange]) async throws {
+    func remove(_ removals: [DefinitionChange]) async throws {
         guard !removals.isEmpty else { return }
         let set = current.applying(removals: removals)
         let kinds = Set(removals.map(\.kind))
@@ -258,9 +260,7 @@ package actor DefinitionService {
         let waiting = waiting
         self.waiting = []
         for (waiting, result) in zip(waiting, await make(waiting.map(\.change))) {
-            if case .success = result, case .putByScript(let name, let definition, let script) = waiting.change {
-                gracePeriods.confirm(DefinitionID(definition.kind, name: name), of: script)
-            }
+            if case .success = result { gracePeriods.note(waiting.change) }
             waiting.continuation.resume(with: result)
         }
     }

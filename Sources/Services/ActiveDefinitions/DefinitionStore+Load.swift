@@ -25,6 +25,7 @@ extension DefinitionStore {
     /// since the next save would destroy the original.
     package func load(reservedMetricNames: Set<String>) throws(StoreError) -> Loaded {
         try directory.withLock { directory throws(StoreError) in
+            try StagedFiles(directory: directory).recover()
             var set = DefinitionSet.empty
             var messages: [String] = []
             var mended: [DefinitionKind] = []

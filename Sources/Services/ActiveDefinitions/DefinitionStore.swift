@@ -25,17 +25,21 @@ package final class DefinitionStore: Sendable {
 
     static func fileName(of kind: DefinitionKind) -> String { kind.member + ".json" }
 
-    /// Saves the users' definitions of the given kinds, one file after the other. Throws at the first file
-    /// that cannot be written; that one and those after it keep their old content.
+    /// Saves the users' definitions of the given kinds, all or none.
     package func save(_ set: DefinitionSet, kinds: [DefinitionKind]) throws(StoreError) {
         try directory.withLock { directory throws(StoreError) in
-            for kind in kinds { try save(set, kind, in: directory) }
+            try StagedFiles(directory: directory).recover()
+            if kinds.count == 1 { return try save(set, kinds[0], in: directory) }
+            try StagedFiles(directory: directory).replace(kinds.map { kind throws(StoreError) in try file(of: kind, in: set) })
         }
     }
 
-    func save(
-        _ set: DefinitionSet, _ kind: DefinitionKind, in directory: DataDirectory
-    ) throws(StoreError) {
+    func save(_ set: DefinitionSet, _ kind: DefinitionKind, in directory: DataDirectory) throws(StoreError) {
+        let file = try file(of: kind, in: set)
+        try directory.replace(file.name, with: file.bytes, isPrivate: file.isPrivate)
+    }
+
+    private func file(of kind: DefinitionKind, in set: DefinitionSet) throws(StoreError) -> StagedFiles.File {
         let bytes = files.withLock { $0[kind, default: DefinitionFile(kind)].text(of: set) }
         let fileSizeMax = DefinitionStore.fileSizeMax
         guard bytes.count <= fileSizeMax else {
@@ -43,6 +47,6 @@ package final class DefinitionStore: Sendable {
                 .tooLarge,
                 "the \(kind.member) would total \(bytes.count) bytes; the limit is \(fileSizeMax)")
         }
-        try directory.replace(DefinitionStore.fileName(of: kind), with: bytes, isPrivate: !kind.secrets.isEmpty)
+        return (DefinitionStore.fileName(of: kind), bytes, !kind.secrets.isEmpty)
     }
 }

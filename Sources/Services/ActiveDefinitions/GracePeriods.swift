@@ -10,12 +10,26 @@ struct GracePeriods {
     /// When the period of each restarted or absent script began, in seconds, and which of the two it was.
     private var starts: [String: (time: Double, isLoaded: Bool)] = [:]
 
+    /// What scripts have written without owning it, such as address groups. It is never removed.
+    var data: Set<DefinitionID> = []
+
     mutating func restart(_ script: String, owning definitions: [DefinitionID]) {
         unconfirmed[script] = Set(definitions)
         starts[script] = nil
     }
 
-    mutating func confirm(_ definition: DefinitionID, of script: String) { unconfirmed[script]?.remove(definition) }
+    mutating func confirm(_ definition: DefinitionID, of script: String) {
+        unconfirmed[script]?.remove(definition)
+        if !definition.kind.canBelongToScripts { data.insert(definition) }
+    }
+
+    mutating func note(_ change: DefinitionChange) {
+        switch change {
+        case .putByScript(let name, _, let script): confirm(DefinitionID(change.kind, name: name), of: script)
+        case .put(let name, _), .delete(_, let name): data.remove(DefinitionID(change.kind, name: name))
+        default: break
+        }
+    }
 
     /// The changes that are due. They are returned again until they have been made.
     mutating func releases(in set: DefinitionSet, _ scripts: RunningScripts, at now: Double) -> [DefinitionChange] {

@@ -15,6 +15,8 @@ struct AlertDetails: Sendable {
 
     /// How long before an alert's start its flows are counted. Unit: nanoseconds.
     private static let flowWindow: Int64 = 20_000_000_000
+    /// By the value of a flow definition.
+    private static let units = ["bps": "b/s", "Bps": "B/s", "bytes": "B/s", "frames": "pps", "fps": "pps"]
 
     /// A query that fails only makes the notification less detailed.
     /// - Parameter withFlows: whether to scan the history.
@@ -23,7 +25,7 @@ struct AlertDetails: Sendable {
         if alert.rule.source == .threshold, let threshold = set.thresholds[alert.rule.name] {
             let locations = alert.symptoms.prefix(Incident.symptomsListedMax).map(\.condition.location)
             describe(
-                &alert, threshold,
+                &alert, threshold, unit: set.flows[threshold.metric].flatMap { Self.units[$0.value] } ?? "",
                 await MetricRows(threshold.metric, at: locations, queries, at: instant, allowsPartial: true))
         }
         if withFlows { alert.topFlows = await topFlows(of: alert, at: instant) }
@@ -35,7 +37,8 @@ struct AlertDetails: Sendable {
         return terms.isEmpty ? "in the fabric" : "for " + terms.joined(separator: " and ").shortened(to: 256)
     }
 
-    private func describe(_ alert: inout Incident, _ threshold: ThresholdDefinition, _ rows: MetricRows?) {
+    private func describe(_ alert: inout Incident, _ threshold: ThresholdDefinition, unit: String, _ rows: MetricRows?)
+    {
         for index in alert.symptoms.indices.prefix(Incident.symptomsListedMax) {
             var condition = alert.symptoms[index].condition
             let row = rows?.row(at: condition.location)
@@ -52,8 +55,8 @@ struct AlertDetails: Sendable {
             let location = (labels["node"] ?? labels["agent"]).map { "on \($0) \(port ?? "")" } ?? scope(of: threshold)
             let flow = labels["flowKey"].flatMap { $0.isEmpty ? nil : " for flow \($0)" } ?? ""
             condition.summary =
-                "\(threshold.metric) is \(condition.value.map { "\(AlertMessage.scaled($0)), " } ?? "")"
-                + "above \(AlertMessage.scaled(threshold.value)) "
+                "\(threshold.metric) is \(condition.value.map { "\(AlertMessage.scaled($0))\(unit), " } ?? "")"
+                + "above \(AlertMessage.scaled(threshold.value))\(unit) "
                 + "\(location)\(flow)"
             alert.symptoms[index].condition = condition
         }

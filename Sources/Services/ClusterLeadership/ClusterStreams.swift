@@ -48,6 +48,7 @@ package struct ClusterStreams: StreamAcceptor {
         }
         guard let forwarded: ForwardedRequest = try await stream.receive() else { return }
         let response = await respond(forwarded.request, stream)
+        if stream.headers[ForwardedDownload.field] != nil { return try await ForwardedDownload.send(response, on: stream) }
         try await stream.send(
             try await ForwardedResponse(response, definitionsVersion: node.definitionsVersion), compress: true)
     }

@@ -48,8 +48,11 @@ package struct LeaderForwarding: Sendable {
             return route.hasPrefix("/prometheus/cluster/")
                 ? nil : errorResponse(503, "no coordinator is currently the leader; try again")
         }
+        let isDownload = route.hasPrefix("/history/samples/") || route.hasPrefix("/history/capture/")
+        var headers = caller
+        if isDownload { headers.add(ForwardedDownload.field, "true") }
         do {
-            let stream = try await client.open(ClusterPath.forward, headers: caller)
+            let stream = try await client.open(ClusterPath.forward, headers: headers)
             if usesLabels, stream.protocolVersion < LabelSelector.protocolVersion {
                 stream.finish()
                 return errorResponse(503, "the leader runs an earlier release, which has no labels; upgrade it")
@@ -65,14 +68,16 @@ package struct LeaderForwarding: Sendable {
                 throw PeerError(.closed, "no response")
             }
             if request.method != "GET" { await node?.catchUp(with: answer.definitionsVersion) }
-            return answer.response
+            return isDownload ? ForwardedDownload.response(beginningWith: answer, on: stream) : answer.response
         } catch {
             return isLeaderRequired ? errorResponse(503, "the leader is not responding: \(error)") : nil
         }
     }
 
-    /// A request that reads dated facts has one of these in its URL.
-    private static let factWords = ["/usage/", "label", "host", "link", "node", "ifname", "edge", "core", "topology"]
+    /// A request that reads dated facts or names has one of these in its URL.
+    private static let factWords = [
+        "/usage/", "label", "host", "link", "node", "ifname", "edge", "core", "topology", "layout=rows",
+    ]
 
     /// Whether a coordinator can serve the route without knowing anything about the cluster.
     private func isLocal(_ route: String) -> Bool {
@@ -94,7 +99,7 @@ package struct LeaderForwarding: Sendable {
             "/prometheus/protection/", "/scripts/", "/script/", "/forwarding/", "/tenant/", "/snmp/",
             "/alerts/", "/notification/", "/incidents/", "/inventory/", "/workload/", "/workloads/",
             "/fabric/", "/prometheus/fabric/", "/topology/discovered/", "/netbox/",
-            "/label/", "/labels/", "/prometheus/labels/",
+            "/definitions/", "/label/", "/labels/", "/prometheus/labels/",
         ]
         // Scripts run beside the leader; the pages of their applications are everywhere.
         return prefixes.contains(where: route.hasPrefix) || route.hasPrefix("/app/") && !route.contains("/html")

@@ -42,7 +42,7 @@ package actor FabricMonitor: PersistentService {
     /// The agents that export the two directions of PFC frames reversed.
     let pfcReversed: PrefixSet
     private let evaluations = SharedComputation<Evaluation>()
-    var tracker = FabricTracker()
+    var tracker: FabricTracker
     /// The shards that contributed to the last evaluation.
     private var share: Completeness.Share?
     private var secondsSinceSurvey = Int.max / 2
@@ -81,12 +81,13 @@ package actor FabricMonitor: PersistentService {
     package init(
         queries: QueryCoordinator, records: RecordBackend, leader: LeaderStatus,
         collector: @escaping @Sendable () -> CollectorStatus, logger: Logger,
-        pfcReversed: [AddressPrefix] = [],
+        pfcReversed: [AddressPrefix] = [], gradesLinksByImpact: Bool = false,
         reportedNeighbors: @escaping @Sendable () async -> [PolledDevice] = { [] }
     ) {
         self.queries = queries
         self.collector = collector
         self.pfcReversed = PrefixSet(pfcReversed)
+        tracker = FabricTracker(gradesLinksByImpact: gradesLinksByImpact)
         storage = InventoryStorage(in: records, logger: logger)
         storedIdentities = StoredIdentities(in: records, logger: logger)
         persistence = Persistence(of: "the inventory", leader: leader)
@@ -146,7 +147,7 @@ package actor FabricMonitor: PersistentService {
         clock = nil
         lastPoll = nil
         lastRequested = nil
-        tracker = FabricTracker()
+        tracker = FabricTracker(gradesLinksByImpact: report.gradesLinksByImpact)
         schedule = ReadSchedule()
         overloaded.store(false, ordering: .relaxed)
         catchingUp.store(false, ordering: .relaxed)

@@ -14,39 +14,86 @@ package struct RecordedBursts {
     let history: HistoryCoordinator
     let interval: Range<Int64>
 
+    /// The interval is read in so many parts of `stepsMax` steps.
+    private var partCount: Int64 = 1
+
     private static let second: Int64 = 1_000_000_000, stepsMax: Int64 = 300
+    /// An hour in steps of a second, and less for many ports.
+    private static let partsMax = 12, queriesMax = 36
     package static let portsMax = 1_024
     /// A series is the traffic from one input to one output. The points of all must fit into one query.
     private static let portsPerQuery = 32, seriesMax = 800
     /// An input port with this share of a burst takes part in it.
     private static let senderShareMin = 0.1
 
-    private var step: Int64 { ((Int64(interval.count) - 1) / (Self.stepsMax * Self.second) + 1) * Self.second }
+    package var step: Int64 {
+        ((Int64(interval.count) - 1) / (partCount * Self.stepsMax * Self.second) + 1) * Self.second
+    }
 
     package init(history: HistoryCoordinator, interval: Range<Int64>) {
         self.history = history
         self.interval = interval
     }
 
-    /// Reads the first ``portsMax``; nil without the history.
+    /// Its steps are the seconds of the clock as far as that is affordable, so that intervals agree where they overlap.
+    package init(history: HistoryCoordinator, covering interval: Range<Int64>, portCount: Int) {
+        self.init(history: history, interval: interval.lowerBound / Self.second * Self.second..<interval.upperBound)
+        partCount = Int64(max(1, min(Self.partsMax, Self.queriesMax * Self.portsPerQuery / max(1, portCount))))
+    }
+
+    /// The busiest period of each port; nil without the history.
     package func read(at ports: [SwitchPort], _ survey: FabricSurvey) async throws -> [SwitchPort: PortBurst]? {
+        try await read(at: ports, survey) { load in
+            let samples = Int(load.samples.reduce(0, +).rounded())
+            return Burst(utilizations: load.total, stepSeconds: Double(step) / 1e9, samples: samples)
+                .flatMap { describe($0, of: load) }
+        }
+    }
+
+    /// All periods in which several inputs filled a port at once.
+    package func contention(at ports: [SwitchPort], _ survey: FabricSurvey) async throws -> [SwitchPort: [PortBurst]] {
+        try await read(at: ports, survey) { load in
+            let contended = load.total.indices.map { Self.hasOneSender(load, in: $0) ? 0 : load.total[$0] }
+            return Burst.allFull(utilizations: contended, stepSeconds: Double(step) / 1e9, samples: load.samples)
+                .compactMap { describe($0, of: load) }
+        } ?? [:]
+    }
+
+    /// Whether the other inputs have too few samples to take part, by two standard deviations.
+    private static func hasOneSender(_ load: OutputLoad, in step: Int) -> Bool {
+        guard load.total[step] > 0, let largest = load.inputs.values.lazy.map({ $0[step] }).max() else { return false }
+        let needed = senderShareMin * load.samples[step]
+        return (1 - largest / load.total[step]) * load.samples[step] < needed - 2 * needed.squareRoot()
+    }
+
+    /// Reads the first ``portsMax``.
+    private func read<Result>(at ports: [SwitchPort], _ survey: FabricSurvey, _ analyze: (OutputLoad) -> Result?)
+        async throws -> [SwitchPort: Result]?
+    {
         var remaining = Set(ports.prefix(Self.portsMax)).ordered()[...]
         var batchSize = Self.portsPerQuery
-        var found: [SwitchPort: PortBurst] = [:]
+        var found: [SwitchPort: Result] = [:]
         while !remaining.isEmpty {
             let batch = remaining.prefix(batchSize)
-            guard let series = try await series(to: batch) else { return nil }
-            if series.count == Self.seriesMax, batch.count > 1 {
+            var parts: [[HistoryFlow]] = []
+            for start in stride(from: interval.lowerBound, to: interval.upperBound, by: Int(Self.stepsMax * step)) {
+                let part = interval.clamped(to: start..<start + Self.stepsMax * step)
+                guard let series = try await series(to: batch, during: part) else { return nil }
+                parts.append(series)
+            }
+            if parts.contains(where: { $0.count == Self.seriesMax }), batch.count > 1 {
                 batchSize = batch.count / 2
                 continue
             }
-            for port in batch { found[port] = burst(at: port, in: series, survey) }
+            for port in batch { found[port] = load(of: port, in: parts, survey).flatMap(analyze) }
             remaining.removeFirst(batch.count)
         }
         return found
     }
 
-    private func series(to outputs: ArraySlice<SwitchPort>) async throws -> [HistoryFlow]? {
+    private func series(to outputs: ArraySlice<SwitchPort>, during interval: Range<Int64>) async throws
+        -> [HistoryFlow]?
+    {
         let filter = outputs.map { "(outputifindex=\($0.ifIndex)&agent=\($0.agent))" }.joined(separator: "|")
         var query = HistoryFlowsQuery(
             FlowDefinition(
@@ -59,29 +106,54 @@ package struct RecordedBursts {
         do { return try await history.flows(query).flows } catch HistoryError.disabled { return nil }
     }
 
-    private func burst(at port: SwitchPort, in series: [HistoryFlow], _ survey: FabricSurvey) -> PortBurst? {
-        let own = series.filter { $0.place?.agent == port.agent && $0.key.hasPrefix("\(port.ifIndex),") }
-        guard !own.isEmpty, let speed = survey.load(of: port)?.speed else { return nil }
-        // A packet may be sampled both on ingress and on egress.
+    private func load(of port: SwitchPort, in parts: [[HistoryFlow]], _ survey: FabricSurvey) -> OutputLoad? {
+        guard let speed = survey.load(of: port)?.speed else { return nil }
+        var load = OutputLoad(stepCount: (interval.count - 1) / Int(step) + 1)
         let source = SourceName.numbered(DataSource(classNumber: 0, index: port.ifIndex))
-        let egress = own.filter { $0.place?.source == source }
-        return burst(in: egress.isEmpty ? own : egress, speed: speed)
+        for (index, series) in parts.enumerated() {
+            let own = series.filter { $0.place?.agent == port.agent && $0.key.hasPrefix("\(port.ifIndex),") }
+            // A packet may be sampled both on ingress and on egress.
+            let egress = own.filter { $0.place?.source == source }
+            for input in egress.isEmpty ? own : egress {
+                load.add(input, from: index * Int(Self.stepsMax), speed: speed)
+            }
+        }
+        return load
     }
 
-    private func burst(in inputs: [HistoryFlow], speed: Double) -> PortBurst? {
-        let loads = inputs.map { $0.points.map { 8 * ($0 ?? 0) / speed } }
-        let total = (0..<(loads.map(\.count).min() ?? 0)).map { index in loads.reduce(0) { $0 + $1[index] } }
-        let samples = inputs.reduce(0) { $0 + $1.samples }
-        guard let burst = Burst(utilizations: total, stepSeconds: Double(step) / 1e9, samples: samples) else {
-            return nil
-        }
-        let sum = total[burst.steps].reduce(0, +)
-        let shares = loads.map { $0[burst.steps].reduce(0, +) / sum }
+    private func describe(_ burst: Burst, of load: OutputLoad) -> PortBurst? {
+        let sum = load.total[burst.steps].reduce(0, +)
+        let shares = load.inputs.values.map { $0[burst.steps].reduce(0, +) / sum }
         // In an incast, none of the many senders has a large share.
         let large = shares.count { $0 >= Self.senderShareMin }
         let isIncast = large <= 1 && shares.allSatisfy { $0 < 0.5 }
         let start = interval.lowerBound + Int64(burst.steps.lowerBound) * step
         let period = (start..<start + Int64(burst.steps.count) * step).clamped(to: interval)
         return period.isEmpty ? nil : (burst, period, isIncast ? shares.count { $0 > 0 } : large)
+    }
+}
+
+/// The utilization of an output port in each step, and the estimated number of samples behind it.
+private struct OutputLoad {
+    private(set) var total: [Double], samples: [Double]
+    private(set) var inputs: [[String?]: [Double]] = [:]
+
+    init(stepCount: Int) {
+        total = Array(repeating: 0, count: stepCount)
+        samples = total
+    }
+
+    mutating func add(_ input: HistoryFlow, from start: Int, speed: Double) {
+        let utilizations = input.points.map { 8 * ($0 ?? 0) / speed }
+        let sum = utilizations.reduce(0, +)
+        guard sum > 0, sum.isFinite else { return }
+        let id = [input.key, input.place?.source.description]
+        var own = inputs[id] ?? total.map { _ in 0 }
+        for (step, utilization) in zip(total.indices.dropFirst(start), utilizations) {
+            own[step] = utilization
+            total[step] += utilization
+            samples[step] += Double(input.samples) * utilization / sum
+        }
+        inputs[id] = own
     }
 }

@@ -14,19 +14,50 @@ package struct YAMLReader {
         var value: JSONValue
         var bytes: Int
         var depth = 0
+        /// A scalar as it was written, unless it is the merge key.
+        var name: String?
     }
 
     private let parser: UnsafeMutablePointer<yaml_parser_t>
     private var anchors: [String: Node] = [:]
-    private var line = 1
+    private var line = 1, documentLine = 1
+    private var valueCount = 0, repeatedBytes = 0
     private var lineMember: String?
+    private var isStrict = false
+    /// The keys that lead to the current node, those that are searched, and the line of the longest match so far.
+    private var path: [String] = [], wantedPath: [String] = []
+    private var match: (length: Int, line: Int)?
 
-    private static let expandedBytesMax = 16 << 20
+    private static let repeatedBytesMax = 16 << 20
 
-    /// - Parameter lineMember: name of a member that is added to each mapping, with the line on which the mapping
-    ///   begins.
-    package static func parse(_ text: [UInt8], lineMember: String? = nil) throws -> JSONValue {
+    /// - Parameters:
+    ///   - lineMember: name of a member that is added to each mapping, with the line on which the mapping begins.
+    ///   - isStrict: rejects duplicate keys and further documents, instead of ignoring a part of the file.
+    package static func parse(_ text: [UInt8], lineMember: String? = nil, isStrict: Bool = false) throws -> JSONValue {
         guard !text.isEmpty else { return .null }
+        return try reading(text) { reader in
+            (reader.lineMember, reader.isStrict) = (lineMember, isStrict)
+            let value = try reader.next(depth: 0)?.value ?? .null
+            while isStrict, let further = try reader.next(depth: 0) {
+                reader.line = reader.documentLine
+                guard further.value == .null else { throw reader.failure("expected only one document") }
+            }
+            return value
+        }
+    }
+
+    /// The line of the last of these nested keys that exists.
+    package static func line(of path: [String], in text: [UInt8]) -> Int? {
+        guard !text.isEmpty else { return nil }
+        return reading(text) { reader in
+            reader.wantedPath = path
+            _ = try? reader.next(depth: 0)
+            return reader.match?.line
+        }
+    }
+
+    private static func reading<Result>(_ text: [UInt8], _ body: (inout YAMLReader) throws -> Result) rethrows -> Result
+    {
         var parser = yaml_parser_t()
         return try withUnsafeMutablePointer(to: &parser) { parser in
             yaml_parser_initialize(parser)
@@ -34,8 +65,7 @@ package struct YAMLReader {
             return try text.withUnsafeBufferPointer { text in
                 yaml_parser_set_input_string(parser, text.baseAddress, text.count)
                 var reader = YAMLReader(parser)
-                reader.lineMember = lineMember
-                return try reader.next(depth: 0)?.value ?? .null
+                return try body(&reader)
             }
         }
     }
@@ -59,59 +89,77 @@ package struct YAMLReader {
         let node: Node
         let anchor: UnsafeMutablePointer<UInt8>?
         switch event.type {
-        case YAML_STREAM_START_EVENT, YAML_DOCUMENT_START_EVENT: return try next(depth: depth)
+        case YAML_STREAM_START_EVENT, YAML_DOCUMENT_START_EVENT, YAML_DOCUMENT_END_EVENT:
+            documentLine = line
+            return try next(depth: depth)
         case YAML_ALIAS_EVENT:
             let name = String(cString: event.data.alias.anchor)
             guard let node = anchors[name] else { throw failure("unknown anchor \(JSONValue.excerpt(of: name))") }
+            repeatedBytes += node.bytes
             return node
         case YAML_SCALAR_EVENT:
             let scalar = event.data.scalar
             let text = String(decoding: UnsafeBufferPointer(start: scalar.value, count: scalar.length), as: UTF8.self)
             let value = scalar.plain_implicit == 1 ? YAMLReader.plainValue(text) : .string(text)
-            (node, anchor) = (Node(value: value, bytes: scalar.length + 1), scalar.anchor)
-        case YAML_SEQUENCE_START_EVENT:
-            (node, anchor) = (try collection(depth: depth) { .array($0) }, event.data.sequence_start.anchor)
-        case YAML_MAPPING_START_EVENT:
-            let position: [JSONValue] = lineMember.map { [.string($0), .number(Double(line))] } ?? []
+            let isMergeKey = scalar.plain_implicit == 1 && text == "<<"
             (node, anchor) = (
-                try collection(depth: depth) { YAMLReader.mapping($0 + position) }, event.data.mapping_start.anchor
+                Node(value: value, bytes: scalar.length + 1, name: isMergeKey ? nil : text), scalar.anchor
             )
+        case YAML_SEQUENCE_START_EVENT: (node, anchor) = (try sequence(depth: depth), event.data.sequence_start.anchor)
+        case YAML_MAPPING_START_EVENT: (node, anchor) = (try mapping(depth: depth), event.data.mapping_start.anchor)
         default: return nil
         }
         if let anchor { anchors[String(cString: anchor)] = node }
         return node
     }
 
-    private mutating func collection(depth: Int, _ make: ([JSONValue]) -> JSONValue) throws -> Node {
+    private mutating func child(of node: inout Node, depth: Int) throws -> Node? {
+        guard let child = try next(depth: depth + 1) else { return nil }
+        (node.bytes, node.depth) = (node.bytes + child.bytes, max(node.depth, child.depth + 1))
+        guard repeatedBytes <= Self.repeatedBytesMax, node.depth <= RelaxedJSON.depthMax else {
+            throw failure("the document is too large when its aliases are expanded")
+        }
+        valueCount += 1
+        guard valueCount <= 2 * RelaxedJSON.valuesMax else { throw failure("the document has too many values") }
+        return child
+    }
+
+    private mutating func sequence(depth: Int) throws -> Node {
         var values: [JSONValue] = []
         var node = Node(value: .null, bytes: 1, depth: 1)
-        while let child = try next(depth: depth + 1) {
-            values.append(child.value)
-            (node.bytes, node.depth) = (node.bytes + child.bytes, max(node.depth, child.depth + 1))
-            guard node.bytes <= YAMLReader.expandedBytesMax, node.depth <= RelaxedJSON.depthMax else {
-                throw failure("the document is too large when its aliases are expanded")
-            }
-        }
-        node.value = make(values)
+        while let element = try child(of: &node, depth: depth) { values.append(element.value) }
+        node.value = .array(values)
         return node
     }
 
-    /// - Parameter items: keys and values, alternating.
-    private static func mapping(_ items: [JSONValue]) -> JSONValue {
+    private mutating func mapping(depth: Int) throws -> Node {
+        let firstLine = line
         var object = JSONObject()
-        for index in stride(from: 0, to: items.count - 1, by: 2) {
-            let value = items[index + 1]
-            switch items[index] {
-            case .string("<<"):
-                let sources = if case .array(let list) = value { list } else { [value] }
-                for member in sources.flatMap({ $0.object?.members ?? [] }) where object[member.name] == nil {
-                    object.set(member.name, member.value)
-                }
-            case .string(let name): object.set(name, value)
-            case let key: object.set(key.text(indent: 0), value)
+        var names: Set<String> = []
+        var node = Node(value: .null, bytes: 1, depth: 1)
+        while let key = try child(of: &node, depth: depth) {
+            let name = key.name ?? key.value.text(indent: 0)
+            if isStrict, !names.insert(name).inserted { throw failure("duplicate key \(JSONValue.excerpt(of: name))") }
+            path.append(name)
+            if path.count > match?.length ?? 0, wantedPath.starts(with: path) { match = (path.count, line) }
+            let value = try child(of: &node, depth: depth)?.value ?? .null
+            path.removeLast()
+            if key.name == nil, key.value == .string("<<") {
+                Self.merge(value, into: &object)
+            } else {
+                object.set(name, value)
             }
         }
-        return .object(object)
+        if let lineMember { object.set(lineMember, .number(Double(firstLine))) }
+        node.value = .object(object)
+        return node
+    }
+
+    private static func merge(_ value: JSONValue, into object: inout JSONObject) {
+        let sources = if case .array(let list) = value { list } else { [value] }
+        for member in sources.flatMap({ $0.object?.members ?? [] }) where object[member.name] == nil {
+            object.set(member.name, member.value)
+        }
     }
 
     /// A number that JSON would write differently, such as the version 1.0, remains a string.

@@ -79,6 +79,7 @@ enum Weir {
                 case .coordinator: try await CoordinatorCommand(settings).run()
                 case .worker: try await WorkerCommand(settings).run()
                 case .ingest: try await IngestCommand(settings).run()
+                case .definitions: return await DefinitionsCommand(settings: settings).run()
                 case .app: try await AppCommand(settings).run()
                 case .user: try CredentialCommand(settings, kind: .user).run()
                 case .token: try CredentialCommand(settings, kind: .token).run()
@@ -115,7 +116,7 @@ struct CommandError: Error, CustomStringConvertible {
 }
 
 /// Writes to standard output without a buffer, because scripts wait for these lines.
-func say(_ text: String) { write(text, to: STDOUT_FILENO) }
+func say(_ text: String) { _ = write(text, to: STDOUT_FILENO) }
 
 /// Writes to standard error.
 func complain(_ text: String) {
@@ -131,13 +132,15 @@ func complain(_ text: String) {
 /// A long line takes several system calls, between which another thread must not write.
 private let standardErrorLock = Mutex(())
 
-func writeToStandardError(_ text: String) { standardErrorLock.withLock { _ in write(text, to: STDERR_FILENO) } }
+func writeToStandardError(_ text: String) { standardErrorLock.withLock { _ in _ = write(text, to: STDERR_FILENO) } }
 
-private func write(_ text: String, to descriptor: Int32) {
+/// - Returns: whether all of it was written.
+func write(_ text: String, to descriptor: Int32) -> Bool {
     var rest = Array(text.utf8)[...]
     while !rest.isEmpty {
         let count = rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-        guard count > 0 else { return }
+        guard count > 0 else { return false }
         rest = rest.dropFirst(count)
     }
+    return true
 }

@@ -1,6 +1,6 @@
 /// The program's commands, and the arguments that each takes.
 package enum Command: String, CaseIterable, Sendable {
-    case serve, coordinator, worker, ingest, app, user, token, simulate, bench, doctor, dns
+    case serve, coordinator, worker, ingest, definitions, app, user, token, simulate, bench, doctor, dns
 
     /// Completes "weir serve: …" in the help.
     var summary: String {
@@ -9,6 +9,7 @@ package enum Command: String, CaseIterable, Sendable {
         case .coordinator: "run a cluster coordinator, which serves the REST API and merges the workers' results"
         case .worker: "run a cluster worker, which holds the metrics and flows of its shards"
         case .ingest: "run a cluster ingest node, which receives sFlow and forwards it to the workers"
+        case .definitions: "export, diff or apply the definitions of a running server or cluster"
         case .app: "install, list, create and remove applications"
         case .user: "add, list and remove users of the API and web UI"
         case .token: "add, list and remove API tokens"
@@ -23,6 +24,7 @@ package enum Command: String, CaseIterable, Sendable {
     var positionals: [String] {
         switch self {
         case .serve, .coordinator, .worker, .ingest, .simulate: []
+        case .definitions: ["definitions.action", "definitions.file"]
         case .app: ["app.action", "app.source"]
         case .user, .token: ["action", "account"]
         case .bench: ["job"]
@@ -55,7 +57,7 @@ package enum Command: String, CaseIterable, Sendable {
             if settings.job == nil { conflicts.append("weir bench: expected a job: decode, aggregate, query, script, history or reach") }
             if settings.replay == nil { conflicts.append("weir bench: expected --replay FILE") }
             return conflicts
-        case .doctor, .user, .token: return []
+        case .doctor, .user, .token, .definitions: return []
         case .app:
             guard let action = settings.appAction, action != .list, settings.appSource == nil else { return [] }
             return ["weir app \(action.rawValue): expected \(action == .install ? "a source" : "a name")"]

@@ -64,6 +64,11 @@ struct Resolver {
         _ name: String, commands: Set<Command>, scope: SettingScope, by assignment: Assignment
     ) -> Bool {
         let origin = assignment.origin
+        // Applications had properties such as `format` before `weir definitions` took that name.
+        if commands == [.definitions], command != .definitions, origin.acceptsForeignProperties {
+            settings.set(property: assignment.name, to: assignment.value)
+            return false
+        }
         if !scope.allows(origin) {
             // WEIR_ROLE=worker in a server's environment does not mean the option of `weir user`.
             if case .environment = origin, !commands.contains(command) {

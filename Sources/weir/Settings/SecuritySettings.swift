@@ -86,10 +86,10 @@ package final class SecurityKeys: Sendable {
         "password.stdin", .boolean, default: false, for: [.user], scope: .commandLineOnly,
         help: "Read the password from standard input instead of prompting for it")
     package let tokenFile = SettingKey<String?>(
-        "token.file", .optional(.file), default: nil, for: [.doctor, .app],
+        "token.file", .optional(.file), default: nil, for: [.doctor, .app, .definitions],
         help: "File with an API token for the server")
     package let serverCA = SettingKey<String?>(
-        "server.ca", .optional(.file), default: nil, for: [.doctor, .app],
+        "server.ca", .optional(.file), default: nil, for: [.doctor, .app, .definitions],
         help: "CA certificates (PEM) for an HTTPS server; defaults to the system trust store")
 
     var group: SettingGroup {
@@ -122,7 +122,7 @@ extension Command {
         if !settings.authProxyRoles.isEmpty, settings.authProxy.isEmpty {
             conflicts.append("auth.proxy.roles requires auth.proxy")
         }
-        if self == .doctor || self == .app, hasCredentials(settings.server) {
+        if [.doctor, .app, .definitions].contains(self), hasCredentials(settings.server) {
             conflicts.append("server: the URL must not contain credentials; use --token-file FILE")
         }
         guard self == .user || self == .token else { return conflicts }

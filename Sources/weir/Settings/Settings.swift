@@ -37,6 +37,10 @@ package struct Settings: Sendable {
         value(for: WorkloadKeys.shared[keyPath: path])
     }
 
+    package subscript<Value>(dynamicMember path: KeyPath<DefinitionsKeys, SettingKey<Value>>) -> Value {
+        value(for: DefinitionsKeys.shared[keyPath: path])
+    }
+
     private func value<Value>(for key: SettingKey<Value>) -> Value {
         (fabricDefault(of: key.setting) ?? values[key.setting.name])?.text.flatMap(key.kind.parse) ?? key.defaultValue
     }

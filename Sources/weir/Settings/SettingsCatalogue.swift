@@ -157,6 +157,10 @@ package final class SettingKeys: Sendable {
         "topology.adopt", .boolean, default: false, for: [.serve, .coordinator],
         help: "Add discovered links to the topology continuously, replacing configured links that they contradict")
 
+    package let topologyGradeByImpact = SettingKey<Bool>(
+        "topology.grade.by.impact", .boolean, default: false, for: [.serve, .coordinator],
+        help: "A failed uplink is only a warning while most of its switch's uplinks, and at least two, are up and below 50 % utilization")
+
     package let pfcReversed = SettingKey<[AddressPrefix]>(
         "pfc.reversed", .list(of: .addressPrefix), default: [], for: [.serve, .coordinator],
         help: "Agents that export sent PFC frames as received and the reverse, as hsflowd on SONiC does")
@@ -194,7 +198,7 @@ package final class SettingKeys: Sendable {
 
     package let define = SettingKey<String?>(
         "define", .optional(.file), default: nil, for: [.serve, .coordinator, .bench],
-        help: "JSON file with flows, thresholds and other definitions to load at startup")
+        help: "YAML or JSON file with flows, thresholds and other definitions to load at startup")
     package let dataDir = SettingKey<String?>(
         "data.dir", .optional(.directory), default: nil, for: [.serve, .worker, .app],
         help: "Directory in which definitions and the history are persisted across restarts; a worker has only a history")
@@ -449,7 +453,7 @@ package final class SettingKeys: Sendable {
         "agent", .optional(.text), default: nil, for: [.doctor],
         help: "Address or name of the agent to diagnose; usually given as an argument. Defaults to all agents")
     package let server = SettingKey<String>(
-        "server", .serverAddress, default: "http://localhost:8008", for: [.doctor, .app],
+        "server", .serverAddress, default: "http://localhost:8008", for: [.doctor, .app, .definitions],
         help: "URL of the REST API")
     package let nodePort = SettingKey<Int>(
         "node.port", .port, default: 30343, for: [.doctor],

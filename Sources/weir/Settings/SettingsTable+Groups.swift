@@ -24,6 +24,7 @@ extension SettingsTable {
             SNMPKeys.shared.group,
             WorkloadKeys.shared.group,
             NetBoxKeys.shared.group,
+            DefinitionsKeys.shared.group,
             SettingGroup(
                 "Applications", keys.appAction, keys.appSource, keys.appsDir, keys.scriptFile, keys.scriptStore,
                 keys.appsSecondsMax,
@@ -37,7 +38,8 @@ extension SettingsTable {
                 keys.historyBucketPayload, keys.historyBucketInterval, keys.historyBucketCache,
                 keys.historyBucketRetention,
                 keys.historyPrometheus),
-            SettingGroup("Fabric health", keys.topologyAdopt, keys.pfcReversed, keys.rdmaMemory),
+            SettingGroup(
+                "Fabric health", keys.topologyAdopt, keys.topologyGradeByImpact, keys.pfcReversed, keys.rdmaMemory),
             SettingGroup("BGP", keys.bgpStart, keys.bgpPort, keys.bgpAddress),
             SettingGroup(
                 "DDoS protection", keys.protect, keys.notify, keys.notifyTemplate, keys.notifyCA, keys.notifyCert,

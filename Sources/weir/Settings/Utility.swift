@@ -55,7 +55,9 @@ package enum ExitCode: Int32, CaseIterable, Sendable {
         case .success: "success, including a shutdown on SIGTERM or SIGINT"
         case .failure:
             "runtime failure, such as a port in use or an invalid input file; also when weir doctor finds a problem"
-        case .usage: "invalid command line, environment variable or configuration file"
+                + ", or weir definitions diff a difference"
+        case .usage:
+            "invalid command line, environment variable or configuration file; any failure of weir definitions diff"
         }
     }
 }

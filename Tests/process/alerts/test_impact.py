@@ -1,6 +1,7 @@
 """One incident for each object, with a severity that follows the impact."""
 
 import json
+import statistics
 import struct
 import subprocess
 
@@ -177,6 +178,18 @@ def test_adopted_link_whose_counters_diverge(directory, evidence, expected):
         equal("pages", [page["name"] for page in messages], expected)
 
 
+@pytest.mark.parametrize(
+    "spines, setting, severity", [(4, "no", "critical"), (4, "yes", "warning"), (2, "yes", "critical")]
+)
+def test_links_graded_by_impact(directory, spines, setting, severity):
+    simulate_faults(
+        directory / "a.pcap", f"--spines={spines}", "--polling=2", "--duration=50", "--fault=link-down:start=30"
+    )
+    with replayed(directory / "a.pcap", f"--topology-grade-by-impact={setting}") as server:
+        found = server.json("/incidents/json")["incidents"]
+    equal("the severity", [one["severity"] for one in found if one["kind"] == "link_down"], [severity])
+
+
 def test_verdict_agrees_with_an_incident():
     with replayed(input_file("verdicts/burst-then-discards.pcap")) as server:
         verdict = server.json("/fabric/verdict/json?source=10.1.0.1&destination=10.2.0.1&from=-14m")
@@ -241,3 +254,19 @@ def test_gpu_demo_opens_with_its_fault():
             text = hook.wait("slack", 1)[0]["text"]
             check("the alert names the job", "errors*" in text and "per step instead of" in text, text)
             equal("it is the only one", [one["name"] for one in server.json("/alerts/json")["alerts"]], ["errors"])
+
+
+@pytest.mark.timeout(300)
+def test_drops_are_blamed_on_the_flows_of_their_time():
+    with serving("--demo") as server:
+        verdicts = [
+            server.json(f"/fabric/verdict/json?source=host{host}&destination=host1&from=-15m") for host in range(2, 17)
+        ]
+    drops = [
+        one
+        for verdict in verdicts
+        for one in verdict["forward"]["findings"]
+        if one.get("reason") == "no_buffer_space" and "flows" in one
+    ]
+    # The burst has many senders, so a steady flow can be larger than each.
+    equal("most flows", {statistics.mode(flow["destinationPort"] for flow in one["flows"]) for one in drops}, {4000})

@@ -80,9 +80,11 @@ def recreate_another_port(network, switch):
 
 
 def change_address_and_return(network, switch):
-    first, switch.address = switch.address, "10.0.9.9"
-    network.run(1800)
-    switch.address = first
+    """The traffic between the polls at two addresses is unknown, so there is none."""
+    for address in "10.0.9.9", switch.address:
+        switch.address = address
+        network.send(switch, [], delay=2)
+        network.run(1800)
 
 
 def reuse_an_ifindex(network, switch):

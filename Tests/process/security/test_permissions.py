@@ -43,6 +43,7 @@ def expected_role(method, path):
         "/history/capture/{agents}/pcapng": "admin",
         "/history/protection/json": "read",
         "/audit/json": "protect",
+        "/definitions/diff/json": "read",
     }.get(path):
         return special
     if method == "GET" or path.startswith("/temporaryflow/"):

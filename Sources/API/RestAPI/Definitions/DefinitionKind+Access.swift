@@ -14,3 +14,13 @@ extension DefinitionKind {
         }
     }
 }
+
+extension DefinitionID {
+    func roleToChange(in set: DefinitionSet) -> Role {
+        switch kind.permission {
+        case .write: .write
+        case .protect: .protect
+        case .writeOrProtect(_, let holds): holds(set, name) ? .protect : .write
+        }
+    }
+}

@@ -45,6 +45,12 @@ package enum DefinitionRoutes {
             self.listBytesMax = listBytesMax
         }
 
+        func warnings(about definition: Definition, in set: DefinitionSet) -> [DefinitionWarning] {
+            set.warnings(about: definition, counters: catalogue.names) {
+                !catalogue.columns(named: MetricName($0, in: catalogue).name).isEmpty
+            }
+        }
+
         fileprivate func bytesMax(of kind: DefinitionKind) -> Int {
             if kind == .topology { return DefinitionRoutes.topologyBytesMax }
             return kind.hasLongLists ? listBytesMax : bodyBytesMax
@@ -61,7 +67,7 @@ package enum DefinitionRoutes {
 
     /// Largest request body at this path; nil where the general limit applies. Unit: bytes.
     package static func longBodyBytes(path: String) -> Int? {
-        if path == DefinitionKind.topology.path + "/json" { return topologyBytesMax }
+        if path == DefinitionKind.topology.path + "/json" || path.hasPrefix("/definitions/") { return topologyBytesMax }
         return longPaths.contains { path.hasPrefix($0) } ? listBytesMax : nil
     }
 
@@ -70,7 +76,7 @@ package enum DefinitionRoutes {
             let resource = DefinitionResource(kind: kind, service: service, configuration: configuration)
             let several = kind.isKnownToAllReleases ? [] : [resource.several(.put), resource.several(.post)]
             return kind.isOnlyOne ? resource.onlyOne : [resource.list] + several + resource.named
-        }
+        } + DocumentRoutes(service: service, configuration: configuration).routes
     }
 }
 
@@ -231,10 +237,7 @@ private struct DefinitionResource: Sendable {
 
     private func definition(in request: RouteRequest) async throws -> Definition {
         var (definition, warnings) = try await read(request)
-        let catalogue = configuration.catalogue
-        warnings += await service.current.warnings(about: definition, counters: catalogue.names) {
-            !catalogue.columns(named: MetricName($0, in: catalogue).name).isEmpty
-        }
+        warnings += configuration.warnings(about: definition, in: await service.current)
         let seen = warnings.contains { $0.missing != nil } ? await configuration.seen(kind == .threshold) : []
         if let refusal = warnings.refusal(knowing: seen) { throw HTTPProblem.badRequest(refusal.description) }
         for warning in warnings where !(warning.missing.map(seen.contains) ?? false) { request.warnings.add("\(warning.error)") }
@@ -317,8 +320,13 @@ extension DefinitionService {
 
 /// The answer to a change.
 func answering(_ change: () async throws -> Void) async throws -> HTTPResponse {
+    try await refusingInvalidChanges(change)
+    return HTTPResponse(status: 204)
+}
+
+func refusingInvalidChanges<Result>(_ change: () async throws -> Result) async throws -> Result {
     do {
-        try await change()
+        return try await change()
     } catch let error as DefinitionError {
         throw HTTPProblem.badRequest(error.description)
     } catch let error as FlowRefusal {
@@ -326,7 +334,6 @@ func answering(_ change: () async throws -> Void) async throws -> HTTPResponse {
     } catch let error as StoreError {
         throw HTTPProblem(notKept: error)
     }
-    return HTTPResponse(status: 204)
 }
 
 extension HTTPProblem {

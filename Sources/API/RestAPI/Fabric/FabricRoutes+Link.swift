@@ -4,6 +4,7 @@ internal import Bytes
 internal import FabricHealth
 internal import Glibc
 internal import HTTPRouter
+internal import History
 internal import JSON
 internal import Monitors
 internal import Queries
@@ -23,6 +24,8 @@ extension FabricRoutes {
                 Route.Parameter("name", "Name of the link.", example: "spine1:swp1-leaf1:swp49"),
                 Route.Parameter("agent", "Agent address of one end.", example: "10.0.1.1"),
                 Route.Parameter("ifindex", "ifIndex of that end.", example: "1"),
+                Route.Parameter(
+                    "from", "Adds the `findings` since then, as in a verdict. Needs the history.", example: "-5m"),
                 FabricRoutes.linkTime,
             ],
             answer: FabricRoutes.object, problems: [400: "invalid parameter", 404: "link or port not found"]
@@ -48,10 +51,19 @@ extension FabricRoutes {
                         && (problem.kind == .switchSilent || $0.ifIndex == problem.location.ifIndex)
                 }
             }
+            var verdict: PathVerdict?
+            if request.text("from") != nil {
+                verdict = try await readingHistory {
+                    do {
+                        return try await request.portCheck(report, survey, context).verdict(on: found)
+                    } catch HistoryError.disabled { return nil }
+                }
+            }
             return response(
                 .members([
                     "name": found.name.map(JSONValue.string), "ends": .array(ends),
-                    "problems": .array(problems.map(\.json)),
+                    "problems": .array(problems.map(\.json)), "findings": verdict?.findingsJSON,
+                    "unchecked": verdict.map { .array($0.unchecked.map(JSONValue.string)) },
                 ]))
         }
     }

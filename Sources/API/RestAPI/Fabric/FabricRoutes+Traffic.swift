@@ -81,6 +81,7 @@ extension FabricRoutes {
                 + "packets, which requires the history. They are ranked by `packetsPerSecond`, an estimate. The "
                 + "ports' discard counters are means of the same interval, or those of the latest poll without the "
                 + "history, and are omitted with a filter. Each drop is in the `packetsPerSecond` of one port only. "
+                + "`sampledPacketsPerSecond` counts only the packet samples that are marked as discarded. "
                 + "`portCount` and `flowCount` are the numbers on all pages, or null if only the largest were read.",
             queryParameters: FabricRoutes.selection + FabricRoutes.interval(seconds: 60) + [
                 Route.Parameter("agent", "Only the drops of this agent address.", example: "10.0.1.1"),

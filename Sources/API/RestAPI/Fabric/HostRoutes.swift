@@ -172,14 +172,10 @@ package struct HostRoutes: Sendable {
                 throw HTTPProblem.badRequest("missing parameter: add source=…, destination=… or filter=…")
             }
             if filter != nil { _ = try await HistoryRoutes.definition(request, context) }
-            let interval = try request.interval(now: context.queries.now, default: 60)
             let report = await monitor.current()
-            let survey = try await request.survey(of: report, context)
-            let incidents = await context.alerts?.incidents(in: interval) ?? (incidents: [], isComplete: false)
-            let problems = report.problems.filter { $0.start < interval.upperBound }
-            var check = await PathCheck(context.traffic, hosts.directory, survey, in: interval)
-            check.problems = problems
-            check.known = incidents
+            let ports = try await request.portCheck(report, request.survey(of: report, context), context)
+            let problems = ports.problems
+            var check = await PathCheck(ports, hosts.directory)
             check.traffic.branchesMax = try request.branchesMax()
             let (forward, reverse) = try await check.run(from: source, to: destination, filter: filter)
             let (status, summary) = check.conclusion(forward.verdict, reverse.verdict)
@@ -233,5 +229,15 @@ extension PathCheck.Outcome {
             "findings": verdict.findingsJSON, "unchecked": .array(verdict.unchecked.map(JSONValue.string)),
             "hops": path.json(problems: problems),
         ])
+    }
+}
+
+extension RouteRequest {
+    func portCheck(_ report: FabricReport, _ survey: FabricSurvey, _ context: APIContext) async throws -> PortCheck {
+        let interval = try interval(now: context.queries.now, default: 60)
+        var check = PortCheck(context.traffic, survey, in: interval)
+        check.problems = report.problems.filter { $0.start < interval.upperBound }
+        check.known = await context.alerts?.incidents(in: interval) ?? check.known
+        return check
     }
 }

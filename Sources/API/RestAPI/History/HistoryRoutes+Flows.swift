@@ -16,12 +16,14 @@ internal import SFlow
 internal import ShardEngine
 internal import Timestamps
 internal import TrafficQueries
+internal import Transport
 
 extension HistoryRoutes {
     static let flowParameters =
         [
             Route.Parameter(
-                "keys", "Flow keys and key functions, as in a flow definition; none for the total.", example: "ipsource"
+                "keys", "Keys as in a flow definition, or the console's, such as `source`; none for the total.",
+                example: "ipsource"
             ),
             Route.Parameter(
                 "value", "The value, as in a flow definition (default: bytes, or frames with `dropped`).",
@@ -59,10 +61,11 @@ extension HistoryRoutes {
                 period of those summaries. If nothing is found in incomplete data, the `total` of `other` is null, \
                 and `upperBound` limits it.
                 """,
-            pathParameters: [RestAPI.agents], queryParameters: flowParameters, takesFilters: true,
+            pathParameters: [RestAPI.agents], queryParameters: flowParameters + [.layout], takesFilters: true,
             answer: .json(schema: #"{"type":"object"}"#),
             problems: problems
         ) { request in
+            if try request.wantsRows { return try await flowTable(request, context, as: .json) }
             let (query, result) = try await flows(request, context, hasPoints: true)
             request.warnAboutUnreadData(in: result.gaps)
             return .json(indent: context.indent) { json in json.object { $0.members(of: result, query) } }.stating(
@@ -73,25 +76,32 @@ extension HistoryRoutes {
             summary: "Get the top flows of a past interval as CSV",
             details: "One row per flow. With `step`, a column for each point follows.",
             pathParameters: [RestAPI.agents],
-            queryParameters: flowParameters, takesFilters: true,
+            queryParameters: flowParameters + [.layout], takesFilters: true,
             answer: .text(example: "key,total,rate,samples,error,agent,dataSource"),
             problems: problems
-        ) { request in
-            let (query, result) = try await flows(request, context, hasPoints: request.text("step") != nil)
-            request.warn(gaps: result.gaps, oneIn: result.oneIn, isTruncated: result.isTruncated)
-            if result.sources.hasSummaries {
-                request.warnings.add("the result is based on summaries of up to \(result.sources.periodText)")
-            }
-            return table(result, query).response.stating(result.uncertainty)
-        }
+        ) { try await flowTable($0, context, as: .csv) }
         return [json, csv]
+    }
+
+    private static func flowTable(_ request: RouteRequest, _ context: APIContext, as format: TableFormat) async throws
+        -> HTTPResponse
+    {
+        let wantsRows = try request.wantsRows
+        let (query, result) = try await flows(request, context, hasPoints: wantsRows || request.text("step") != nil)
+        request.warn(gaps: result.gaps, oneIn: result.oneIn, isTruncated: result.isTruncated)
+        if result.sources.hasSummaries {
+            request.warnings.add("the result is based on summaries of up to \(result.sources.periodText)")
+        }
+        let table = wantsRows ? await FlowRows(result, query, context).table(as: format) : table(result, query)
+        return try table.response().stating(result.uncertainty)
     }
 
     private static func flows(_ request: RouteRequest, _ context: APIContext, hasPoints: Bool) async throws -> (
         HistoryFlowsQuery, HistoryFlows
     ) {
         let statistic = RateStatistic(request)
-        var query = try await flowsQuery(request, context, hasPoints: hasPoints, value: statistic?.rate)
+        var query = try await flowsQuery(
+            request, context, hasPoints: hasPoints, value: statistic?.rate, parameters: flowParameters + [.layout])
         if statistic != nil, !query.isStepFixed {
             query.step = RateStatistic.step(for: query)
             query.isStepFixed = true
@@ -99,6 +109,7 @@ extension HistoryRoutes {
         var found = try await readingHistory { try await context.traffic.flows(query) }
         request.warn(about: found.caveats)
         statistic?.apply(to: &found.result, request)
+        if statistic != nil, try request.wantsRows { found.result.replaceStepsByTotals() }
         return (query, found.result)
     }
 
@@ -150,9 +161,10 @@ extension HistoryRoutes {
         var warnings: [DefinitionWarning] = []
         members.set("dropped", .bool(isDropped))
         members.set("value", .string(isDropped ? "frames" : "bytes"))
-        for name in ["keys", "value", "filter", "fs"] {
+        for name in ["value", "filter", "fs"] {
             if let text = request.text(name) { members.set(name, .string(text)) }
         }
+        if let keys = request.text("keys") { members.set("keys", .string(await expandingShortKeys(keys, context))) }
         if let value { members.set("value", .string(value)) }
         let definition: FlowDefinition
         do { definition = try FlowDefinition(json: .object(members), &warnings) } catch {
@@ -171,22 +183,33 @@ extension HistoryRoutes {
         return definition
     }
 
-    private static func table(_ result: HistoryFlows, _ query: HistoryFlowsQuery) -> CSVWriter {
-        var csv = CSVWriter()
-        for name in ["key", "total", "rate", "samples", "error", "agent", "dataSource"] { csv.cell(name) }
-        if let step = query.step {
+    /// A field of custom flows with the same name takes precedence.
+    private static func expandingShortKeys(_ list: String, _ context: APIContext) async -> String {
+        var keys = list.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
+        let names = keys.map(LabelSyntax.trimmed)
+        guard names.contains(where: ShortKey.expressions.keys.contains) else { return list }
+        let customFields = await context.seenNames(forThresholds: false)
+        for (index, name) in names.enumerated() where !customFields.contains(name) {
+            let followsEscapedComma = index > 0 && keys[index - 1].hasSuffix("\\")
+            if !followsEscapedComma, let expression = ShortKey.expressions[name] { keys[index] = expression }
+        }
+        return keys.joined(separator: ",")
+    }
+
+    private static func table(_ result: HistoryFlows, _ query: HistoryFlowsQuery) -> TableWriter {
+        var columns = ["key", "total", "rate", "samples", "error", "agent", "dataSource"]
+        if let step = result.step {
             for time in stride(from: query.interval.lowerBound, to: query.interval.upperBound, by: Int(step)) {
-                csv.cell(Timestamp.text(time))
+                columns.append(Timestamp.text(time))
             }
         }
-        csv.endRow()
+        var csv = TableWriter(.csv, columns: columns)
         for flow in result.flows {
             csv.cell(flow.key)
             for number in [flow.total, flow.rate, Double(flow.samples), flow.error] { csv.cell(number) }
             csv.cell(flow.place?.agent.description)
             csv.cell(flow.place?.source.description)
             for point in flow.points { csv.cell(point) }
-            csv.endRow()
         }
         return csv
     }

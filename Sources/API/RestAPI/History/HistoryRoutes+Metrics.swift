@@ -12,6 +12,7 @@ internal import QueryDistribution
 internal import ShardEngine
 internal import Timestamps
 internal import TrafficQueries
+internal import Transport
 
 extension HistoryRoutes {
     static func metrics(_ context: APIContext) -> [Route] {
@@ -26,7 +27,7 @@ extension HistoryRoutes {
                 Route.Parameter(
                     "sort", "Ports with the largest `mean` (default), largest `max` or smallest `min` first.",
                     example: "max"),
-            ] + PortParameters.all + interval + [step, exact]
+            ] + PortParameters.all + interval + [step, exact, .layout]
         let json = Route(
             .get, "/history/metric/{agents}/{metrics}/json", needs: .read, group: group,
             summary: "Get the port counters of a past interval",
@@ -35,12 +36,14 @@ extension HistoryRoutes {
                 step (null in gaps). A \
                 port's series also has `maxPoints`, the largest poll of each step. A status is 1 for up and 0 for \
                 down. `resolution` is the \
-                coarsest step that was read, in milliseconds; 0 for single polls.
+                coarsest step that was read, in milliseconds; 0 for single polls. Points before `prometheusUntil` \
+                come from Prometheus.
                 """,
             pathParameters: [RestAPI.agents, names], queryParameters: parameters, takesFilters: true,
             answer: .json(schema: #"{"type":"object"}"#),
             problems: problems
         ) { request in
+            if try request.wantsRows { return try await metricTable(request, context, parameters, as: .json) }
             let (query, result) = try await metrics(request, context, parameters)
             request.warnAboutUnreadData(in: result.gaps)
             return .json(indent: context.indent) { json in json.object { $0.members(of: result, query) } }
@@ -51,11 +54,7 @@ extension HistoryRoutes {
             details: "One row per series and step.", pathParameters: [RestAPI.agents, names],
             queryParameters: parameters, takesFilters: true,
             answer: .text(example: "time,metricName,agent,dataSource,ifname,value,max"), problems: problems
-        ) { request in
-            let (query, result) = try await metrics(request, context, parameters)
-            request.warn(gaps: result.gaps, isTruncated: result.isTruncated)
-            return table(result, query).response
-        }
+        ) { try await metricTable($0, context, parameters, as: .csv) }
         return [json, csv]
     }
 
@@ -116,26 +115,32 @@ extension HistoryRoutes {
         }
     }
 
-    private static func table(_ result: HistoryMetrics, _ query: HistoryMetricsQuery) -> CSVWriter {
-        var csv = CSVWriter()
-        for name in ["time", "metricName", "agent", "dataSource", "ifname", "value", "max"] { csv.cell(name) }
-        csv.endRow()
+    private static func metricTable(
+        _ request: RouteRequest, _ context: APIContext, _ parameters: [Route.Parameter], as format: TableFormat
+    ) async throws -> HTTPResponse {
+        let wantsRows = try request.wantsRows
+        let (query, result) = try await metrics(request, context, parameters)
+        request.warn(gaps: result.gaps, isTruncated: result.isTruncated)
+        let subject = ["metricName", "agent", "dataSource", "ifname"] + (wantsRows ? ["switch"] : [])
+        let devices = wantsRows ? await context.labels?.current()?.table.devices : nil
+        let labels: [[String?]] = result.series.map { series in
+            [
+                query.terms[series.term].text, series.port?.agent.description, series.port?.ifIndex.description,
+                series.interfaceName, series.port.flatMap { devices?[$0.agent]?.name },
+            ]
+        }
         let times = stride(from: query.interval.lowerBound, to: query.interval.upperBound, by: Int(query.step)).map {
             Timestamp.text($0)
         }
-        for series in result.series {
-            let labels = [
-                query.terms[series.term].text, series.port?.agent.description, series.port?.ifIndex.description,
-                series.interfaceName,
-            ]
-            for (step, time) in times.enumerated() {
-                for text in [time] + labels { csv.cell(text) }
-                csv.cell(series.points[step])
-                csv.cell(series.maxima.isEmpty ? nil : series.maxima[step])
-                csv.endRow()
-            }
+        var table = TableWriter(format, columns: ["time"] + subject + ["value", "max"])
+        TableWriter.forEachRow(series: labels.count, steps: times.count, isByTime: wantsRows) { index, step in
+            let series = result.series[index]
+            table.cell(times[step])
+            for text in labels[index].prefix(subject.count) { table.cell(text) }
+            table.cell(series.points[step])
+            table.cell(series.maxima.isEmpty ? nil : series.maxima[step])
         }
-        return csv
+        return try table.response()
     }
 }
 

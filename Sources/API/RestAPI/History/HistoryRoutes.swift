@@ -11,7 +11,7 @@ internal import Transport
 
 package enum HistoryRoutes {
     package static func routes(_ context: APIContext) -> [Route] {
-        let queries = flows(context) + metrics(context) + UsageRoutes.routes(context)
+        let queries = flows(context) + samples(context) + metrics(context) + UsageRoutes.routes(context)
         return [status(context), capture(context), trial(context)] + queries.map { $0.joiningFacts(context) }
     }
 

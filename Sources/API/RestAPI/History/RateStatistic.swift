@@ -68,3 +68,14 @@ struct RateStatistic {
         }
     }
 }
+
+extension HistoryFlows {
+    /// A statistic of the steps has one value for the entire interval.
+    mutating func replaceStepsByTotals() {
+        step = nil
+        for index in flows.indices {
+            flows[index].points = [flows[index].total]
+            flows[index].stepTotals = []
+        }
+    }
+}

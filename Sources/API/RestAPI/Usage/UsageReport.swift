@@ -92,7 +92,7 @@ struct UsageReport {
         }
     }
 
-    // MARK: CSV
+    // MARK: Tables
 
     /// Scripts may count columns, so new ones go to the end.
     static func columns(label: String? = nil, listsPeriods: Bool = false) -> [String] {
@@ -110,38 +110,47 @@ struct UsageReport {
         return "usage-\(label ?? (query.isSum ? "sum" : "ports"))-\(days[0])-to-\(days[1]).csv"
     }
 
-    var csv: CSVWriter {
-        func texts(_ interval: Range<Int64>) -> [String] {
-            [Timestamp.text(interval.lowerBound), Timestamp.text(interval.upperBound)]
+    func table(as format: TableFormat, isByTime: Bool) -> TableWriter {
+        var columns = Self.columns(label: label, listsPeriods: query.listsPeriods)
+        if isByTime { columns[0] = "time" }
+        var table = TableWriter(format, columns: columns)
+        let times = steps.map(Self.bounds)
+        let notes = rows.map(notes)
+        let figures = rows.map { query.step == nil ? [$0.usage.total] : Array($0.usage.steps) }
+        TableWriter.forEachRow(series: rows.count, steps: times.count, isByTime: isByTime) { index, step in
+            guard let figures = figures[index].dropFirst(step).first else { return }
+            for text in times[step] { table.cell(text) }
+            writeSubject(of: rows[index], to: &table)
+            for figure in Self.figures { table.cell(figures.input[figure]) }
+            for figure in Self.figures { table.cell(figures.output[figure]) }
+            table.cell(figures.coverage)
+            table.cell(figures.volumeCoverage)
+            for text in notes[index] { table.cell(text) }
         }
+        return table
+    }
 
-        var csv = CSVWriter()
-        for name in Self.columns(label: label, listsPeriods: query.listsPeriods) { csv.cell(name) }
-        csv.endRow()
-        let times = steps.map(texts)
-        for row in rows {
-            let usage = row.usage
-            let subject =
-                label == nil
-                ? [usage.agent?.description, usage.ifIndex?.description, row.portName]
-                : [row.name, usage.portCount?.description]
-            var notes: [String?] = [row.warnings.joined(separator: "; ")]
-            if label == nil { notes.append(row.name) }
-            if query.listsPeriods {
-                notes.append(
-                    usage.details.periods.ranges.map { texts($0).joined(separator: "/") }.joined(separator: " "))
+    private func writeSubject(of row: Row, to table: inout TableWriter) {
+        if label == nil {
+            for text in [row.usage.agent?.description, row.usage.ifIndex?.description, row.portName] {
+                table.cell(text)
             }
-            for (period, figures) in zip(times, query.step == nil ? [usage.total] : usage.steps) {
-                for text in period + subject { csv.cell(text) }
-                for figure in Self.figures { csv.cell(figures.input[figure]) }
-                for figure in Self.figures { csv.cell(figures.output[figure]) }
-                csv.cell(figures.coverage)
-                csv.cell(figures.volumeCoverage)
-                for text in notes { csv.cell(text) }
-                csv.endRow()
-            }
+        } else {
+            table.cell(row.name)
+            table.cell(row.usage.portCount.map(Double.init))
         }
-        return csv
+    }
+
+    private func notes(about row: Row) -> [String?] {
+        let periods = row.usage.details.periods.ranges.map { Self.bounds(of: $0).joined(separator: "/") }
+        var notes: [String?] = [row.warnings.joined(separator: "; ")]
+        if label == nil { notes.append(row.name) }
+        if query.listsPeriods { notes.append(periods.joined(separator: " ")) }
+        return notes
+    }
+
+    private static func bounds(of interval: Range<Int64>) -> [String] {
+        [Timestamp.text(interval.lowerBound), Timestamp.text(interval.upperBound)]
     }
 
     // MARK: JSON

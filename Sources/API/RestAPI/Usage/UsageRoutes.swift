@@ -24,7 +24,7 @@ enum UsageRoutes {
             Route.Parameter(
                 "breakdown", "true lists the ports of a sum as they count in it, each with its `periods`.",
                 example: "false"),
-            UsageSelection.groupBy, .part,
+            UsageSelection.groupBy, .part, .layout,
         ] + PortParameters.all + HistoryRoutes.interval
 
     static func routes(_ context: APIContext) -> [Route] {
@@ -43,6 +43,7 @@ enum UsageRoutes {
             answer: .json(schema: #"{"type":"object"}"#), problems: HistoryRoutes.problems
         ) { request in
             let report = try await readingHistory { try await self.report(request, context) }
+            if try request.wantsRows { return try table(report, as: .json, request) }
             request.warnAboutUnreadData(in: report.result.gaps)
             return .json(indent: context.indent) { json in json.object { report.write(to: &$0) } }
         }
@@ -55,12 +56,18 @@ enum UsageRoutes {
             problems: HistoryRoutes.problems
         ) { request in
             let report = try await readingHistory { try await self.report(request, context) }
-            request.warn(gaps: report.result.gaps, isTruncated: report.result.isTruncated)
-            var response = report.csv.response
+            var response = try table(report, as: .csv, request)
             response.headers["content-disposition"] = "attachment; filename=\"\(report.fileName)\""
             return response
         }
         return [json, csv]
+    }
+
+    private static func table(_ report: UsageReport, as format: TableFormat, _ request: RouteRequest) throws
+        -> HTTPResponse
+    {
+        request.warn(gaps: report.result.gaps, isTruncated: report.result.isTruncated)
+        return try report.table(as: format, isByTime: request.wantsRows).response()
     }
 
     private static func report(_ request: RouteRequest, _ context: APIContext) async throws -> UsageReport {

@@ -29,6 +29,8 @@ struct Impact {
     /// Less may be only the control traffic of a standby link. Unit: bits per second.
     static let forwardingRateMin: Float = 100e3
     private static let namesMax = 3
+    /// Up to this utilization, the other uplinks have room for the traffic of a failed one.
+    private static let spareUtilization: Float = 0.5
     /// The longest silence that a switch's idleness can explain. It covers polling intervals of up to two minutes.
     private static let idleSilenceMax = 150 * second
 
@@ -47,6 +49,16 @@ struct Impact {
         }
         let weakest = sides.min { $0.links.up < $1.links.up }
         return weakest.map { "\($0.name) has \($0.links.text("known links"))" }
+    }
+
+    /// A failed link is critical, unless its impact decides and is known to be small.
+    mutating func severity(ofFailed link: FabricLink?) -> FabricProblem.Severity {
+        guard report.gradesLinksByImpact, let link else { return .critical }
+        let groups = link.ends.map { uplinks(of: $0.device) }.filter { $0.contains(where: link.ends.contains) }
+        let isCovered = groups.map(remainder).allSatisfy { left in
+            left.up >= 2 && 2 * left.up > left.total && left.utilization ?? 1 < Impact.spareUtilization
+        }
+        return isCovered && !groups.isEmpty ? .warning : .critical
     }
 
     private mutating func uplinks(of device: Int) -> [Endpoint] {

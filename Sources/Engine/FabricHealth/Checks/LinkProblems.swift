@@ -86,7 +86,7 @@ struct LinkProblems {
         let location = survey.inventory.location(end)
         let ends = [end] + [survey.peers[end]].compactMap(\.self)
         var problem = FabricProblem(
-            .linkDown, link == nil ? .warning : .critical, at: location, start: since,
+            .linkDown, link == nil ? .warning : impact.severity(ofFailed: link), at: location, start: since,
             "\(location) has lost its LACP partner and carries no traffic")
         problem.link = link?.name
         problem.peer = survey.link(at: end)?.peer.map(survey.inventory.location)
@@ -160,7 +160,8 @@ struct LinkProblems {
             decommissioned += cable.down.map(\.end)
             return
         case .down:
-            var down = problem(.linkDown, isEdge ? .warning : .critical, start: since, "is down")
+            var down = problem(
+                .linkDown, isEdge ? .warning : impact.severity(ofFailed: cable.link), start: since, "is down")
             if isEdge { impact.weigh(&down, atEdge: ends[0]) }
             if let link = cable.link, let text = impact.ofLink(link) { down.summary += "; \(text)" }
             if !isEdge || report.time - since <= LinkProblems.edgeLifetime {

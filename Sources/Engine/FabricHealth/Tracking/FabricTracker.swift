@@ -23,6 +23,7 @@ package struct FabricReport: Sendable {
     package fileprivate(set) var isComplete = false
     package fileprivate(set) var survey: FabricSurvey
     package fileprivate(set) var liveness = Liveness()
+    package fileprivate(set) var gradesLinksByImpact = false
     fileprivate(set) var collector = CollectorHealth()
     fileprivate(set) var workers = LostWorkers()
     fileprivate(set) var sampling = SamplingProblems()
@@ -70,8 +71,8 @@ package struct FabricTracker: Sendable {
     private var wasWarming = false
     package private(set) var builder = GraphBuilder()
 
-    package init() {
-        report = FabricReport(survey: FabricSurvey())
+    package init(gradesLinksByImpact: Bool = false) {
+        report = FabricReport(survey: FabricSurvey(), gradesLinksByImpact: gradesLinksByImpact)
     }
 
     /// Called with each page of the next survey, whose ports replace those of the last one: the fabric is then in

@@ -22,38 +22,6 @@ package struct PathVerdict: Sendable {
     /// The highest polls of the interval; nil if unknown. Units: per second, and percent.
     package typealias Peaks = (packets: Double?, discards: Double?, errors: Double?, utilization: Double?)
 
-    package struct Finding: Sendable {
-        let kind: String
-        package let severity: FabricProblem.Severity
-        let location: FabricProblem.Location
-        var summary: String
-        var reason: String?, packetsPerSecond: Double?, incident: String?
-        /// The port whose traffic is the cause, with the ifIndexes by which samples may name it.
-        package fileprivate(set) var congested: (port: Port, ifIndexes: [UInt32])?
-        package var flows: JSONValue?
-
-        package var lacksReason: Bool { kind == "discards" && reason == nil }
-
-        /// Takes the reason for a port's discards from the drops of all flows at its switch.
-        package mutating func explain(by drops: [Drop]) {
-            guard
-                let main = drops.filter({ $0.isEgress && $0.port == location.ifIndex }).groups(by: \.reason).first?
-                    .first
-            else { return }
-            reason = main.reason
-            summary += ": \(PathVerdict.cause(main.reason))"
-        }
-
-        var json: JSONValue {
-            .members([
-                "kind": .string(kind), "severity": .string(severity.rawValue), "summary": .string(summary),
-                "location": location.json,
-                "reason": reason.map(JSONValue.string), "packetsPerSecond": .known(packetsPerSecond),
-                "incident": incident.map(JSONValue.string), "flows": flows,
-            ])
-        }
-    }
-
     private let survey: FabricSurvey
     private var portSet: Set<Port> = []
     /// The switches of each hop, and those whose ports on the path have counters.
@@ -173,6 +141,17 @@ package struct PathVerdict: Sendable {
         }
     }
 
+    /// Has both directions of a link's ports, and no traffic of its own.
+    package init(_ link: LinkDetails, _ survey: FabricSurvey) {
+        self.survey = survey
+        switchesOfHops = []
+        isTruncated = false
+        for port in link.ends.flatMap(\.ports) {
+            guard let agent = port.location.agent, let ifIndex = port.location.ifIndex else { continue }
+            for isOutput in [true, false] { add(Port(agent: agent, ifIndex: ifIndex, isOutput: isOutput)) }
+        }
+    }
+
     private mutating func add(_ port: Port) { if portSet.insert(port).inserted { ports.append(port) } }
 
     private mutating func add(_ end: Endpoint, isOutput: Bool) {
@@ -197,7 +176,7 @@ package struct PathVerdict: Sendable {
         return (port, [port.ifIndex] + (lag.map { [$0] } ?? []))
     }
 
-    private static func cause(_ reason: String) -> String {
+    static func cause(_ reason: String) -> String {
         congestionReasons[reason] ?? otherReasons[reason] ?? String(reason.map { $0 == "_" ? " " : $0 })
     }
 
@@ -265,13 +244,32 @@ package struct PathVerdict: Sendable {
         survey.inventory.endpoint(port.agent, port.ifIndex).map(survey.carriesRDMA) ?? false
     }
 
-    package mutating func add(_ burst: PortBurst, at port: Port) {
-        guard !findings.contains(where: { $0.congested?.port == port }) else { return }
-        guard let problem = survey.problem(of: burst, at: SwitchPort(port.agent, port.ifIndex)) else { return }
-        findings.append(
-            Finding(
-                kind: problem.kind.rawValue, severity: problem.severity, location: problem.location,
-                summary: problem.summary, congested: congestion(at: port)))
+    package mutating func add(_ bursts: [PortBurst], at port: Port) {
+        for burst in bursts {
+            guard let problem = survey.problem(of: burst, at: SwitchPort(port.agent, port.ifIndex)) else { continue }
+            let undated = findings.firstIndex {
+                $0.congested?.port == port && $0.kind == problem.kind.rawValue && $0.period == nil
+            }
+            if let undated {
+                findings[undated].period = burst.period
+                continue
+            }
+            findings.append(
+                Finding(
+                    kind: problem.kind.rawValue, severity: problem.severity, location: problem.location,
+                    summary: problem.summary, congested: congestion(at: port), period: burst.period, isBurst: true))
+        }
+    }
+
+    /// A burst adds nothing to the drops that it has caused, unless it is a collision.
+    package mutating func removeExplainedBursts() {
+        let others = findings.filter { !$0.isBurst }
+        findings.removeAll { burst in
+            guard burst.isBurst, burst.kind == "saturation", let period = burst.period else { return false }
+            return others.contains {
+                $0.congested?.port == burst.congested?.port && $0.period?.overlaps(period) == true
+            }
+        }
     }
 
     /// Adds a problem or the symptom of an incident, if it is on the path.

@@ -68,7 +68,7 @@ struct FlowScan: Sendable {
         return tables.map { ScanTotals(report: report, cells: $0) }
     }
 
-    fileprivate func compiled(for context: ScanContext) throws -> CompiledFlow {
+    func compiled(for context: ScanContext) throws -> CompiledFlow {
         let flow = try compiled(in: context.environment)
         guard context.hasLoadedWorkloads || !flow.usesWorkloads else { throw HistoryError.workloadsNotLoaded }
         guard context.labels != nil || !flow.usesLabels else { throw HistoryError.labelsNotLoaded }

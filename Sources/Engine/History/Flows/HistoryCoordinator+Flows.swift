@@ -26,11 +26,7 @@ extension HistoryCoordinator {
     private func flows(_ query: HistoryFlowsQuery, _ run: FlowQueryRun, _ needs: SummaryNeeds?, attempt: Int = 0)
         async throws -> HistoryFlows
     {
-        var survey = SurveyRequest(
-            agents: query.agents, interval: query.interval, reading: .datagrams, needsNames: run.needsNames,
-            summaries: needs, needsPayload: run.needsPayload, facts: FactNeeds(links: run.needsNames))
-        for scan in [run.scan] + (query.handle?.sharedScans ?? []) { survey.facts.add(scan) }
-        let plan = try await plan(survey, isExact: query.isExact, past: query.past)
+        let plan = try await plan(run.survey(summaries: needs), isExact: query.isExact, past: query.past)
         let sources = FlowSources(plan)
         var adapted = sources.hasSummaries ? try FlowQueryRun(query.adapted(to: sources)) : run
         let coverage = try await plan.agentCoverage(adapted.steps)
@@ -65,7 +61,7 @@ extension HistoryCoordinator {
     }
 }
 
-private struct FlowQueryRun {
+struct FlowQueryRun {
     private let query: HistoryFlowsQuery
     let steps: Steps
     let compiled: CompiledFlow
@@ -101,6 +97,14 @@ private struct FlowQueryRun {
         scan.usesCurrentPorts = query.usesCurrentPorts
         scan.roles = query.roles
         if mode == .dedup { scan.schedule = query.schedule }
+    }
+
+    func survey(summaries: SummaryNeeds?) -> SurveyRequest {
+        var survey = SurveyRequest(
+            agents: query.agents, interval: query.interval, reading: .datagrams, needsNames: needsNames,
+            summaries: summaries, needsPayload: needsPayload, facts: FactNeeds(links: needsNames))
+        for scan in [scan] + (query.handle?.sharedScans ?? []) { survey.facts.add(scan) }
+        return survey
     }
 
     mutating func allowForLoss(_ coverage: CoverageSummary) {
@@ -151,7 +155,8 @@ private struct FlowQueryRun {
         for (series, row) in ranking.top.enumerated() {
             let place = mode == .avg ? nil : ranking.cells.index.place(row.cell)
             var flow = measured(series, divisor: mode == .avg ? Double(row.cellCount) : 1, at: place?.agent)
-            flow.key = ActiveFlow.keyText(Array(ranking.cells.index.key(row.cell)), separator: query.definition.fs)
+            flow.packedKey = Array(ranking.cells.index.key(row.cell))
+            flow.key = ActiveFlow.keyText(flow.packedKey, separator: query.definition.fs)
             flow.place = place
             flow.range = flowMargins?[series].range(around: flow.total, resolution: margins.resolution)
             if flow.samples > 0 { result.flows.append(flow) }
@@ -209,6 +214,7 @@ private struct FlowQueryRun {
                     }
                 let isKnown = hasGap ? hasSamples && !isMoment : seconds > 0 && !isInterrupted
                 flow.points.append(isKnown ? points.value(index) / divisor / seconds : nil)
+                flow.stepTotals.append(points.value(index) / divisor)
             } else {
                 flow.points.append(hasSamples ? points.value(index) : nil)
             }

@@ -72,6 +72,7 @@ package struct HistoryFlowsQuery: Sendable {
 
 package struct HistoryFlow: Sendable {
     package var key = ""
+    var packedKey: [UInt8] = []
     /// The data source that the values come from; nil if they come from several.
     package var place: Place?
     /// The sum of value × sampling rate. For a value with a function such as `avg:`, the result of that function.
@@ -87,6 +88,11 @@ package struct HistoryFlow: Sendable {
     package var lastArrival: Int64 = 0
     /// The mean rate, or the function's result, of each step; nil where nothing is known.
     package var points: [Double?] = []
+    /// The part of the total in each step. It is empty for a value with a function.
+    package var stepTotals: [Double] = []
+
+    // Any bytes are valid values.
+    package var components: [PackedKey.Component] { PackedKey.components(unsafe packedKey.span.bytes) }
 }
 
 package struct HistoryFlows: Sendable {

@@ -87,12 +87,12 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
     /// Release 0.4 also used the number 200, and treats its refusal as unknown activity.
     private static let types: [any HistoryRequest.Type] = [
         ArchiveListRequest.self, StorageRequest.self, FactPagesRequest.self, ReportedDevicesRequest.self,
-        ResumptionsRequest.self, LastCountersRequest.self, StoreGapsRequest.self,
+        ResumptionsRequest.self, LastCountersRequest.self, StoreGapsRequest.self, NamesakesRequest.self,
         CoverageRequest.self, SubAgentStatusRequest.self, RetireSubAgentRequest.self, FilteredPortsRequest.self,
         HostObservationsRequest.self, PrimaryAddressesRequest.self,
         PortDigestRequest.self, UsageRowsRequest.self, UsageTalliesRequest.self, UsageSumRequest.self,
         SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self,
-        PinRequest.self, CellsRequest.self,
+        PinRequest.self, CellsRequest.self, SampleRowsRequest.self,
         CountingEvidenceRequest.self, SamplingRequest.self, RestoredDatagramsRequest.self, PayloadTiersRequest.self,
         RDMARequest.self, InferenceRequest.self, LoadWindowRequest.self,
         PassRequest<AddressPass>.self, PassRequest<EntryPass>.self, PassRequest<PeerPass>.self,

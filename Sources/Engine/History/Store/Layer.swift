@@ -77,10 +77,10 @@ package enum Layer {
         (40, Array(zip(ports, [1, 1, 2]))),
         (10, [(DatagramForm.original.pinned, 2), (DatagramForm.compact.pinned, 1)]),
         // A year of 5,000 busy ports in the default directory.
-        // Gaps are rare, and outlast those. Checkpoints are needed only until their gap is filled.
-        (41, [(usage, 1), (counterGaps, 1), (checkpoints, 0.05)]),
+        // Gaps last as long at about one per port and day. Checkpoints are needed only until their gap is filled.
+        (46, [(usage, 1), (counterGaps, 0.05), (checkpoints, 0.03)]),
         // In a directory, summaries come on top of those. That guarantees the third that `Summarizer` plans with.
-        (87, Array(zip(summaries, [10, 1]))),
+        (90, Array(zip(summaries, [10, 1]))),
     ]
 
     /// In memory, usage gets only one part in so many of its share: recent samples need the room more.

@@ -12,11 +12,25 @@ package struct TrafficResult: Sendable {
     package var result: HistoryFlows
     /// Apart from the result's `gaps`, `oneIn` and `isTruncated`, it is complete if there are none.
     package let caveats: [Caveat]
+    /// The query with the counting rules and the ports that gave the result.
+    fileprivate let counted: HistoryFlowsQuery
 }
 
 extension TrafficService {
     package func flows(_ query: HistoryFlowsQuery) async throws -> TrafficResult {
         try await flows(query, variants: { [$0] })[0]
+    }
+
+    /// The samples behind a query, and their total, which states in advance what they lack.
+    package func samples(of query: HistoryFlowsQuery, as format: TableFormat, columns: [String]) async throws -> (
+        export: SampleExport, total: TrafficResult
+    ) {
+        let total = try await QueryClass.$current.withValue(.download) {
+            try await flows(query, variants: { [$0.totalOfSamples] })[0]
+        }
+        var counted = total.counted
+        counted.definition = query.definition
+        return (try await history.samples(of: counted, total: total.result, as: format, columns: columns), total)
     }
 
     /// Runs several queries in one scan.
@@ -37,8 +51,8 @@ extension TrafficService {
             var result = try await history.flows(query)
             result.markUnknown(silence(of: query.agents), query)
             if result.lacksShards { result.removeUpperBounds() }
-            results.append(
-                TrafficResult(result: result, caveats: await result.caveats(for: query) + missingOutputs(in: query)))
+            let caveats = await result.caveats(for: query) + missingOutputs(in: query)
+            results.append(TrafficResult(result: result, caveats: caveats, counted: query))
         }
         return results
     }

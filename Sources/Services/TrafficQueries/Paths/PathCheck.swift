@@ -1,6 +1,5 @@
 // Checks the network between two hosts, in both directions.
 
-package import Alerts
 internal import Bytes
 package import FabricHealth
 internal import FlowLanguage
@@ -42,27 +41,20 @@ package struct PathCheck {
     }
 
     package var traffic: RecordedTraffic
-    /// The faults of the interval.
-    package var problems: [FabricProblem] = []
-    package var known: (incidents: [Incident], isComplete: Bool) = ([], false)
-    private let service: TrafficService
+    private let ports: PortCheck
     private let directory: HostMonitor
-    private let survey: FabricSurvey
 
     /// Number of a host's addresses that a verdict locates: the NICs of a GPU server.
     private static let locatedMax = 8
-    /// Number of congested ports in each direction whose flows are listed. Each takes a scan.
-    private static let explainedPortsMax = 3
 
-    package init(_ service: TrafficService, _ directory: HostMonitor, _ survey: FabricSurvey, in interval: Range<Int64>)
-        async
-    {
-        self.service = service
+    package init(_ ports: PortCheck, _ directory: HostMonitor) async {
+        self.ports = ports
         self.directory = directory
-        self.survey = survey
-        traffic = await RecordedTraffic(service, interval)
+        traffic = await RecordedTraffic(ports.service, ports.interval)
     }
 
+    private var service: TrafficService { ports.service }
+    private var survey: FabricSurvey { ports.survey }
     private var interval: Range<Int64> { traffic.interval }
 
     package mutating func run(from source: PathEnd, to destination: PathEnd, filter: String?) async throws -> (
@@ -115,50 +107,8 @@ package struct PathCheck {
         let filter = direction.filter
         let path = try await traffic.path(filter: filter, ends: ends, survey)
         var verdict = PathVerdict(path, source: direction.from.locations, destination: direction.to.locations)
-        verdict.checkCounters(try await traffic.peaks(of: verdict.ports))
-        for problem in problems {
-            let ends = [problem.location, problem.peer].compactMap { end in
-                end?.agent.map { (agent: $0, ifIndex: end?.ifIndex) }
-            }
-            verdict.add(
-                problem.kind, problem.severity, at: ends, isOutput: problem.id.hasSuffix(":out"),
-                summary: problem.summary, incident: nil)
-        }
-        for incident in known.incidents where incident.rule.source == .problem {
-            verdict.add(incident, during: interval)
-        }
-        let recorded = RecordedBursts(history: service.history, interval: interval)
-        let outputs = verdict.ports.compactMap(\.output)
-        let bursts = try await recorded.read(at: outputs, survey)
-        for port in verdict.ports {
-            if let burst = port.output.flatMap({ bursts?[$0] }) { verdict.add(burst, at: port) }
-        }
-        verdict.rank()
+        try await ports.run(on: &verdict, filter: filter)
         verdict.unchecked += unchecked + direction.from.unchecked + direction.to.unchecked
-        if outputs.count > RecordedBursts.portsMax {
-            verdict.unchecked.append(
-                "Only \(RecordedBursts.portsMax) of \(outputs.count) ports were checked for bursts")
-        }
-        var explained: Set<PathVerdict.Port> = []
-        for index in verdict.findings.indices where explained.count < Self.explainedPortsMax {
-            guard let (port, ifIndexes) = verdict.findings[index].congested, explained.insert(port).inserted else {
-                continue
-            }
-            // The flows that fill a port for a moment need not have the largest means.
-            var busiest = await RecordedTraffic(service, port.output.flatMap { bursts?[$0] }?.period ?? interval)
-            verdict.findings[index].flows = try await busiest.largeFlows(
-                at: port.agent, ifIndexes, isOutput: port.isOutput, count: 5)
-            guard verdict.findings[index].lacksReason else { continue }
-            verdict.findings[index].explain(
-                by: try await traffic.drops(filter: nil, agents: .listed(addresses: [port.agent], names: [])))
-        }
-        if let large = known.incidents.first(where: { $0.rule.source == .problem && $0.lacksSymptoms }) {
-            verdict.unchecked.append("Not all locations of the incident \(large.id) were retained")
-        }
-        if !known.isComplete {
-            verdict.unchecked.append(
-                "Some incidents are not available, so past silent loss, PFC and optics are not known")
-        }
         if !traffic.isComplete, !path.isTruncated {
             verdict.unchecked.append("The history does not cover all traffic of this interval")
         }

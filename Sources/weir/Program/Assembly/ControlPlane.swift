@@ -110,7 +110,7 @@ struct ControlPlane: Sendable {
         poller = SNMPPoller(snmp, queries: queries, clock: clock, logger: logger, publish: node.publishDeviceNames)
         fabricMonitor = FabricMonitor(
             queries: queries, records: priorityRecords, leader: leader, collector: { node.collectorStatus },
-            logger: logger, pfcReversed: settings.pfcReversed,
+            logger: logger, pfcReversed: settings.pfcReversed, gradesLinksByImpact: settings.topologyGradeByImpact,
             reportedNeighbors: { [poller] in await poller.devices })
         hosts = HostMonitor(queries: queries, fabric: fabricMonitor, workloads: node.workloads)
         labels = LabelMonitor(

@@ -4,7 +4,8 @@
 import { duration, plain } from '../format.js';
 import { get } from '../data/api.js';
 import { filterText, listText, parseFilter } from '../data/form-text.js';
-import { scope as pageScope } from '../data/scope.js';
+import { labelsInUse, locationLabels } from '../data/label-values.js';
+import { labelPrefix, scope as pageScope } from '../data/scope.js';
 import { pageURL } from '../data/urls.js';
 import { viewPresets } from '../data/view-alerts.js';
 import { change } from './actions.js';
@@ -56,7 +57,8 @@ async function createFlow(wanted, body) {
  * @param {Body} rule
  */
 async function createRule(name, rule) {
-  const wanted = name || `${rule.metric}-${rule.value}`, existing = (await get('threshold/json'))[wanted];
+  const value = rule.value >= 1e9 ? `${rule.value / 1e9}G` : rule.value >= 1e6 ? `${rule.value / 1e6}M` : rule.value;
+  const wanted = name || `${rule.metric}-${value}`, existing = (await get('threshold/json'))[wanted];
   /** @param {Body} body */
   const condition = ({ metric, value, duration, filter, byFlow, aggMode, timeout, severity = 'warning' }) =>
     JSON.stringify([metric, value, duration, filter, byFlow, aggMode, timeout, severity].map((member) => member || 0));
@@ -88,7 +90,13 @@ function applyPreset() {
 
 /** @param {Body} body @param {boolean} isNew */
 async function fill(body, isNew) {
-  const names = Object.keys(await get('notification/json'));
+  const [destinations, metrics, labels] = await Promise.all([
+    get('notification/json'),
+    get('metrics/json').catch(() => ({})),
+    labelsInUse({ limit: 0 }).catch(() => []),
+  ]);
+  const names = Object.keys(destinations);
+  labelNames = [...locationLabels, ...labels.map((label) => label.name)].filter((name) => !(name in metrics));
   const chosen = isNew ? names.slice(0, 1) : body.notify ?? [];
   byId('notify').replaceChildren(
     ...[...new Set([...names, ...chosen])].map((name) => destinationBox(name, chosen.includes(name))),
@@ -106,10 +114,20 @@ async function fill(body, isNew) {
   adapt();
 }
 
+/** The labels that are not also the names of metrics. */
+let labelNames = locationLabels;
+
+/** Accepts `site=` for `label.site=`, as the other forms do. @param {Record<string, string[]>} [filter] */
+const withLabelPrefixes = (filter) =>
+  filter &&
+  Object.fromEntries(
+    Object.entries(filter).map(([name, values]) => [labelNames.includes(name) ? labelPrefix + name : name, values]),
+  );
+
 const read = () => ({
   metric: fields.metric.value.trim(),
   value: Number(fields.value.value),
-  filter: parseFilter(fields.filter.value),
+  filter: withLabelPrefixes(parseFilter(fields.filter.value)),
   byFlow: fields.byFlow.checked || undefined,
   duration: Number(fields.duration.value) || undefined,
   timeout: Number(fields.timeout.value) || undefined,

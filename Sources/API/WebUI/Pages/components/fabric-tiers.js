@@ -33,7 +33,10 @@ export function neighboursOf(nodes, links) {
  * @param {Neighbours} neighbours @param {number} lineMax
  */
 export function rowsOf(neighbours, lineMax) {
-  const parts = components([...neighbours.keys()].sort(natural.compare), neighbours).map((part) => {
+  const nodes = [...neighbours.keys()].sort(natural.compare), common = levelsByRole(nodes, neighbours);
+  // A page of a large fabric's links falls into parts, which must share their tiers.
+  if (common?.size === nodes.length) return tiers(components(nodes, neighbours).flat(), neighbours, common);
+  const parts = components(nodes, neighbours).map((part) => {
     const levels = levelsByRole(part, neighbours);
     if (levels) return tiers(part, neighbours, levels);
     if (part.every((node) => adjacent(neighbours, node).size <= 2)) return chain(part, neighbours, lineMax);
@@ -146,10 +149,10 @@ function tiers(nodes, neighbours, levels) {
         return [node, below.length ? below.reduce((sum, value) => sum + value, 0) / below.length : 0.5];
       }),
     );
-    // Equal middles, as in a full mesh, leave the order of names.
+    // Equal middles, as in a full mesh, leave the given order.
     const row = [...middles.keys()].sort((a, b) => {
       const difference = Number(middles.get(a)) - Number(middles.get(b));
-      return Math.abs(difference) > 1e-9 ? difference : natural.compare(a, b);
+      return Math.abs(difference) > 1e-9 ? difference : 0;
     });
     row.forEach((node, index) => position.set(node, (index + 0.5) / row.length));
     rows.unshift(row);

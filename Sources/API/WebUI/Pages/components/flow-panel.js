@@ -23,6 +23,7 @@ import { caveats, RangeChart } from './range-chart.js';
  * @property {string} label
  * @property {HTMLElement} table
  * @property {HTMLElement} [chart]
+ * @property {string[]} [keyTitles]
  * @property {number} [limit] the number of rows that are shown at first
  * @property {() => Node | null} [empty]
  * @property {(key: string, value: string) => void} [onFilter] makes values buttons, and shows where each flow was
@@ -112,7 +113,7 @@ export class FlowPanel {
   /** @param {FlowResult} result @param {import('./range-chart.js').Series[]} [overlays] lines with the same steps */
   async show(result, overlays = []) {
     this.#result = result;
-    const keys = result.query.keys.map(shortKey);
+    const keys = this.#options.keyTitles ?? result.query.keys.map(shortKey);
     const draw = () => {
       const flows = result.flows.toSorted((a, b) => sizeOf(b) - sizeOf(a));
       this.#assignColours(flows);

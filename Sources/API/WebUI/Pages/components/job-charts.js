@@ -14,7 +14,7 @@ import { RangeChart } from './range-chart.js';
  * @typedef {{name: string, label: string, kind?: string, isRule?: boolean, subject?: (job: JobDetails) => Subject}}
  *   Line `name` is that of its series.
  */
-/** @typedef {import('../data/view-alerts.js').Subject} Subject */
+/** @typedef {import('../data/alert-url.js').Subject} Subject */
 
 const stepPoints = 120;
 /** The addresses must fit into a URL. */

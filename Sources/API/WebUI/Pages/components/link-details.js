@@ -3,16 +3,20 @@
 
 import { name } from '../dom.js';
 import { counted, dateTime, isNumber, nothing, percent, scaled } from '../format.js';
+import { get } from '../data/api.js';
 import { keyOf, statusOf } from '../data/fabric.js';
 import { portHistory } from '../data/history.js';
+import { loadHostsOf } from '../data/hosts.js';
 import { eventsInRange, setBandScope } from '../data/incidents.js';
 import { linkAt, statusInRange } from '../data/link.js';
+import { range } from '../data/time-range.js';
 import { parameter } from '../data/urls.js';
 import { locationColumn, numberColumn, table, utilizationColumn, viewColumn, wide } from './columns.js';
 import { badge, byId, element, muted, render, verdict } from './elements.js';
 import { incidentList } from './incident-table.js';
 import { diagnosis, isDark } from './link-diagnosis.js';
 import { locationLinks, locationText, nodeText, statusBadge } from './mentions.js';
+import { findingList } from './path-verdict.js';
 import { RangeChart } from './range-chart.js';
 import { refresh } from './refresh.js';
 import { spanBars } from './spans.js';
@@ -186,8 +190,29 @@ async function showRecorded({ ends }, signal) {
   return rows;
 }
 
-/** @param {LinkDetails} link @param {import('../data/incidents.js').Events} events @param {Recorded[]} recorded */
-function conclusion({ ends, problems }, { incidents, complete }, recorded) {
+/** @typedef {Partial<import('./path-verdict.js').Direction>} Checks */
+
+/** @type {{range: string, checks: Checks} | undefined} */
+let lastChecks;
+
+/** The same as on the Path page. Without `findings`, they could not run. @param {AbortSignal} signal */
+async function checksInRange(signal) {
+  const times = JSON.stringify(range.parameters);
+  if (!range.isLive && lastChecks?.range === times && lastChecks.checks.findings) return lastChecks.checks;
+  /** @type {Checks} */
+  const checks = await get('fabric/link/json', { agent, ifindex, ...range.parameters }, signal).catch(() => ({}));
+  signal.throwIfAborted();
+  await loadHostsOf((checks.findings ?? []).flatMap((finding) => finding.flows ?? []));
+  lastChecks = { range: times, checks };
+  return checks;
+}
+
+/**
+ * @param {LinkDetails} link @param {import('../data/incidents.js').Events} events @param {Recorded[]} recorded
+ * @param {Checks} checks
+ */
+function conclusion({ ends, problems }, { incidents, complete }, recorded, checks) {
+  const findingCount = checks.findings?.length ?? 0;
   const fault = diagnosis({ ends, problems }, incidents);
   if (fault) return fault;
   const silent = ends.find((end) => end.silent), status = statusOf({ name: '', ends });
@@ -205,6 +230,7 @@ function conclusion({ ends, problems }, { incidents, complete }, recorded) {
   const missing = [
     ports.some((port) => !isNumber(port.metrics?.ifinerrors)) && 'errors, which are not reported',
     !complete && 'stored incidents',
+    !checks.findings && 'past congestion',
     (recorded.length === 0 || recorded.some((row) => recordedStatus(row).includes('unknown')) ||
       incidents.some((incident) => !incident.location?.agent)) && 'time without counters',
   ].filter(Boolean);
@@ -217,15 +243,15 @@ function conclusion({ ends, problems }, { incidents, complete }, recorded) {
     !ends.some((end) => end.ports.some((port) => port.lanes?.length)) && 'optics',
     limits.every(Number.isFinite) ? `silent loss below ${percent(Math.max(...limits))}` : 'silent loss',
   ].filter(Boolean).join('; ');
-  const past = wasDown
-    ? (ends[0].lag ? 'had a member that was down' : 'was down')
-    : incidentCount > 0
-    ? `had ${counted(incidentCount, 'incident')}`
-    : hadErrors && 'had errors';
+  const past = wasDown && (ends[0].lag ? 'had a member that was down' : 'was down') ||
+    incidentCount > 0 && `had ${counted(incidentCount, 'incident')}` ||
+    hadErrors && 'had errors' ||
+    findingCount > 0 && `had ${counted(findingCount, 'problem')}`;
   return verdict(
     past ? 'warn' : missing.length > 0 ? '' : 'good',
     past ? `This link ${past} in this time range. It has no problem now.` : 'No problem found on this link.',
     `Not checked: ${unchecked}.`,
+    (checks.unchecked ?? []).map((text) => ` ${text}.`).join(''),
   );
 }
 
@@ -280,7 +306,10 @@ async function update(signal) {
     { incidents } = events;
   byId('incidents').hidden = incidents.length === 0;
   incidentTable.show(incidents);
-  render(byId('verdict'), conclusion(link, events, recorded));
+  const checks = known ? await checksInRange(signal) : {}, { findings = [] } = checks;
+  // The others are in the list of incidents.
+  const unlisted = findings.filter((finding) => finding.flows || !finding.incident);
+  render(byId('verdict'), conclusion(link, events, recorded, checks), findingList(unlisted));
 }
 
 export const showLink = () => refresh(byId('link'), update, { interval: 5_000, isTimed: false });

@@ -1,8 +1,9 @@
 // @ts-check
 // Whether the network is at fault between two hosts, from `/fabric/verdict/json`.
 
-import { scaled } from '../format.js';
+import { dateTime, duration, scaled } from '../format.js';
 import { loadHostsOf } from '../data/hosts.js';
+import { around } from '../data/time-range.js';
 import { incidentURL } from '../data/urls.js';
 import { element, muted, render, sentence, verdict } from './elements.js';
 import { hostLink, tunnelText, valueText } from './mentions.js';
@@ -13,8 +14,8 @@ import { problemURL } from './problem-table.js';
  *   number, tunnel?: import('./mentions.js').Tunnel}} Flow
  */
 /**
- * @typedef {import('../data/fabric.js').Problem & {incident?: string, packetsPerSecond?: number, flows?: Flow[]}}
- *   Finding
+ * @typedef {import('../data/fabric.js').Problem & {incident?: string, packetsPerSecond?: number, flows?: Flow[],
+ *   from?: number, to?: number}} Finding
  */
 /** @typedef {{status: string, summary: string, findings: Finding[], unchecked: string[]}} Direction */
 
@@ -36,6 +37,10 @@ const flowItem = ({ source = '', destination = '', protocol, destinationPort, bi
     tunnel && muted(` (tunnel ${tunnelText(tunnel)})`),
   );
 
+/** @param {Finding} finding @param {number} from @param {number} to */
+const timeLink = (finding, from, to) =>
+  element('a', { href: problemURL(finding, around(from, to)) }, `${dateTime(from)}, ${duration(to - from)}`);
+
 /** @param {Finding} finding */
 const findingItem = (finding) =>
   element(
@@ -45,13 +50,24 @@ const findingItem = (finding) =>
     finding.packetsPerSecond && !finding.summary.includes(' per second')
       ? ` (${scaled(finding.packetsPerSecond, 'pps')})`
       : null,
+    finding.from ? [' · ', timeLink(finding, finding.from, Number(finding.to))] : null,
     finding.incident && [' · ', element('a', { href: incidentURL(finding.incident) }, 'incident')],
     finding.flows?.length
       ? [
-        element('div', {}, 'Filled by these flows (means of the burst, or else of the time range):'),
+        element('div', {}, `Filled by these flows (means of ${finding.from ? 'that time' : 'the time range'}):`),
         element('ul', {}, finding.flows.slice(0, flowsMax).map(flowItem)),
       ]
       : null,
+  );
+
+/** @param {Finding[]} findings */
+export const findingList = (findings) =>
+  findings.length > 0 &&
+  element(
+    'ul',
+    {},
+    findings.slice(0, findingsMax).map(findingItem),
+    findings.length > findingsMax && element('li', {}, `and ${findings.length - findingsMax} more`),
   );
 
 /** @param {string} title @param {Direction} direction */
@@ -62,13 +78,7 @@ const directionView = (title, { status, summary, findings, unchecked }) =>
     verdict(
       findings.some((finding) => finding.severity === 'critical') ? 'bad' : levels[status] ?? '',
       `${title}: ${summary}`,
-      findings.length > 0 &&
-        element(
-          'ul',
-          {},
-          findings.slice(0, findingsMax).map(findingItem),
-          findings.length > findingsMax && element('li', {}, `and ${findings.length - findingsMax} more`),
-        ),
+      findingList(findings),
       unchecked.length > 0 &&
         element(
           'div',

@@ -10,7 +10,7 @@ import { bandsWithin, onBands } from '../data/incidents.js';
 import { withAppliedScope } from '../data/scope.js';
 import { range } from '../data/time-range.js';
 import { parameter } from '../data/urls.js';
-import { alertURL } from '../data/view-alerts.js';
+import { alertURL } from '../data/alert-url.js';
 import { button, element, render } from './elements.js';
 import { explain } from './explanation.js';
 import { PreviousPeriod } from './previous-period.js';
@@ -20,7 +20,7 @@ import { PreviousPeriod } from './previous-period.js';
  * @typedef {{label: string, kind: string, colour: string, values: import('../data/history.js').Points, isRule?:
  *   boolean}} Series
  */
-/** @typedef {import('../data/view-alerts.js').Subject} Subject */
+/** @typedef {import('../data/alert-url.js').Subject} Subject */
 /** @typedef {import('./previous-period.js').Loader} Loader */
 
 /** Less loss is within the sampling error. */

@@ -16,12 +16,14 @@ import {
 } from './flow-language.js';
 import { historyPath, queryHistory, representativeSteps } from './history.js';
 import { liveFlows } from './live-flows.js';
+import { labelsOf } from './scope.js';
 import { range as timeRange } from './time-range.js';
 
 /** @typedef {import('./history.js').Points} Points */
 /**
  * @typedef {{keys: string[], agents?: string, filter?: string, unit?: string, mode?: string, dropped?: boolean, count?:
  *   number, byHost?: boolean, isInner?: boolean, hasOneStep?: boolean, from?: number, to?: number}} FlowQuery
+ *   It may also have label selectors, such as `label.site`.
  */
 /**
  * @typedef {object} Flow
@@ -119,6 +121,7 @@ const summarizedLengthMin = 12 * 3_600_000;
 /** @param {FlowQuery} query @returns {[string, import('./api.js').Parameters]} */
 const request = (query) => [`flows/${segment(query.agents ?? 'ALL')}`, {
   ...definitionOf(query),
+  ...labelsOf(query),
   aggMode: modeOf(query),
   n: query.count ?? 30,
   ...(timeRange.length >= summarizedLengthMin && { step: '' }),

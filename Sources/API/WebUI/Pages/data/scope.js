@@ -20,6 +20,10 @@ export const scope = Object.fromEntries(
 export const isScopedPage = scopedPages.test(location.pathname);
 export const hasScope = Object.keys(scope).length > 0;
 
+/** @param {object} members @returns {Scope} */
+export const labelsOf = (members) =>
+  Object.fromEntries(Object.entries(members).filter(([name]) => name.startsWith(labelPrefix)));
+
 /** Adds a selector, except for the labels that the URL already selects. @param {string} url @param {Scope} selector */
 export function withScope(url, selector = scope) {
   const given = new URLSearchParams(url.split('?')[1]);

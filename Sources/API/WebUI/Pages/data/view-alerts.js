@@ -7,18 +7,8 @@ import { get } from './api.js';
 import { allOf, expandKey, loadTranslation, splitKeys, unitOf } from './flow-language.js';
 import { definitionOf, isRate, isWholeHostKey, modeOf, symbolOf } from './flows.js';
 import { scope as pageScope } from './scope.js';
-import { pageURL, parameter } from './urls.js';
+import { parameter } from './urls.js';
 
-/**
- * @typedef {object} Subject What a chart shows.
- * @property {import('./flows.js').FlowQuery} [flows]
- * @property {string[]} [metrics] preferred for alerts, because counters are exact
- * @property {string} [agents] of the metrics, as are `ifindex` and `where`
- * @property {string} [ifindex] separated by commas
- * @property {{agent?: string, ifindex: string}} [peer] the ports at the other end of a link
- * @property {string} [statistic] how the chart combines the data sources of the metrics
- * @property {string} [where] a metric filter, as a query string
- */
 /**
  * @typedef {object} Preset
  * @property {string} title
@@ -32,10 +22,6 @@ import { pageURL, parameter } from './urls.js';
  * @property {Record<string, string[]>} [peerFilter] each metric gets a second threshold with this filter
  */
 
-/** The suggested threshold is this far above the chart's peak. */
-const headroom = 1.25;
-/** If one of these is above a threshold, so is a data source, which the alert can then name. */
-const perSourceStatistics = ['max', 'any', 'quartiles'];
 /** In these modes, the flows of a chart add up to the rate of the same query without keys. */
 const additiveModes = ['dedup', 'sum', 'edge', 'ports'];
 /** The most that a definition tracks at each data source. */
@@ -51,47 +37,6 @@ const modeTexts = {
   avg: 'averaged over the ports',
   agent: 'at the busiest switch',
 };
-
-/** @param {(number | null)[]} values */
-function suggestion(values) {
-  const peak = values.reduce((a, b) => Math.max(a ?? 0, b ?? 0), 0) ?? 0;
-  return Number((headroom * peak).toPrecision(2)) || 1;
-}
-
-/**
- * @param {Subject} subject
- * @param {{label: string, kind?: string, values?: (number | null)[], high?: (number | null)[]}[]} series
- * @returns {string | undefined}
- */
-export function alertURL({ flows, metrics, agents, ifindex, peer, where, statistic = 'max' }, series) {
-  const above = suggestion(
-    series.filter((one) => one.label !== 'other').flatMap((one) => one.values ?? one.high ?? []),
-  );
-  const stack = series.filter((one) => one.kind === 'area').map((one) => one.values ?? []);
-  const totals = stack[0]?.map((_, step) => stack.reduce((sum, values) => sum + (values[step] ?? 0), 0));
-  const mode = perSourceStatistics.includes(statistic) ? undefined : statistic;
-  if (metrics) {
-    return pageURL('settings', {
-      metrics: metrics.join(','),
-      agents,
-      ifindex,
-      where,
-      peer: peer?.agent,
-      peerIfindex: peer?.ifindex,
-      mode,
-      above: metricUnit(metrics[0]) === '%' && !mode ? 80 : above,
-    });
-  }
-  return flows &&
-    pageURL('settings', {
-      ...flows,
-      count: undefined,
-      dropped: flows.dropped || undefined,
-      keys: flows.keys.join(','),
-      above,
-      total: totals ? suggestion(totals) : above,
-    });
-}
 
 /** The selected agents; none if all are. @returns {Promise<{address: string, name?: string}[]>} */
 async function selectedAgents() {

@@ -306,6 +306,6 @@ const reloadTrend = refresh(byId('trend'), async (signal) => {
   );
   showFigures(row, previous);
   const warnings = (row.warnings ?? []).map((text) => element('div', {}, sentence(text)));
-  render(byId('warnings'), warnings.length > 0 && verdict('warn', 'Check before billing', warnings));
+  render(byId('bill-warnings'), warnings.length > 0 && verdict('warn', 'Check before billing', warnings));
   await showPorts(period, row.selection, signal);
 }, dependent);

@@ -13,6 +13,7 @@ import { hostText } from '../data/hosts.js';
 import { loadServerTime, setBandScope } from '../data/incidents.js';
 import { isOfJob } from '../data/jobs.js';
 import { withTense } from '../data/past-tense.js';
+import { labelsOf } from '../data/scope.js';
 import { around } from '../data/time-range.js';
 import { incidentURL, isPort, pageURL, parameter } from '../data/urls.js';
 import { copyButton } from '../components/clipboard.js';
@@ -32,7 +33,7 @@ const symptomsMax = { page: 500, ticket: 20 };
 /**
  * @typedef {import('../data/incidents.js').Incident & {notifications?: Delivery[], pending?: string[], labels?:
  *   Record<string, string>, topFlows?: {key: string, bitsPerSecond: number}[], traffic?: {agents: string, filter?:
- *   string}}} Details
+ *   string}, name?: string}} Details
  */
 
 const id = parameter('id'),
@@ -126,13 +127,15 @@ const notifications = table(byId('notifications'), {
  * For a threshold on a flow, the flows of its definition; otherwise the traffic at the incident's location.
  * @param {Details} details @param {AbortSignal} signal @returns {Promise<FlowQuery | undefined>}
  */
-async function trafficOf({ kind, count, labels = {}, traffic }, signal) {
+async function trafficOf({ kind, count, name, labels = {}, traffic }, signal) {
   const definition = kind === 'threshold' && (await get('flow/json', {}, signal))[labels.metric];
   if (!definition) return traffic && { keys, ...traffic };
   // A fabric-wide flow has no location, and a group has several.
   const place = count === 1 && labels.agent !== '0.0.0.0' ? traffic : undefined;
+  const threshold = (await get('threshold/json', {}, signal))[name ?? ''];
   return {
     keys,
+    ...labelsOf(threshold?.filter ?? {}),
     agents: place?.agents,
     filter: allOf(explorerState(definition, labels.flowKey).filter, place?.filter),
     dropped: definition.dropped || undefined,
@@ -168,7 +171,9 @@ function showTraffic(query) {
     render(
       byId('traffic-note'),
       isIP(agents) && incident.count > 1 && ['only at ', locationLinks(incident.location), ' · '],
-      element('a', { href: pageURL('flows', { ...result.query, keys: keys.join(',') }) }, 'Explore'),
+      element('a', {
+        href: pageURL('flows', { ...result.query, keys: keys.join(',') }),
+      }, 'Explore'),
     );
   }, { interval: 5_000 });
 }

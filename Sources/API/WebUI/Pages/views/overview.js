@@ -8,7 +8,9 @@ import { currentProblems, keyOf } from '../data/fabric.js';
 import { flowsPath, topFlows } from '../data/flows.js';
 import { portMeans } from '../data/history.js';
 import { eventsInRange, incompleteness } from '../data/incidents.js';
+import { knownLabels } from '../data/label-values.js';
 import { neighborsOf } from '../data/neighbors.js';
+import { hasScope } from '../data/scope.js';
 import { range } from '../data/time-range.js';
 import { pageURL } from '../data/urls.js';
 import { collectorWatcher } from '../components/collector-notice.js';
@@ -32,14 +34,37 @@ const talkers = new FlowPanel({ label: 'Top talkers', chart: byId('chart'), tabl
 const firstChart = Promise.withResolvers();
 setTimeout(firstChart.resolve, 500);
 
+const pods = new FlowPanel({
+  label: 'Traffic by pod',
+  chart: byId('pod-chart'),
+  table: byId('pods'),
+  keyTitles: ['pod'],
+  limit: 8,
+});
+/** A packet counts at the port where it enters, which is in the pod of its source. */
+const podsQuery = { keys: ['null:[label:inputifindex:pod]:-'], mode: 'dedup' };
+/** With more traffic outside the listed sources, their chart is mostly grey. */
+const otherShareMax = 0.5;
+
+/** @param {import('../data/flows.js').FlowResult} result @param {AbortSignal} signal */
+async function needsPods({ flows, otherMean, mode }, signal) {
+  const total = flows.reduce((sum, flow) => sum + (flow.mean ?? 0), otherMean);
+  if (hasScope || mode !== 'dedup' || otherMean <= otherShareMax * total) return false;
+  return (await knownLabels(signal)).some(({ name, valueCount }) => name === 'pod' && valueCount > 1);
+}
+
 refresh(byId('traffic'), async (signal) => {
   const result = await topFlows(talkersQuery, signal);
   const total = (/** @type {number} */ index) =>
     result.flows.reduce((sum, flow) => sum + (flow.points[index] ?? 0), result.other?.[index] ?? 0);
   const peak = Math.max(0, ...result.times.map((_, index) => total(index)));
+  const isByPod = await needsPods(result, signal);
+  byId('chart').hidden = isByPod;
+  byId('by-pod').hidden = !isByPod;
   render(
     byId('traffic-note'),
-    result.mode === 'dedup' ? 'by source, each packet counted once' : 'by source',
+    isByPod ? 'by source pod' : 'by source',
+    result.mode === 'dedup' && ', each packet counted once',
     peak > 0 && `; peak ${result.isLowerBound ? 'at least ' : ''}${scaled(peak, 'bit/s')}`,
     result.pointError !== undefined &&
       `; downsampled, so points vary by about ${Math.round(100 * result.pointError)} %`,
@@ -47,6 +72,7 @@ refresh(byId('traffic'), async (signal) => {
   render(byId('explore'), element('a', { href: pageURL('flows') }, 'conversations'));
   await talkers.show(result);
   firstChart.resolve();
+  if (isByPod) await pods.show(await topFlows(podsQuery, signal));
   showCurl([
     ['Incidents', 'incidents/json'],
     ['Top talkers', flowsPath({ ...talkersQuery, mode: result.mode })],

@@ -1,4 +1,4 @@
-// Adds batches of hits to their cells or series, for every aggregation mode.
+// Adds batches of hits to their cells or series, for every aggregation mode, or to the rows of an export.
 
 internal import Bytes
 internal import FlowLanguage
@@ -9,13 +9,14 @@ final class FlowCounter {
     let cells: CellTable
     /// nil in the first scan.
     let series: SeriesPoints?
+    private let rows: SampleRowWriter?
     private let scan: FlowScan
     private let sources: SourceSelection
     private let deduplicator: Deduplicator?
     private var passes: AgentPasses?
     private var firstAttempt: HitsByAgent?
     /// Whether that has failed, so that the pass must be repeated.
-    private(set) var repeatsPass = false
+    private var repeatsPass = false
     private var datagramCount = 0
 
     /// - Parameters:
@@ -23,17 +24,18 @@ final class FlowCounter {
     ///   - countMax: see ``CellTable``.
     init(
         _ scan: FlowScan, _ definition: CompiledFlow, _ selection: Selection, agents: AgentPartition = .all,
-        countMax: Int, series: SeriesLayout?
+        countMax: Int, series: SeriesLayout?, rows: SampleRowWriter? = nil
     ) {
         let hasOrigins = scan.grouping != .none || scan.schedule != nil
         let table = CellTable(
             definition.valueFunction, keyCount: definition.keyCount, hasOrigins: hasOrigins, countMax: countMax)
         self.scan = scan
+        self.rows = rows
         self.series = series.map { SeriesPoints($0, in: table, isByRole: scan.grouping == .role) }
         cells = table
         sources = SourceSelection(scan, selection.agents)
         deduplicator = scan.schedule.map { Deduplicator($0, isFiltered: scan.definition.filter != nil) }
-        guard series == nil else { return }
+        guard series == nil, rows == nil else { return }
         passes = scan.keptCell.map { AgentPasses($0, selection, agents: agents) }
         let hasAllSamples = selection.sharedShards.isEmpty && selection.summaries.all.isEmpty
         if let kept = scan.keptCell, [.source, .agent].contains(scan.grouping), deduplicator == nil,
@@ -49,7 +51,10 @@ final class FlowCounter {
     var readsSources: Bool { cells.hasOrigins || !sources.selectsAll }
     var readsPackets: Bool { deduplicator != nil }
     /// Whether hits may lack a component of their key. Adding them to a spare cell is faster than removing them.
-    var skipsIncompleteKeys: Bool { series == nil && !readsSources && cells.tallies.function == .rate }
+    var skipsIncompleteKeys: Bool { series == nil && rows == nil && !readsSources && cells.tallies.function == .rate }
+
+    /// Whether the rest of the pass is of no use.
+    var abandonsPass: Bool { repeatsPass || rows?.isFull == true }
 
     /// False if the agent belongs to another pass, so that its samples need no evaluation.
     func includes(_ agent: AgentIdentity) -> Bool {
@@ -78,9 +83,17 @@ final class FlowCounter {
         datagramCount += batch.datagrams.count
 
         let hits = sources.apply(to: hitsOfPass(in: batch), of: batch)
+        if let rows { return rows.add(shares(hits, of: batch), of: batch, codes) }
         for terms in deduplicator?.terms(hits, of: batch, in: cells) ?? [scan.terms(hits, of: batch, in: cells)] {
             add(terms, of: batch)
         }
+    }
+
+    /// The share of a packet that each counted hit stands for.
+    private func shares(_ hits: Vector?, of batch: HitBatch) -> CellTerms {
+        var packets = batch
+        packets.values = .integers(Vector(repeating: 1, count: batch.count))
+        return deduplicator?.terms(hits, of: packets, in: cells).first ?? scan.terms(hits, of: packets, in: cells)
     }
 
     private func add(_ all: CellTerms, of batch: HitBatch) {

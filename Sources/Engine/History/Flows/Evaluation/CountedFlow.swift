@@ -41,7 +41,7 @@ extension [CountedFlow] {
             let scanned = try ScannedPart(stored) { scan.select($0, filter, of: part) }
             for one in all { try one.add(scanned) }
         }
-        scan.isAbandoned = { allSatisfy(\.counter.repeatsPass) }
+        scan.isAbandoned = { allSatisfy(\.counter.abandonsPass) }
         var report = scan.run(samples: consumer) { datagram, payload in
             for one in all { one.add(datagram, payload) }
         }

@@ -63,8 +63,9 @@ struct Resumption: Sendable {
     let bootTime: Int64
     /// Unit: bytes per second.
     let rateMax: Double
-    /// When its ifIndex last had another name.
+    /// When its ifIndex or its agent last had another name.
     var renamed: Int64 = 0
+    var hostName: String?
 }
 
 // MARK: Encoding
@@ -105,11 +106,12 @@ extension Resumption: WireCodable {
         writer.write(bootTime)
         writer.write(rateMax)
         writer.write(renamed)
+        writer.write(hostName)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         self.init(
             port: try reader.value(), counters: try reader.value(), bootTime: try reader.value(),
-            rateMax: try reader.number(), renamed: try reader.value())
+            rateMax: try reader.number(), renamed: try reader.value(), hostName: try reader.value(String?.self))
     }
 }

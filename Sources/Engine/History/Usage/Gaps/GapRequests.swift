@@ -35,7 +35,8 @@ struct ResumptionsRequest: HistoryRequest {
             let resumption = Resumption(
                 port: port, counters: checkpoint.reading(arrival: arrival),
                 bootTime: checkpoint.bootTime(arrival: arrival),
-                rateMax: Double(checkpoint.gapRateMax), renamed: context.lastRenaming(of: port, before: arrival))
+                rateMax: Double(checkpoint.gapRateMax), renamed: context.lastRenaming(of: port, before: arrival),
+                hostName: context.profiles[port.agent]?.hostName)
             found.append((stored, resumption))
             // The search for earlier counters reads the entire time of a batch.
             end = min(end, stored + PortHour.slotLength)
@@ -51,8 +52,12 @@ extension ScanContext {
     fileprivate func lastRenaming(of port: PortID, before time: Int64) -> Int64 {
         let former = numberings[port.agent] ?? []
         let profile = former.first { $0.until >= time }?.profile ?? profiles[port.agent]
-        guard let name = profile?.interfaceNames[port.ifIndex] else { return 0 }
-        return former.last { $0.until < time && $0.profile.interfaceNames[port.ifIndex] ?? name != name }?.until ?? 0
+        func differs(_ old: String?, _ new: String?) -> Bool { old != nil && new != nil && old != new }
+        let renamings = former.filter {
+            differs($0.profile.interfaceNames[port.ifIndex], profile?.interfaceNames[port.ifIndex])
+                || differs($0.profile.hostName, profile?.hostName)
+        }
+        return renamings.last { $0.until < time }?.until ?? 0
     }
 }
 

@@ -46,9 +46,12 @@ extension HistoryCoordinator {
             if past.upperBound - first < Self.workerWaitMax, !search.unknown.isEmpty, lacksWorker(plan, before: first) {
                 return nil
             }
+            let namesakes = search.gaps.isEmpty ? [:] : try await plan.namesakes(of: pending, in: window)
             for (agent, more) in search.gaps {
                 // While a switch had another address, its traffic was recorded there.
-                let absences = departures[agent, default: []].map { $0.left + CounterGap.lengthMin }
+                let absences =
+                    departures[agent, default: []].map { $0.left + CounterGap.lengthMin }
+                    + namesakes[agent, default: []]
                 let gaps = (found[agent]?.gaps ?? []) + more.filter { !absences.contains(where: $0.interval.contains) }
                 let unrecorded = Intervals(union: gaps.map(\.interval)).subtracting(plan.held(of: agent))
                 found[agent] = AgentGaps(gaps: gaps, unrecorded: unrecorded.clamped(to: window))

@@ -45,7 +45,7 @@ struct CheckCommand {
             _ = try BenchDefinitions(settings.define)
             try checkDatagramSource()
         case .simulate: _ = try SimulateCommand(settings).makeFabric()
-        case .app, .doctor: _ = try ServerClient(settings)
+        case .app, .doctor, .definitions: _ = try ServerClient(settings)
         case .user, .token:
             if let path = settings.usersFile, settings.credentialAction != .add { _ = try UsersFile.read(path: path) }
         case .dns: break

@@ -1,4 +1,4 @@
-// Requests of `weir doctor` and `weir app` to a running server, with the token and CA certificates of the settings.
+// Requests of commands to a running server, with the token and CA certificates of the settings.
 
 internal import ClusterRPC
 internal import OutboundHTTP
@@ -6,7 +6,7 @@ internal import Secrets
 internal import Settings
 
 struct ServerClient {
-    static let bodyBytesMax = 64 << 20
+    static let bodyBytesMax = 64 << 20, documentBytesMax = 512 << 20
 
     private let client: OutboundHTTPClient
     private let server: String
@@ -22,6 +22,17 @@ struct ServerClient {
         var request = OutboundRequest(
             server + path, method: "GET", timeout: seconds, responseBytesMax: ServerClient.bodyBytesMax)
         request.headers = headers
+        return try await client.send(request)
+    }
+
+    /// For documents of definitions, which may change routes.
+    func send(_ method: String, _ path: String, body: [UInt8] = []) async throws(OutboundError) -> OutboundResponse {
+        var request = OutboundRequest(
+            server + path, method: method, timeout: 120, responseBytesMax: Self.documentBytesMax)
+        request.headers = headers
+        request.body = body
+        request.roleLimit = .protect
+        request.followsRedirects = false
         return try await client.send(request)
     }
 }

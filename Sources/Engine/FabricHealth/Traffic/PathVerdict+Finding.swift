@@ -1,0 +1,43 @@
+// One fault at one location, with its time and its cause.
+
+package import JSON
+internal import NetworkModel
+
+extension PathVerdict {
+    package struct Finding: Sendable {
+        package let kind: String
+        package let severity: FabricProblem.Severity
+        let location: FabricProblem.Location
+        var summary: String
+        package internal(set) var reason: String?
+        var packetsPerSecond: Double?, incident: String?
+        /// The port whose traffic is the cause, with the ifIndexes by which samples may name it.
+        package internal(set) var congested: (port: Port, ifIndexes: [UInt32])?
+        /// When the congestion was worst, and the flows of that time.
+        package var period: Range<Int64>?, flows: JSONValue?
+        /// Whether only packet samples show it.
+        var isBurst = false
+
+        package var lacksReason: Bool { kind == "discards" && reason == nil }
+
+        /// Takes the reason for a port's discards from the drops of all flows at its switch.
+        package mutating func explain(by drops: [Drop]) {
+            guard
+                let main = drops.filter({ $0.isEgress && $0.port == location.ifIndex }).groups(by: \.reason).first?
+                    .first
+            else { return }
+            reason = main.reason
+            summary += ": \(PathVerdict.cause(main.reason))"
+        }
+
+        var json: JSONValue {
+            .members([
+                "kind": .string(kind), "severity": .string(severity.rawValue), "summary": .string(summary),
+                "location": location.json,
+                "reason": reason.map(JSONValue.string), "packetsPerSecond": .known(packetsPerSecond),
+                "incident": incident.map(JSONValue.string), "flows": flows,
+                "from": period.map { .time($0.lowerBound) }, "to": period.map { .time($0.upperBound) },
+            ])
+        }
+    }
+}

@@ -1,0 +1,119 @@
+// The retained samples as rows, page by page. Each page is a short scan of one host, so a slow reader holds nothing
+// but its download slot.
+
+internal import FlowLanguage
+internal import Queries
+internal import Wire
+
+package actor SampleExport {
+    /// A selection that remains to be read, and the plan that knows its replicas.
+    private typealias Page = (plan: ScanPlan, host: PlannedHost, selection: Selection)
+
+    private let plan: ScanPlan
+    private let layout: SampleRowsRequest.Layout
+    private let admission: HistoryCoordinator.Admission
+    /// The reader was warned of its gaps and its downsampling.
+    private let announced: HistoryFlows
+    private var remaining: Intervals
+    /// The next one is the last.
+    private var pages: [Page] = []
+    /// The length of the next pages, which adapts to the size of the largest recent one.
+    private var window = second
+    private var largestPageBytes = 0
+
+    private static let windowMax = 3_600 * second
+
+    fileprivate init(
+        _ plan: ScanPlan, _ layout: SampleRowsRequest.Layout, announced: HistoryFlows,
+        _ admission: HistoryCoordinator.Admission
+    ) {
+        self.plan = plan
+        self.layout = layout
+        self.announced = announced
+        self.admission = admission
+        remaining = plan.held
+    }
+
+    /// The next rows; nil at the end. A call that has failed can be repeated.
+    package func next() async throws -> [UInt8]? {
+        while let page = pages.last ?? beginWindow() {
+            try Task.checkCancellation()
+            let response = try await page.host.respond(to: SampleRowsRequest(selection: page.selection, layout: layout))
+            let substitutes = try substitutes(for: page, after: response.report)
+            pages.removeLast()
+            pages += substitutes ?? []
+            largestPageBytes = max(largestPageBytes, response.result.bytes.count)
+            if substitutes == nil, !response.result.bytes.isEmpty { return response.result.bytes }
+        }
+        return nil
+    }
+
+    private func beginWindow() -> Page? {
+        guard let start = remaining.bounds?.lowerBound else { return nil }
+        if exchange(&largestPageBytes, with: 0) < SampleRowWriter.bytesMax / 3 {
+            window = min(2 * window, Self.windowMax)
+        }
+        let times = Intervals(start..<start + window)
+        remaining = remaining.subtracting(times)
+        pages = plan.restricted(to: times).parts.map { (plan, $0.host, $0.selection) }
+        return pages.last
+    }
+
+    /// The pages to read instead of one that was too large or damaged; nil if it is complete.
+    private func substitutes(for page: Page, after report: ScanReport) throws -> [Page]? {
+        guard let bounds = page.selection.bounds else { return [] }
+        if report.isTruncated {
+            guard bounds.count > 1 else { throw QueryError("too many samples have the same time; select fewer agents") }
+            window = Int64(bounds.count / 2)
+            let middle = bounds.lowerBound + window
+            return [middle..<bounds.upperBound, bounds.lowerBound..<middle].map {
+                (page.plan, page.host, page.selection.clamped(to: $0))
+            }
+        }
+        guard report.coarsest <= 1 || announced.oneIn > 1 else {
+            throw QueryError("a part of the history was downsampled during the export")
+        }
+        guard let readable = page.plan.excluding(report.unreadable) else { return nil }
+        guard readable.excluded.clamped(to: bounds).subtracting(announced.unreadable).isEmpty else {
+            throw QueryError("a part of the history has expired or become unreadable during the export")
+        }
+        return readable.parts.compactMap { host, all in
+            var selection = all
+            selection.times = zip(all.times, page.selection.times).map { $0.intersection($1) }
+            return selection.bounds == nil ? nil : (readable, host, selection)
+        }
+    }
+}
+
+extension HistoryFlowsQuery {
+    /// The cheapest query that reads the same data as an export of this one, and thus finds the same gaps.
+    package var totalOfSamples: HistoryFlowsQuery {
+        let compiled = try? CompiledFlow(definition, environment: FlowEnvironment(seed: 0))
+        var total = self
+        if let compiled, !FlowInputs(compiled).readsPayload { total.definition.keys = [] }
+        total.isExact = true
+        total.allowsSummaries = false
+        total.count = 1
+        return total
+    }
+}
+
+extension HistoryCoordinator {
+    /// - Parameters:
+    ///   - query: counts bytes in the mode `sum` or `dedup`.
+    ///   - total: the result of its ``HistoryFlowsQuery/totalOfSamples``.
+    package func samples(
+        of query: HistoryFlowsQuery, total: HistoryFlows, as format: TableFormat, columns: [String]
+    ) async throws -> SampleExport {
+        guard await allNodesSupport(SampleRowsRequest.protocolVersion) else { throw HistoryError.unsupported }
+        let admission = try admit(as: .download)
+        let run = try FlowQueryRun(query)
+        let plan = try await plan(run.survey(summaries: nil), isExact: true)
+        let warned = Intervals(union: total.gaps.map(\.interval))
+        guard plan.unheld.allSatisfy({ $0.subtracting(warned).isEmpty }) else {
+            throw HostUnavailable(host: "a worker", why: "has left")
+        }
+        let layout = SampleRowsRequest.Layout(scan: run.scan, format: format, columns: columns)
+        return SampleExport(plan, layout, announced: total, admission)
+    }
+}

@@ -1,0 +1,90 @@
+// The definitions that an operator keeps in a file: all but those that scripts, DDoS mitigation or the server manage.
+
+internal import Bytes
+package import Definitions
+package import JSON
+internal import Protection
+
+package struct DeclaredDefinitions: Sendable {
+    package let set: DefinitionSet
+    /// Groups, maps and the like have no owner in the set. These were last written by a script.
+    let scriptData: Set<DefinitionID>
+    let reservedMetricNames: Set<String>
+
+    /// The baseline is learned.
+    private static let kinds = DefinitionKind.allCases.filter { $0 != .baseline }
+
+    /// A document without secrets and versions, so that equal definitions give equal files.
+    package var document: JSONValue {
+        var document = JSONObject()
+        for kind in Self.kinds {
+            let bodies = ids(of: kind).reduce(into: JSONObject()) { $0.set($1.name, set.exported($1)) }
+            if !bodies.isEmpty { document.set(kind.member, bodies[""] ?? .object(bodies)) }
+        }
+        return .object(document)
+    }
+
+    private func ids(of kind: DefinitionKind) -> [DefinitionID] {
+        let names = kind.isOnlyOne && set.count(of: kind) > 0 ? [""] : set.names(of: kind)
+        return names.map { DefinitionID(kind, name: $0) }.filter(contains)
+    }
+
+    private func contains(_ id: DefinitionID) -> Bool {
+        guard set.isUserDefined(id.kind, name: id.name), !scriptData.contains(id) else { return false }
+        // Applying an old export must not advertise such a route again.
+        guard let terms = set.definition(of: id.kind, name: id.name)?.terms else { return true }
+        return terms.expires == nil && !terms.isWhileUp && !Mitigation.isOwnName(id.name)
+    }
+
+    /// - Parameter prunes: deletes the named definitions that the text lacks.
+    package func plan(applying text: DefinitionText, prunes: Bool) throws(DefinitionError) -> DefinitionPlan {
+        let listed = try DefinitionDocument(json: text.json).definitionIDs
+        var plan = DefinitionPlan(old: set, new: set)
+        if prunes {
+            let wanted = Set(listed)
+            plan.changed = Self.kinds.filter { !$0.isOnlyOne }.flatMap(ids).filter { !wanted.contains($0) }
+            plan.new = set.applying(removals: plan.changed.map { .delete($0.kind, name: $0.name) })
+        }
+        for id in listed {
+            let body = id.path.reduce(text.json) { $0.object?[$1] ?? .null }
+            // What is active stays valid, even if this release would reject it.
+            guard !contains(id) || body != set.exported(id) else { continue }
+            do throws(DefinitionError) { try add(body, as: id, to: &plan) } catch { throw id.locating(error) }
+        }
+        return plan
+    }
+
+    private func add(_ body: JSONValue, as id: DefinitionID, to plan: inout DefinitionPlan) throws(DefinitionError) {
+        let secrets = id.kind.secretMembers(of: body)
+        // An unset variable or a stray comma in YAML must not remove a password or a condition.
+        let unset = id.kind.isOnlyOne ? nil : body.object?.members.first { $0.value == .null }
+        if let empty = unset ?? secrets.first(where: { $0.value == .string("") }) {
+            throw DefinitionError(.badValue, at: empty.name, "is empty; give it a value or omit it")
+        }
+        var warnings: [DefinitionWarning] = []
+        let definition = try Definition(id.kind, json: set.addingSecrets(to: body, of: id), &warnings)
+        let next = try plan.new.applying(.put(name: id.name, definition), reservedMetricNames: reservedMetricNames)
+        if !secrets.isEmpty { plan.withSecrets.append(id) }
+        if next.version != plan.new.version { plan.changed.append(id) }
+        plan.parsed.append((id, definition, warnings))
+        plan.new = next
+    }
+}
+
+package struct DefinitionPlan: Sendable {
+    package let old: DefinitionSet
+    package fileprivate(set) var new: DefinitionSet
+    package fileprivate(set) var changed: [DefinitionID] = []
+    /// Whether one of these changes reveals whether the text has guessed its secret.
+    package fileprivate(set) var withSecrets: [DefinitionID] = []
+    package fileprivate(set) var parsed: [(id: DefinitionID, definition: Definition, warnings: [DefinitionWarning])] =
+        []
+}
+
+extension DefinitionSet {
+    /// It is null if the definition does not exist.
+    package func exported(_ id: DefinitionID) -> JSONValue {
+        let json = json(of: id.kind, name: id.name) ?? .null
+        return id.kind == .topology ? .object(json.object?.without("version") ?? JSONObject()) : json
+    }
+}

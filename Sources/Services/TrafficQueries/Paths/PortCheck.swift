@@ -1,0 +1,151 @@
+// Checks ports for an interval. Paths and links share it, so that their pages cannot contradict each other.
+
+package import Alerts
+internal import Bytes
+package import FabricHealth
+internal import FlowLanguage
+internal import History
+internal import Monitors
+internal import NetworkModel
+internal import Queries
+
+package struct PortCheck {
+    /// The faults of the interval.
+    package var problems: [FabricProblem] = []
+    package var known: (incidents: [Incident], isComplete: Bool) = ([], false)
+    let service: TrafficService
+    let survey: FabricSurvey
+    let interval: Range<Int64>
+
+    /// Number of findings whose flows are listed. Each takes some short scans.
+    private static let explainedMax = 8
+    private static let second: Int64 = 1_000_000_000, stepsMax: Int64 = 3_600
+    /// Agents delay samples and notifications differently.
+    private static let delayMax = second
+
+    package init(_ service: TrafficService, _ survey: FabricSurvey, in interval: Range<Int64>) {
+        self.service = service
+        self.survey = survey
+        self.interval = interval
+    }
+
+    package func verdict(on link: LinkDetails) async throws -> PathVerdict {
+        var verdict = PathVerdict(link, survey)
+        try await run(on: &verdict, filter: nil)
+        return verdict
+    }
+
+    /// - Parameter filter: selects the traffic whose drops the verdict has.
+    func run(on verdict: inout PathVerdict, filter: String?) async throws {
+        verdict.checkCounters(try await RecordedTraffic(service, interval).peaks(of: verdict.ports))
+        addKnownFaults(to: &verdict)
+        try await addBursts(to: &verdict)
+        verdict.rank()
+        var explainedPorts: Set<PathVerdict.Port> = []
+        let congested = verdict.findings.enumerated().filter { _, finding in
+            finding.congested.map { explainedPorts.insert($0.port).inserted || finding.period != nil } ?? false
+        }
+        for (index, _) in congested.prefix(Self.explainedMax) {
+            try await explain(&verdict.findings[index], filter: filter)
+        }
+        verdict.removeExplainedBursts()
+    }
+
+    private func addKnownFaults(to verdict: inout PathVerdict) {
+        for problem in problems {
+            let ends = [problem.location, problem.peer].compactMap { end in
+                end?.agent.map { (agent: $0, ifIndex: end?.ifIndex) }
+            }
+            verdict.add(
+                problem.kind, problem.severity, at: ends, isOutput: problem.id.hasSuffix(":out"),
+                summary: problem.summary, incident: nil)
+        }
+        let incidents = known.incidents.filter { $0.rule.source == .problem }
+        for incident in incidents { verdict.add(incident, during: interval) }
+        if let large = incidents.first(where: \.lacksSymptoms) {
+            verdict.unchecked.append("Not all locations of the incident \(large.id) were retained")
+        }
+        if !known.isComplete {
+            verdict.unchecked.append(
+                "Some incidents are not available, so past silent loss, PFC and optics are not known")
+        }
+    }
+
+    private func addBursts(to verdict: inout PathVerdict) async throws {
+        let outputs = verdict.ports.compactMap(\.output)
+        let recorded = RecordedBursts(history: service.history, covering: interval, portCount: outputs.count)
+        let bursts = try await recorded.contention(at: outputs, survey)
+        for port in verdict.ports { verdict.add(port.output.flatMap { bursts[$0] } ?? [], at: port) }
+        if outputs.count > RecordedBursts.portsMax {
+            verdict.unchecked.append(
+                "Only \(RecordedBursts.portsMax) of \(outputs.count) ports were checked for bursts")
+        }
+        let shortestSeconds = 2 * recorded.step / Self.second
+        if !outputs.isEmpty, Double(shortestSeconds) > Burst.secondsMin {
+            verdict.unchecked.append("Bursts of less than \(shortestSeconds) s show only in a shorter interval")
+        }
+    }
+
+    // MARK: Causes
+
+    /// Only the flows at the time of a fault can have caused it, however busy the port was at other times.
+    private func explain(_ finding: inout PathVerdict.Finding, filter: String?) async throws {
+        guard let (port, ifIndexes) = finding.congested else { return }
+        if finding.period == nil, let filter, let reason = finding.reason {
+            // Most agents name no output port for a drop.
+            let ports = (ifIndexes.map(String.init) + ["0", "discard"]).joined(separator: ",")
+            let atPort = "null:\(port.isOutput ? "output" : "input")ifindex:0=\(ports)"
+            finding.period = try await peakOfDrops(matching: "(\(filter))&reason=\(reason)&\(atPort)", at: port.agent)
+        }
+        var faulty = finding.period
+        if faulty == nil {
+            faulty = try await peakOfCounter(
+                ["drops", "discards"].contains(finding.kind) ? "discards" : "octets", at: port)
+            finding.period = try await burst(at: port, during: faulty ?? interval) ?? faulty
+        }
+        var traffic = await RecordedTraffic(service, finding.period ?? interval)
+        finding.flows = try await traffic.largeFlows(at: port.agent, ifIndexes, isOutput: port.isOutput, count: 5)
+        guard finding.lacksReason else { return }
+        traffic = await RecordedTraffic(service, faulty ?? interval)
+        finding.explain(by: try await traffic.drops(filter: nil, agents: .listed(addresses: [port.agent], names: [])))
+    }
+
+    private var step: Int64 { ((Int64(interval.count) - 1) / (Self.stepsMax * Self.second) + 1) * Self.second }
+
+    private func peakOfDrops(matching filter: String, at agent: IPAddress) async throws -> Range<Int64>? {
+        let traffic = await RecordedTraffic(service, interval)
+        for areNotifications in [true, false] {
+            let definition = FlowDefinition(keys: [], value: "frames", filter: filter, dropped: areNotifications)
+            var query = traffic.query(definition, agents: .listed(addresses: [agent], names: []))
+            query.mode = .sum
+            query.step = step
+            guard let peak = peak(of: try await traffic.run(query)?.flows.first?.points ?? []) else { continue }
+            return interval.clamped(to: peak.lowerBound - Self.delayMax..<peak.upperBound + Self.delayMax)
+        }
+        return nil
+    }
+
+    private func peakOfCounter(_ name: String, at port: PathVerdict.Port) async throws -> Range<Int64>? {
+        let term = try HistoryMetricsQuery.Term("\(port.ifIndex).if\(port.isOutput ? "out" : "in")\(name)")
+        var query = HistoryMetricsQuery(
+            [term], agents: .listed(addresses: [port.agent], names: []), interval: interval, step: step)
+        query.count = 1
+        return peak(of: try await service.history.metrics(query).series.first?.points ?? [])
+    }
+
+    /// Counters average a burst over their polling interval.
+    private func burst(at port: PathVerdict.Port, during polls: Range<Int64>) async throws -> Range<Int64>? {
+        guard let output = port.output else { return nil }
+        return try await RecordedBursts(history: service.history, interval: polls).read(at: [output], survey)?[output]?
+            .period
+    }
+
+    /// The period that most exceeds the middle between the lowest and the highest point.
+    private func peak(of points: [Double?]) -> Range<Int64>? {
+        let values = points.map { $0 ?? 0 }
+        let known = points.compactMap(\.self)
+        let steps = Burst.largestExcess(of: values[...], over: ((known.min() ?? 0) + (known.max() ?? 0)) / 2)
+        let start = interval.lowerBound + Int64(steps.lowerBound) * step
+        return steps.isEmpty ? nil : interval.clamped(to: start..<start + Int64(steps.count) * step)
+    }
+}

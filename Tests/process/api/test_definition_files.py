@@ -1,0 +1,124 @@
+"""`weir definitions`, and YAML in `--define`."""
+
+import json
+import re
+
+from security.accounts import BGP, add_token, command, install, leader_and_follower
+from weirtest import ROOT, check, equal, serving, wait_until
+from weirtest.clusters import clustered
+from weirtest.scripts import LOOPBACK
+
+EXAMPLE = re.search(r"```yaml\n(.*?)```", (ROOT / "deploy/docs/definitions.md").read_text(), re.DOTALL)[1]
+SECRETS = """
+notifications:
+  chat: {url: "http://127.0.0.1:9/hunter2", key: hunter2}
+neighbors:
+  edge: {address: 127.0.0.2, as: 65000, password: hunter2}
+"""
+ROUTE = {"prefix": "203.0.113.7", "nexthop": "198.51.100.66"}
+
+
+def run(server, action, text=None, *options):
+    file = [] if text is None else ["-"]
+    return command("definitions", action, *file, "--server", f"http://127.0.0.1:{server.http}", *options, stdin=text)
+
+
+def apply(server, text, *options):
+    done = run(server, "apply", text, *options)
+    check("the apply succeeds", done.returncode == 0, done.stderr)
+    return done.stdout
+
+
+def test_an_export_changes_nothing(directory):
+    odd = ["no", "null", "010", "1.0", "a: b", "#", "ü\u2028", "<<", "-"]
+    others = {
+        "maps": {"odd": {name: [name + "x", str(index)] for index, name in enumerate(odd)}},
+        "topology": {"links": {"a": {"node1": "on", "port1": "1", "node2": "y", "port2": "swp1"}}},
+        "routes": {"a": ROUTE},
+        "labels": {"a": {"switches": ["*"], "labels": {"country": "no"}}},
+    }
+    with serving(*LOOPBACK, *BGP, "--data-dir", directory) as server:
+        apply(server, EXAMPLE + SECRETS)
+        apply(server, json.dumps(others))
+        for text in [run(server, "export", None, "--format", form).stdout for form in ("json", "yaml")]:
+            check("it has no secrets", "chat" in text and "hunter2" not in text, text)
+            equal("no drift", run(server, "diff", text, "--prune").returncode, 0)
+            equal("no change", apply(server, text, "--prune"), "No changes\n")
+        edited = text.replace("65000", "65001").replace("attacks: false", "attacks: true")
+        drift = run(server, "diff", edited)
+        equal(
+            "drift",
+            (drift.returncode, drift.stdout.splitlines()[:3]),
+            (1, ["update neighbor edge", "  - as: 65000", "  + as: 65001"]),
+        )
+        apply(server, edited)
+        stored = [(directory / f"{kind}.json").read_text().count("hunter2") for kind in ("neighbors", "notifications")]
+        equal("secrets are retained", stored, [1, 2])
+        check("and not audited", "hunter2" not in server.get("/audit/json").text)
+
+
+def test_an_error_changes_nothing(directory):
+    with serving(*LOOPBACK, "--data-dir", directory) as server:
+        for text, message in [
+            (EXAMPLE.replace("125000000", "much"), 'line 7: threshold "elephant": value'),
+            (EXAMPLE.replace("ipsource", "ipsorce"), 'line 3: flow "pairs": keys'),
+            (EXAMPLE.replace("thresholds", "treshold"), "line 6: treshold"),
+            (EXAMPLE + "flows:\n", 'line 8: duplicate key "flows"'),
+            (EXAMPLE + "---\nmaps: {}\n", "line 8: expected only one document"),
+            ('{"flows": {\n\t"a":{}}}', 'line 2: flow "a": value'),
+            (SECRETS.replace("password: hunter2", "password: "), 'line 5: neighbor "edge": password: is empty'),
+            (EXAMPLE.replace("125000000", "125,000"), 'line 7: threshold "elephant": 000: is empty'),
+            ("# nothing\n", "expected an object"),
+        ]:
+            done = run(server, "apply", text)
+            check(message, done.returncode == 1 and f"/dev/stdin: {message}" in done.stderr, done.stderr)
+            equal("an error is no drift", run(server, "diff", text).returncode, 2)
+        (directory / "thresholds.json.staged/occupied").mkdir(parents=True)
+        equal("the second file cannot be written", run(server, "apply", EXAMPLE).returncode, 1)
+        equal("nothing is active", run(server, "export").stdout, "{}\n")
+        check("or stored", not list(directory.glob("flows.json*")))
+
+
+def test_a_start_completes_an_interrupted_apply(directory):
+    (directory / "flows.json.staged").write_text('{"flows": {"a": {"value": "bytes"}}}')
+    (directory / "maps.json.staged").write_text('{"maps": {"uncommitted": {}}}')
+    (directory / "staged-files").write_text("thresholds.json\nflows.json")
+    with serving(*LOOPBACK, "--data-dir", directory) as server:
+        equal("only the listed files", (list(server.json("/flow/json")), server.json("/map/json")), (["a"], {}))
+
+
+def test_pruning(directory):
+    script = "setGroups('scripted', {all: ['0.0.0.0/0']}); setFlow('scripted', {value: 'bytes'});"
+    (directory / "define.yaml").write_text(EXAMPLE + "maps:\n  on: {no: [n]}\n")
+    with serving(
+        *LOOPBACK, *BGP, *install(directory, app=script), "--define", directory / "define.yaml", "-Dformat=x"
+    ) as server:
+        equal("words stay text", server.json("/map/json"), {"on": {"no": ["n"]}})
+        wait_until("the script runs", lambda: "scripted" in server.json("/flow/json"), 40)
+        apply(server, json.dumps({"routes": {"lasting": ROUTE, "temporary": ROUTE | {"ttl": 600}}}))
+        equal("without --prune", apply(server, EXAMPLE), "No changes\n")
+        deleted = re.findall("delete (.*)", apply(server, EXAMPLE, "--prune"))
+        equal("with it", deleted, ["map on", "route lasting"])
+        equal("the routes", list(server.json("/bgp/route/json")), ["temporary"])
+
+
+def test_roles_and_audit_in_a_cluster(directory):
+    for role in "read", "write", "protect":
+        (directory / role).write_text(add_token(directory / "users", role, role))
+    headers = {"Authorization": f"Bearer {(directory / 'protect').read_text()}"}
+    with clustered(workers=0, coordinators=2, options=["--users-file", directory / "users"]) as cluster:
+        _, follower = leader_and_follower(cluster, headers)
+
+        def status(role, action, text, *options):
+            return run(follower, action, text, "--token-file", directory / role, *options).returncode
+
+        equal(
+            "a reader compares, but no secrets", [status("read", "diff", text) for text in (EXAMPLE, SECRETS)], [1, 2]
+        )
+        equal("applying", [status(role, "apply", SECRETS) for role in ("read", "write", "protect")], [1, 1, 0])
+        equal("pruning a neighbor", status("write", "apply", EXAMPLE, "--prune"), 1)
+        equal("other changes", status("write", "apply", EXAMPLE), 0)
+        entries = {(one["user"], one["path"]) for one in follower.ask("/audit/json", headers=headers).json}
+        check(
+            "are audited", {("write", "/flow/pairs/json"), ("protect", "/bgp/neighbor/edge/json")} <= entries, entries
+        )
