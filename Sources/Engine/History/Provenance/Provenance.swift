@@ -17,7 +17,11 @@ struct Provenance: Sendable {
 
     mutating func begin(_ installation: Installation, at stored: Int64) { installations[stored] = installation }
 
-    mutating func add(active stored: Intervals) { active = active.union(stored).joined(to: Self.activeCountMax) }
+    mutating func add(active stored: Intervals) {
+        for range in stored.ranges { active.insert(range) }
+        // With long polling intervals every poll adds one, and joining sorts them all.
+        if active.ranges.count > Self.activeCountMax { active = active.joined(to: Self.activeCountMax / 4 * 3) }
+    }
 
     mutating func add(outages more: Intervals) { outages = outages.union(more).joined(to: Self.outageCountMax) }
 
