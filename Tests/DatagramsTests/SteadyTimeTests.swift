@@ -58,7 +58,7 @@ import Testing
     }
 
     /// A reading that took long says little.
-    @Test func doubtIsNoDifference() {
+    @Test func uncertaintyIsNoDifference() {
         var time = SteadyTime()
         time.follow(leader: Self.start + 2 * Self.second, uncertainty: 3 * Self.second, machine: Self.start)
         #expect(time.now(steady: Self.second, machine: Self.start + Self.second) == Self.start + Self.second)

@@ -177,7 +177,7 @@ package struct Run {
             let meter = meters[datagram.agent]
             let isEdge = scenario.topology == (datagram.agent < scenario.routers ? .complete : .otherAgentsOnly)
             meter.beginDatagram(
-                stream: 0, run: 0, uptimeMilliseconds: UInt32(datagram.sent * 1000),
+                subAgent: 0, run: 0, uptimeMilliseconds: UInt32(datagram.sent * 1000),
                 arrival: nanoseconds(datagram.arrival), weight: 1,
                 isLate: datagram.number < newest[datagram.agent])
             newest[datagram.agent] = max(newest[datagram.agent], datagram.number)

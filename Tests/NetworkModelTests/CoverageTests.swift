@@ -21,7 +21,7 @@ private struct ReportedLog {
     mutating func send(_ seconds: Range<Int64>, lost: Int = 0, agent: UInt32 = 1, countedSeconds: Int64 = 0) {
         let listening = listening.map(times)
         for time in seconds {
-            var report = StreamReport()
+            var report = SubAgentReport()
             report.firstArrival = time * Nanoseconds.second
             report.lastArrival = (time + 1) * Nanoseconds.second
             report.datagrams = 100 - lost

@@ -5,7 +5,7 @@ import Testing
 @testable import Protection
 
 struct EscalationTests {
-    private func ladder(_ steps: [Policy.Action] = [.limit, .discard, .blackhole]) throws -> Policy {
+    private func escalating(_ steps: [Policy.Action] = [.limit, .discard, .blackhole]) throws -> Policy {
         try automatic {
             $0.actions = steps
             $0.blackhole.nextHop = IPAddress("198.51.100.66")
@@ -14,7 +14,7 @@ struct EscalationTests {
 
     @Test("one action after the other while the attack arrives, and back when it has ended")
     func upAndDown() throws {
-        var network = Simulation(try ladder())
+        var network = Simulation(try escalating())
         let syn = try key("192.0.2.1", "syn")
         network.set(syn, packets: 1e6, bytes: 60)
         network.run(seconds: 1)
@@ -44,7 +44,7 @@ struct EscalationTests {
 
     @Test("what has become smaller is tried with less; what has not become smaller since is not")
     func eased() throws {
-        var network = Simulation(try ladder([.discard, .blackhole]))
+        var network = Simulation(try escalating([.discard, .blackhole]))
         let udp = try key("192.0.2.1", "udp")
         network.set(udp, packets: 9e6)
         network.run(seconds: 30)
@@ -61,7 +61,7 @@ struct EscalationTests {
     /// Behind the router that discards, nobody sees the attack; but it still fills the link before it.
     @Test("a link that stays full has the next action follow", arguments: [true, false])
     func link(_ wasFullBefore: Bool) throws {
-        var network = Simulation(try ladder([.discard, .blackhole]))
+        var network = Simulation(try escalating([.discard, .blackhole]))
         network.detector.policy.hold = 30
         let dns = try key("192.0.2.1", "dns")
         network.set(dns, packets: 1e6)
@@ -86,7 +86,7 @@ struct EscalationTests {
     @Test("actions do not alternate", arguments: 0..<6)
     func calm(_ seed: Int) throws {
         var random = SeededGenerator(seed: seed)
-        let policy = try ladder()
+        let policy = try escalating()
         let needed = seed % 3
         let seconds = 1800
         var network = Simulation(policy)

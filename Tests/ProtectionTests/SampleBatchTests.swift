@@ -53,7 +53,7 @@ struct SampleBatchTests {
         var skippedCount = 0
         for number: UInt32 in 1...1000 {
             meter.beginDatagram(
-                stream: nil, run: 0, uptimeMilliseconds: number, arrival: Int64(number), weight: 1, isLate: false)
+                subAgent: nil, run: 0, uptimeMilliseconds: number, arrival: Int64(number), weight: 1, isLate: false)
             for _ in 0..<6 {
                 let packets = meter.packets(of: sample, source: 0)
                 let isRetained = meter.isRetained(packets, threshold: selected.threshold) { number }

@@ -56,7 +56,7 @@ func memberPlace(_ outer: String, _ name: String) -> String {
 }
 
 /// Text from outside, made safe for messages.
-func shown(_ text: String) -> String { JSONValue.excerpt(of: text) }
+func shown(_ text: String) -> String { JSONValue.quotedPrefix(of: text) }
 
 extension String {
     /// The text without white space at both ends, including no-break spaces.

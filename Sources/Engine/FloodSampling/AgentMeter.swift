@@ -33,12 +33,12 @@ package final class AgentMeter {
     }
 
     /// - Parameters:
-    ///   - stream: index of the sub-agent; nil if it is not tracked.
+    ///   - subAgent: index of the sub-agent; nil if it is not tracked.
     ///   - run: changes when the sub-agent restarts.
     ///   - weight: number of datagrams that this one stands for.
     ///   - isLate: whether a newer datagram has arrived before it.
     package func beginDatagram(
-        stream: Int?, run: UInt32, uptimeMilliseconds: UInt32, arrival: Int64, weight: UInt32, isLate: Bool
+        subAgent: Int?, run: UInt32, uptimeMilliseconds: UInt32, arrival: Int64, weight: UInt32, isLate: Bool
     ) {
         time = arrival
         self.weight = Double(weight)
@@ -46,10 +46,10 @@ package final class AgentMeter {
         isSkipped = false
         digest = nil
         index = .max
-        guard let stream else { return }
-        while clocks.count <= stream { clocks.append((run, AgentClock())) }
-        if clocks[stream].run != run { clocks[stream] = (run, AgentClock()) }
-        let sent = clocks[stream].clock.time(uptimeMilliseconds: uptimeMilliseconds, arrival: arrival)
+        guard let subAgent else { return }
+        while clocks.count <= subAgent { clocks.append((run, AgentClock())) }
+        if clocks[subAgent].run != run { clocks[subAgent] = (run, AgentClock()) }
+        let sent = clocks[subAgent].clock.time(uptimeMilliseconds: uptimeMilliseconds, arrival: arrival)
         (time, isSkipped) = (sent ?? arrival, sent == nil)
     }
 

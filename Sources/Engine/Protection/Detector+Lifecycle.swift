@@ -72,7 +72,7 @@ extension Detector {
             track.profile.usesOmittedPorts
         {
             track.attack?.usesOmittedPorts = true
-            restartPatience(of: track)
+            restartTimeout(of: track)
             cachedPlan = nil
         }
         guard isNewSecond else { return }
@@ -154,14 +154,14 @@ extension Detector {
         track.attack?.escalation = escalation
         guard action != attack.action else { return false }
         track.attack?.record(action, at: now)
-        restartPatience(of: track)
+        restartTimeout(of: track)
         cachedPlan = nil
         return true
     }
 
     /// A new or widened rule gets time to take effect, and is judged only by what passes from now on.
-    func restartPatience(of track: Track) {
-        track.attack?.escalation.restartPatience(at: now)
+    func restartTimeout(of track: Track) {
+        track.attack?.escalation.restartTimeout(at: now)
         for series in track.series {
             series.mitigation.passing = ExcessEvidence()
             series.mitigation.passed = Load()

@@ -224,7 +224,7 @@ package final class Detector {
         {
             track.attack?.focus = Focus()
             track.attack?.isWidened = true
-            restartPatience(of: track)
+            restartTimeout(of: track)
             cachedPlan = nil
         }
         return proven

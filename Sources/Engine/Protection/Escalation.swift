@@ -71,7 +71,7 @@ struct Escalation: Hashable, Sendable {
         min(hold * Double(1 << min(relapses, 12)), max(hold, Escalation.backoffMax))
     }
 
-    mutating func restartPatience(at now: Double) { if since != nil { since = now } }
+    mutating func restartTimeout(at now: Double) { if since != nil { since = now } }
 
     /// Time in which samples may be missing does not count as calm. Unit: seconds.
     mutating func skip(_ seconds: Double) { needed = max(needed, since ?? 0) + seconds }

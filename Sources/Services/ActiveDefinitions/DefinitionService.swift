@@ -99,10 +99,10 @@ package actor DefinitionService {
         }
     }
 
-    /// Makes a change that was derived from the definitions, unless another one has outdated it meanwhile.
-    package func apply(_ change: DefinitionChange, if holds: @escaping @Sendable (DefinitionSet) -> Bool) async throws {
+    /// Derives a change from the definitions and makes it, so that it cannot undo another one that comes in between.
+    package func update(_ derive: @escaping @Sendable (DefinitionSet) throws -> DefinitionChange?) async throws {
         try await inTurn { service in
-            if holds(service.current) { try await service.make([change])[0].get() }
+            if let change = try derive(service.current) { try await service.make([change])[0].get() }
         }
     }
 

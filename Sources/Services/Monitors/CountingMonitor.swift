@@ -140,6 +140,7 @@ package actor CountingMonitor: PersistentService {
     package func unsampledTraffic(among agents: AgentSelector, in interval: Range<Int64>) async throws
         -> UnsampledTraffic?
     {
+        await fabric.waitForInventory()
         let report = await fabric.report
         let stored = report.liveness.inventory
         func isSelected(_ agent: IPAddress) -> Bool { agents.selects(agent, in: stored) }

@@ -53,7 +53,7 @@ extension FabricMonitor {
     {
         var compared: [IPAddress] = []
         if comparesCounters {
-            watch(tracker.builder.agentsInDoubt(in: report.survey.graph))
+            watch(tracker.builder.agentsWithUnconfirmedLinks(in: report.survey.graph))
             let agents = reading.agents.map(\.agent)
             compared = schedule.nextCompared(among: agents, problems: report.problems, roundSeconds: surveySeconds)
         }

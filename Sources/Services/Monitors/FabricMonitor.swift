@@ -160,9 +160,7 @@ package actor FabricMonitor: PersistentService {
     package func current(needsSurvey: Bool = false) async -> FabricReport {
         let clock = clock ?? .machine
         if persistence.isAwaitingLoad(on: clock) {
-            // A replay has no time before its first datagram, and stored switches would look silent since 1970.
-            let hasTime = queries.now.nanoseconds > 0
-            if hasTime { await clock.wait(for: Task { _ = try? await load() }, atMost: .seconds(1)) }
+            await waitForInventory()
             guard persistence.isLoaded else {
                 Completeness.current?.note(answered: 0, of: max(1, share?.all ?? 1), warming: 0)
                 return report
@@ -188,6 +186,14 @@ package actor FabricMonitor: PersistentService {
                 answered: share.answered, of: share.all, warming: share.warming, wrongClocks: share.wrongClocks)
         }
         return report
+    }
+
+    /// Lets a request that arrives right after the start wait a moment for the stored inventory.
+    func waitForInventory() async {
+        let clock = clock ?? .machine
+        // A replay has no time before its first datagram, and stored switches would look silent since 1970.
+        guard persistence.isAwaitingLoad(on: clock), queries.now.nanoseconds > 0 else { return }
+        await clock.wait(for: Task { _ = try? await load() }, atMost: .seconds(1))
     }
 
     func isSurveyOutdated(at instant: Instant) -> Bool {

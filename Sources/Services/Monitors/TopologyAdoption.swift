@@ -45,7 +45,8 @@ package actor TopologyAdoption {
             lastSurvey = survey.graph.time
             return
         }
-        try await definitions.apply(.put(name: "", Definition(.topology, json: document)))
+        let adopted = try Definition(.topology, json: document)
+        try await definitions.update { $0.topology.version == survey.topology.version ? .put(name: "", adopted) : nil }
         logger.notice("Adopted discovered links", metadata: ["links": "\(definitions.active.topology.links.count)"])
     }
 }

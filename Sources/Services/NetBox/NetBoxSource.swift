@@ -189,7 +189,9 @@ package actor NetBoxSource {
         if merged.document != topology.document {
             var warnings: [DefinitionWarning] = []
             let changed = try Topology(json: .object(merged.document), &warnings)
-            try await definitions.apply(.put(name: "", .topology(changed))) { $0.topology.version == topology.version }
+            try await definitions.update {
+                $0.topology.version == topology.version ? .put(name: "", .topology(changed)) : nil
+            }
         }
         return (merged.linkCount, merged.overriddenCount)
     }

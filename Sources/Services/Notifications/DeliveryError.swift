@@ -32,7 +32,7 @@ extension DeliveryError {
         let reason =
             (300...399).contains(response.status)
             ? "redirects are not followed; check the destination's URL"
-            : DeliveryError.excerpt(of: Redaction(url: url, token: token).applied(to: response.body))
+            : DeliveryError.shortened(Redaction(url: url, token: token).applied(to: response.body))
         self.init(
             description: "HTTP status \(response.status)" + (reason.isEmpty ? "" : ": \(reason)"),
             retryAfterSeconds: Int(
@@ -53,7 +53,7 @@ extension DeliveryError {
             case .recipient(let address): "the recipient \(address)"
             case .message: "the message"
             }
-        let reason = DeliveryError.excerpt(of: redaction.applied(to: refusal.reply))
+        let reason = DeliveryError.shortened(redaction.applied(to: refusal.reply))
         self.init(
             description: "the mail server refused \(subject): \(reason)",
             isRejection: refusal.step == .message && refusal.isPermanent)
@@ -72,7 +72,7 @@ extension DeliveryError {
     }
 
     /// One line of printable ASCII.
-    private static func excerpt(of body: [UInt8]) -> String {
+    private static func shortened(_ body: [UInt8]) -> String {
         let line = body.split { $0 <= 0x20 }.joined(separator: [0x20]).map { $0 < 0x7F ? $0 : UInt8(ascii: "?") }
         return String(decoding: line.prefix(reasonBytesMax), as: UTF8.self) + (line.count > reasonBytesMax ? "…" : "")
     }

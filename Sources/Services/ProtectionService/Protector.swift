@@ -166,12 +166,21 @@ package actor Protector {
         let set = dependencies.definitions.active
         followerLosses = 0
         if hasFollowed { staleRoutes.coordinatorLost(set, at: machineTime) }
-        guard !dependencies.prefixes.isEmpty,
-            let extended = try? set.protection.protecting(
-                dependencies.prefixes, as: ProtectionDefinition.commandLineGroup),
-            extended != set.protection
-        else { return }
-        await apply([[.put(name: "", .protection(extended))]], in: .mitigations)
+        guard !dependencies.prefixes.isEmpty else { return }
+        // A slow store must not delay detection.
+        let work = Task { await protectCommandLinePrefixes() }
+        if playsCapture { await work.value }
+    }
+
+    private func protectCommandLinePrefixes() async {
+        do {
+            try await dependencies.definitions.update { [prefixes = dependencies.prefixes] set in
+                let extended = try set.protection.protecting(prefixes, as: ProtectionDefinition.commandLineGroup)
+                return extended == set.protection ? nil : .put(name: "", .protection(extended))
+            }
+        } catch {
+            logger.error("Failed to add the prefixes of --protect", metadata: ["error": "\(error)"])
+        }
     }
 
     /// The detector with the current policy; nil if nothing is protected.

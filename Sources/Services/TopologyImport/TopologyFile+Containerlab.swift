@@ -32,7 +32,7 @@ extension TopologyFile {
                 throw ImportError(origin, #"expected two endpoints, as in endpoints: ["leaf1:eth1", "spine1:eth1"]"#)
             }
             if let name = strangers.first {
-                throw ImportError(origin, "\(JSONValue.excerpt(of: name)) is not in topology.nodes")
+                throw ImportError(origin, "\(JSONValue.quotedPrefix(of: name)) is not in topology.nodes")
             }
             let named = ends.map { node, port in
                 let body = topology["nodes"]?[node]

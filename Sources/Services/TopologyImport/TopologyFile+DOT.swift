@@ -53,9 +53,9 @@ struct DOTLexer {
 
         var text: String {
             switch self {
-            case .name(let name): JSONValue.excerpt(of: name)
+            case .name(let name): JSONValue.quotedPrefix(of: name)
             case .edge: "--"
-            case .mark(let mark): JSONValue.excerpt(of: String(mark))
+            case .mark(let mark): JSONValue.quotedPrefix(of: String(mark))
             }
         }
     }

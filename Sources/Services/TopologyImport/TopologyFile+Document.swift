@@ -163,5 +163,5 @@ private struct NodeNames {
 }
 
 extension Topology.LinkEnd {
-    fileprivate var text: String { "port \(JSONValue.excerpt(of: port)) of \(JSONValue.excerpt(of: node))" }
+    fileprivate var text: String { "port \(JSONValue.quotedPrefix(of: port)) of \(JSONValue.quotedPrefix(of: node))" }
 }

@@ -18,7 +18,7 @@ extension TopologyFile {
 
     private mutating func readNeighbors(_ output: JSONValue, of node: String) throws {
         guard let lldp = output["lldp"] else {
-            throw ImportError(JSONValue.excerpt(of: node), "expected the output of lldpctl -f json")
+            throw ImportError(JSONValue.quotedPrefix(of: node), "expected the output of lldpctl -f json")
         }
         let neighbors = lldp.elements.flatMap { $0["interface"]?.elements ?? [] }.flatMap {
             entry -> [(port: String, body: JSONValue)] in
@@ -30,7 +30,7 @@ extension TopologyFile {
             // A neighbor that also speaks CDP is listed twice.
             let byLLDP = all.filter { !["CDPv1", "CDPv2", "EDP", "FDP", "SONMP"].contains($0["via"]?.scalar) }
             let seen = byLLDP.isEmpty ? all : byLLDP
-            let origin = "interface \(JSONValue.excerpt(of: port)) of \(JSONValue.excerpt(of: node))"
+            let origin = "interface \(JSONValue.quotedPrefix(of: port)) of \(JSONValue.quotedPrefix(of: node))"
             if seen.count > 1 {
                 skip(origin, because: "it has several neighbors")
             } else if let name = seen[0].systemName, let remote = seen[0].port {

@@ -8,7 +8,7 @@ extension TopologyFile {
             throw ImportError(nil, "this is only one page of NetBox's cables; join the results of all pages")
         }
         for (index, cable) in (json["results"] ?? json).elements.enumerated() {
-            let origin = cable["id"]?.scalar.map { "cable \(JSONValue.excerpt(of: $0))" } ?? "entry \(index + 1)"
+            let origin = cable["id"]?.scalar.map { "cable \(JSONValue.quotedPrefix(of: $0))" } ?? "entry \(index + 1)"
             guard cable.object?["a_terminations"] != nil || cable.object?["termination_a"] != nil else {
                 throw ImportError(origin, "expected a NetBox cable with a_terminations and b_terminations")
             }

@@ -19,7 +19,7 @@ extension TopologyFile {
         }
         for link in added {
             guard links[link.name] == nil else {
-                throw ImportError(nil, "the topology has another link named \(JSONValue.excerpt(of: link.name))")
+                throw ImportError(nil, "the topology has another link named \(JSONValue.quotedPrefix(of: link.name))")
             }
             links.set(link.name, link.value)
         }

@@ -100,7 +100,7 @@ package struct TopologyFile: Sendable {
         if let name = names.first(where: { $0.utf8.count > TopologyFile.nameBytesMax || $0.utf8.contains { $0 < 0x20 } }
         ) {
             throw ImportError(
-                origin, "the name \(JSONValue.excerpt(of: name)) is too long or contains a control character")
+                origin, "the name \(JSONValue.quotedPrefix(of: name)) is too long or contains a control character")
         }
         cables.append(
             Cable(

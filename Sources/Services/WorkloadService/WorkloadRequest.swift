@@ -45,8 +45,8 @@ package struct WorkloadRequest: Sendable {
         if let unknown = object.members.first(where: { !WorkloadRequest.members.contains($0.name) }) {
             throw invalid(
                 """
-                unknown member \(JSONValue.excerpt(of: unknown.name)); valid members: addresses, hosts, start, end, \
-                labels, shared
+                unknown member \(JSONValue.quotedPrefix(of: unknown.name)); valid members: addresses, hosts, \
+                start, end, labels, shared
                 """
             )
         }
@@ -54,7 +54,7 @@ package struct WorkloadRequest: Sendable {
         hosts = try texts(body["hosts"], "hosts")
         addresses = try texts(body["addresses"], "addresses")?.map { text in
             guard let prefix = AddressPrefix(text) else {
-                throw invalid("\(JSONValue.excerpt(of: text)) is not an IP address or prefix")
+                throw invalid("\(JSONValue.quotedPrefix(of: text)) is not an IP address or prefix")
             }
             return prefix
         }
@@ -83,7 +83,7 @@ package struct WorkloadRequest: Sendable {
                 counts[key, default: 0] += 1
                 guard counts[key, default: 0] <= repetitionsMax else {
                     throw request.invalid(
-                        "more than \(repetitionsMax) assignments of \(JSONValue.excerpt(of: key)) in one request")
+                        "more than \(repetitionsMax) assignments of \(JSONValue.quotedPrefix(of: key)) in one request")
                 }
             }
             return request
@@ -168,7 +168,7 @@ package struct WorkloadRequest: Sendable {
     }
 
     private func invalid(_ problem: String) -> WorkloadError {
-        WorkloadError(.invalid, "workload \(JSONValue.excerpt(of: name)): \(problem)")
+        WorkloadError(.invalid, "workload \(JSONValue.quotedPrefix(of: name)): \(problem)")
     }
 
     private func text(_ value: JSONValue, _ member: String) throws -> String {

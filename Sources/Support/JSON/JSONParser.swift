@@ -89,14 +89,14 @@ struct JSONParser {
             if take("}") { return }
             let start = offset, name = try memberName()
             try skipBlanks()
-            guard take(":") else { throw failure("':' after the name \(JSONValue.excerpt(of: name))") }
+            guard take(":") else { throw failure("':' after the name \(JSONValue.quotedPrefix(of: name))") }
             try skipBlanks()
             let value = try value()
             if depth == locatedDepth { memberRanges.append(start..<offset) }
             openMembers.append((start, name, value))
             try skipBlanks()
             if take("}") { return }
-            guard take(",") else { throw failure("',' or '}' after the value of \(JSONValue.excerpt(of: name))") }
+            guard take(",") else { throw failure("',' or '}' after the value of \(JSONValue.quotedPrefix(of: name))") }
         }
     }
 

@@ -11,7 +11,7 @@ extension JSONValue {
     }
 
     /// Text from outside for messages: quoted, at most 64 characters, without control characters.
-    package static func excerpt(of text: String) -> String {
+    package static func quotedPrefix(of text: String) -> String {
         let scalars = text.unicodeScalars
         let kept = scalars.prefix(64).map { (0x7F...0x9F).contains($0.value) ? "\u{FFFD}" : $0 }
         let quoted = JSONValue.string(String(String.UnicodeScalarView(kept))).text(indent: 0)

@@ -48,7 +48,7 @@ package enum RelaxedJSON {
                 let (line, column) = position(of: offset, in: bytes)
                 warn?(
                     """
-                    line \(line), column \(column): duplicate name \(JSONValue.excerpt(of: name)); only its last \
+                    line \(line), column \(column): duplicate name \(JSONValue.quotedPrefix(of: name)); only its last \
                     value is used
                     """
                 )

@@ -94,7 +94,7 @@ package struct YAMLReader {
             return try next(depth: depth)
         case YAML_ALIAS_EVENT:
             let name = String(cString: event.data.alias.anchor)
-            guard let node = anchors[name] else { throw failure("unknown anchor \(JSONValue.excerpt(of: name))") }
+            guard let node = anchors[name] else { throw failure("unknown anchor \(JSONValue.quotedPrefix(of: name))") }
             repeatedBytes += node.bytes
             return node
         case YAML_SCALAR_EVENT:
@@ -139,7 +139,9 @@ package struct YAMLReader {
         var node = Node(value: .null, bytes: 1, depth: 1)
         while let key = try child(of: &node, depth: depth) {
             let name = key.name ?? key.value.text(indent: 0)
-            if isStrict, !names.insert(name).inserted { throw failure("duplicate key \(JSONValue.excerpt(of: name))") }
+            if isStrict, !names.insert(name).inserted {
+                throw failure("duplicate key \(JSONValue.quotedPrefix(of: name))")
+            }
             path.append(name)
             if path.count > match?.length ?? 0, wantedPath.starts(with: path) { match = (path.count, line) }
             let value = try child(of: &node, depth: depth)?.value ?? .null

@@ -4,7 +4,7 @@ import struct
 from itertools import pairwise
 
 import pytest
-from weirtest import check, equal, framed, opaque
+from weirtest import CAPTURE_START, check, equal, framed, opaque
 from weirtest.switches import Network, frame
 
 from .test_causes import cause, notifying
@@ -104,10 +104,14 @@ def test_burst_is_the_same_in_verdict_and_incident(directory, starts, severity):
     for port in (1, 3):
         sample(network, "a", half, port=port, host=port, per_second=30)
     with notifying(network.write(directory / "bursts.pcap"), directory, {}) as (server, _):
-        [finding] = server.json("/fabric/verdict/json?source=10.1.0.1&from=-90s")["forward"]["findings"]
+        findings = server.json("/fabric/verdict/json?source=10.1.0.1&from=-90s")["forward"]["findings"]
         incident = server.json("/incidents/json")["incidents"][0]
-    equal("the incident", (incident["kind"], incident["severity"]), (finding["kind"], severity))
-    equal("its port", incident["summary"].split(" for ")[0], finding["summary"].split(" for ")[0])
+    recent = [start for start in starts if start > DURATION - 90]
+    times = sorted(finding["from"] / 1000 - CAPTURE_START for finding in findings)
+    equal("each burst has a finding", times, pytest.approx(recent, abs=2))
+    for finding in findings:
+        equal("the incident", (incident["kind"], incident["severity"]), (finding["kind"], severity))
+        equal("its port", incident["summary"].split(" for ")[0], finding["summary"].split(" for ")[0])
 
 
 @pytest.mark.parametrize("datapath, expected", [(7, []), (8, ["switch_silent"])], ids=["same", "other"])

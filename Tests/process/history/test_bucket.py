@@ -138,6 +138,7 @@ def test_another_server_reads_the_archive(bucket, directory):
         check("and leaves a gap", server.json(queries[0])["gaps"])
         file.write_text(file.read_text().replace("wrong", SECRET_KEY))
         wait_equal("the file is reloaded", lambda: bucket_error(server), "", 30)
+        wait_equal("the facts are imported", lambda: server.json(queries[-1])["rows"][0]["warnings"], [], 30)
         for query, result in zip(queries, expected, strict=True):
             equal(query, server.json(query), result)
         equal("payload was not uploaded", totals(server, f"keys=ipid&from={START}"), {})

@@ -10,7 +10,7 @@ import random
 import signal
 
 import pytest
-from weirtest import capture, equal, serving, wait_equal
+from weirtest import CAPTURE_START, capture, equal, serving, wait_equal, wait_until
 from weirtest.captures import replay
 from weirtest.clusters import clustered
 from weirtest.customers import LETTERS, MIDNIGHT, Customers
@@ -45,30 +45,30 @@ class Audit:
         self.network = Customers(random.Random(seed), polling)
         self.period, self.closed = period, {}
 
-    def run(self, start, directory, has_leader=True):
-        """Without a leader during the replay, operations come at its end, so that Weir can date them."""
+    def run(self, start, directory, pauses=(SETTLING, SETTLING)):
+        """Each period ends with two operations, and these pauses after them."""
         network = self.network
         operations = network.random.sample(Customers.OPERATIONS, len(Customers.OPERATIONS))
         network.requests = [(f"/label/{letter}/json", "PUT", network.rule(letter)) for letter in LETTERS]
         for number in range(len(operations) // 2 + 1):
             downtime = network.now + network.random.choice([100, 400, 1500]) if number else 0
-            self.simulate(operations[2 * number - 2 : 2 * number] if number else [], SETTLING if has_leader else 180)
+            self.simulate(operations[2 * number - 2 : 2 * number] if number else [], pauses)
             if number in (2, 3):
                 network.change_rule()
-            path = capture(directory / "period.pcap", [one for one in network.sent if one[0] >= downtime])
+            datagrams = [one for one in network.sent if one[0] >= downtime]
             network.sent.clear()
-            with start(path) as server:
+            with start(directory, datagrams) as server:
                 self.configure(server)
                 self.check(server)
                 interval = between(max(MIDNIGHT, network.now - self.period - HOUR), network.now - HOUR)
                 self.closed[interval] = bills(server, interval), flows(server, interval)
 
-    def simulate(self, operations, pause):
+    def simulate(self, operations, pauses):
         network = self.network
         network.run(HOUR)
         network.random.choice(network.switches).unreachable = network.now + 1200
-        network.run(self.period - HOUR - pause * len(operations))
-        for operation in operations:
+        network.run(self.period - HOUR - sum(pauses[: len(operations)]))
+        for operation, pause in zip(operations, pauses):
             print(network.now, operation.__name__)
             network.operate(operation)
             network.run(pause)
@@ -95,8 +95,8 @@ class Audit:
 
 def single_server(*arguments):
     @contextlib.contextmanager
-    def start(path):
-        with serving(*replay(path, *arguments)) as server:
+    def start(directory, datagrams):
+        with serving(*replay(capture(directory / "period.pcap", datagrams), *arguments)) as server:
             server.wait_line("replayed ", 600)
             yield server
             equal("the server stops", server.terminate(60), 0)
@@ -104,7 +104,7 @@ def single_server(*arguments):
     return start
 
 
-@pytest.mark.timeout(300)
+@pytest.mark.timeout(600)
 @pytest.mark.parametrize("seed", [SEED, *(pytest.param(SEED + more, marks=pytest.mark.exhaustive) for more in (1, 2))])
 def test_one_server_and_then_the_bucket_alone(bucket, directory, seed):  # noqa: F811
     audit = Audit(seed, 6 * HOUR)
@@ -113,27 +113,50 @@ def test_one_server_and_then_the_bucket_alone(bucket, directory, seed):  # noqa:
         audit.check(server)
 
 
-@pytest.mark.timeout(400)
+def wait_for_run(server, job):
+    def status():
+        return server.analyzer()["jobs"][job]
+
+    before = status()
+    wait_until(f"{job} runs", lambda: status()["runs"] > before["runs"] + (before["state"] == "running"), 60)
+
+
+def feed(cluster, directory, datagrams):
+    """A leader sees only the end of each replay, and needs two looks to follow a renumbering."""
+    name = f"ingest-{len(cluster.ingests)}"
+    cluster.add_ingest(name, *replay(capture(directory / f"{name}.pcap", datagrams))).wait_line("replayed ", 100)
+    for earlier in cluster.ingests[:-1]:
+        earlier.terminate(60)
+    end = 1000 * (CAPTURE_START + datagrams[-1][0])
+    wait_equal("the leader has the time", lambda: cluster.front.json("/fabric/problems/json")["time"], end, 60)
+
+
+@pytest.mark.timeout(600)
 def test_cluster(directory):
     """With a third worker, shards move, and the counters before a gap are on another worker."""
     counts = iter([2, 2, 3, 3, 3, 3])
 
     @contextlib.contextmanager
-    def start(path):
+    def start(directory, datagrams):
         count = next(counts)
         with clustered(workers=0, store=f"file:{directory}/store", options=["--min-workers", count]) as cluster:
             for number in range(count):
                 cluster.add_worker(f"worker-{number}", "--history-dir", directory / str(number))
             cluster.wait_map(count, 60)
-            cluster.add_ingest("ingest-1", *replay(path)).wait_line("replayed ", 100)
+            end = datagrams[-1][0]
+            feed(cluster, directory, [one for one in datagrams if one[0] <= end - 180])
+            feed(cluster, directory, [one for one in datagrams if one[0] > end - 180])
+            for job in ("counter-gaps", "labels"):
+                wait_for_run(cluster.front, job)
             yield cluster.front
-            cluster.ingests[0].kill()
+            wait_for_run(cluster.front, "facts")
+            cluster.ingests[-1].kill()
             for node in cluster.workers:
                 node.signal(signal.SIGTERM)
             equal("the workers stop", {node.wait_exit(60) for node in cluster.workers}, {0})
             cluster.front.terminate(60)
 
-    Audit(SEED, 6 * HOUR).run(start, directory, has_leader=False)
+    Audit(SEED, 6 * HOUR).run(start, directory, pauses=(180, 240))
 
 
 @pytest.mark.exhaustive

@@ -81,6 +81,8 @@ def test_filters_and_search(outage):
             server.json(f"/match/json?match={name}!%3Dnull")["filter"],
             key["expression"] + "!=null",
         )
+        rows = server.get(f"/history/flows/ALL/csv?layout=rows&n=1&keys={quote(key['expression'])}").text
+        check("and names their columns", name in rows.splitlines()[0].split(","), rows)
     for port, name in console.page.value("import('./data/services.js').then(module => module.services)").items():
         equal("and its services", server.json(f"/match/json?match=tcp+src+{name}")["filter"], f"tcpsourceport={port}")
     for text, page, selector, expected in [

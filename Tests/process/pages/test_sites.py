@@ -127,10 +127,11 @@ def what_do_we_owe(console, truth, directory):
     near("also above the chart", number(console.text("#figures")), rate)
     near("its volume, except before the first poll", float(bill["Volume in (bytes)"]), rate / 8 * SECONDS, 0.05)
     check("the bill is marked as partial", float(bill["Coverage (%)"]) < 1, bill)
+    done(console, "What do we owe")
+
     console.wait_text("#billed-ports", "pod1-leaf1 swp2")
     volumes = [float(port["Volume in (bytes)"]) for port in console.download("#billed-ports", directory)]
     near("its ports add up", sum(volumes), float(bill["Volume in (bytes)"]), 1e-6)
-    done(console, "What do we owe")
 
 
 def pages_agree(console, truth):

@@ -1,5 +1,6 @@
 // Routes for fabric health: discovered links, and the problems that the checks have found.
 
+internal import NetworkTopology
 internal import Facts
 package import ActiveDefinitions
 internal import Bytes
@@ -73,7 +74,13 @@ package struct FabricRoutes: Sendable {
                 }
                 let response = try await answering {
                     guard let document = survey.adoptedTopology else { return }
-                    try await definitions.apply(.put(name: "", Definition(.topology, json: document)))
+                    let adopted = try Definition(.topology, json: document)
+                    try await definitions.update { set in
+                        guard set.topology.version == survey.topology.version else {
+                            throw HTTPProblem(503, "the topology was changed meanwhile; try again")
+                        }
+                        return .put(name: "", adopted)
+                    }
                 }
                 if let roles = await currentRoles, let warning = TopologyCoverage(configured: roles, survey).warning {
                     request.warnings.add(warning)

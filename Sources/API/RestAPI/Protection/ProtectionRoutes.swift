@@ -127,8 +127,10 @@ package enum ProtectionRoutes {
             state: { _ in service.active.audited(.protection, name: "") }
         ) { _ in
             do {
-                let watching = try service.active.protection.setting("mode", to: .string(Policy.Mode.watch.rawValue))
-                try await service.apply(.put(name: "", .protection(watching)))
+                try await service.update { set in
+                    let watching = try set.protection.setting("mode", to: .string(Policy.Mode.watch.rawValue))
+                    return .put(name: "", .protection(watching))
+                }
             } catch let error as StoreError {
                 throw HTTPProblem(notKept: error)
             }

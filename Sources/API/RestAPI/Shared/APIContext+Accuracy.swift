@@ -55,6 +55,9 @@ extension APIContext {
         guard let definition = definition ?? definitions().flows[query.flow] else { return }
         let isFabricWide = definition.isFabricWide && query.mode != .dedup
         let addsEdgePorts = query.mode == .edge || query.mode == .sum && query.agents.base == .edge
+        if addsEdgePorts, !isFabricWide, definitions().topology.isEmpty {
+            request.warnings.add("edge ports are unknown without a topology; use aggMode=dedup, or see /topology/json")
+        }
         if isFabricWide || addsEdgePorts { await warnIfTopologyIsPartial(in: request) }
         await warnAboutFlow(definition, at: query.agents, in: request)
     }

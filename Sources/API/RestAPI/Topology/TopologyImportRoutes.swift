@@ -123,7 +123,8 @@ package enum TopologyImportRoutes {
 
     private static func warnings(about ports: [NodeInterfaces.UnmatchedPort]) -> [String] {
         let shown = ports.prefix(5).map { port in
-            "port \(JSONValue.excerpt(of: port.place.port)) of \(JSONValue.excerpt(of: port.place.node)) matches no interface; the agent "
+            "port \(JSONValue.quotedPrefix(of: port.place.port)) of \(JSONValue.quotedPrefix(of: port.place.node)) "
+                + "matches no interface; the agent "
                 + (port.examples.isEmpty
                     ? "reports no port names" : "has names such as \(port.examples.joined(separator: ", "))")
         }

@@ -26,6 +26,8 @@ struct UsageReport {
     static let completeCoverage = 0.98
     /// A row warns about less, because it may become a bill: about the accuracy of volumes.
     private static let billableCoverage = 0.999
+    /// With less, the true 95th percentile may be above all known rates.
+    private static let percentileCoverage = 0.95
     private static let figures: [UsageQuery.Ranking] = [.bytes, .mean, .p95, .peak, .utilization, .growth]
     private static let warningTexts: [(UsageWarnings, String)] = [
         (.impossibleRate, "a counter jumped by more than its port can carry, and that poll is left out"),
@@ -64,8 +66,11 @@ struct UsageReport {
     }
 
     private static func warnings(about figures: UsageFigures) -> [String] {
-        guard figures.volumeCoverage < billableCoverage else { return [] }
-        return ["the volume covers only \((1_000 * figures.volumeCoverage).rounded(.down) / 10) % of the time"]
+        func text(_ subject: String, _ share: Double) -> String {
+            "the \(subject) covers only \((1_000 * share).rounded(.down) / 10) % of the time"
+        }
+        if figures.volumeCoverage < billableCoverage { return [text("volume", figures.volumeCoverage)] }
+        return figures.coverage < percentileCoverage ? [text("percentile", figures.coverage)] : []
     }
 
     private mutating func rankGroups(count: Int) {

@@ -78,6 +78,9 @@ enum UsageRoutes {
         let report = UsageReport(result, selection, count: unlabeled.count) { table?.devices[$0]?.name }
         await context.warnAboutAccuracy(of: selection.query, in: request)
         warn(about: report, in: request)
+        if try request.count == nil, report.rows.count == unlabeled.count, unlabeled.count < UsageQuery.countMax {
+            request.warnings.add("only the first \(unlabeled.count) rows are listed; request more with n")
+        }
         return report
     }
 

@@ -9,7 +9,7 @@ struct AccessLists: Sendable {
     private struct Filter {
         let confirmed: Int64
         /// The first complete reading since then.
-        var doubted: Int64?
+        var unconfirmedSince: Int64?
     }
 
     private var filters: [SwitchPort: Filter] = [:]
@@ -32,11 +32,13 @@ struct AccessLists: Sendable {
     mutating func note(filtering: Set<SwitchPort>, examined: Set<SwitchPort>?, at now: Int64) {
         if let examined {
             self.examined = examined
-            filters = filters.mapValues { Filter(confirmed: $0.confirmed, doubted: $0.doubted ?? now) }
+            filters = filters.mapValues {
+                Filter(confirmed: $0.confirmed, unconfirmedSince: $0.unconfirmedSince ?? now)
+            }
         }
         for port in filtering { filters[port] = Filter(confirmed: now) }
         guard examined != nil else { return }
-        filters = filters.filter { abs(now - ($0.value.doubted ?? now)) < Self.timeout }
+        filters = filters.filter { abs(now - ($0.value.unconfirmedSince ?? now)) < Self.timeout }
     }
 
     mutating func expire(at now: Int64) {

@@ -17,6 +17,8 @@ package enum FrameEncoding: UInt8, Sendable {
     case usage
     /// Samples in columns; see ``SamplePart``.
     case parts
+    /// Like `entries`, but with checkpoints or gaps, so that its header shows that a batch has no payload.
+    case counters
 
     var hasSamples: Bool { self == .parts || self == .sampleRows }
 }
@@ -162,7 +164,7 @@ package final class ChunkEncoder {
             case .polls, .rollups:
                 entries.append(entry, itemCount: ports.add(entry, payload, isRollup: encoding == .rollups))
             case .usage: entries.append(entry, itemCount: hours.add(payload))
-            case .entries, .uncompressed, .summary, .sampleRows: writer.write(bytes: bytes)
+            case .entries, .counters, .uncompressed, .summary, .sampleRows: writer.write(bytes: bytes)
             }
         }
     }
@@ -176,7 +178,7 @@ package final class ChunkEncoder {
         case .usage:
             entries.move(to: writer)
             hours.move(to: writer)
-        case .entries, .uncompressed, .summary, .sampleRows: break
+        case .entries, .counters, .uncompressed, .summary, .sampleRows: break
         }
         return writer.finish()
     }

@@ -45,7 +45,7 @@ final class FrameDecoder {
     {
         switch encoding {
         case .uncompressed, .summary, .polls, .rollups: throw DamagedFrame()
-        case .entries:
+        case .entries, .counters:
             try reader.begin(frame: frame)
             reader.head.withBytes { filter.forEach(in: $0, body) }
         case .parts, .sampleRows:

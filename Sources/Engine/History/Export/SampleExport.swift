@@ -99,6 +99,13 @@ extension HistoryFlowsQuery {
 }
 
 extension HistoryCoordinator {
+    /// The query without the samples that arrive from now on, so that an export and its total read the same ones.
+    package func endingNow(_ query: HistoryFlowsQuery) -> HistoryFlowsQuery {
+        var query = query
+        query.past = past
+        return query
+    }
+
     /// - Parameters:
     ///   - query: counts bytes in the mode `sum` or `dedup`.
     ///   - total: the result of its ``HistoryFlowsQuery/totalOfSamples``.
@@ -108,7 +115,7 @@ extension HistoryCoordinator {
         guard await allNodesSupport(SampleRowsRequest.protocolVersion) else { throw HistoryError.unsupported }
         let admission = try admit(as: .download)
         let run = try FlowQueryRun(query)
-        let plan = try await plan(run.survey(summaries: nil), isExact: true)
+        let plan = try await plan(run.survey(summaries: nil), isExact: true, past: query.past)
         let warned = Intervals(union: total.gaps.map(\.interval))
         guard plan.unheld.allSatisfy({ $0.subtracting(warned).isEmpty }) else {
             throw HostUnavailable(host: "a worker", why: "has left")

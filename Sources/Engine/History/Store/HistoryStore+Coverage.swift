@@ -36,7 +36,7 @@ extension HistoryStore {
 
     private var coverageBytesMax: Int { bytesMax / 8 }
 
-    func enqueue(_ report: StreamReport, of subAgentID: SubAgentID) {
+    func enqueue(_ report: SubAgentReport, of subAgentID: SubAgentID) {
         let count = queuedReports.withLock { reports in
             reports.append((subAgentID, report))
             return reports.count

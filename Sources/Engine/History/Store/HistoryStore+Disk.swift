@@ -94,7 +94,9 @@ extension HistoryStore {
             var unsaved = UnsavedLayer(generation: contents.generation, lost: contents.lost)
             if !Layer.isOriginal(layer) {
                 unsaved.pending = pending[layer].map(\.unjournaled).filter { !$0.range.isEmpty }
-                unsaved.chunks = contents.chunks.filter { !$0.isPersisted.load(ordering: .relaxed) }.map {
+                // Chunks are written in their order, and a quiet server has many thousands of them.
+                let lastSaved = contents.chunks.lastIndex { $0.isPersisted.load(ordering: .relaxed) } ?? -1
+                unsaved.chunks = contents.chunks[(lastSaved + 1)...].map {
                     Unsaved(content: $0, interval: $0.extent.interval, byteCount: $0.byteCount)
                 }
             } else if withOriginals {

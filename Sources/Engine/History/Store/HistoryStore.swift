@@ -20,7 +20,7 @@ package final class HistoryStore: Sendable {
     /// The cached windows of RDMA samples. Their memory comes on top of `bytesMax`.
     let rdmaWindows: RetainedWindows
     let coverage = Mutex(CoverageLog())
-    let queuedReports = Mutex<[(subAgentID: SubAgentID, report: StreamReport)]>([])
+    let queuedReports = Mutex<[(subAgentID: SubAgentID, report: SubAgentReport)]>([])
     let requestCompaction: (@Sendable () -> Void)?
     /// The earliest arrival, and for each executor the time up to which it has recorded everything.
     private let oldest = Atomic(Int64.max)

@@ -46,7 +46,7 @@ package enum Layer {
         case ports: .rollups
         case summaries: .summary
         case usage: .usage
-        case checkpoints, counterGaps: .entries
+        case checkpoints, counterGaps: .counters
         default: isOriginal(layer) ? .entries : .parts
         }
     }

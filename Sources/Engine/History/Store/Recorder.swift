@@ -28,8 +28,9 @@ package final class Recorder: DatagramRecorder {
         guard let arrival = clock.storedTime(datagram.arrival) else { return }
         if active?.extend(to: arrival) != true { active = store.beginActivePeriod(at: arrival, after: active) }
         let entry = Entry(
-            arrival: arrival, agent: datagram.header.agent, weight: datagram.weight, exemptLevels: Int(datagram.rarity),
-            rank: Layer.rank(of: datagram.header, exemptLevels: datagram.rarity),
+            arrival: arrival, agent: datagram.header.agent, weight: datagram.weight,
+            exemptLevels: Int(datagram.exemptLevels),
+            rank: Layer.rank(of: datagram.header, exemptLevels: datagram.exemptLevels),
             payloadBytes: RecordedDatagram.prefixBytes(inferredCount: inferred.count) + bytes.byteCount)
         append(entry, to: DatagramForm.compact.layer(rank: entry.rank)) { output in
             RecordedDatagram.writePrefix(udpSource: datagram.udpSource, inferred, to: &output)
@@ -40,7 +41,7 @@ package final class Recorder: DatagramRecorder {
         recordCheckpoints(of: ports, datagram, at: arrival)
     }
 
-    package func record(_ report: StreamReport, of agent: IPAddress, subAgent: UInt32) {
+    package func record(_ report: SubAgentReport, of agent: IPAddress, subAgent: UInt32) {
         guard let arrival = clock.storedTime(report.lastArrival) else { return }
         let offset = arrival - report.lastArrival
         var stored = report

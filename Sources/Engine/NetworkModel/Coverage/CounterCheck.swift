@@ -7,10 +7,10 @@ internal import Wire
 
 struct CounterCheck: Sendable {
     var start: Int64
-    private var sampled = StreamReport.Traffic.zero
+    private var sampled = SubAgentReport.Traffic.zero
     /// The traffic of all polls, and of those that certainly count no packet from before the start.
-    private var counted = StreamReport.Traffic.zero
-    private(set) var countedWithin = StreamReport.Traffic.zero
+    private var counted = SubAgentReport.Traffic.zero
+    private(set) var countedWithin = SubAgentReport.Traffic.zero
     /// What lost datagrams and the agent's drops explain. Unit: packets.
     private var explained = 0.0
     private var hasDrops = false
@@ -27,7 +27,7 @@ struct CounterCheck: Sendable {
 
     init(start: Int64) { self.start = start }
 
-    mutating func add(_ report: StreamReport, explained packets: Double = 0) {
+    mutating func add(_ report: SubAgentReport, explained packets: Double = 0) {
         sampled += report.sampled
         counted += report.counted
         if report.countedSince >= start + CounterCheck.counterAgeMax { countedWithin += report.counted }
@@ -44,7 +44,7 @@ struct CounterCheck: Sendable {
     func shortfall(samplingRate: Double) -> Double {
         guard sampled.x > 0 else { return 0 }
         // Offloads change the number of packets, and agents count different headers, so both units must show it.
-        func packets(_ traffic: StreamReport.Traffic) -> Double {
+        func packets(_ traffic: SubAgentReport.Traffic) -> Double {
             sampled.y > 0 ? min(traffic.x, traffic.y * sampled.x / sampled.y) : traffic.x
         }
         let expected = packets(hasDrops ? counted : countedWithin)

@@ -36,7 +36,7 @@ package struct CoverageLog: Sendable {
 
     /// - Parameter listening: the times at which the agent's datagrams would have been recorded, in order.
     package mutating func add(
-        _ report: StreamReport, of subAgentID: SubAgentID, bytesMax: Int, listening: () -> [Range<Int64>]
+        _ report: SubAgentReport, of subAgentID: SubAgentID, bytesMax: Int, listening: () -> [Range<Int64>]
     ) {
         start = min(start ?? .max, report.firstArrival)
         guard let index = open(subAgentID, at: report.firstArrival, bytesMax: bytesMax) else { return }
@@ -154,7 +154,7 @@ package struct CoverageLog: Sendable {
 
 extension [CoverageLog.Entry] {
     /// A sub-agent whose ports another one has taken over is not missing. A failover or a restart can do that.
-    fileprivate mutating func retireReplaced(by report: StreamReport) {
+    fileprivate mutating func retireReplaced(by report: SubAgentReport) {
         for index in indices where self[index].coverage.firstPort == report.firstPort {
             let old = self[index].coverage
             if old.hasMissedPoll(at: report.lastArrival) { self[index].coverage.retired = old.lastArrival }

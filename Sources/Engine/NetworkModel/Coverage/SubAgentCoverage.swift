@@ -16,7 +16,7 @@ struct SubAgentCoverage: Sendable {
         var packetRate: Double { (sampled + missing) / max(1, seconds) }
         var countedRate: Double { counted / max(1, seconds) }
 
-        mutating func add(_ report: StreamReport, seconds length: Double) {
+        mutating func add(_ report: SubAgentReport, seconds length: Double) {
             let retained = Recent.memorySeconds / (Recent.memorySeconds + length)
             seconds = seconds * retained + length
             datagrams = datagrams * retained + Double(report.datagrams)
@@ -112,13 +112,13 @@ struct SubAgentCoverage: Sendable {
     private func includingHandover(_ listening: [Range<Int64>]) -> [Range<Int64>] {
         guard handover > lastArrival else { return listening }
         // The ownership interval of this process may begin a moment after the handover.
-        let adjoining = listening.prefix { $0.lowerBound <= handover + StreamReport.period }
+        let adjoining = listening.prefix { $0.lowerBound <= handover + SubAgentReport.period }
         let end = max(handover, adjoining.last?.upperBound ?? 0)
         return [lastArrival..<end] + listening.dropFirst(adjoining.count)
     }
 
     /// - Parameter listening: the times at which the sub-agent's datagrams would have been recorded, in order.
-    mutating func add(_ report: StreamReport, listening: () -> [Range<Int64>]) {
+    mutating func add(_ report: SubAgentReport, listening: () -> [Range<Int64>]) {
         var report = report
         report.sampled.clamp(lowerBound: .zero, upperBound: .init(repeating: SubAgentCoverage.amountMax))
         report.counted.clamp(lowerBound: .zero, upperBound: .init(repeating: SubAgentCoverage.amountMax))
@@ -155,7 +155,7 @@ struct SubAgentCoverage: Sendable {
     }
 
     /// - Returns: whether the time before the report was an interruption.
-    private mutating func closePause(before report: StreamReport, listening: () -> [Range<Int64>]) -> Bool {
+    private mutating func closePause(before report: SubAgentReport, listening: () -> [Range<Int64>]) -> Bool {
         let end = max(lastArrival, report.firstArrival)
         let silences = silences(until: end, listening: listening)
         var hasRestarted = false
@@ -188,7 +188,7 @@ struct SubAgentCoverage: Sendable {
     }
 
     /// Whether the polls of another sub-agent explain why this one, which only samples, sends nothing.
-    private func showsIdlePorts(_ report: StreamReport) -> Bool {
+    private func showsIdlePorts(_ report: SubAgentReport) -> Bool {
         guard pollingInterval == 0, unsampledSince == nil else { return false }
         // The first poll after the last sample still counts traffic.
         let followsOn = (report.lastArrival - lastArrival) / 2 <= pauseMax
@@ -196,7 +196,7 @@ struct SubAgentCoverage: Sendable {
     }
 
     /// After a silence in which no datagram was lost, the sub-agent either polls less often or has stalled once.
-    private mutating func adoptInterval(_ pause: Int64, before report: StreamReport) {
+    private mutating func adoptInterval(_ pause: Int64, before report: SubAgentReport) {
         guard case .continued = report.continuity, report.lostDatagrams <= 0 else { return }
         guard pollingInterval > 0 else { return }
         formerPollingInterval = pollingInterval
@@ -206,7 +206,7 @@ struct SubAgentCoverage: Sendable {
     /// While another worker has the shard, the sub-agent's sequence numbers and counters continue without this log.
     private func wasListening(until end: Int64, _ listening: () -> [Range<Int64>]) -> Bool {
         let pause = lastArrival..<end
-        return pause.count <= StreamReport.period || listenedThroughout(pause, listening)
+        return pause.count <= SubAgentReport.period || listenedThroughout(pause, listening)
     }
 
     private func listenedThroughout(_ pause: Range<Int64>, _ listening: () -> [Range<Int64>]) -> Bool {
@@ -214,7 +214,7 @@ struct SubAgentCoverage: Sendable {
     }
 
     /// Lost polls lengthen an interval, and changes of status shorten it, so the estimate follows both gradually.
-    private mutating func notePolls(_ report: StreamReport) {
+    private mutating func notePolls(_ report: SubAgentReport) {
         guard report.pollingInterval > 0 else { return }
         if report.lastArrival - heardSince > pollingInterval { formerPollingInterval = nil }
         if let former = formerPollingInterval, report.pollingInterval <= former / 2 * 3 { pollingInterval = former }
@@ -224,7 +224,7 @@ struct SubAgentCoverage: Sendable {
     }
 
     /// - Returns: the packets that lost datagrams and dropped samples stand for.
-    private mutating func appendSpan(_ report: StreamReport) -> Double {
+    private mutating func appendSpan(_ report: SubAgentReport) -> Double {
         var span = CoverageSpan(interval: lastArrival..<max(lastArrival, report.lastArrival))
         let seconds = max(1e-3, Double(span.interval.count) / 1e9)
         lastArrival = span.interval.upperBound
@@ -247,19 +247,19 @@ struct SubAgentCoverage: Sendable {
     }
 
     private mutating func noteOverdue(datagrams: Double, packets: Double) {
-        if lastArrival - overdue.time > StreamReport.latenessMax { overdue = (0, 0, 0) }
+        if lastArrival - overdue.time > SubAgentReport.latenessMax { overdue = (0, 0, 0) }
         if datagrams > 0 { overdue = (overdue.datagrams + datagrams, overdue.packets + packets, lastArrival) }
     }
 
     /// - Returns: the packets that no longer count as lost.
-    private mutating func recoverLateDatagrams(of report: StreamReport) -> Double {
+    private mutating func recoverLateDatagrams(of report: SubAgentReport) -> Double {
         let arrived = min(Double(report.lateDatagrams), overdue.datagrams)
         guard arrived > 0 else { return 0 }
         let packets = overdue.packets * (arrived / overdue.datagrams)
         overdue.datagrams -= arrived
         overdue.packets -= packets
         recent.missing = max(0, recent.missing - packets)
-        spans.recover(packets: packets, due: report.lateSince, since: lastArrival - StreamReport.latenessMax)
+        spans.recover(packets: packets, due: report.lateSince, since: lastArrival - SubAgentReport.latenessMax)
         return packets
     }
 
@@ -284,7 +284,7 @@ struct SubAgentCoverage: Sendable {
     }
 
     /// Sampling has stopped if both the counters and the sub-agent's own past make many samples due.
-    private mutating func noteAbsenceOfSamples(_ report: StreamReport) {
+    private mutating func noteAbsenceOfSamples(_ report: SubAgentReport) {
         guard unsampledSince == nil else { return }
         checkSinceSample.add(report)
         let start = checkSinceSample.start

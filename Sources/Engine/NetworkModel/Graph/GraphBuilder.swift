@@ -105,8 +105,8 @@ package struct GraphBuilder: Sendable {
     }
 
     /// The agents with a link that waits for packet counts.
-    package func agentsInDoubt(in graph: NetworkGraph) -> [IPAddress] {
-        discovered.devicesInDoubt.map { graph.inventory.devices[$0].agent }
+    package func agentsWithUnconfirmedLinks(in graph: NetworkGraph) -> [IPAddress] {
+        discovered.devicesWithUnconfirmedLinks.map { graph.inventory.devices[$0].agent }
     }
 
     /// The ports of other agents with whose packet counts those of some agents are compared.

@@ -20,7 +20,7 @@ struct DatagramStamp: Sendable, BitwiseCopyable {
 /// State of the sequence numbers of one sub-agent.
 struct DatagramSequence: Sendable {
     /// Longest delay of a datagram that fills a gap in both the numbers and the uptimes. Unit: milliseconds.
-    private static let gapLatenessMilliseconds = Int32(StreamReport.latenessMax / 1_000_000)
+    private static let gapLatenessMilliseconds = Int32(SubAgentReport.latenessMax / 1_000_000)
     /// Longest delay of any other. What seems to be later belongs to another run of the agent. Unit: milliseconds.
     private static let latenessMilliseconds: UInt32 = 5_000
     private static let latenessNanoseconds = Int64(latenessMilliseconds) * 1_000_000
@@ -106,7 +106,7 @@ struct DatagramSequence: Sendable {
 
     private func fillsGap(_ datagram: DatagramStamp) -> Bool {
         let wasSentLately = (-DatagramSequence.gapLatenessMilliseconds..<0).contains(lead(of: datagram))
-        let isRunCurrent = datagram.arrival - newer.arrival <= StreamReport.latenessMax
+        let isRunCurrent = datagram.arrival - newer.arrival <= SubAgentReport.latenessMax
         // Another source address may be another device with the same agent address.
         guard wasSentLately, isRunCurrent, !datagram.isFromElsewhere else { return false }
         return recent.wasSkipped(datagram.number, newest: last)

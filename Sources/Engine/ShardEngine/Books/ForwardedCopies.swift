@@ -6,7 +6,7 @@ internal import Bytes
 internal import SFlow
 
 /// The sub-agent ID of a tenant's datagrams: 16 bits of marker, 4 of hop count, and 12 that identify the original
-/// stream.
+/// sub-agent.
 package enum TenantSubAgent {
     private static let marker: UInt32 = 0x5745
 
@@ -41,19 +41,19 @@ extension Agent {
         }
     }
 
-    /// Whether another stream of the sub-agent had the same datagram. Then the two streams are one device, whose
+    /// Whether another sub-agent with this number had the same datagram. Then the two are one device, whose
     /// forwarded copy overtook a restart or was long delayed, and they are merged; otherwise both would be counted from
     /// then on.
-    /// - Parameter stream: the index of the stream with this UDP source, if there is one.
-    func mergeIfCopy(_ stamp: DatagramStamp, of number: UInt32, stream: Int?) -> Bool {
+    /// - Parameter known: the index of the sub-agent with this UDP source, if there is one.
+    func mergeIfCopy(_ stamp: DatagramStamp, of number: UInt32, known: Int?) -> Bool {
         let original = subAgents.indices.first {
-            $0 != stream && subAgents[$0].number == number
+            $0 != known && subAgents[$0].number == number
                 && subAgents[$0].sequence.contents[Int(stamp.number % 16)] == stamp.contents
         }
         guard let original else { return false }
-        if let stream {
-            subAgents[original].run = max(subAgents[original].run, subAgents[stream].run)
-            subAgents.remove(at: stream)
+        if let known {
+            subAgents[original].run = max(subAgents[original].run, subAgents[known].run)
+            subAgents.remove(at: known)
         }
         return true
     }

@@ -16,7 +16,7 @@ struct SubAgent: Sendable {
     var source: IPAddress?
     /// Arrival of the first and of the last datagram. Unit: nanoseconds since the Unix epoch.
     var firstArrival: Int64 = 0, lastArrival: Int64 = 0
-    var meter = StreamMeter()
+    var meter = SubAgentMeter()
 }
 
 /// The result of checking a datagram's sequence number.
@@ -53,7 +53,7 @@ extension Agent {
         let known = subAgents.firstIndex { $0.number == header.subAgent && $0.source == udpSource }
         if known.map({ subAgents[$0].sequence.needsContents }) ?? true {
             stamp.contents = DatagramStamp.digest(bytes)
-            if mergeIfCopy(stamp, of: header.subAgent, stream: known) { return SequenceCheck(verdict: .duplicate) }
+            if mergeIfCopy(stamp, of: header.subAgent, known: known) { return SequenceCheck(verdict: .duplicate) }
         }
         guard let known else { return observe(stamp, of: header.subAgent, fromElsewhere: udpSource) }
         let verdict = subAgents[known].sequence.observe(stamp)

@@ -35,7 +35,8 @@ extension DatagramIngest {
         metering = (tap, meter)
         meter.with {
             $0.beginDatagram(
-                stream: device, run: run, uptimeMilliseconds: time.uptimeMilliseconds, arrival: arrival, weight: weight,
+                subAgent: device, run: run, uptimeMilliseconds: time.uptimeMilliseconds, arrival: arrival,
+                weight: weight,
                 isLate: isLate)
         }
     }

@@ -21,7 +21,7 @@ struct AgentActivity: Sendable, BitwiseCopyable {
 
     /// Counts a datagram.
     /// - Returns: the number of downsampling steps that it is exempt from.
-    mutating func rarity(at arrival: Int64, hasNotifications: Bool) -> UInt8 {
+    mutating func exemptLevels(at arrival: Int64, hasNotifications: Bool) -> UInt8 {
         let now = UInt16(truncatingIfNeeded: arrival >> 34)
         // A late datagram counts for the current window.
         if now != window, now &+ 1 != window {

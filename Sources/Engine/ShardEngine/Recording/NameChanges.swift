@@ -20,7 +20,7 @@ struct NameChanges: Sendable, BitwiseCopyable {
 
     /// Whether to record a profile now. That costs as much as a poll of all ports, so changes are combined.
     mutating func takePending(at arrival: Int64) -> Bool {
-        guard isPending, arrival - recorded >= 2 * StreamReport.period else { return false }
+        guard isPending, arrival - recorded >= 2 * SubAgentReport.period else { return false }
         recorded = arrival
         isPending = false
         return true

@@ -30,8 +30,8 @@ package struct PortReading: Sendable, BitwiseCopyable {
     }
 
     /// Per second; 0 if absent.
-    var input: StreamReport.Traffic { StreamReport.Traffic(rate(2), rate(0)) }
-    var output: StreamReport.Traffic { StreamReport.Traffic(rate(3), rate(1)) }
+    var input: SubAgentReport.Traffic { SubAgentReport.Traffic(rate(2), rate(0)) }
+    var output: SubAgentReport.Traffic { SubAgentReport.Traffic(rate(3), rate(1)) }
 
     private func rate(_ metric: Int) -> Double { values[metric].isFinite ? Double(values[metric]) : 0 }
 }

@@ -7,7 +7,7 @@ package import SFlow
 /// Called on the executor's thread only.
 package protocol DatagramRecorder: AnyObject {
     func record(_ bytes: RawSpan, _ datagram: AcceptedDatagram, inferred: [InferredSample], ports: [PortReading])
-    func record(_ report: StreamReport, of agent: IPAddress, subAgent: UInt32)
+    func record(_ report: SubAgentReport, of agent: IPAddress, subAgent: UInt32)
     /// - Parameter since: see ``Agent/namesSince``.
     func record(_ profile: AgentProfile, of agent: IPAddress, since: Int64)
 }
@@ -20,7 +20,7 @@ package struct AcceptedDatagram: Sendable, BitwiseCopyable {
     /// Number of datagrams that this one represents because of load shedding.
     package let weight: UInt8
     /// Number of downsampling steps that the datagram is exempt from; see ``AgentActivity``.
-    package let rarity: UInt8
+    package let exemptLevels: UInt8
 }
 
 /// A flow sample that lacks its sampling rate or its direction, with the values that the shard assumed.
@@ -79,9 +79,9 @@ extension Shard {
         hasNotifications: Bool
     ) {
         guard let recording = memory.recording else { return }
-        let rarity = agent.activity.rarity(at: arrival, hasNotifications: hasNotifications)
+        let exemptLevels = agent.activity.exemptLevels(at: arrival, hasNotifications: hasNotifications)
         let datagram = AcceptedDatagram(
-            header: header, udpSource: udpSource, arrival: arrival, weight: weight, rarity: rarity)
+            header: header, udpSource: udpSource, arrival: arrival, weight: weight, exemptLevels: exemptLevels)
         if check.verdict.isStart { agent.nameChanges.noteRestart(at: arrival) }
         agent.meter(datagram, check, traffic, recording)
         if agent.isEstablished, agent.nameChanges.takePending(at: arrival) { recordProfile(of: agent, recording) }

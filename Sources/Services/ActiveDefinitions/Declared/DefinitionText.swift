@@ -42,7 +42,7 @@ package struct DefinitionText: Sendable {
 
 extension DefinitionID {
     /// How errors name the definition.
-    package var title: String { kind.isOnlyOne ? kind.name : "\(kind.name) \(JSONValue.excerpt(of: name))" }
+    package var title: String { kind.isOnlyOne ? kind.name : "\(kind.name) \(JSONValue.quotedPrefix(of: name))" }
 
     /// The members that lead to it in a document.
     var path: [String] { kind.isOnlyOne ? [kind.member] : [kind.member, name] }

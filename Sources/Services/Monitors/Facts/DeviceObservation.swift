@@ -35,7 +35,9 @@ extension FabricReport {
     func recentRenaming(of agent: IPAddress) -> Int64? {
         guard let state = state(of: agent), let since = state.facts?.namesSince else { return nil }
         let delay = survey.portCount > DeviceReader.pageSize ? Self.namingDelay.large : Self.namingDelay.small
-        return (0...delay + 2 * liveness.pollingInterval(agent)).contains(time - since) ? since : nil
+        let interval = liveness.pollingInterval(agent)
+        // After a renumbering, the model waits for ports that are missing.
+        return (0...delay + 2 * interval + silenceLimit(interval)).contains(time - since) ? since : nil
     }
 
     private func state(of agent: IPAddress) -> DeviceState? {

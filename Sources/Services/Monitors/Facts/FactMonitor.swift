@@ -73,8 +73,12 @@ package actor FactMonitor {
 
     nonisolated var isLoading: Bool { imports.withLock { $0 == .pending } }
 
-    /// Does nothing while the facts are not loaded.
+    /// Does nothing while the facts are not loaded, or at a time that the history cannot store.
     nonisolated func record(_ body: (inout FactRecorder) -> Void) {
+        if queries.now.nanoseconds < historyTimeMax { withRecorder(body) }
+    }
+
+    private nonisolated func withRecorder(_ body: (inout FactRecorder) -> Void) {
         state.withLock { state in
             guard var loaded = state.take() else { return }
             body(&loaded.recorder)
@@ -127,7 +131,9 @@ package actor FactMonitor {
 
     private func exchange() async throws {
         let now = queries.now.nanoseconds
-        guard now > 0 else { return }
+        guard (1..<historyTimeMax).contains(now) else { return }
+        // After a suspension or a step of the clock, workers may have names that this leader has not seen.
+        if abs(now - term.lastExchange) >= Self.importPause { term.importedHosts = [] }
         term.lastExchange = now
         let hosts = try await adoptPages()
         guard !hosts.isEmpty else { return }
@@ -226,7 +232,7 @@ package actor FactMonitor {
         let horizon = isExpiryDue ? await expiryHorizon() : 0
         var saved = FactLog()
         var unsaved = FactLog()
-        record { recorder in
+        withRecorder { recorder in
             unsaved = recorder.takeUnsaved()
             saved = recorder.log
         }

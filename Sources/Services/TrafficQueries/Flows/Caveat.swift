@@ -1,5 +1,6 @@
 // Why a result of flows may be too low or too high. Every route states the same ones.
 
+internal import FlowLanguage
 package import Bytes
 package import History
 package import NetworkModel
@@ -17,6 +18,7 @@ package enum Caveat: Sendable {
     case omittedFlows(below: Double)
     case nothingFound(below: Double?)
     case onlyRepeats
+    case downsampledCounts
     case missingPayload
     case unknownRoles
     case repeatedPackets
@@ -44,6 +46,7 @@ package enum Caveat: Sendable {
             "nothing was found, but the data is incomplete: the total "
                 + (bound.map { "is below \(Self.integer($0)) with 95 % confidence" } ?? "is unknown")
         case .onlyRepeats: "samples match only after the port at which their packets count; use aggMode=max"
+        case .downsampledCounts: "counts of distinct values may be too low: the samples are downsampled; see oneIn"
         case .missingPayload:
             "the query reads packet payload, which the history lacks in some gaps; see payloadTiers in /history/json"
         case .unknownRoles:
@@ -95,6 +98,7 @@ extension HistoryFlows {
         if let bound = omittedTotalMax(for: query) { found.append(.omittedFlows(below: bound)) }
         if isInconclusive { found.append(.nothingFound(below: upperBound)) }
         if matchesOnlyRepeats { found.append(.onlyRepeats) }
+        if oneIn > 1, query.definition.value.hasPrefix("count:") { found.append(.downsampledCounts) }
         if lacksPayload { found.append(.missingPayload) }
         return found + (uncertainty?.caveats ?? [])
     }

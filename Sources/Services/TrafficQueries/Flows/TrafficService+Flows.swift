@@ -26,7 +26,7 @@ extension TrafficService {
         export: SampleExport, total: TrafficResult
     ) {
         let total = try await QueryClass.$current.withValue(.download) {
-            try await flows(query, variants: { [$0.totalOfSamples] })[0]
+            try await flows(history.endingNow(query), variants: { [$0.totalOfSamples] })[0]
         }
         var counted = total.counted
         counted.definition = query.definition

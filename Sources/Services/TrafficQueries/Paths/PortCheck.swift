@@ -22,6 +22,8 @@ package struct PortCheck {
     private static let second: Int64 = 1_000_000_000, stepsMax: Int64 = 3_600
     /// Agents delay samples and notifications differently.
     private static let delayMax = second
+    /// With so few samples, the highest step exceeds the others by chance, so a peak begins far below it.
+    private static let sparse = (samplesPerStep: 4, level: 0.125)
 
     package init(_ service: TrafficService, _ survey: FabricSurvey, in interval: Range<Int64>) {
         self.service = service
@@ -119,7 +121,9 @@ package struct PortCheck {
             var query = traffic.query(definition, agents: .listed(addresses: [agent], names: []))
             query.mode = .sum
             query.step = step
-            guard let peak = peak(of: try await traffic.run(query)?.flows.first?.points ?? []) else { continue }
+            guard let drops = try await traffic.run(query)?.flows.first else { continue }
+            let isSparse = Int(drops.samples) < Self.sparse.samplesPerStep * drops.points.count { $0 ?? 0 > 0 }
+            guard let peak = peak(of: drops.points, level: isSparse ? Self.sparse.level : 0.5) else { continue }
             return interval.clamped(to: peak.lowerBound - Self.delayMax..<peak.upperBound + Self.delayMax)
         }
         return nil
@@ -140,11 +144,12 @@ package struct PortCheck {
             .period
     }
 
-    /// The period that most exceeds the middle between the lowest and the highest point.
-    private func peak(of points: [Double?]) -> Range<Int64>? {
+    /// The period that most exceeds a level between the lowest point (0) and the highest (1).
+    private func peak(of points: [Double?], level: Double = 0.5) -> Range<Int64>? {
         let values = points.map { $0 ?? 0 }
         let known = points.compactMap(\.self)
-        let steps = Burst.largestExcess(of: values[...], over: ((known.min() ?? 0) + (known.max() ?? 0)) / 2)
+        let threshold = (1 - level) * (known.min() ?? 0) + level * (known.max() ?? 0)
+        let steps = Burst.largestExcess(of: values[...], over: threshold)
         let start = interval.lowerBound + Int64(steps.lowerBound) * step
         return steps.isEmpty ? nil : interval.clamped(to: start..<start + Int64(steps.count) * step)
     }

@@ -93,7 +93,7 @@ final class RunningShards: Sendable {
         await pool.expect(change.begun, keeping: change.demoted)
         await pool.give(change.leaving)
         let reports = state.withLock { state in
-            updateHoldings(map, change, &state)
+            updateHistoryOwnership(map, change, &state)
             state.ownership.adopt(map, change)
             return state.replicaReports.take(by: map, change)
         }
@@ -105,7 +105,7 @@ final class RunningShards: Sendable {
     }
 
     /// Shards that move here are held once their state has arrived (`ShardExecutor+Moves.swift`).
-    private func updateHoldings(_ map: ShardMap, _ change: OwnershipChange, _ state: inout State) {
+    private func updateHistoryOwnership(_ map: ShardMap, _ change: OwnershipChange, _ state: inout State) {
         guard let store = pool.history?.service.store else { return }
         let assigned = change.complete.subtracting(change.ended).shards
         let lost = assigned.filter { map.owners[$0].lostIn > state.ownership.epoch }
@@ -119,7 +119,7 @@ final class RunningShards: Sendable {
     /// Begins the history of lost shards with the first message that was sent under a map that gives them to this worker. A worker
     /// that lags or was paused first receives older messages, which lack their datagrams.
     /// - Parameter time: when the message was sent; nil if that is unknown.
-    func resumeHoldings(sentUnder epoch: UInt64, at time: @autoclosure () -> Int64?) {
+    func resumeHistoryOwnership(sentUnder epoch: UInt64, at time: @autoclosure () -> Int64?) {
         state.withLock { state in
             let due = state.awaited.filter { $0.value <= epoch }.keys
             guard !due.isEmpty, let time = time(), (1..<historyTimeMax).contains(time) else { return }
@@ -222,7 +222,7 @@ final class RunningShards: Sendable {
         let number = header.number
         batch.origin = BatchOrigin(sender: ingest, number: number, epoch: header.epoch)
         batch.isDeferrable = header.isDeferrable && batches.hasSpare()
-        resumeHoldings(sentUnder: header.epoch, at: batch.envelopes.map(\.arrival).min())
+        resumeHistoryOwnership(sentUnder: header.epoch, at: batch.envelopes.map(\.arrival).min())
         let feed = state.withLock { state -> Ownership.Feed? in
             // If an ingest process has two streams, the newer one may repeat a message that the older one is still processing.
             guard number > state.taken[ingest] ?? 0 else { return nil }

@@ -79,7 +79,7 @@ extension WorkerNode: StreamAcceptor {
             case .time:
                 running.batches.giveBack(batch)
                 passOn()
-                running.resumeHoldings(sentUnder: header.epoch, at: ShardExecutor.clockTime(announcing: header.time))
+                running.resumeHistoryOwnership(sentUnder: header.epoch, at: ShardExecutor.clockTime(announcing: header.time))
                 await running.advance(to: header.time, message: header.number, from: ingest)
                 finished(header.number)
             }

@@ -154,7 +154,7 @@ struct StoreGapsRequest: HistoryRequest {
                 $0.put(unsafe payload.span.bytes)
             }
         }
-        return ChunkEncoder().encode([BlockSlice(block, from: 0)], as: .entries)
+        return ChunkEncoder().encode([BlockSlice(block, from: 0)], as: .counters)
     }
 }
 

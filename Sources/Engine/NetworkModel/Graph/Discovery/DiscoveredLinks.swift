@@ -37,7 +37,9 @@ struct DiscoveredLinks: Sendable {
         findings[device].proposals.map(\.origin) + origins.ports(of: device)
     }
 
-    var devicesInDoubt: [Int] { findings.indices.filter { findings[$0].proposals.contains { $0.isDoubtful } } }
+    var devicesWithUnconfirmedLinks: [Int] {
+        findings.indices.filter { findings[$0].proposals.contains { $0.isUnconfirmed } }
+    }
 
     /// The ports whose packet counts decide about the links of some devices.
     func comparedPorts(with devices: Set<Int>) -> [Endpoint] {
@@ -76,11 +78,11 @@ struct DiscoveredLinks: Sendable {
             guard outdated != nil || hasSeries else { continue }
             var proposals = outdated.map { renew($0, of: device, &search) } ?? findings[device].proposals
             for (index, new) in proposals.enumerated() {
-                guard hasSeries || new.isDoubtful || outdated?.includes(new) == true else { continue }
-                let wasAccepted = self.proposals(from: new.origin).contains { $0.isSame(as: new) && !$0.isDoubtful }
-                proposals[index].isDoubtful = discovery.isSharedSegment(new, wasAccepted: wasAccepted)
+                guard hasSeries || new.isUnconfirmed || outdated?.includes(new) == true else { continue }
+                let wasAccepted = self.proposals(from: new.origin).contains { $0.isSame(as: new) && !$0.isUnconfirmed }
+                proposals[index].isUnconfirmed = discovery.isSharedSegment(new, wasAccepted: wasAccepted)
                 // A proposal that has lost against another may win with its newer time.
-                let isContested = !proposals[index].isDoubtful && links.peer(of: new.origin) != new.target
+                let isContested = !proposals[index].isUnconfirmed && links.peer(of: new.origin) != new.target
                 if isContested { ports.append(new.origin) }
             }
             ports += replaceProposals(of: device, with: proposals)
@@ -181,7 +183,8 @@ struct DiscoveredLinks: Sendable {
         for device in findings.indices {
             findings[device].proposals = findings[device].proposals.compactMap { old in
                 guard let origin = shift(old.origin), let target = shift(old.target) else { return nil }
-                return LinkProposal(origin: origin, target: target, evidence: old.evidence, isDoubtful: old.isDoubtful)
+                return LinkProposal(
+                    origin: origin, target: target, evidence: old.evidence, isUnconfirmed: old.isUnconfirmed)
             }
             findings[device].unresolved = findings[device].unresolved.compactMap { old in
                 guard let end = shift(old.end), let neighbor = shift.indices[old.neighbor] else { return nil }
@@ -203,7 +206,7 @@ extension [LinkProposal] {
         return filter { own in
             while start < others.count, others[start].origin < own.origin { start += 1 }
             let rivals = (start..<others.count).prefix { others[$0].origin == own.origin }
-            return !rivals.contains { others[$0].isSame(as: own) && others[$0].isDoubtful == own.isDoubtful }
+            return !rivals.contains { others[$0].isSame(as: own) && others[$0].isUnconfirmed == own.isUnconfirmed }
         }
     }
 }

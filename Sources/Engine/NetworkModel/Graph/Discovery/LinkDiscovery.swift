@@ -43,7 +43,7 @@ struct LinkDiscovery {
         guard all.allSatisfy({ $0.hasSameEnds(as: all[0]) }) else { return links(fromCompeting: all) }
         var link: FabricLink?
         for kind in LinkEvidence.Kind.allCases {
-            guard let proposal = all.first(where: { $0.evidence.kind == kind && !$0.isDoubtful }) else { continue }
+            guard let proposal = all.first(where: { $0.evidence.kind == kind && !$0.isUnconfirmed }) else { continue }
             if link == nil { link = proposal.link } else { link?.evidence += proposal.link.evidence }
         }
         return link.map { [$0] } ?? []
@@ -78,12 +78,12 @@ struct LinkDiscovery {
             }
         }
         for kind in LinkEvidence.Kind.allCases {
-            accept(all.filter { $0.evidence.kind == kind && !$0.isDoubtful }.map(\.link))
+            accept(all.filter { $0.evidence.kind == kind && !$0.isUnconfirmed }.map(\.link))
         }
         return links.compactMap(\.self)
     }
 
-    /// Whether counters show more than two stations. Without packet counts, a doubtful new link waits for them.
+    /// Whether counters show more than two stations. Without packet counts, an unconfirmed new link waits for them.
     func isSharedSegment(_ proposal: LinkProposal, wasAccepted: Bool) -> Bool {
         guard proposal.restsOnAddresses else { return false }
         let hasCounts = inventory.hasSeries(proposal.origin) && inventory.hasSeries(proposal.target)

@@ -9,7 +9,7 @@ struct LinkProposal: Sendable {
     var origin: Endpoint, target: Endpoint
     let evidence: LinkEvidence
     /// Whether counters suggest more than two stations on the segment.
-    var isDoubtful = false
+    var isUnconfirmed = false
 
     var restsOnAddresses: Bool { evidence.kind == .mac || evidence.kind == .adapter }
 

@@ -20,8 +20,8 @@ struct SampledTraffic: BitwiseCopyable {
     mutating func add(frameLength: UInt32) { bytes &+= UInt64(samplingRate) &* UInt64(frameLength) }
 }
 
-struct StreamMeter: Sendable, BitwiseCopyable {
-    fileprivate var report = StreamReport()
+struct SubAgentMeter: Sendable, BitwiseCopyable {
+    fileprivate var report = SubAgentReport()
     /// When the last report was made. Unit: nanoseconds since the Unix epoch.
     fileprivate var reported: Int64 = 0
     /// The variance of the number of datagrams that load shedding has left out.
@@ -47,13 +47,13 @@ struct StreamMeter: Sendable, BitwiseCopyable {
             report.lostDatagrams &-= 1
             report.lateDatagrams &+= 1
         }
-        report.sampled += Double(weight) * StreamReport.Traffic(Double(traffic.packets), Double(traffic.bytes))
+        report.sampled += Double(weight) * SubAgentReport.Traffic(Double(traffic.packets), Double(traffic.bytes))
         report.samplingRate = max(report.samplingRate, traffic.samplingRate)
         if traffic.ingressPackets > 0 { samplesIngress = true }
         if traffic.ingressPackets < traffic.packets { samplesEgress = true }
     }
 
-    fileprivate func traffic(of port: PortReading) -> StreamReport.Traffic {
+    fileprivate func traffic(of port: PortReading) -> SubAgentReport.Traffic {
         var rate = samplesEgress ? port.output : port.input
         // With samples of both directions, each port may still have only one.
         if samplesIngress { rate = pointwiseMin(rate, port.input) }
@@ -65,10 +65,10 @@ struct StreamMeter: Sendable, BitwiseCopyable {
         report.countedSince = min(report.countedSince, arrival - port.interval)
     }
 
-    fileprivate mutating func takeReport(at time: Int64) -> StreamReport {
-        var taken = exchange(&report, with: StreamReport())
+    fileprivate mutating func takeReport(at time: Int64) -> SubAgentReport {
+        var taken = exchange(&report, with: SubAgentReport())
         if sheddingVariance > 0 {
-            let margin = Int(StreamMeter.sheddingMargin * sheddingVariance.squareRoot())
+            let margin = Int(SubAgentMeter.sheddingMargin * sheddingVariance.squareRoot())
             taken.lostDatagrams = max(-taken.lateDatagrams, taken.lostDatagrams &- margin)
         }
         if taken.datagrams == 0 { (taken.firstArrival, taken.lastArrival) = (time, time) }
@@ -86,42 +86,43 @@ extension Agent {
     func meter(
         _ datagram: AcceptedDatagram, _ check: SequenceCheck, _ traffic: SampledTraffic, _ recording: Recording
     ) {
-        guard let stream = check.device else { return }
+        guard let subAgent = check.device else { return }
         let arrival = datagram.arrival
         let isStart = check.verdict.isStart
-        let followsPause = arrival - subAgents[stream].meter.report.lastArrival >= StreamReport.period
+        let followsPause = arrival - subAgents[subAgent].meter.report.lastArrival >= SubAgentReport.period
         // No report spans a pause or a restart, so that their times are exact.
-        if isStart || followsPause, subAgents[stream].meter.report.datagrams > 0 {
-            report(stream, at: subAgents[stream].meter.report.lastArrival, to: recording)
+        if isStart || followsPause, subAgents[subAgent].meter.report.datagrams > 0 {
+            report(subAgent, at: subAgents[subAgent].meter.report.lastArrival, to: recording)
         }
         if isStart {
-            subAgents[stream].meter = StreamMeter()
-            subAgents[stream].meter.report.continuity = .unknown(uptimeMilliseconds: datagram.header.uptimeMilliseconds)
+            subAgents[subAgent].meter = SubAgentMeter()
+            subAgents[subAgent].meter.report.continuity = .unknown(
+                uptimeMilliseconds: datagram.header.uptimeMilliseconds)
         }
         var verdict = check.verdict
         if case .gap = verdict, !instanceTable.drops.acceptDatagramGap() { verdict = .inOrder }
         if case .late = verdict {
             let delay = Int32(
-                bitPattern: subAgents[stream].sequence.uptimeMilliseconds &- datagram.header.uptimeMilliseconds)
-            let previous = max(subAgents[stream].meter.report.lastArrival, subAgents[stream].meter.reported)
+                bitPattern: subAgents[subAgent].sequence.uptimeMilliseconds &- datagram.header.uptimeMilliseconds)
+            let previous = max(subAgents[subAgent].meter.report.lastArrival, subAgents[subAgent].meter.reported)
             let due = previous - Int64(max(0, delay)) * 1_000_000
-            subAgents[stream].meter.report.lateSince = min(subAgents[stream].meter.report.lateSince, due)
+            subAgents[subAgent].meter.report.lateSince = min(subAgents[subAgent].meter.report.lateSince, due)
         }
-        subAgents[stream].meter.add(traffic, verdict, weight: max(1, Int(datagram.weight)), at: arrival)
-        subAgents[stream].meter.report.droppedPackets += instanceTable.drops.takePackets()
-        if !recording.ports.isEmpty { meterPolls(of: stream, at: arrival, recording) }
-        if isEstablished, isReportDue(stream, at: arrival) { report(stream, at: arrival, to: recording) }
+        subAgents[subAgent].meter.add(traffic, verdict, weight: max(1, Int(datagram.weight)), at: arrival)
+        subAgents[subAgent].meter.report.droppedPackets += instanceTable.drops.takePackets()
+        if !recording.ports.isEmpty { meterPolls(of: subAgent, at: arrival, recording) }
+        if isEstablished, isReportDue(subAgent, at: arrival) { report(subAgent, at: arrival, to: recording) }
     }
 
-    private func isReportDue(_ stream: Int, at arrival: Int64) -> Bool {
-        arrival - subAgents[stream].meter.reported >= StreamReport.period
+    private func isReportDue(_ subAgent: Int, at arrival: Int64) -> Bool {
+        arrival - subAgents[subAgent].meter.reported >= SubAgentReport.period
     }
 
     /// A port's counters are compared with the sub-agent that samples it, which need not be the one that polls it.
     @inline(never)
-    private func meterPolls(of stream: Int, at arrival: Int64, _ recording: Recording) {
+    private func meterPolls(of subAgent: Int, at arrival: Int64, _ recording: Recording) {
         for port in recording.ports where port.interval > 0 {
-            subAgents[stream].meter.report.note(poll: port)
+            subAgents[subAgent].meter.report.note(poll: port)
             if let (sampler, series) = sampler(of: port.ifIndex) {
                 let rate = instanceTable.series[series].sampling.declared
                 subAgents[sampler].meter.samplesByPort = true
@@ -133,9 +134,11 @@ extension Agent {
                 if isExpected || facesHosts(source: instanceTable.source(of: series)) {
                     subAgents[sampler].meter.count(port, share: 1, at: arrival)
                 }
-                if sampler != stream, isReportDue(sampler, at: arrival) { report(sampler, at: arrival, to: recording) }
-            } else if maySample(port.ifIndex, stream: stream) {
-                subAgents[stream].meter.count(port, share: 1 / StreamMeter.countsPerPacketMax, at: arrival)
+                if sampler != subAgent, isReportDue(sampler, at: arrival) {
+                    report(sampler, at: arrival, to: recording)
+                }
+            } else if maySample(port.ifIndex, subAgent: subAgent) {
+                subAgents[subAgent].meter.count(port, share: 1 / SubAgentMeter.countsPerPacketMax, at: arrival)
             }
         }
     }
@@ -157,9 +160,9 @@ extension Agent {
     }
 
     /// For a port that is not a data source of samples.
-    private func maySample(_ ifIndex: UInt32, stream: Int) -> Bool {
-        guard !subAgents[stream].meter.samplesByPort else { return false }
-        let hasSampled = subAgents[stream].meter.samplesIngress || subAgents[stream].meter.samplesEgress
+    private func maySample(_ ifIndex: UInt32, subAgent: Int) -> Bool {
+        guard !subAgents[subAgent].meter.samplesByPort else { return false }
+        let hasSampled = subAgents[subAgent].meter.samplesIngress || subAgents[subAgent].meter.samplesEgress
         guard hasSampled, let source = self.source(ofInterface: ifIndex) else { return true }
         return instanceTable.sampledPorts.mayInclude(source: source)
     }
@@ -172,25 +175,25 @@ extension Agent {
     }
 
     /// The sub-agent that has sampled a port since its start. A collision of hints only leaves the port unchecked.
-    private func sampler(of ifIndex: UInt32) -> (stream: Int, series: Int)? {
+    private func sampler(of ifIndex: UInt32) -> (subAgent: Int, series: Int)? {
         let source = DataSource(classNumber: 0, index: ifIndex)
         let index = instanceTable.hint(.flow, source).place
         guard let series = instanceTable.series[ifThere: index], series.key.dataSource == source
         else { return nil }
-        let stream = subAgents.indices.first {
+        let subAgent = subAgents.indices.first {
             subAgents[$0].number == series.key.subAgent && subAgents[$0].run == series.run
         }
-        return stream.map { ($0, index) }
+        return subAgent.map { ($0, index) }
     }
 
     @inline(never)
-    private func report(_ stream: Int, at time: Int64, to recording: Recording) {
-        let report = subAgents[stream].meter.takeReport(at: time)
-        recording.recorder.record(report, of: address, subAgent: subAgents[stream].number)
+    private func report(_ subAgent: Int, at time: Int64, to recording: Recording) {
+        let report = subAgents[subAgent].meter.takeReport(at: time)
+        recording.recorder.record(report, of: address, subAgent: subAgents[subAgent].number)
     }
 }
 
-extension StreamReport {
+extension SubAgentReport {
     fileprivate mutating func note(poll: PortReading) {
         pollingInterval = max(pollingInterval, poll.interval)
         firstPort = min(firstPort, poll.ifIndex)

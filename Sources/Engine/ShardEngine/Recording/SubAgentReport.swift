@@ -1,6 +1,6 @@
 // What one sub-agent has delivered within a few seconds. The network model turns these reports into its coverage.
 
-package struct StreamReport: Sendable, BitwiseCopyable {
+package struct SubAgentReport: Sendable, BitwiseCopyable {
     /// Packets, and bytes.
     package typealias Traffic = SIMD2<Double>
 
