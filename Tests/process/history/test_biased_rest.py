@@ -22,3 +22,5 @@ def test_error_of_other(directory, memory, is_downsampled):
         for mode, is_biased in {"max": is_downsampled, "avg": is_downsampled, "sum": False, "agent": False}.items():
             result = server.json(f"/history/flows/ALL/json?keys=ipsource&aggMode={mode}")
             equal(mode, (result["oneIn"] > 1, result["other"]["error"] is None), (is_downsampled, is_biased))
+        headers = server.get("/history/flows/ALL/json?value=count:ipsource").headers
+        equal("counts have a warning", "counts of distinct values" in str(headers), is_downsampled)

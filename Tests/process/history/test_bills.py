@@ -59,6 +59,7 @@ def test_volume_of_a_gap():
     with operation("unreachable") as server:
         for query in "ports=edge1/1", "ports=edge1/1&sum=true":
             [row] = table(server, query)
+            check("a warning", "the percentile covers only" in row["warnings"], row)
             figures = [float(row[name]) for name in ("in.bytes", "volumeCoverage", "coverage")]
             equal(
                 query,

@@ -24,6 +24,19 @@ def polls():
         yield HOUR + 300 * slot, "10.0.0.1", datagram("10.0.0.1", slot + 1, *samples, uptime=300_000 * slot + 1)
 
 
+@pytest.mark.parametrize("count", [99, 101])
+def test_the_default_number_of_rows(directory, count):
+    def poll(number):
+        records = {port: generic_interface(port, in_octets=10**6 * number) for port in range(1, count + 1)}
+        samples = [counters_sample(number, 0, port, record) for port, record in records.items()]
+        return 60 * number, "10.0.0.1", datagram("10.0.0.1", number, *samples, uptime=60_000 * number)
+
+    with replayed(capture(directory / "a.pcap", map(poll, range(1, 12)))) as server:
+        for query, is_cut in {"": count > 100, "n=5": False}.items():
+            headers = server.get(f"/history/usage/ALL/csv?{query}").headers
+            equal(f"a warning with '{query}'", "only the first" in str(headers), is_cut)
+
+
 def test_usage(directory):
     with replayed(capture(directory / "a.pcap", polls())) as server:
 

@@ -210,13 +210,14 @@ package struct PathVerdict: Sendable {
             let location = survey.inventory.location(agent: port.agent, ifIndex: port.ifIndex)
             let direction = port.isOutput ? "output" : "input"
             if peak.discards != nil { checked.insert(port.agent) }
-            if peak.discards == nil || peak.errors == nil || peak.utilization ?? .infinity > 125 {
+            let load = (peak.utilization ?? .infinity) / 100
+            if peak.discards == nil || peak.errors == nil || load > CounterLimits.saturation.upperBound {
                 missing.append(location.description)
             }
-            for (kind, rate, rateMin, shareMin) in [
-                ("discards", peak.discards, 1.0, 1e-4), ("errors", peak.errors, 0.1, 1e-6),
+            for (kind, rate, limit) in [
+                ("discards", peak.discards, CounterLimits.discards), ("errors", peak.errors, CounterLimits.errors),
             ] {
-                guard let rate, rate >= max(rateMin, shareMin * (peak.packets ?? 0)) else { continue }
+                guard let rate, limit.isReached(by: rate, of: peak.packets ?? 0) else { continue }
                 findings.append(
                     Finding(
                         kind: kind, severity: .warning, location: location,
@@ -224,8 +225,7 @@ package struct PathVerdict: Sendable {
                         packetsPerSecond: rate,
                         congested: kind == "discards" && port.isOutput ? congestion(at: port) : nil))
             }
-            // Far more than the port's speed means that the speed is wrong.
-            guard let utilization = peak.utilization, (90...125).contains(utilization) else { continue }
+            guard CounterLimits.saturation.contains(load) else { continue }
             guard !carriesRDMA(port) else {
                 unchecked.append("\(location) ran at line rate, which is normal for RDMA")
                 continue
@@ -233,7 +233,7 @@ package struct PathVerdict: Sendable {
             findings.append(
                 Finding(
                     kind: "saturation", severity: .warning, location: location,
-                    summary: "Congestion at \(location): up to \((utilization / 100).percent) \(direction) utilization",
+                    summary: "Congestion at \(location): up to \(load.percent) \(direction) utilization",
                     congested: congestion(at: port)))
         }
         note("Discards, errors or utilization are not known for", missing)

@@ -5,10 +5,6 @@ internal import Bytes
 internal import SFlow
 
 extension FabricInspection {
-    /// Thresholds. Errors and discards must reach both a rate and a share of the packets.
-    private static let errors = (perSecond: 0.1, share: 1e-6), discards = (perSecond: 1.0, share: 1e-4)
-    /// Far above 100 %, the reported speed is wrong, as with virtual interfaces.
-    private static let saturation = 0.9...1.25
     private static let pauseFramesPerSecond = 10.0, pausedShare = 0.01
     /// Polls closer than this are ignored. Unit: nanoseconds.
     private static let intervalMin: Int64 = 100_000_000
@@ -88,19 +84,21 @@ extension FabricInspection {
             let all =
                 Double.maximum(0, number(direction.packets)) + Double.maximum(0, errorRate)
                 + Double.maximum(0, discardRate)
-            func check(_ kind: PortFault.Kind, _ rate: Double, _ limit: (perSecond: Double, share: Double)) {
-                if rate >= limit.perSecond, rate >= limit.share * all { note(kind, rate, of: all, source: source) }
+            func check(_ kind: PortFault.Kind, _ rate: Double, _ limit: CounterLimits.Loss) {
+                if limit.isReached(by: rate, of: all) { note(kind, rate, of: all, source: source) }
             }
-            check(errors, errorRate, FabricInspection.errors)
-            check(discards, discardRate, FabricInspection.discards)
+            check(errors, errorRate, CounterLimits.errors)
+            check(discards, discardRate, CounterLimits.discards)
         }
         check(columns.input, errors: .inputErrors, discards: .inputDiscards)
         check(columns.output, errors: .outputErrors, discards: .outputDiscards)
-        if FabricInspection.saturation.contains(input / speed) {
-            note(.inputSaturation, input, of: speed, source: source)
+        let load = status == .up ? Double.maximum(input, output) / speed : .nan
+        let correction = agent.fabric.counters[source].cache.correction(forNext: load)
+        if CounterLimits.saturation.contains(correction * input / speed) {
+            note(.inputSaturation, correction * input, of: speed, source: source)
         }
-        if FabricInspection.saturation.contains(output / speed) {
-            note(.outputSaturation, output, of: speed, source: source)
+        if CounterLimits.saturation.contains(correction * output / speed) {
+            note(.outputSaturation, correction * output, of: speed, source: source)
         }
         if agent.fabric.counters[source].hasFaults { expireFaults(source: source, isDown: status == .down) }
     }

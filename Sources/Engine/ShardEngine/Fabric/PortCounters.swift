@@ -109,6 +109,8 @@ struct PortCounters: Sendable {
     var last = PortPoll()
     /// Whether the agent's `faults` has an entry for the port.
     var hasFaults = false
+    /// Snapshots omit it.
+    var cache = CachedCounters()
     var series = PacketSeries()
     /// Of the last poll; valid if the series has started.
     var totals = Totals()
