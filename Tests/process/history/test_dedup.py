@@ -60,6 +60,8 @@ def test_simulated_fabric(directory):
     with replayed(
         path, *defining(directory, flows={"protocols": {"keys": "ipprotocol", "value": "bytes", "t": 10}})
     ) as server:
+        headers = server.get("/activeflows/ALL/protocols/json?aggMode=edge").headers
+        check("edge needs a topology", "without a topology" in str(headers), headers)
         # Every packet enters at one of the leaves' first ports.
         entries = f"filter=agent~10[.]0[.]1[.].*%26inputifindex={','.join(map(str, range(1, hosts + 1)))}"
         truth, _ = total(server, query=entries, mode="sum")
