@@ -5,27 +5,20 @@ let knownFailures: [Int: [Finding.Kind]] = [
     // Two leaves receive too little light from one spine at once, and join there. The judge relates only the switches
     // that report a fault.
     9_000_097: [.missed],
-    // A second member of a LAG fails some polls after the first, which updates and prolongs the LAG's incident.
-    // The judge accepts an update only within 2.5 polls.
-    9_100_151: [.missed, .neverResolved],
-    9_100_183: [.missed],
-    9_200_182: [.missed],
-    9_201_330: [.missed, .neverResolved],
     // A port is shut down and removed while its switch is off, so no poll shows the shutdown.
     9_100_505: [.wrongBlame],
     // Weir restarts around the removal of a port that was shut down, and pages for the other end.
     9_200_009: [.wrongBlame],
     9_201_228: [.wrongBlame],
-    // A fourth port joins an incident while the receiver is down, so only the resolution counts it.
-    9_200_593: [.missed],
+    9_300_105: [.wrongBlame],
+    // Weir is killed three seconds after it finds two more host ports down, and does not report them after its restart.
+    9_300_248: [.missed, .missed],
     // Congestion pages 2 to 4 seconds late.
     9_200_633: [.late],
     9_200_667: [.late],
     9_200_721: [.late],
     // A LAG member is enabled while its peer has just lost power, and pages 4 seconds before that switch.
     9_200_730: [.wrongBlame],
-    // Two losses at one switch begin while no sFlow arrives, so the second is only an update.
-    9_201_088: [.missed],
     // With polls every minute, an incident is still open 440 seconds after its switch has returned.
     // The cause is unknown.
     9_201_524: [.neverResolved],

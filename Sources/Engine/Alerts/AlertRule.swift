@@ -54,6 +54,10 @@ package struct AlertCondition: Equatable, Sendable {
     package var subjects: [String] = []
     /// The LAG of its cable, and the traffic that congests it.
     package var bundles: [IncidentObject] = []
+    /// Whether no other member of its LAG is up.
+    package var isOnLastCable = false
+    /// Whether it may be older than `since`, because Weir had only just begun to receive sFlow then.
+    package var isStartAssumed = false
     /// Its rack and pod.
     package var areas: [IncidentObject] = []
     /// The subjects of a likely cause, for a condition that has an alert of its own nevertheless.

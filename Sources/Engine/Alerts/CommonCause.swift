@@ -32,7 +32,8 @@ extension Incident {
         let age = abs(now - onset)
         return condition.bundles.filter(objects.contains).contains { bundle in
             if bundle.kind == .traffic { return age <= Incident.overloadCycles * condition.pollingCycle }
-            return key.isOutage && isDown && age <= Incident.lagTime
+            // Without its last member a LAG is down rather than degraded, which is a new fault.
+            return key.isOutage && isDown && !condition.isOnLastCable && age <= Incident.lagTime
         }
     }
 
@@ -41,12 +42,16 @@ extension Incident {
         symptoms.contains { $0.isActiveCause && $0.rule.isOutage && $0.state == .failing && !$0.condition.isDormant }
     }
 
-    func hasCommonCause(with condition: AlertCondition) -> Bool {
+    func hasCommonCause(with condition: AlertCondition, at now: Int64) -> Bool {
         let first = symptoms[0].condition
         guard condition.pollingCycle > 0, let since = condition.since else { return false }
-        guard abs(since - onset) <= max(condition.pollingCycle, first.pollingCycle) else { return false }
+        let cycle = max(condition.pollingCycle, first.pollingCycle)
+        guard abs(since - onset) <= cycle else { return false }
         // Switches share power and management networks, of which sFlow shows nothing.
         if rule.kind == Incident.silenceKind { return true }
+        // All faults that begin during an outage of Weir seem to begin together, so they must be detected together too.
+        // On an incident's first day, `lastConfirmed` is when it was opened.
+        if condition.isStartAssumed, abs(now - lastConfirmed) > cycle { return false }
         // A page about servers must not hide an uplink.
         guard (first.peer == nil) == (condition.peer == nil) else { return false }
         // Servers are cabled to all switches of their rack.

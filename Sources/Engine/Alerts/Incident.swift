@@ -234,7 +234,8 @@ package struct Incident: Equatable, Sendable {
         guard end == nil else { return recipient.severity == nil ? .firing : .resolved }
         // Release 0.2 did not send changes of severity, or record them. They are sent once they are observed again.
         let isNews = recipient.severity == nil || severities.count > 1 || state == .failing
-        if recipient.severity != severity || recipient.isOutdated, isNews, !isMuted { return .firing }
+        let lacksSeverity = recipient.severity != severity && isNews
+        if lacksSeverity || recipient.isOutdated, !isMuted { return .firing }
         return acceptsAcknowledgement && recipient.severity != nil && acknowledgement != nil
             && !recipient.isAcknowledged
             ? .acknowledged : nil

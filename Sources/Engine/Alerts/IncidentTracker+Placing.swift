@@ -83,7 +83,7 @@ extension IncidentTracker {
             active[$0].accepts(first, isMuted: isMuted) && active[$0].sharesBundle(with: first, of: rule.key, at: now)
         }
         let simultaneous = index.incidentsOfRule[rule.key]?.first {
-            active[$0].accepts(first, isMuted: isMuted) && active[$0].hasCommonCause(with: first)
+            active[$0].accepts(first, isMuted: isMuted) && active[$0].hasCommonCause(with: first, at: now)
         }
         guard let position = bundled ?? simultaneous else { return false }
         for condition in conditions { add(condition, of: rule, to: position, &index, at: now) }

@@ -66,6 +66,8 @@ package struct FabricSurvey: Sendable {
     package private(set) var portCount = 0
     package private(set) var hasRDMA = false
     private(set) var rails = RailCabling()
+    /// The servers that only the samples of their switches reveal.
+    private(set) var attachedServers: Set<IPAddress> = []
     /// The discovered links that configured ones do not have, by their first end, with the links that they contradict.
     private(set) var differences: [SwitchPort: (contradicted: [String], problem: FabricProblem?)] = [:]
     /// These three are indexed like the inventory's `devices`.
@@ -79,7 +81,7 @@ package struct FabricSurvey: Sendable {
     /// When the tiers were inferred, and whether anything that they depend on has changed since.
     private var tierUpdate = (time: Int64(0), isDue: false)
 
-    /// The check of rails reads all ports, so it is repeated once one in this many devices has been read again.
+    /// Finding rails and servers reads all ports, so it is repeated once one in this many devices has been read again.
     private static let railCheckShare = 8
     /// While links are being discovered, nearly all devices get one with each update. Further ones wait for the next.
     private static let regroupedDevicesMax = 200
@@ -169,6 +171,7 @@ package struct FabricSurvey: Sendable {
         readSinceRailCheck += updated.count
         if changes.hasShifted || Self.railCheckShare * readSinceRailCheck >= reading.agents.count {
             rails = hasRDMA ? RailCabling(self) : RailCabling()
+            attachedServers = findAttachedServers()
             readSinceRailCheck = 0
         }
         collectResults()

@@ -27,6 +27,9 @@ extension FabricReport {
                 condition.lags = [problem.location, problem.peer].compactMap { $0.flatMap(lag(of:)) }.map(
                     AlertLocation.init)
                 condition.pollingCycle = agents.map(liveness.pollingCycle).max() ?? 0
+                condition.isOnLastCable = !condition.bundles.isEmpty && isOnLastCable(problem)
+                // The first rates take two polls.
+                condition.isStartAssumed = problem.start - 2 * condition.pollingCycle < listeningSince ?? .min
                 return condition
             }
             if kind == .switchSilent { rule.undecidedAgents = Set(liveness.lateSwitches(at: time).map(\.description)) }

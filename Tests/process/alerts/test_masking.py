@@ -84,3 +84,15 @@ def test_reboot(directory, outage, expected):
     network = fabric(800, down=is_off_or_booting, cleared=is_off, silent=is_off)
     network.boots["leaf1"] = [299 + outage]
     equal("no page for its links", pages(network, directory), expected)
+
+
+@pytest.mark.parametrize("cable_count, delay, page_count", [(2, 0, 1), (2, 100, 2), (3, 100, 1)])
+def test_a_later_cut_pages_if_it_is_the_last_cable_to_a_neighbor(directory, cable_count, delay, page_count):
+    network, links = Network(), {}
+    for port, cut_seconds in enumerate([100, 100 + delay, 1000][:cable_count], 1):
+        links[f"cable{port}"] = {"node1": "a", "port1": f"swp{port}", "node2": "b", "port2": f"swp{port}"}
+        for switch, seconds in itertools.product("ab", range(5 * port, 300, POLLING_SECONDS)):
+            network.describe(seconds, switch)
+            network.poll(seconds, switch, port, status=1 if seconds >= cut_seconds else 3)
+    with notifying(network.write(directory / "lag.pcap"), directory, {"topology": {"links": links}}) as (_, messages):
+        equal("the pages", len({message["id"] for message in messages}), page_count)

@@ -55,8 +55,10 @@ struct LinkProblems {
         var checked: Set<Endpoint> = []
         for end in changed + survey.portsDown where survey.inventory.lags[end] == nil {
             let link = survey.linkAt[end].map { survey.links[$0] }
-            // Servers add and remove virtual interfaces all the time.
-            let isVirtual = survey.inventory.devices[end.device].isHost || survey.graph.kind(of: end) == .virtual
+            // Servers add and remove virtual interfaces all the time, and their switches report their cables.
+            let device = survey.inventory.devices[end.device]
+            let isServer = device.isHost || survey.attachedServers.contains(device.agent)
+            let isVirtual = isServer || survey.graph.kind(of: end) == .virtual
             guard link != nil || !isVirtual else { continue }
             noteRecovery(of: end)
             if checked.insert(link?.ends[0] ?? end).inserted { for cable in report.cables(at: end) { check(cable) } }

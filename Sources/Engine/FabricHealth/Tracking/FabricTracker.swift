@@ -135,6 +135,7 @@ package struct FabricTracker: Sendable {
         report.workers.update(status.workers, at: now)
         report.liveness.findSilentSwitches(
             isolated: report.liveness.partialOutageSince == nil ? [] : isolatedSwitches, at: now)
+        retireSilentServers(at: now)
         report.isComplete = collector.healthySince != nil && report.survey.isComplete && status.hasInventory
         if collector.healthySince != nil, report.liveness.newestArrival > .min {
             lastListening = report.liveness.newestArrival
@@ -272,6 +273,15 @@ package struct FabricTracker: Sendable {
     }
 
     // MARK: Retiring
+
+    /// Servers come and go, unless the configured topology expects them.
+    private mutating func retireSilentServers(at now: Int64) {
+        let servers = report.survey.attachedServers.filter {
+            report.liveness.isSilent($0) && report.liveness.inventory.switches[$0]?.node == nil
+        }
+        for agent in servers { report.liveness.inventory.retire(agent, because: "the agent is a server", at: now) }
+        if !servers.isEmpty { report.liveness.inventory.removeLinksToRetiredSwitches() }
+    }
 
     /// Forgets a switch and its links until it reports again. Call `survey` next.
     /// - Returns: false if it is not in the inventory.

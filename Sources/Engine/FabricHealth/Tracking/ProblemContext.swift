@@ -9,12 +9,21 @@ extension FabricReport {
     package func bundle(of problem: FabricProblem) -> String? {
         guard let end = endpoint(problem.location) else { return nil }
         guard let peer = survey.link(at: end)?.peer else { return lag(of: problem.location)?.description }
-        let parallel = survey.links.all(at: end.device).filter {
-            $0.first.device == peer.device || $0.second?.device == peer.device
-        }
-        let cableCount = parallel.reduce(0) { $0 + survey.inventory.physicalPorts($1.first).count }
+        let cableCount = links(between: end, peer).reduce(0) { $0 + survey.inventory.physicalPorts($1.first).count }
         guard cableCount > 1, peer.device != end.device else { return nil }
         return [end, peer].map { survey.inventory.names[$0.device] }.ordered().joined(separator: " - ")
+    }
+
+    /// Whether all other cables between the two switches of a problem are down.
+    package func isOnLastCable(_ problem: FabricProblem) -> Bool {
+        guard let end = endpoint(problem.location), let peer = survey.link(at: end)?.peer else { return false }
+        let nearEnds = links(between: end, peer).flatMap(\.ends).filter { $0.device == end.device }
+        let others = nearEnds.flatMap(survey.inventory.physicalPorts).filter { $0 != end }
+        return !others.contains { port($0)?.counters.status == .up }
+    }
+
+    private func links(between end: Endpoint, _ peer: Endpoint) -> [FabricLink] {
+        survey.links.all(at: end.device).filter { $0.first.device == peer.device || $0.second?.device == peer.device }
     }
 
     /// Whether the port of a fault has missed its polls since, although its agent may be heard again.

@@ -1,0 +1,37 @@
+// Recognizes the servers that their shards take for switches. An agent that samples nothing and has no CPU record, or
+// many ports, could be either. The samples of the switch that it is cabled to decide.
+
+internal import Bytes
+internal import ShardEngine
+
+extension FabricSurvey {
+    /// The supposed switches that originate the traffic of another switch's port.
+    func findAttachedServers() -> Set<IPAddress> {
+        let devices = inventory.devices
+        var owners: [MACAddress: Int] = [:]
+        for (index, device) in devices.enumerated() where !device.isHost && device.hasNICs {
+            for adapter in device.adapters { owners[adapter.mac] = index }
+        }
+        guard !owners.isEmpty else { return [] }
+        var servers: Set<IPAddress> = []
+        for device in devices where !device.isHost {
+            for port in device.ports where port.frames.comeFromOneHost {
+                guard let owner = owners[port.frames.pair.remote] else { continue }
+                // An idle switch originates packets too, but never RDMA.
+                guard port.frames.traits.contains(.rdma) || devices[owner].hasPortsOfServer else { continue }
+                servers.insert(devices[owner].agent)
+            }
+        }
+        return servers
+    }
+}
+
+extension DeviceState {
+    /// Switches have 24 ports or more, or the port names of Cumulus Linux, DENT and SONiC.
+    private static let serverPortsMax = 20, switchPortPrefixes = ["swp", "Ethernet"]
+
+    fileprivate var hasPortsOfServer: Bool {
+        guard ports.count <= Self.serverPortsMax else { return false }
+        return !ports.compactMap(\.name).contains { Self.switchPortPrefixes.contains(where: $0.hasPrefix) }
+    }
+}
