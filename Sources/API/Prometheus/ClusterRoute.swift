@@ -41,7 +41,7 @@ private struct ClusterText {
         add("shards", "Number of shards across which agents are distributed.", map.shardCount)
         add("replicas", "Configured number of replicas of each shard.", map.replicas)
         add("shards_missing", "Shards without a worker; results exclude their agents.", missing)
-        add("shards_warming", "Shards that lost their state within the last minute; results may lack their agents.", warming)
+        add("shards_warming", "Shards that lost their state recently; results may lack their agents.", warming)
         add("shards_lost", "Shards that lost their state because all their replicas failed.", map.owners.count { $0.lostIn > 0 })
         let halves = map.replicas > 1 ? map.owners.count { $0.replica == nil } : 0
         add("shards_overridden", "Shards moved from their hash placement to balance the load.", map.overrides.count)

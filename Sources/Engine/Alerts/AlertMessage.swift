@@ -179,7 +179,7 @@ extension Incident {
         let labels = symptoms[0].condition.labels
         let port = [labels["node"] ?? labels["agent"], labels["port"] ?? labels["dataSource"]].compactMap(\.self)
             .joined(separator: " ")
-        return lines + ["Largest flows on \(port):"] + flowTexts
+        return lines + [port.isEmpty ? "Largest flows:" : "Largest flows on \(port):"] + flowTexts
     }
 
     fileprivate func slackText(_ status: AlertStatus) -> JSONValue {

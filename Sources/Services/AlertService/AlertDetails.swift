@@ -1,4 +1,4 @@
-// What a notification says beyond its conditions: names of switches and ports, and the largest flows.
+// What a notification says beyond its conditions: units, names of switches, ports and hosts, and the largest flows.
 
 internal import FabricHealth
 internal import Alerts
@@ -9,14 +9,21 @@ internal import History
 internal import Queries
 internal import QueryDistribution
 internal import ShardEngine
+internal import TrafficQueries
 
 struct AlertDetails: Sendable {
     let queries: QueryCoordinator
+    let fabric: FabricThresholds
+    let hostName: @Sendable (IPAddress) async -> String?
 
     /// How long before an alert's start its flows are counted. Unit: nanoseconds.
     private static let flowWindow: Int64 = 20_000_000_000
-    /// By the value of a flow definition.
-    private static let units = ["bps": "b/s", "Bps": "B/s", "bytes": "B/s", "frames": "pps", "fps": "pps"]
+    /// The units of port counters, by the ends of their names.
+    private static let counterUnits = [
+        "utilization": "%", "octets": "B/s", "pkts": "pps", "speed": "b/s", "errors": "/s", "discards": "/s",
+    ]
+    /// The units of flows, by the values of their definitions.
+    private static let flowUnits = ["bps": "b/s", "Bps": "B/s", "bytes": "B/s", "frames": "pps", "fps": "pps"]
 
     /// A query that fails only makes the notification less detailed.
     /// - Parameter withFlows: whether to scan the history.
@@ -24,12 +31,40 @@ struct AlertDetails: Sendable {
         var alert = alert
         if alert.rule.source == .threshold, let threshold = set.thresholds[alert.rule.name] {
             let locations = alert.symptoms.prefix(Incident.symptomsListedMax).map(\.condition.location)
-            describe(
-                &alert, threshold, unit: set.flows[threshold.metric].flatMap { Self.units[$0.value] } ?? "",
+            await describe(
+                &alert, threshold, set.flows[threshold.metric],
                 await MetricRows(threshold.metric, at: locations, queries, at: instant, allowsPartial: true))
         }
-        if withFlows { alert.topFlows = await topFlows(of: alert, at: instant) }
+        if withFlows { alert.topFlows = await topFlows(of: alert, in: set, at: instant) }
         return alert
+    }
+
+    /// Adds host names to the largest flows if people read the format. Programs get the keys unchanged.
+    func namingHosts(of alert: Incident, for destination: NotificationDefinition) async -> Incident {
+        guard [.slack, .teams, .email].contains(destination.format) else { return alert }
+        var named = alert
+        for (index, flow) in alert.topFlows.enumerated() {
+            let key = await namingHosts(in: flow.key, separator: " ")
+            named.topFlows[index] = Incident.Flow(key: key, bitsPerSecond: flow.bitsPerSecond)
+        }
+        return named
+    }
+
+    /// Writes each field that is a known address, with or without a port, as `web1 (10.1.0.1:443)`.
+    private func namingHosts(in key: String, separator: String) async -> String {
+        var fields = key.split(separator: separator, omittingEmptySubsequences: false).map(String.init)
+        for (index, field) in fields.enumerated() {
+            let withoutPort = field.hasPrefix("[") ? field.dropFirst().prefix { $0 != "]" } : field.prefix { $0 != ":" }
+            guard let address = IPAddress(field) ?? IPAddress(String(withoutPort)) else { continue }
+            if let name = await hostName(address) { fields[index] = "\(name.shortened(to: 64)) (\(field))" }
+        }
+        return fields.joined(separator: separator)
+    }
+
+    private func unit(of metric: String, _ flow: FlowDefinition?) -> String? {
+        if let flow { return Self.flowUnits[flow.value] }
+        guard metric.hasPrefix("if") || metric.hasSuffix("utilization") else { return nil }
+        return Self.counterUnits.first { metric.hasSuffix($0.key) }?.value
     }
 
     private func scope(of threshold: ThresholdDefinition) -> String {
@@ -37,13 +72,17 @@ struct AlertDetails: Sendable {
         return terms.isEmpty ? "in the fabric" : "for " + terms.joined(separator: " and ").shortened(to: 256)
     }
 
-    private func describe(_ alert: inout Incident, _ threshold: ThresholdDefinition, unit: String, _ rows: MetricRows?)
-    {
+    private func describe(
+        _ alert: inout Incident, _ threshold: ThresholdDefinition, _ definition: FlowDefinition?, _ rows: MetricRows?
+    ) async {
+        let unit = unit(of: threshold.metric, definition) ?? ""
+        let aggregates = await fabric.confirmedValues[alert.rule.name]
         for index in alert.symptoms.indices.prefix(Incident.symptomsListedMax) {
             var condition = alert.symptoms[index].condition
             let row = rows?.row(at: condition.location)
             condition.labels["node"] = row?.labels?.hostName?.shortened(to: 256)
             condition.labels["port"] = row?.labels?.interfaceName?.shortened(to: 256)
+            condition.value = condition.value ?? aggregates?[condition.labels["flowKey"]]
             // A row has the value of its largest flow only.
             if condition.value == nil, !threshold.byFlow {
                 condition.value = rows?.reading(at: condition.location).flatMap {
@@ -53,7 +92,8 @@ struct AlertDetails: Sendable {
             let labels = condition.labels
             let port = labels["port"] ?? labels["dataSource"].map { "data source \($0)" }
             let location = (labels["node"] ?? labels["agent"]).map { "on \($0) \(port ?? "")" } ?? scope(of: threshold)
-            let flow = labels["flowKey"].flatMap { $0.isEmpty ? nil : " for flow \($0)" } ?? ""
+            let key = await namingHosts(in: labels["flowKey"] ?? "", separator: definition?.fs ?? ",")
+            let flow = key.isEmpty ? "" : " for flow \(key)"
             condition.summary =
                 "\(threshold.metric) is \(condition.value.map { "\(AlertMessage.scaled($0))\(unit), " } ?? "")"
                 + "above \(AlertMessage.scaled(threshold.value))\(unit) "
@@ -65,15 +105,26 @@ struct AlertDetails: Sendable {
         if alert.labels["dataSource"] != nil { alert.labels["port"] = alert.symptoms[0].condition.labels["port"] }
     }
 
-    private func topFlows(of alert: Incident, at instant: Instant) async -> [Incident.Flow] {
-        guard let agent = alert.symptoms[0].condition.labels["agent"], let filter = alert.portFilter else { return [] }
+    /// The traffic behind an alert: that of its port, or that which its threshold adds up.
+    private func selection(of alert: Incident, in set: DefinitionSet) -> (agents: AgentSelector, filter: String?)? {
+        if let agent = alert.symptoms[0].condition.labels["agent"] {
+            return alert.portFilter.map { (AgentSelector(listing: [agent]), $0) }
+        }
+        guard alert.rule.source == .threshold, let threshold = set.thresholds[alert.rule.name] else { return nil }
+        let isTotal = threshold.aggregation != nil && !threshold.byFlow
+        guard isTotal, let flow = set.flows[threshold.metric], !flow.dropped else { return nil }
+        return fabric.traffic.scope(of: threshold).map { ($0, flow.filter) }
+    }
+
+    private func topFlows(of alert: Incident, in set: DefinitionSet, at instant: Instant) async -> [Incident.Flow] {
+        guard let (agents, filter) = selection(of: alert, in: set) else { return [] }
         // Counters describe the last polling interval, and a spike may be over by now.
         let end = instant.nanoseconds + 1
         let start = max(end - 2 * AlertDetails.flowWindow, min(end, alert.start) - AlertDetails.flowWindow)
         let definition = FlowDefinition(
             keys: FlowTuple.keys(readsTunnels: await queries.history.readsTunnels), value: "bytes", filter: filter,
             dropped: false)
-        var query = HistoryFlowsQuery(definition, agents: AgentSelector(listing: [agent]), interval: start..<end)
+        var query = HistoryFlowsQuery(definition, agents: agents, interval: start..<end)
         query.count = 3
         query.needsOther = false
         return ((try? await queries.history.flows(query))?.flows ?? []).compactMap { flow in

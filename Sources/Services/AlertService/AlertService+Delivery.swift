@@ -110,7 +110,7 @@ extension AlertService {
 
     private func perform(_ work: DestinationState.Work, for outlet: DestinationState) async {
         let name = outlet.name
-        guard let (messages, incident) = messages(for: work, to: outlet) else {
+        guard let (messages, incident) = await messages(for: work, to: outlet) else {
             outlets[name]?.discardPlan()
             return
         }
@@ -141,7 +141,8 @@ extension AlertService {
         }
         // An address may have been removed from the destination meanwhile.
         let mailboxes = outlet.mailboxes.filter { incident.deferredMailboxes[name]?.contains($0) == true }
-        var message = AlertMessage(incident, status, to: name, outlet.definition, at: clock.now())
+        let named = await sources.details.namingHosts(of: incident, for: outlet.definition)
+        var message = AlertMessage(named, status, to: name, outlet.definition, at: clock.now())
         message.mailboxes = mailboxes
         let error = mailboxes.isEmpty ? nil : await attempt(message, to: outlet)
         guard !Task.isCancelled else { return }
@@ -173,7 +174,7 @@ extension AlertService {
     }
 
     /// - Returns: also the incident that they describe; nil if the work is no longer due.
-    private func messages(for work: DestinationState.Work, to outlet: DestinationState) -> (
+    private func messages(for work: DestinationState.Work, to outlet: DestinationState) async -> (
         [AlertMessage], Incident?
     )? {
         let now = clock.now()
@@ -187,7 +188,8 @@ extension AlertService {
             // PagerDuty notifies nobody of a trigger for an acknowledged alert, so that alert is replaced.
             let replaces = status == .firing && incident.hasOutdatedAcknowledgement(at: name)
             let statuses: [AlertStatus] = replaces ? [.resolved, .firing] : [status]
-            return (statuses.map { AlertMessage(incident, $0, to: name, definition, at: now) }, incident)
+            let named = await sources.details.namingHosts(of: incident, for: definition)
+            return (statuses.map { AlertMessage(named, $0, to: name, definition, at: now) }, incident)
         case .deferredMail:
             preconditionFailure("deferred e-mail is sent by retryDeferredMail")
         case .refresh:

@@ -25,7 +25,7 @@ package actor AlertService: PersistentService {
     package nonisolated let notifier: Notifier
     /// Whether incidents survive a restart.
     package nonisolated let isDurable: Bool
-    private let sources: AlertSources
+    let sources: AlertSources
     private let storage: IncidentStorage
     let leader: LeaderStatus
     let clock: JobClock
@@ -220,7 +220,7 @@ package actor AlertService: PersistentService {
     }
 
     private func addDetails(in set: DefinitionSet, at instant: Instant) async {
-        let details = AlertDetails(queries: sources.queries)
+        let details = sources.details
         var scans = 0
         for incident in tracker.active.filter({ incomplete.contains($0.id) }).ordered(by: { $0.severity > $1.severity })
         {

@@ -3,7 +3,7 @@
 
 package import TrafficQueries
 package import Alerts
-internal import Bytes
+package import Bytes
 internal import Definitions
 package import EventLogs
 internal import FabricHealth
@@ -42,6 +42,8 @@ package struct AlertSources: Sendable {
     package var dependencies: @Sendable () async -> [Dependency] = { [] }
     /// nil while they are not loaded.
     package var labels: @Sendable () async -> LabelMonitor.Snapshot? = { nil }
+    /// Looks up an address in the directory of hosts.
+    package var hostName: @Sendable (IPAddress) async -> String? = { _ in nil }
     let queries: QueryCoordinator
     private let thresholds: ThresholdRules
     private let fabricMonitor: FabricMonitor
@@ -56,6 +58,8 @@ package struct AlertSources: Sendable {
         self.attacks = attacks
         thresholds = ThresholdRules(queries: queries, events: events, fabric: fabricThresholds)
     }
+
+    var details: AlertDetails { AlertDetails(queries: queries, fabric: thresholds.fabric, hostName: hostName) }
 
     var nextEvent: Int64 { thresholds.events.events.nextID }
 

@@ -40,7 +40,7 @@ struct ThresholdRules: Sendable {
             )
         }
         let measured = await fabric.measured
-        let confirmedKeys = await fabric.confirmedKeys
+        let confirmedValues = await fabric.confirmedValues
         let states = Dictionary(grouping: (triggered ?? []) + (await fabric.triggered(all)), by: \.threshold)
         let above = Dictionary(
             grouping: (exceeded ?? []) + (await fabric.triggered(all, onlyExceeded: true)), by: \.threshold)
@@ -65,7 +65,7 @@ struct ThresholdRules: Sendable {
                 let id = id(state.place, state.flowKey)
                 var condition = condition(id, of: threshold, at: state.place, flowKey: state.flowKey)
                 condition.isExpiring = active?.contains(id) == false
-                condition.isUnconfirmed = isUnknown && confirmedKeys[name]?.contains(state.flowKey) != true
+                condition.isUnconfirmed = isUnknown && confirmedValues[name]?[state.flowKey] == nil
                 condition.isStale = condition.isUnconfirmed
                 if !condition.isExpiring { current.insert(id) }
                 rule.conditions.append(condition)

@@ -58,8 +58,9 @@ package final class ClusterView: Sendable {
     package var counters: PeerCounters { peers.counters }
     private let state = Mutex(State())
 
-    /// Time until the metrics of lost shards are back: at usual intervals two counter samples arrive within it.
-    private static let warmingTime = Duration.seconds(60)
+    /// The bounds of the warming time. The lower one covers the usual polling intervals. No threshold alert of a flow
+    /// resolves during warming, so one very slow switch must not extend it further than polls every five minutes do.
+    private static let warmingTimeMin = Duration.seconds(60), warmingTimeMax = Duration.seconds(600)
     /// Time after which connections that the map no longer needs are closed; longer than any query waits.
     private static let lingering = DepartingHistoryHost.lifetime + .seconds(5)
 
@@ -78,6 +79,8 @@ package final class ClusterView: Sendable {
         var name = ""
         /// The time at which this coordinator received a map in which shards lost their state, by the map's epoch.
         var losses: [UInt64: ContinuousClock.Instant] = [:]
+        /// Time until the metrics of lost shards are back.
+        var warmingTime = ClusterView.warmingTimeMin
     }
 
     /// - Parameter clock: set to the time of the sources: that of fast replayed captures, or else the machine's.
@@ -89,7 +92,8 @@ package final class ClusterView: Sendable {
     /// The hosts to which a query is sent now.
     package var hosts: HostSet {
         state.withLock { state in
-            state.losses = state.losses.filter { $0.value.duration(to: .now) < ClusterView.warmingTime }
+            let warmingTime = state.warmingTime
+            state.losses = state.losses.filter { $0.value.duration(to: .now) < warmingTime }
             var hosts = state.hosts
             hosts.wrongClockCount = state.snapshot?.members.count { $0.aheadMilliseconds != nil } ?? 0
             guard !state.losses.isEmpty, let map = state.map else { return hosts }
@@ -134,6 +138,17 @@ package final class ClusterView: Sendable {
     package var name: String {
         get { state.withLock { $0.name } }
         set { state.withLock { $0.name = newValue } }
+    }
+
+    /// Lets lost shards warm up for two polls, which a rate needs.
+    /// - Returns: the warming time, if it has changed.
+    package func adaptWarming(toPollingInterval interval: Duration) -> Duration? {
+        let twoPolls = Duration.seconds((interval * 2).components.seconds)
+        let time = min(max(twoPolls, Self.warmingTimeMin), Self.warmingTimeMax)
+        return state.withLock { state in
+            defer { state.warmingTime = time }
+            return state.warmingTime == time ? nil : time
+        }
     }
 
     func note(newest map: ShardMap) { state.withLock { $0.newest = map } }

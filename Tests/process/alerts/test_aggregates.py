@@ -4,10 +4,12 @@ import itertools
 import json
 
 import pytest
-from weirtest import check, equal, running, wait_until
+from weirtest import check, equal, running, wait_equal, wait_until
+from weirtest.captures import replay
 from weirtest.clusters import clustered
 from weirtest.switches import Network, frame
 
+from .support import Switch, put
 from .test_causes import notifying
 
 SITES = {"site": {"name": "^(\\w+)-", "labels": {"site": "$1"}}}
@@ -80,6 +82,40 @@ def test_an_ingest_outage_does_not_rearm():
         wait_evaluated(server)
         for node in cluster.coordinators:
             equal("triggered", [one["thresholdID"] for one in node.json("/triggered/ALL/json")], ["total"])
+
+
+def test_a_new_leader_repeats_no_event():
+    """The follower starts after the events, and has no labels until it leads."""
+    with clustered(workers=1, coordinators=2) as cluster:
+        leader, follower = sorted(cluster.coordinators, key=lambda node: not node.leads)
+        total = {"metric": "ifspeed", "aggMode": "sum", "value": 1}
+        in_site = total | {"filter": {"label.site": ["ams1"]}}
+
+        def events(node):
+            return sorted(event["thresholdID"] for event in node.json("/events/json"))
+
+        put(leader, "/label/site/json", switches=["*"], labels={"site": "ams1"})
+        put(leader, "/threshold/all/json", **total)
+        put(leader, "/threshold/site/json", **in_site)
+        follower.kill()
+        with Switch(int(cluster.add_ingest("ingest-1", "--sflow-port", 0).ready["sflow"])):
+            wait_equal("both trigger", lambda: events(leader), ["all", "site"], 30)
+            follower = cluster.add_coordinator(follower.name, "--cluster-port", follower.cluster)
+            wait_equal("the log is replicated", lambda: events(follower), ["all", "site"], 30)
+            leader.process.terminate()
+            wait_until("the follower leads", lambda: follower.leads, 60)
+            put(follower, "/threshold/then/json", **in_site)
+            wait_until("a new threshold triggers", lambda: "then" in events(follower), 60)
+            equal("the events", events(follower), ["all", "site", "then"])
+
+
+def test_warming_lasts_two_polls(directory):
+    network = Network()
+    for seconds in (0, 120, 240):
+        network.switches("slow", seconds=seconds)
+    with clustered(workers=1) as cluster:
+        cluster.add_ingest("ingest-1", *replay(network.write(directory / "slow.pcap")))
+        wait_until("it adapts", lambda: any("warming" in line and "=240" in line for line in cluster.front.errors), 30)
 
 
 def test_a_lost_worker_makes_totals_lower_bounds():

@@ -35,7 +35,7 @@ def test_webhooks():
                 "threshold",
                 "fast",
                 "critical",
-                "ifspeed is 9G, above 5G on leaf7 swp2",
+                "ifspeed is 9Gb/s, above 5Gb/s on leaf7 swp2",
                 {"agent": "10.9.0.7", "dataSource": "2", "metric": "ifspeed", "node": "leaf7", "port": "swp2"},
             ],
         )

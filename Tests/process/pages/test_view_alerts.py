@@ -1,9 +1,11 @@
 """Alert on this: a threshold just below what the chart shows fires, and one just above it does not."""
 
 import json
+import re
 
 import pytest
 from alerts.support import QUIET, Switch, hooks, put
+from alerts.test_causes import notifying
 from weirtest import CAPTURE_START, check, equal, serving, wait_equal
 from weirtest.console import Console
 from weirtest.scripts import LOOPBACK
@@ -24,6 +26,7 @@ VIEWS = {
     "keys=destination&label.site=ams1": (2, 2),
 }
 LABELS = {"ams": {"switches": ["leaf1"], "labels": {"site": "ams1"}}}
+SITE_ALERT = "traffic_total-ams1-above-1.5Mbps"
 
 
 def steady_traffic(path):
@@ -32,6 +35,7 @@ def steady_traffic(path):
     times = [number / 2 for number in range(1, 2 * SECONDS)]
     for seconds in range(0, SECONDS, 10):
         network.switches("leaf1", "leaf2", "spine", seconds=seconds)
+        network.describe(seconds, "web1", {1: 11})
     for leaf in (1, 2):
         for host in (1, 2):
             addresses = (f"10.1.{leaf}.{host}", "10.2.0.1")
@@ -50,6 +54,32 @@ def presets(console, page):
 def watched_ports(server):
     filters = [rule["filter"] for rule in server.json("/threshold/json").values()]
     return {" ".join(one["agent"] + one["ifindex"]) for one in filters}
+
+
+def create_site_alert(console, server, interval):
+    """Returns the definitions that the form creates for the traffic of a site."""
+    console.open(f"flows.html?keys=source&{interval}")
+    console.click(".chart-tools a", "Alert on this", leads_to="settings.html")
+    console.save(preset="total", value=1.5, filter="site=ams1", addsDestination=False)
+    rule = server.json(f"/threshold/{SITE_ALERT}/json")
+    equal("a label needs no prefix", rule["filter"], {"label.site": ["ams1"]})
+    return server.json("/flow/traffic_total/json"), rule
+
+
+def check_site_alert(console, messages):
+    texts = {one["text"].split("*")[1].removeprefix("[FIRING] "): one["text"] for one in messages}
+    text = texts[SITE_ALERT]
+    check("units", re.search(r"is [\d.]+Mb/s, above 1.5Mb/s for label.site=ams1", text), text)
+    check("the site's flows, with host names", "web1 (10.1.1.1" in text and "10.1.2." not in text, text)
+    check("a flow key has host names", "for flow web1 (10.1.1.1)" in texts["host"], texts)
+    for name in (SITE_ALERT, "switch"):
+        console.open(re.search(r"incident.html[^|]+", texts[name])[0])
+        console.wait_text("#flows", "10.1.1.2")
+        check(f"{name}: no flows from elsewhere", "10.1.2." not in console.text("#flows"), console.text("#flows"))
+    console.page.look(320)
+    clipped = """[...document.querySelectorAll('header.site nav a')]
+        .filter(link => link.getBoundingClientRect().right > 320).map(link => link.text)"""
+    equal("the menu fits on a phone", console.page.value(clipped), [])
 
 
 def test_thresholds_agree_with_charts(browser, directory):
@@ -82,9 +112,18 @@ def test_thresholds_agree_with_charts(browser, directory):
         console.page.value("document.querySelector('[name=addsDestination]').click()")
         console.page.value("document.querySelector('#create').requestSubmit()")
         wait_equal("a link is watched at both ends", lambda: watched_ports(server), {"10.9.0.1 6", "10.9.0.3 1"})
-    file.write_text(json.dumps({"labels": LABELS, "flows": flows, "thresholds": thresholds}))
-    with replayed(capture, "--define", file) as server:
-        fired = {event["thresholdID"] for event in server.json("/events/json?maxEvents=1000")}
+        flows["traffic_total"], rule = create_site_alert(console, server, interval)
+    flows["host"] = {"keys": "ipsource", "value": "bytes", "filter": "ipsource=10.1.1.1"}
+    rule |= {"notify": ["slack"], "duration": 30}
+    alerts = {
+        SITE_ALERT: rule,
+        "switch": rule | {"filter": {"agent": ["10.9.0.1"]}},
+        "host": rule | {"metric": "host", "byFlow": True, "value": 1},
+    }
+    definitions = {"labels": LABELS, "flows": flows, "thresholds": thresholds | alerts}
+    with notifying(capture, directory, definitions, format="slack") as (server, messages):
+        check_site_alert(Console(console.page, f"http://127.0.0.1:{server.http}/"), messages)
+        fired = {event["thresholdID"] for event in server.json("/events/json?maxEvents=1000")} - set(alerts)
         equal("only those below fire", sorted(fired), sorted(name for name in thresholds if name.endswith("below")))
         for members in (
             {"metric": "ifspeed", "aggMode": "dedup"},

@@ -18,7 +18,7 @@ package enum ClusterRoutes {
                 Weir extension. `epoch` is the version of the shard map. `shardMap` has one row per shard with its primary and its \
                 replica, if assigned. `handovers` are shard transfers from a primary to another worker, which takes over once it has \
                 received all of them. `lostShards` have lost their state at some point, most recently in `lossEpoch`; `warmingShards` \
-                lost it within the last minute. `shortShards` have a replica that missed datagrams because an ingest node shed load for \
+                lost it recently. `shortShards` have a replica that missed datagrams because an ingest node shed load for \
                 only one worker; after five seconds without load shedding that replica is rebuilt from the other one and counted in \
                 `copiesMended`. A member's `state` is `up`, `late` (missed heartbeats), `draining` or `gone`. `frozen` means that too \
                 many workers failed at once and shard ownership is on hold. For an ingest node, `load.thinned` counts datagrams skipped \

@@ -27,7 +27,7 @@ extension Route {
             throw HTTPProblem(
                 503,
                 """
-                \(share.warming) shards lost their state within the last minute, but the request requires a warm \
+                \(share.warming) shards lost their state recently, but the request requires a warm \
                 result
                 """,
                 headers: ["weir-shards": header, "weir-warming": "\(share.warming)"])

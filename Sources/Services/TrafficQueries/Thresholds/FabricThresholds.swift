@@ -18,10 +18,13 @@ package actor FabricThresholds {
     private struct ThresholdState {
         let threshold: ThresholdDefinition
         let flow: FlowDefinition?
+        /// When all shards were last read, or else when the threshold was defined; 0 if that was before this process
+        /// started. Unit: nanoseconds since the Unix epoch.
+        var lastChecked: Int64
         /// Whether the latest aggregate was computed from all shards.
         var isMeasured = false
-        /// The keys that were above the level in the latest evaluation.
-        var confirmedKeys: Set<String?> = []
+        /// The values that were above the level in the latest evaluation, by flow key.
+        var confirmedValues: [String?: Double] = [:]
         /// By flow key; the only key is nil without `byFlow`.
         var states: [String?: State] = [:]
 
@@ -31,6 +34,8 @@ package actor FabricThresholds {
     private struct State {
         /// The event, until it is in the log.
         var pending: ThresholdEvent?
+        /// The earliest time at which the value can have crossed the level. Unit: nanoseconds since the Unix epoch.
+        let earliestCrossing: Int64
         /// Since when the value is at or below the level. Unit: nanoseconds since the Unix epoch.
         var belowSince: Int64?
     }
@@ -39,14 +44,16 @@ package actor FabricThresholds {
     private let events: EventLog
     private let leader: LeaderStatus
     private let logEvents: @Sendable ([ThresholdEvent]) async -> Void
-    private let traffic: TrafficService
+    package nonisolated let traffic: TrafficService
     private var watches: [String: ThresholdState] = [:]
     /// The definitions that `watches` were derived from.
     private var followed = (DefinitionSet.empty.flows, DefinitionSet.empty.thresholds)
     /// The version of the definitions, if they have no fabric-wide threshold.
     private let idleVersion = Mutex<UInt64?>(nil)
-    /// Whether the last events were this coordinator's to log. Then the log has none that it does not know.
-    private var wasLeading = false
+    /// Whether the stored definitions have been loaded, so that any further threshold is a new one.
+    private var hasDefinitions = false
+    /// Where the events of this coordinator's latest leader term begin in the log.
+    private var ownEvents: (term: Int, firstID: Int64)?
 
     private static let aggregatesPause = Duration.seconds(2)
     /// Per threshold. Beyond it, flows that are below the level re-arm before their timeout.
@@ -86,8 +93,8 @@ package actor FabricThresholds {
     /// The thresholds with `aggMode` whose value is known. Nothing shows that the others have recovered.
     package var measured: Set<String> { Set(watches.filter(\.value.isMeasured).keys) }
 
-    /// The flow keys that are known to exceed each threshold. A lower bound is enough for that.
-    package var confirmedKeys: [String: Set<String?>] { watches.mapValues(\.confirmedKeys) }
+    /// The values that are known to exceed each threshold, by flow key. A lower bound is enough for that.
+    package var confirmedValues: [String: [String?: Double]] { watches.mapValues(\.confirmedValues) }
 
     /// The thresholds with `aggMode` that may be exceeded where they are not triggered.
     package var unknown: [String] {
@@ -96,7 +103,7 @@ package actor FabricThresholds {
     }
 
     private func evaluateAggregates(on clock: JobClock) async throws {
-        follow(queries.definitions())
+        follow(queries.definitions(), at: clock.dataTime())
 
         var failure: JobError?
         let aggregates = watches.filter { $0.value.threshold.aggregation != nil }
@@ -115,7 +122,7 @@ package actor FabricThresholds {
             guard watches[name]?.threshold == watch.threshold, watches[name]?.flow == watch.flow else { continue }
             let isComplete = completeness.hasAllState
             watches[name]?.isMeasured = isComplete && reading?.canRearm(watch.threshold) == true
-            watches[name]?.confirmedKeys = []
+            watches[name]?.confirmedValues = [:]
             guard let reading, isComplete || watch.threshold.aggregation?.growsWithSources == true else { continue }
             update(name, reading, isComplete: isComplete, at: instant.nanoseconds)
         }
@@ -125,7 +132,7 @@ package actor FabricThresholds {
 
     private func evaluate(at instant: Instant) async {
         let set = queries.definitions()
-        follow(set)
+        follow(set, at: instant.nanoseconds)
         idleVersion.withLock { [isIdle = watches.isEmpty] in $0 = isIdle ? set.version : nil }
         guard !watches.isEmpty else { return }
         let ofFlows = watches.mapValues(\.threshold).filter { $0.value.aggregation == nil }
@@ -161,7 +168,9 @@ package actor FabricThresholds {
             }
     }
 
-    private func follow(_ set: DefinitionSet) {
+    private func follow(_ set: DefinitionSet, at now: Int64) {
+        let definedAt = hasDefinitions ? now : 0
+        hasDefinitions = set.version > 0
         defer { followed = (set.flows, set.thresholds) }
         guard followed != (set.flows, set.thresholds) else { return }
         let before = watches
@@ -171,7 +180,7 @@ package actor FabricThresholds {
             let isOfFabricWideFlow = threshold.filter.isEmpty && flow?.isFabricWide == true
             guard isOfFabricWideFlow || threshold.aggregation != nil else { continue }
             let known = before[name].flatMap { $0.threshold == threshold && $0.flow == flow ? $0 : nil }
-            watches[name] = known ?? ThresholdState(threshold: threshold, flow: flow)
+            watches[name] = known ?? ThresholdState(threshold: threshold, flow: flow, lastChecked: definedAt)
         }
     }
 
@@ -181,40 +190,48 @@ package actor FabricThresholds {
         defer { watches[name] = watch }
         let threshold = watch.threshold
         let timeout = Int64((threshold.timeout ?? 0) * 1e9)
-        var above: Set<String?> = []
+        var above: [String?: Double] = [:]
         for value in reading.values.prefix(threshold.byFlow ? .max : 1) where value.number > threshold.value {
             let key = threshold.byFlow ? value.flowKey : nil
-            above.insert(key)
+            above[key] = value.number
             let event = ThresholdEvent(
                 time: now, threshold: name, metric: threshold.metric, level: threshold.value, value: value.number,
                 agent: Place.fabric.agent,
                 source: Place.fabric.source, flowKey: value.flowKey, values: value.others)
-            watch.states[key, default: State(pending: event)].belowSince = nil
+            let new = State(pending: event, earliestCrossing: min(watch.lastChecked, now))
+            watch.states[key, default: new].belowSince = nil
         }
-        watch.confirmedKeys = above
+        if isComplete { watch.lastChecked = now }
+        watch.confirmedValues = above
         let isFull = watch.states.count > FabricThresholds.statesMax
         guard isComplete && reading.canRearm(threshold) || isFull else { return }
-        for (key, state) in watch.states where !above.contains(key) {
+        for (key, state) in watch.states where above[key] == nil {
             let since = state.belowSince ?? now
-            watch.states[key] =
-                isFull || now - since >= timeout ? nil : State(pending: state.pending, belowSince: since)
+            watch.states[key]?.belowSince = since
+            if isFull || now - since >= timeout { watch.states[key] = nil }
         }
     }
 
     /// The leader logs the pending events; a follower waits until it finds them in its copy of the log.
+    ///
+    /// The log does not record re-arming. So another leader's event counts as the same crossing unless this coordinator
+    /// has seen the value below the level since then.
     private func report() async {
         guard watches.values.contains(where: { $0.states.values.contains { $0.pending != nil } }) else { return }
-        let isLeader = await leader.isLeader
-        defer { wasLeading = isLeader }
-        let logged =
-            wasLeading && isLeader ? [:] : Dictionary(grouping: events.events.kept.map(\.record), by: \.threshold)
+        let term = await leader.term()
+        let isLeader = term != nil
+        if ownEvents?.term != term { ownEvents = term.map { ($0, events.events.nextID) } }
+        let firstOwnID = ownEvents?.firstID ?? .max
+        let ofOtherLeaders = events.events.kept.filter { $0.id < firstOwnID && $0.record.agent == Place.fabric.agent }
+        let logged = Dictionary(grouping: ofOtherLeaders.map(\.record), by: \.threshold)
         var due: [ThresholdEvent] = []
         for (name, watch) in watches {
-            let times = (logged[name] ?? []).filter { $0.level == watch.threshold.value }
+            let times = (logged[name] ?? [])
+                .filter { $0.metric == watch.threshold.metric && $0.level == watch.threshold.value }
                 .reduce(into: [String?: Int64]()) { $0[watch.threshold.byFlow ? $1.flowKey : nil] = $1.time }
             for (key, state) in watch.states {
                 guard let event = state.pending else { continue }
-                let isLogged = times[key].map { $0 >= event.time - FabricThresholds.leaderAdvanceMax } ?? false
+                let isLogged = times[key].map { $0 >= state.earliestCrossing - Self.leaderAdvanceMax } ?? false
                 if !isLogged, isLeader { due.append(event) }
                 if isLogged || isLeader { watches[name]?.states[key]?.pending = nil }
             }

@@ -1,7 +1,7 @@
 // Computes the values of thresholds with `aggMode`, by the same queries as `/activeflows` and `/metric`.
 
 internal import Bytes
-internal import Definitions
+package import Definitions
 internal import FabricHealth
 internal import FlowLanguage
 internal import Glibc
@@ -9,7 +9,7 @@ internal import History
 internal import Labels
 internal import Monitors
 internal import NetworkModel
-internal import Queries
+package import Queries
 internal import QueryDistribution
 internal import ShardEngine
 internal import Supervision
@@ -105,8 +105,8 @@ extension TrafficService {
         return !known.isEmpty && !known.contains { report.liveness.isReporting($0, at: report.time) }
     }
 
-    /// nil while its labels match nothing or are unknown, as they are on a follower.
-    private func scope(of threshold: ThresholdDefinition) -> AgentSelector? {
+    /// The ports that a threshold combines; nil while its labels match nothing or are unknown, as on a follower.
+    package func scope(of threshold: ThresholdDefinition) -> AgentSelector? {
         let listed = threshold.filter.compactMap(\.agents).first
         let agents = listed.map { AgentSelector.listed(addresses: $0, names: []) } ?? .all
         let selector = Definition(threshold).labelSelector

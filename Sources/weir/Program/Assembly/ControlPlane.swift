@@ -17,6 +17,7 @@ internal import Logging
 internal import Membership
 internal import Monitors
 internal import NetBox
+internal import NetworkModel
 internal import Notifications
 internal import ProtectionService
 internal import Queries
@@ -148,6 +149,7 @@ struct ControlPlane: Sendable {
             queries: queries, events: node.events, fabricThresholds: fabricThresholds, fabricMonitor: fabricMonitor
         ) { attacks.conditions }
         sources.labels = { [labels] in await labels.current() }
+        sources.hostName = { [hosts] address in await hosts.read { $0[address]?.name } }
         let storage = HistoryStorageMonitor(queries.history)
         sources.dependencies = { [pods, netBox, hostJob = workloadHosts.job.name] in
             var all = [Dependency(.workloadSource, "hosts", job: supervisor.statuses.first { $0.name == hostJob })]
@@ -166,7 +168,8 @@ struct ControlPlane: Sendable {
             workloads.job, workloadRetentionJob(settings, workloads, history: queries.history), workloadHosts.job,
             pods.job, storage.job, storage.provenanceJob, netBox?.job,
             TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job,
-            poller.job { [labels] in labels.definiteTable }, fabricMonitor.job,
+            poller.job { [labels] in labels.definiteTable },
+            fabricMonitor.job(adaptingWarmingOf: node.cluster, logger: logger),
             adoption?.job, hosts.job, labels.facts.job, labels.job, labels.facts.gapsJob, counting.job,
             fabricMonitor.dropReasonsJob,
             fabricMonitor.trafficJob,
@@ -174,6 +177,21 @@ struct ControlPlane: Sendable {
             fabricThresholds.aggregatesJob, alerts.job,
             EventPins(events: node.events, queries: queries).job, IncidentPins(alerts, history: queries.history).job,
         ].compactMap { $0?.withReservedQueries }
+    }
+}
+
+extension FabricMonitor {
+    /// The monitor's job, which also passes the longest polling interval of the inventory to a cluster.
+    fileprivate nonisolated func job(adaptingWarmingOf cluster: ClusterView?, logger: Logger) -> Job {
+        guard let cluster else { return job }
+        var extended = job
+        extended.run = { [run = job.run] clock in
+            try await run(clock)
+            guard let longest = await self.report.liveness.expectedIntervals.last else { return }
+            guard let time = cluster.adaptWarming(toPollingInterval: .nanoseconds(longest)) else { return }
+            logger.info("Changed the warming time of lost shards", metadata: ["seconds": "\(time.components.seconds)"])
+        }
+        return extended
     }
 }
 

@@ -5,7 +5,7 @@ import { duration, plain } from '../format.js';
 import { get } from '../data/api.js';
 import { filterText, listText, parseFilter } from '../data/form-text.js';
 import { labelsInUse, locationLabels } from '../data/label-values.js';
-import { labelPrefix, scope as pageScope } from '../data/scope.js';
+import { labelPrefix, labelsOf, scope as pageScope } from '../data/scope.js';
 import { pageURL } from '../data/urls.js';
 import { viewPresets } from '../data/view-alerts.js';
 import { change } from './actions.js';
@@ -52,13 +52,24 @@ async function createFlow(wanted, body) {
 }
 
 /**
+ * A name for the titles of messages, such as `traffic_total-rack7-above-1.5Gbps`.
+ * @param {Body} rule @param {Record<string, unknown>} [flow] the definition of its metric
+ */
+function suggestedName(rule, flow) {
+  const value = rule.value >= 1e9 ? `${rule.value / 1e9}G` : rule.value >= 1e6 ? `${rule.value / 1e6}M` : rule.value;
+  if (!flow) return `${rule.metric}-${value}`;
+  const subject = [rule.metric, ...Object.values(labelsOf(rule.filter ?? {})).flat()].join('-');
+  return `${subject.replace(/[^\w.-]+/g, '_').slice(0, 40)}-above-${value}${flow.value === 'bps' ? 'bps' : ''}`;
+}
+
+/**
  * An equal rule gains the destinations; no rule is overwritten.
  * @param {string} name may be empty
  * @param {Body} rule
+ * @param {Record<string, unknown>} [flow]
  */
-async function createRule(name, rule) {
-  const value = rule.value >= 1e9 ? `${rule.value / 1e9}G` : rule.value >= 1e6 ? `${rule.value / 1e6}M` : rule.value;
-  const wanted = name || `${rule.metric}-${value}`, existing = (await get('threshold/json'))[wanted];
+async function createRule(name, rule, flow) {
+  const wanted = name || suggestedName(rule, flow), existing = (await get('threshold/json'))[wanted];
   /** @param {Body} body */
   const condition = ({ metric, value, duration, filter, byFlow, aggMode, timeout, severity = 'warning' }) =>
     JSON.stringify([metric, value, duration, filter, byFlow, aggMode, timeout, severity].map((member) => member || 0));
@@ -160,7 +171,7 @@ async function create(name, body) {
   };
   for (const metric of metrics) {
     const ruleName = name && metrics.length > 1 ? `${name}-${metric}` : name;
-    await createRule(ruleName, { ...rule, metric: flow ? await createFlow(metric, flow) : metric });
+    await createRule(ruleName, { ...rule, metric: flow ? await createFlow(metric, flow) : metric }, flow);
     if (!peerFilter) continue;
     await createRule(ruleName && `${ruleName}-peer`, { ...rule, metric, filter: { ...rule.filter, ...peerFilter } });
   }
@@ -183,7 +194,7 @@ const severityOf = (rule) => rule.notify?.length ? rule.severity ?? 'warning' : 
 
 export function showAlerts() {
   suggest(fields.metric, 'metrics/json', Object.keys);
-  suggestLabels(fields.filter, 'label.');
+  suggestLabels(fields.filter);
   fields.preset.addEventListener('change', applyPreset);
   form.addEventListener('change', adapt);
   const open = definitionSection({

@@ -86,13 +86,13 @@ export function suggest(field, path, items) {
   complete(field, () => known.map((text) => ({ text, note: '' })), /[,\s]/);
 }
 
-/** @param {HTMLElement} field @param {string} [prefix] */
-export const suggestLabels = (field, prefix = '') =>
+/** @param {HTMLElement} field */
+export const suggestLabels = (field) =>
   suggest(
     field,
     'labels/json',
     (/** @type {{labels: {name: string, values: {value: string}[]}[]}} */ { labels }) =>
-      labels.flatMap(({ name, values }) => values.map(({ value }) => `${prefix}${name}=${value}`)),
+      labels.flatMap(({ name, values }) => values.map(({ value }) => `${name}=${value}`)),
   );
 
 /** @param {string} headline */

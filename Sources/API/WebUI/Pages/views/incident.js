@@ -133,10 +133,11 @@ async function trafficOf({ kind, count, name, labels = {}, traffic }, signal) {
   // A fabric-wide flow has no location, and a group has several.
   const place = count === 1 && labels.agent !== '0.0.0.0' ? traffic : undefined;
   const threshold = (await get('threshold/json', {}, signal))[name ?? ''];
+  const listed = threshold?.filter?.agent;
   return {
     keys,
     ...labelsOf(threshold?.filter ?? {}),
-    agents: place?.agents,
+    agents: place?.agents ?? (listed?.every(isIP) ? listed.join(';') : undefined),
     filter: allOf(explorerState(definition, labels.flowKey).filter, place?.filter),
     dropped: definition.dropped || undefined,
   };
