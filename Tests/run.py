@@ -120,6 +120,9 @@ BENCH_RUNS = [
     "--seed 9100367",
     "--seed 9100565",
     "--seed 9100599",
+    # An update while the receiver is down, and two faults that begin during an outage.
+    "--seed 9200593",
+    "--seed 9201088",
     # GPU scenarios are expensive, so these are few: a failed NIC link, errors that a checkpoint interrupts, and a
     # successor job.
     "--gpu-seeds 3..<4",

@@ -1,0 +1,72 @@
+// Traffic runs from swp1 to swp2 of the switches a and b.
+
+import Bytes
+import NetworkTopology
+import Testing
+
+@testable import FabricHealth
+
+@Suite struct PathVerdictTests {
+    private let survey: FabricSurvey
+    private let a: IPAddress, b: IPAddress
+    private let healthy: PathVerdict.Peaks = (packets: 1e6, discards: 0, errors: 0, utilization: 10)
+
+    init() throws {
+        var network = Network()
+        for time in [0.0, 10, 20] { network.switches("ab", at: time) }
+        network.cable(("a", 2), ("b", 1), macs: (1, 2))
+        survey = network.report(topology: try Topology(links: ["ab": "a:swp2 b:swp1"])).survey
+        a = try #require(network.agents["a"])
+        b = try #require(network.agents["b"])
+    }
+
+    private func unchecked(sampledAt agents: [IPAddress], samples: Int = 100) -> PathVerdict {
+        let hops = agents.enumerated().map { hop, agent in
+            PathSamples(
+                agent: agent, input: 1, output: 2, isIngress: true, ttl: 64 - hop, bitsPerSecond: 1e9, samples: samples)
+        }
+        return PathVerdict(FlowPath(hops, drops: [], survey), source: [], destination: [])
+    }
+
+    private func verdict(atLastPort peaks: PathVerdict.Peaks) -> PathVerdict {
+        var verdict = unchecked(sampledAt: [a, b])
+        verdict.checkCounters { $0.agent == b && $0.isOutput ? peaks : healthy }
+        return verdict
+    }
+
+    @Test func onlyCheckedPathsAreHealthy() {
+        #expect(verdict(atLastPort: healthy).status == .ok)
+        #expect(unchecked(sampledAt: [a, b]).status == .unknown)
+        #expect(unchecked(sampledAt: []).status == .unknown)
+    }
+
+    @Test func countersHaveTheLimitsOfIncidents() {
+        func kinds(discards: Double = 0, errors: Double = 0, utilization: Double = 10) -> [String] {
+            verdict(atLastPort: (1e6, discards, errors, utilization)).findings.map(\.kind)
+        }
+        #expect(kinds(discards: 99, errors: 0.9, utilization: 89).isEmpty)
+        #expect(kinds(discards: 101, errors: 1.1, utilization: 91) == ["discards", "errors", "saturation"])
+        #expect(kinds(utilization: 400).isEmpty, "the speed is wrong")
+    }
+
+    @Test(arguments: [(19, PathVerdict.Status.ok), (20, .unknown)])
+    func onlyASmallFlowMaySkipAHop(samples: Int, status: PathVerdict.Status) {
+        var verdict = unchecked(sampledAt: [a], samples: samples)
+        verdict.checkCounters { _ in healthy }
+        #expect(verdict.status == status)
+        #expect(verdict.unchecked.contains("No packet of this traffic was sampled at b"))
+    }
+
+    @Test func faultsCountOnlyOnThePath() {
+        func status(_ kind: FabricProblem.Kind, at ifIndex: UInt32?, isOutput: Bool = false) -> PathVerdict.Status {
+            var verdict = verdict(atLastPort: healthy)
+            verdict.add(kind, .critical, at: [(a, ifIndex)], isOutput: isOutput, summary: "A fault", incident: nil)
+            return verdict.status
+        }
+        #expect(status(.discards, at: 2, isOutput: true) == .problem)
+        #expect(status(.discards, at: 2) == .ok)
+        #expect(status(.linkDown, at: 2) == .problem)
+        #expect(status(.linkDown, at: 3) == .ok)
+        #expect(status(.switchSilent, at: nil) == .unknown)
+    }
+}
