@@ -6,7 +6,7 @@ import Testing
 @Suite struct UpdateTests {
     @Test func concurrentUpdatesSeeEachOther() async throws {
         let service = try await Plant().service
-        let flow = try Definition(.flow, json: .object(JSONObject(["value": .string("bytes")])))
+        let flow = try Definition(.flow, json: RelaxedJSON.parse(Array("{value:'bytes'}".utf8), sizeMax: 100))
         try await withThrowingDiscardingTaskGroup { group in
             for _ in 0..<20 {
                 group.addTask { try await service.update { .put(name: "flow\($0.version)", flow) } }

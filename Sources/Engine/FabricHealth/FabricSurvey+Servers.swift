@@ -13,16 +13,19 @@ extension FabricSurvey {
             for adapter in device.adapters { owners[adapter.mac] = index }
         }
         guard !owners.isEmpty else { return [] }
-        var servers: Set<IPAddress> = []
+        var servers: Set<Int> = []
+        var routers: Set<Int> = []
         for device in devices where !device.isHost {
-            for port in device.ports where port.frames.comeFromOneHost {
+            for port in device.ports {
                 guard let owner = owners[port.frames.pair.remote] else { continue }
-                // An idle switch originates packets too, but never RDMA.
-                guard port.frames.traits.contains(.rdma) || devices[owner].hasPortsOfServer else { continue }
-                servers.insert(devices[owner].agent)
+                if port.frames.receivesRoutedPackets { routers.insert(owner) }
+                // An idle switch or a standby router originates packets too, but never RDMA.
+                let isEndSystem = devices[owner].hasPortsOfServer && links.all(at: owner).isEmpty
+                guard port.frames.traits.contains(.rdma) || isEndSystem else { continue }
+                if port.frames.comeFromOneHost { servers.insert(owner) }
             }
         }
-        return servers
+        return Set(servers.subtracting(routers).map { devices[$0].agent })
     }
 }
 

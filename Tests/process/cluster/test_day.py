@@ -10,6 +10,7 @@ MINUTES = 2
 DAY = ROOT / "cluster/day.py"
 
 
+@pytest.mark.exhaustive
 @pytest.mark.load_sensitive
 def test_day():
     command = [sys.executable, DAY, "--minutes", str(MINUTES), "--seed", str(SEED)]

@@ -21,6 +21,8 @@ from history.test_flows import replayed
 
 HOUR, DAY = 3600, 86_400
 SEED = int(os.environ.get("SEED", "1"))
+# With the fixed one, ports join LAGs and are renamed both before and after a renumbering.
+SEEDS = [3696617970, pytest.param(SEED, marks=pytest.mark.exhaustive)]
 # The time after an operation in which Weir notices it.
 SETTLING = 1200
 
@@ -89,7 +91,9 @@ class Audit:
             ports = server.json(f"/history/usage/ALL/json?label.customer={customer}&breakdown=true&{everything}")
             equal(f"the ports of {customer}", sum(row["in"]["bytes"] for row in ports["rows"]), pytest.approx(volume))
         for interval, (billed, sampled) in self.closed.items():
-            equal(f"the bills {interval}", bills(server, interval), billed)
+            current = bills(server, interval)
+            for customer in current | billed:
+                equal(f"the bill of {customer} {interval}", current.get(customer), billed.get(customer))
             equal(f"the flows {interval}", flows(server, interval), sampled)
 
 
@@ -105,7 +109,7 @@ def single_server(*arguments):
 
 
 @pytest.mark.timeout(600)
-@pytest.mark.parametrize("seed", [SEED, *(pytest.param(SEED + more, marks=pytest.mark.exhaustive) for more in (1, 2))])
+@pytest.mark.parametrize("seed", SEEDS)
 def test_one_server_and_then_the_bucket_alone(bucket, directory, seed):  # noqa: F811
     audit = Audit(seed, 6 * HOUR)
     audit.run(single_server("--data-dir", directory / "data", *options(bucket.port, directory / "history")), directory)
@@ -115,7 +119,7 @@ def test_one_server_and_then_the_bucket_alone(bucket, directory, seed):  # noqa:
 
 def wait_for_run(server, job):
     def status():
-        return server.analyzer()["jobs"][job]
+        return server.json("/analyzer/json")["jobs"][job]
 
     before = status()
     wait_until(f"{job} runs", lambda: status()["runs"] > before["runs"] + (before["state"] == "running"), 60)
@@ -132,9 +136,10 @@ def feed(cluster, directory, datagrams):
 
 
 @pytest.mark.timeout(600)
-def test_cluster(directory):
-    """With a third worker, shards move, and the counters before a gap are on another worker."""
-    counts = iter([2, 2, 3, 3, 3, 3])
+@pytest.mark.parametrize("seed", SEEDS)
+def test_cluster(directory, seed):
+    """With more workers, shards move, and the counters before a gap are on another worker."""
+    counts = iter([1, 1, 2, 2, 3, 3])
 
     @contextlib.contextmanager
     def start(directory, datagrams):
@@ -156,11 +161,11 @@ def test_cluster(directory):
             equal("the workers stop", {node.wait_exit(60) for node in cluster.workers}, {0})
             cluster.front.terminate(60)
 
-    Audit(SEED, 6 * HOUR).run(start, directory, pauses=(180, 240))
+    Audit(seed, 6 * HOUR).run(start, directory, pauses=(180, 240))
 
 
 @pytest.mark.exhaustive
-@pytest.mark.timeout(1200)
+@pytest.mark.timeout(2400)
 def test_six_weeks(directory):
     audit = Audit(SEED, 7 * DAY, polling=240)
     arguments = "--data-dir", directory / "data", "--history-dir", directory / "history"

@@ -79,7 +79,8 @@ enum UsageRoutes {
         await context.warnAboutAccuracy(of: selection.query, in: request)
         warn(about: report, in: request)
         if try request.count == nil, report.rows.count == unlabeled.count, unlabeled.count < UsageQuery.countMax {
-            request.warnings.add("only the first \(unlabeled.count) rows are listed; request more with n")
+            request.warnings.add(
+                "only the first \(unlabeled.count) rows are listed by default; raise n to see any others")
         }
         return report
     }

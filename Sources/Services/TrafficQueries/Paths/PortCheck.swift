@@ -22,8 +22,6 @@ package struct PortCheck {
     private static let second: Int64 = 1_000_000_000, stepsMax: Int64 = 3_600
     /// Agents delay samples and notifications differently.
     private static let delayMax = second
-    /// With so few samples, the highest step exceeds the others by chance, so a peak begins far below it.
-    private static let sparse = (samplesPerStep: 4, level: 0.125)
 
     package init(_ service: TrafficService, _ survey: FabricSurvey, in interval: Range<Int64>) {
         self.service = service
@@ -97,7 +95,7 @@ package struct PortCheck {
             // Most agents name no output port for a drop.
             let ports = (ifIndexes.map(String.init) + ["0", "discard"]).joined(separator: ",")
             let atPort = "null:\(port.isOutput ? "output" : "input")ifindex:0=\(ports)"
-            finding.period = try await peakOfDrops(matching: "(\(filter))&reason=\(reason)&\(atPort)", at: port.agent)
+            finding.period = try await peakOfDrops(of: filter, among: "reason=\(reason)&\(atPort)", at: port.agent)
         }
         var faulty = finding.period
         if faulty == nil {
@@ -114,19 +112,31 @@ package struct PortCheck {
 
     private var step: Int64 { ((Int64(interval.count) - 1) / (Self.stepsMax * Self.second) + 1) * Self.second }
 
-    private func peakOfDrops(matching filter: String, at agent: IPAddress) async throws -> Range<Int64>? {
+    /// Agents limit the rate of notifications, so those of one flow may cover only a moment of the congestion. Their
+    /// peak is therefore extended for as long as the port had about as many drops.
+    private func peakOfDrops(of filter: String, among all: String, at agent: IPAddress) async throws -> Range<Int64>? {
         let traffic = await RecordedTraffic(service, interval)
         for areNotifications in [true, false] {
-            let definition = FlowDefinition(keys: [], value: "frames", filter: filter, dropped: areNotifications)
-            var query = traffic.query(definition, agents: .listed(addresses: [agent], names: []))
-            query.mode = .sum
-            query.step = step
-            guard let drops = try await traffic.run(query)?.flows.first else { continue }
-            let isSparse = Int(drops.samples) < Self.sparse.samplesPerStep * drops.points.count { $0 ?? 0 > 0 }
-            guard let peak = peak(of: drops.points, level: isSparse ? Self.sparse.level : 0.5) else { continue }
-            return interval.clamped(to: peak.lowerBound - Self.delayMax..<peak.upperBound + Self.delayMax)
+            func rates(_ filter: String) async throws -> [Double?] {
+                let definition = FlowDefinition(keys: [], value: "frames", filter: filter, dropped: areNotifications)
+                var query = traffic.query(definition, agents: .listed(addresses: [agent], names: []))
+                query.mode = .sum
+                query.step = step
+                return try await traffic.run(query)?.flows.first?.points ?? []
+            }
+            guard let own = peak(of: try await rates("(\(filter))&\(all)")) else { continue }
+            let period = period(of: plateau(of: try await rates(all).map { $0 ?? 0 }, around: own))
+            return interval.clamped(to: period.lowerBound - Self.delayMax..<period.upperBound + Self.delayMax)
         }
         return nil
+    }
+
+    /// Adds the adjacent steps that have at least half of the mean of these.
+    private func plateau(of values: [Double], around steps: Range<Int>) -> Range<Int> {
+        guard steps.upperBound <= values.count else { return steps }
+        let level = values[steps].reduce(0, +) / Double(steps.count) / 2
+        let before = values[..<steps.lowerBound].lastIndex { $0 < level } ?? -1
+        return before + 1..<(values[steps.upperBound...].firstIndex { $0 < level } ?? values.count)
     }
 
     private func peakOfCounter(_ name: String, at port: PathVerdict.Port) async throws -> Range<Int64>? {
@@ -134,7 +144,7 @@ package struct PortCheck {
         var query = HistoryMetricsQuery(
             [term], agents: .listed(addresses: [port.agent], names: []), interval: interval, step: step)
         query.count = 1
-        return peak(of: try await service.history.metrics(query).series.first?.points ?? [])
+        return peak(of: try await service.history.metrics(query).series.first?.points ?? []).map(period)
     }
 
     /// Counters average a burst over their polling interval.
@@ -144,13 +154,16 @@ package struct PortCheck {
             .period
     }
 
-    /// The period that most exceeds a level between the lowest point (0) and the highest (1).
-    private func peak(of points: [Double?], level: Double = 0.5) -> Range<Int64>? {
+    /// The steps that most exceed the middle between the lowest and the highest point.
+    private func peak(of points: [Double?]) -> Range<Int>? {
         let values = points.map { $0 ?? 0 }
         let known = points.compactMap(\.self)
-        let threshold = (1 - level) * (known.min() ?? 0) + level * (known.max() ?? 0)
-        let steps = Burst.largestExcess(of: values[...], over: threshold)
+        let steps = Burst.largestExcess(of: values[...], over: ((known.min() ?? 0) + (known.max() ?? 0)) / 2)
+        return steps.isEmpty ? nil : steps
+    }
+
+    private func period(of steps: Range<Int>) -> Range<Int64> {
         let start = interval.lowerBound + Int64(steps.lowerBound) * step
-        return steps.isEmpty ? nil : interval.clamped(to: start..<start + Int64(steps.count) * step)
+        return interval.clamped(to: start..<start + Int64(steps.count) * step)
     }
 }
