@@ -20,10 +20,15 @@ enum ForwardedDownload {
         var header = response
         header.body = .empty
         try await stream.send(ForwardedResponse(header, definitionsVersion: 0))
-        while let piece = try await body.next() {
-            if piece.readableBytes > 0 { try await stream.send(Piece(bytes: Array(buffer: piece))) }
+        do {
+            while let piece = try await body.next() {
+                if piece.readableBytes > 0 { try await stream.send(Piece(bytes: Array(buffer: piece))) }
+            }
+            try await stream.send(Piece(bytes: []))
+        } catch {
+            // A reset would discard the queued pieces, of which the last may state the error.
+            stream.finish()
         }
-        try await stream.send(Piece(bytes: []))
     }
 
     static func response(beginningWith first: ForwardedResponse, on stream: MessageStream) -> HTTPResponse {

@@ -45,6 +45,7 @@ def test_largest_datagrams():
         check("datagrams behind large ones are taken in", True)
 
 
+@pytest.mark.load_sensitive
 def test_one_copy():
     with clustered(workers=2) as cluster:
         front = cluster.front

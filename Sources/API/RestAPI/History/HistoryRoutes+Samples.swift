@@ -66,6 +66,8 @@ private actor ExportBody {
 
     private static let pieceBytes = 256 << 10
     private static let busySecondsMax = 30
+    /// Aborting discards what is still queued, so the client gets this time to read the last line.
+    private static let abortDelay = Duration.seconds(2)
 
     init(_ export: SampleExport, start: [UInt8]) {
         self.export = export
@@ -73,7 +75,10 @@ private actor ExportBody {
     }
 
     func next() async throws -> ByteBuffer? {
-        if let failure { throw failure }
+        if let failure {
+            try await Task.sleep(for: Self.abortDelay)
+            throw failure
+        }
         do {
             if page.isEmpty { page = try await nextPage()[...] }
         } catch {

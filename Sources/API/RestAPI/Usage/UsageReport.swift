@@ -52,7 +52,7 @@ struct UsageReport {
         rows = result.rows.enumerated().map { index, row in
             let name =
                 selection.label == nil
-                ? (row.details.address ?? row.agent).flatMap { switchNames[$0] } : selection.values[index]
+                ? (row.details.address ?? row.agent).map { switchNames[$0] ?? $0.description } : selection.values[index]
             // A port of a breakdown counts only for some of the time.
             let coverage = selection.query.listsPeriods ? [] : Self.warnings(about: row.total)
             let found = Self.texts(of: row.details.warnings)

@@ -141,6 +141,10 @@ final class ScannedAgent {
 
     func currentIfIndex(_ ifIndex: UInt32) -> UInt32 { renumbering?[ifIndex] ?? ifIndex }
 
+    func reportedName(of ifIndex: UInt32, at time: Int64) -> String? {
+        (numberings.first { time < $0.until }?.profile ?? profile)?.interfaceNames[ifIndex]
+    }
+
     /// Whether a data source passes the restriction of the query's agents.
     func admits(_ source: DataSource) -> Bool {
         let ifIndex = source.isInterface ? source.index : 0

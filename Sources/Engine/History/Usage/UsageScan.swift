@@ -5,7 +5,6 @@ internal import Labels
 internal import Bytes
 internal import NetworkModel
 internal import Queries
-internal import ShardEngine
 internal import Wire
 
 struct UsageScan: Sendable {
@@ -149,13 +148,14 @@ struct UsageScan: Sendable {
 extension ScannedAgent {
     /// Whether this host counts a gap, which its replicas have too, and both ends belong to one port.
     fileprivate func owns(_ gap: CounterGap) -> Bool {
-        let (before, after) = (at(gap.interval.lowerBound), at(gap.interval.upperBound + PortPoint.millisecond))
+        let resumed = gap.interval.upperBound + PortPoint.millisecond
+        let (before, after) = (at(gap.interval.lowerBound), at(resumed))
         // A later renaming can change the current ifIndex of one end, but not its name at that time.
-        let name = before.profile?.interfaceNames[gap.ifIndex]
-        let hasOneName = name != nil && name == after.profile?.interfaceNames[gap.ifIndex]
+        let name = reportedName(of: gap.ifIndex, at: gap.interval.lowerBound)
+        let hasOneName = name != nil && name == reportedName(of: gap.ifIndex, at: resumed)
         let isOnePort = hasOneName || before.currentIfIndex(gap.ifIndex) == after.currentIfIndex(gap.ifIndex)
         return isOnePort && before.currentAddress == after.currentAddress
-            && times.contains(gap.interval.upperBound + PortPoint.millisecond)
+            && times.contains(resumed)
     }
 }
 

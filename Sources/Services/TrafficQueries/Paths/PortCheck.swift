@@ -113,7 +113,7 @@ package struct PortCheck {
     private var step: Int64 { ((Int64(interval.count) - 1) / (Self.stepsMax * Self.second) + 1) * Self.second }
 
     /// Agents limit the rate of notifications, so those of one flow may cover only a moment of the congestion. Their
-    /// peak is therefore extended for as long as the port had about as many drops.
+    /// peak is therefore extended for as long as the port continued to drop.
     private func peakOfDrops(of filter: String, among all: String, at agent: IPAddress) async throws -> Range<Int64>? {
         let traffic = await RecordedTraffic(service, interval)
         for areNotifications in [true, false] {
@@ -131,10 +131,10 @@ package struct PortCheck {
         return nil
     }
 
-    /// Adds the adjacent steps that have at least half of the mean of these.
+    /// Adds the adjacent steps that have a quarter of the mean of these, since ports share the rate limit.
     private func plateau(of values: [Double], around steps: Range<Int>) -> Range<Int> {
         guard steps.upperBound <= values.count else { return steps }
-        let level = values[steps].reduce(0, +) / Double(steps.count) / 2
+        let level = values[steps].reduce(0, +) / Double(steps.count) / 4
         let before = values[..<steps.lowerBound].lastIndex { $0 < level } ?? -1
         return before + 1..<(values[steps.upperBound...].firstIndex { $0 < level } ?? values.count)
     }
