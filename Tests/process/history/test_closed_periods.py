@@ -29,6 +29,9 @@ SETTLING = 1200
 
 def bills(server, interval):
     rows = server.json(f"/history/usage/ALL/json?groupBy=label.customer&{interval}")["rows"]
+    for row in rows:
+        # Times are reported in milliseconds, so nanoseconds of coverage are no difference.
+        row.update({share: round(row[share], 9) for share in ("coverage", "volumeCoverage")})
     return {row["labels"]["customer"]: row for row in rows}
 
 
