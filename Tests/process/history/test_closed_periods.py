@@ -167,6 +167,28 @@ def test_cluster(directory, seed):
     Audit(seed, 6 * HOUR).run(start, directory, pauses=(180, 240))
 
 
+def test_renumbering_that_the_leader_sees_late(directory):
+    audit = Audit(1, HOUR)
+    network = audit.network
+    network.requests = [(f"/label/{letter}/json", "PUT", network.rule(letter)) for letter in LETTERS]
+    network.join_lag(network.switches[0])
+    network.run(480)
+    with clustered(workers=1) as cluster:
+        cluster.wait_map(1, 60)
+        feed(cluster, directory, network.sent)
+        wait_for_run(cluster.front, "facts")
+        audit.configure(cluster.front)
+        network.sent.clear()
+        network.renumber(network.switches[0])
+        network.send(network.switches[0], [], delay=2)
+        network.run(120)
+        network.bytes.clear()
+        network.run(300)
+        feed(cluster, directory, network.sent)
+        interval, expected = between(network.now - 300, network.now), pytest.approx(dict(network.bytes), rel=1e-3)
+        wait_equal("the volumes", lambda: volumes(cluster.front, interval), expected, 30)
+
+
 @pytest.mark.exhaustive
 @pytest.mark.timeout(2400)
 def test_six_weeks(directory):

@@ -24,7 +24,7 @@ def polls():
         yield HOUR + 300 * slot, "10.0.0.1", datagram("10.0.0.1", slot + 1, *samples, uptime=300_000 * slot + 1)
 
 
-@pytest.mark.parametrize("count", [99, 101])
+@pytest.mark.parametrize("count", [100, 101])
 def test_the_default_number_of_rows(directory, count):
     def poll(number):
         records = {port: generic_interface(port, in_octets=10**6 * number) for port in range(1, count + 1)}
@@ -35,6 +35,22 @@ def test_the_default_number_of_rows(directory, count):
         for query, is_cut in {"": count > 100, "n=5": False}.items():
             headers = server.get(f"/history/usage/ALL/csv?{query}").headers
             equal(f"a warning with '{query}'", "only the first" in str(headers), is_cut)
+
+
+@pytest.mark.parametrize("count", [100, 101])
+def test_the_default_number_of_bills(directory, count):
+    def poll(number, switch):
+        agent = f"10.0.0.{switch + 1}"
+        port = counters_sample(number, 0, 1, generic_interface(1, in_octets=10**6 * number))
+        name = counters_sample(number, 2, 1, host_description(f"edge{switch}"))
+        return 60 * number, agent, datagram(agent, number, port, name, uptime=60_000 * number)
+
+    datagrams = [poll(number, switch) for number in range(1, 12) for switch in range(count)]
+    with replayed(capture(directory / "a.pcap", datagrams)) as server:
+        server.ask("/label/customers/json", "PUT", body='{"name": "(.+)", "labels": {"customer": "$1"}}')
+        path = "/history/usage/ALL/json?groupBy=label.customer"
+        wait_equal("the bills", lambda: len(server.json(f"{path}&n=200")["rows"]), count)
+        equal("a warning", "only the first" in str(server.get(path).headers), count > 100)
 
 
 def test_usage(directory):

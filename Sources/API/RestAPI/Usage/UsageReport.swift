@@ -20,6 +20,7 @@ struct UsageReport {
     let query: UsageQuery
     let result: PortUsage
     private(set) var rows: [Row]
+    private(set) var omitsRows: Bool
     private let label: String?
 
     /// The polls of the last seconds are always missing.
@@ -42,6 +43,7 @@ struct UsageReport {
     /// - Parameter count: the number of rows.
     init(_ result: PortUsage, _ selection: UsageSelection, count: Int, currentName: (IPAddress) -> String?) {
         self.result = result
+        omitsRows = result.omitsRows
         query = selection.query
         label = selection.label
         let agents = Set(result.rows.compactMap { $0.details.address ?? $0.agent })
@@ -86,6 +88,7 @@ struct UsageReport {
         func rank(_ row: Row) -> Double {
             max(row.usage.total.input[ranking] ?? -.infinity, row.usage.total.output[ranking] ?? -.infinity)
         }
+        omitsRows = rows.count > count
         rows = Array(rows.ordered { (rank($1), $0.name ?? "") < (rank($0), $1.name ?? "") }.prefix(count))
     }
 

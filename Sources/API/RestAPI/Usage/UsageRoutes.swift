@@ -78,7 +78,7 @@ enum UsageRoutes {
         let report = UsageReport(result, selection, count: unlabeled.count) { table?.devices[$0]?.name }
         await context.warnAboutAccuracy(of: selection.query, in: request)
         warn(about: report, in: request)
-        if try request.count == nil, report.rows.count == unlabeled.count, unlabeled.count < UsageQuery.countMax {
+        if try request.count == nil, report.omitsRows, unlabeled.count < UsageQuery.countMax {
             request.warnings.add(
                 "only the first \(unlabeled.count) rows are listed by default; raise n to see any others")
         }

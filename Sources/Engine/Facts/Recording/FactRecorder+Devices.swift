@@ -5,13 +5,16 @@ internal import Definitions
 package import Labels
 
 extension FactRecorder {
+    /// The facts of one instant get consecutive times, which stay within this.
+    private static let instantMax: Int64 = 100 * millisecond
+
     /// - Parameter namesSince: the time at which the agent's names changed, if that is recent. The history divides its
     ///   counters there.
     package mutating func record(_ observed: ObservedDevice, namesSince: Int64? = nil, at now: Int64) {
         let device = observed.device
         guard !isFull || log[device.agent].isDevice else { return }
         recordNames(of: observed, since: namesSince, at: now)
-        let ages = PortAges(log[device.agent].only(.names), now: now)
+        let ages = PortAges(log[device.agent].only(.names), unobserved: unobservedTimes[device.agent], now: now)
         recordKinds(of: observed, ages, at: now)
 
         /// - Parameter isComplete: whether an empty value means that there is none.
@@ -31,6 +34,7 @@ extension FactRecorder {
         record(.description, descriptions, hasSource: observed.hasSNMP, isComplete: device.hasDescriptions)
         record(
             .lag, observed.lags.mapValues { $0.map { String($0) } }, hasSource: true, isComplete: observed.isComplete)
+        if observed.hasCurrentPorts, !observed.isComplete { endFormerLAGs(of: observed, ages, at: now) }
         record(.placement, [0: String(labels: device.labels)], hasSource: false, isComplete: false)
 
         // Links and imported labels are matched by name.
@@ -64,6 +68,9 @@ extension FactRecorder {
                 let known = update.value(of: item)?.lines
                 let hasNoNewName = known.map { current.allSatisfy($0.contains) } ?? false
                 if hasNoNewName, current.isEmpty || !hasAllNames { continue }
+                // A worker may have reported a renaming that is newer than this observation.
+                let isOutdated: Bool = known != current && update.known[item].last?.since ?? 0 > now + Self.instantMax
+                if isOutdated, update.known[item].timeline[now].lines == current { continue }
                 // The line break records that an item without names exists.
                 update.set(item, to: String(lines: current).nonEmpty ?? "\n", since: since)
             }
@@ -92,6 +99,17 @@ extension FactRecorder {
         }
     }
 
+    /// A port with a new name has been polled, so it need not wait for the others to leave the LAG of its predecessor.
+    private mutating func endFormerLAGs(of observed: ObservedDevice, _ ages: PortAges, at now: Int64) {
+        update(.lag, of: observed.device.agent, at: now) { update in
+            for ifIndex in update.known.ports.keys where observed.lags[ifIndex] == .some(nil) {
+                let item: String = String(ifIndex)
+                guard let since = ages.renaming(of: item), update.known[item].last?.since ?? 0 < since else { continue }
+                update.set(item, to: "", since: since)
+            }
+        }
+    }
+
     private mutating func recordFormerLinks(of observed: ObservedDevice) {
         let known = log[observed.device.agent][.formerLink]
         let new = observed.formerLinks.filter { known[$0.key].isEmpty }
@@ -112,57 +130,13 @@ extension FactRecorder {
             }
         }
         digests[agent] = nil
+        unobservedTimes[agent] = nil
         let time = log[agent][.names][Item.device].time(following: now)
         append(Series(items: [Item.device: [Fact(since: time, value: nil)]]), to: .names, of: agent)
         for attribute in isRetired ? [Attribute.link, .kind] : [.link] {
             update(attribute, of: agent, at: now) { update in
                 for item in update.known.items.keys where item != Item.source { update.set(item, to: nil) }
             }
-        }
-    }
-
-    /// Adds what a worker has recorded about an agent, as far as no leader has observed it.
-    /// - Parameters:
-    ///   - names: by ifIndex, and 0 for the host name.
-    ///   - start: when the worker began to record the agent.
-    package mutating func record(
-        reportedNames names: [UInt32: Dated<String>], lags: [UInt32: UInt32], of agent: IPAddress, since start: Int64
-    ) {
-        guard !isFull else { return }
-        let subject = log[agent]
-        let observed = subject[.names]
-        let known = subject[.reportedName]
-        var newNames = Series()
-        var missed = Series()
-        for (ifIndex, name) in names {
-            let item = String(ifIndex)
-            missed.items[item] = Self.missedRenamings(name, observed: observed[item])
-            let first = observed[item].first { $0.value != nil }
-            guard start < first?.since ?? .max else { continue }
-            let unobserved = name.clamped(to: start..<(first?.since ?? .max))
-            let isObservedName =
-                unobserved.isConstant
-                && first?.value.map { unobserved.first.isEmpty || $0.lines.contains(unobserved.first) } == true
-            if isObservedName, known[item].isEmpty { continue }
-            let facts = unobserved.periods.map { Fact(since: max(start, $0.times.lowerBound), value: $0.value) }
-            newNames.items[item] = facts.filter { known[item].recorded[$0.since] != $0.value || !unobserved.isConstant }
-        }
-        append(missed, to: .names, of: agent)
-        append(newNames, to: .reportedName, of: agent)
-        update(.reportedLAG, of: agent, at: start) { update in
-            for (ifIndex, lag) in lags where observed[String(ifIndex)].isEmpty {
-                update.set(String(ifIndex), to: String(lag))
-            }
-        }
-    }
-
-    /// The changes that no leader has observed at about their time.
-    private static func missedRenamings(_ reported: Dated<String>, observed: [Fact]) -> [Fact] {
-        reported.changes.filter { $0.time > observed.first?.since ?? .max }.compactMap { change in
-            func hasName(_ names: String) -> Bool { names.lines.contains(change.value) }
-            let soonAfter = change.time..<change.time + PortAges.delayMax
-            guard !observed.timeline.clamped(to: soonAfter).values.contains(where: hasName) else { return nil }
-            return Fact(since: change.time, value: observed.timeline.values.last(where: hasName) ?? change.value)
         }
     }
 }
@@ -173,14 +147,16 @@ enum Kind {
 }
 
 /// The other attributes of a new or renumbered port are found some time after its name.
-private final class PortAges {
+final class PortAges {
     private let subject: Subject
+    private let unobserved: ClosedRange<Int64>?
     private let now: Int64
     private(set) lazy var names = subject[.names]
 
     static let delayMax = 10 * minute
 
-    init(_ subject: Subject, now: Int64) {
+    init(_ subject: Subject, unobserved: ClosedRange<Int64>?, now: Int64) {
+        self.unobserved = unobserved.flatMap { now - $0.upperBound < Self.delayMax ? $0 : nil }
         self.subject = subject
         self.now = now
     }
@@ -190,13 +166,13 @@ private final class PortAges {
     func renaming(of item: String) -> Int64? {
         guard names[item].count > 1 else { return nil }
         let named = names[item].filter { $0.value?.lines.isEmpty == false }
-        guard named.count > 1, named.last?.value?.lines.first != named[named.count - 2].value?.lines.first else {
-            return nil
-        }
-        return recent(named.last)
+        // A renaming whose time was corrected has two equal facts.
+        guard let former = named.lastIndex(where: { $0.value != named.last?.value }) else { return nil }
+        return named[former].value?.lines.first == named.last?.value?.lines.first ? nil : recent(named[former + 1])
     }
 
     private func recent(_ fact: Fact?) -> Int64? {
-        fact.flatMap { (0..<Self.delayMax).contains(now - $0.since) ? $0.since : nil }
+        guard let since = fact?.since, since <= now else { return nil }
+        return now - since < Self.delayMax || unobserved?.contains(since) == true ? since : nil
     }
 }

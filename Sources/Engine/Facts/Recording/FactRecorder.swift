@@ -13,6 +13,8 @@ package struct FactRecorder: Sendable {
     package internal(set) var identities: [IPAddress: String]
     private(set) var accessPorts: HostTimelines<LabelTable.AccessPort>
     private(set) var primaryAddresses: HostTimelines<IPAddress>
+    /// From the first missed renaming of a device until the leader learned of it from a worker.
+    var unobservedTimes: [IPAddress: ClosedRange<Int64>] = [:]
     // These are the inputs as they were last recorded.
     var digests: [IPAddress: [Attribute: Int]] = [:]
     private var rules: PersistentDictionary<String, LabelRule>?

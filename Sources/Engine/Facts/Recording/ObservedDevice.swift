@@ -11,6 +11,8 @@ package struct ObservedDevice: Hashable, Sendable {
     package var hasSNMP = false
     /// Whether it is sending, and all of its ports have been read.
     package var isComplete = false
+    /// The same, except that some ports may not have been polled since an interruption.
+    package var hasCurrentPorts: Bool = false
     /// The ports that the agent reports, with their `Attribute.lag`.
     package var lags: [UInt32: UInt32?] = [:]
     /// The links of those ports in the configured topology. The ifIndex 0 has the node.

@@ -90,9 +90,13 @@ private struct UsageRun {
     }
 
     private mutating func ports() async throws -> PortUsage {
-        var top = try await rows(entire, query.filter, count: query.count)
-        guard let steps, !top.isEmpty else { return PortUsage(rows: top) }
-        guard query.facts == nil || top.count < query.count else {
+        // One more row shows whether the list is complete.
+        let limit: Int = min(query.count + 1, UsageQuery.countMax)
+        let found: [UsageRow] = try await rows(entire, query.filter, count: limit)
+        let omitsRows: Bool = found.count == limit
+        var top: [UsageRow] = Array(found.prefix(query.count))
+        guard let steps, !top.isEmpty else { return PortUsage(rows: top, omitsRows: omitsRows) }
+        guard query.facts == nil || !omitsRows else {
             throw QueryError("a breakdown with step must list all ports; raise n")
         }
         try steps.check(seriesCount: top.count, pointsMax: UsageQuery.pointsMax)
@@ -103,7 +107,7 @@ private struct UsageRun {
             top[index].figures +=
                 series[top[index].port]?.first?.figures ?? Array(repeating: UsageFigures(), count: steps.count)
         }
-        return PortUsage(rows: top)
+        return PortUsage(rows: top, omitsRows: omitsRows)
     }
 
     private mutating func rows(_ steps: Steps, _ filter: PortFilter, count: Int) async throws -> [UsageRow] {

@@ -103,6 +103,8 @@ package struct UsageRow: Equatable, Sendable {
 
 package struct PortUsage: Sendable {
     package var rows: [UsageRow] = []
+    /// Whether more ports match than were requested. At `UsageQuery.countMax`, whether they may.
+    package var omitsRows: Bool = false
     /// Whether a single agent had too many ports.
     package var isTruncated = false
     package var gaps: [HistoryGap] = []

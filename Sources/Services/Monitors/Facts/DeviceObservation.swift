@@ -27,7 +27,9 @@ extension FabricReport {
         }
         // Ports also expire because their agent is falling silent, and return one by one.
         let hasLatestPolls = liveness.hasLatestPolls(of: device.agent, at: time)
-        observed.isComplete = device.hasAllPorts && hasLatestPolls && !survey.isPartlyRead(device.agent)
+        let isRead: Bool = device.hasAllPorts && !survey.isPartlyRead(device.agent)
+        observed.isComplete = isRead && hasLatestPolls
+        observed.hasCurrentPorts = isRead && (hasLatestPolls || time - state.lastArrival <= state.pollingInterval)
         return observed
     }
 

@@ -24,6 +24,7 @@ package actor FactMonitor {
     private struct Term {
         var pages = FactPages()
         var lastExchange: Int64 = 0
+        var exchangeDuration: Duration = .zero
         var lastCompaction: Int64?
         /// The oldest time of the history when it was last read. A missing worker must not expire facts, so two
         /// readings must agree.
@@ -48,6 +49,8 @@ package actor FactMonitor {
 
     private static let second: Int64 = 1_000_000_000, day = 86_400 * second
     private static let idlePause = 10 * second, importPause = 600 * second
+    /// After a longer interruption, the leader may be unable to date a renaming; see `recentRenaming`.
+    private static let interruptionMax: Int64 = 60 * second
     /// Each exchange makes the hosts write their journal, so a larger one is exchanged less often.
     private static let journalBytesPerSecond = 32 << 10
     /// Facts outlast the history by this time, since a summary or a gap can begin before the oldest sample.
@@ -112,11 +115,12 @@ package actor FactMonitor {
 
     private var isDue: Bool {
         guard let hasUnsaved = state.withLock({ $0.map { !$0.recorder.unsaved.isEmpty } }) else { return true }
-        let busyPause = Int64(term.pages.journalBytes / Self.journalBytesPerSecond) * Self.second
         let elapsed = abs(queries.now.nanoseconds - term.lastExchange)
         // The time stands still after a replay.
         return hasNewHost || elapsed == 0 || elapsed >= (hasUnsaved ? busyPause : Self.idlePause)
     }
+
+    private var busyPause: Int64 { Int64(term.pages.journalBytes / Self.journalBytesPerSecond) * Self.second }
 
     private var hasNewHost: Bool { !term.importedHosts.isSuperset(of: queries.history.factHosts.map(\.name)) }
 
@@ -133,8 +137,12 @@ package actor FactMonitor {
         let now = queries.now.nanoseconds
         guard (1..<historyTimeMax).contains(now) else { return }
         // After a suspension or a step of the clock, workers may have names that this leader has not seen.
-        if abs(now - term.lastExchange) >= Self.importPause { term.importedHosts = [] }
+        // A slow import must not cause the next one.
+        let pauseMax: Int64 = Self.interruptionMax + busyPause + term.exchangeDuration.nanoseconds
+        if abs(now - term.lastExchange) >= min(pauseMax, Self.importPause) { term.importedHosts = [] }
         term.lastExchange = now
+        let start: ContinuousClock.Instant = .now
+        defer { term.exchangeDuration = start.duration(to: .now) }
         let hosts = try await adoptPages()
         guard !hosts.isEmpty else { return }
         await seal(at: now)
@@ -198,7 +206,7 @@ package actor FactMonitor {
         for host in new {
             try await host.forEachReportedDevice { agent, device in
                 self.record {
-                    $0.record(reportedNames: device.names, lags: device.lags, of: agent, since: device.start)
+                    $0.record(reportedNames: device.names, lags: device.lags, of: agent, since: device.start, at: now)
                 }
             }
             guard let version = host.archive else { continue }

@@ -1,0 +1,73 @@
+// A renumbering has the time at which a worker saw it, whenever the leader does.
+
+import Bytes
+import Definitions
+import Labels
+import Testing
+
+@testable import Facts
+
+private let agent: IPAddress = IPAddress(v4: 0x0A00_0001)
+private let origin: Int64 = 30_000_000 * minute
+private let reboot: Int64 = origin + 120 * minute
+
+/// At the reboot, a member of LAG 3 moves from ifIndex 1 to 2.
+extension FactRecorder {
+    fileprivate mutating func observe(at now: Int64) {
+        let member: UInt32 = now < reboot ? 1 : 2
+        var device: LabeledDevice = LabeledDevice(agent: agent, names: ["leaf1"])
+        for (ifIndex, name) in [member: "swp1", 3 - member: "swp2", 3: "bond0"] {
+            device.ports[ifIndex, default: .init()].names = [name]
+        }
+        device.hasDescriptions = true
+        var observed: ObservedDevice = ObservedDevice(device)
+        observed.lags = [member: 3, 3 - member: nil, 3: 3]
+        observed.isComplete = now == origin
+        observed.hasCurrentPorts = true
+        record(observed, at: now)
+    }
+
+    fileprivate mutating func readWorker(at now: Int64) {
+        var names: [UInt32: Dated<String>] = [1: Dated("swp1"), 2: Dated("swp2")]
+        names[1]?.set("swp2", from: reboot)
+        names[2]?.set("swp1", from: reboot)
+        record(reportedNames: names, lags: [:], of: agent, since: origin, at: now)
+    }
+
+    fileprivate func expectRenumbering(at time: Int64) {
+        let history: DeviceHistory = DeviceHistory(agent, log[agent])
+        for ifIndex: UInt32 in [1, 2] {
+            #expect(history.portNames[ifIndex]?.changes.map(\.time) == [time])
+            #expect(history.lags[ifIndex]?.changes.map(\.time) == [time])
+        }
+    }
+}
+
+@Suite struct MissedRenamingTests {
+    @Test(arguments: [7 * minute, 60 * minute], [false, true])
+    func namesAndLAGsHaveTheWorkersTime(delay: Int64, observesFirst: Bool) {
+        var recorder: FactRecorder = FactRecorder()
+        recorder.observe(at: origin)
+        if observesFirst { recorder.observe(at: reboot + delay) }
+        recorder.readWorker(at: reboot + delay)
+        if !observesFirst { recorder.observe(at: reboot + delay) }
+        recorder.expectRenumbering(at: reboot)
+    }
+
+    @Test func anOlderObservationUndoesNothing() {
+        var recorder: FactRecorder = FactRecorder()
+        recorder.observe(at: origin)
+        recorder.readWorker(at: reboot + minute)
+        recorder.observe(at: reboot - minute)
+        recorder.observe(at: reboot + minute)
+        recorder.expectRenumbering(at: reboot)
+    }
+
+    @Test func aLaterLeaderDoesNotChangeAClosedPeriod() {
+        var recorder: FactRecorder = FactRecorder()
+        recorder.observe(at: origin)
+        recorder.observe(at: reboot + 7 * minute)
+        recorder.readWorker(at: reboot + 60 * minute)
+        recorder.expectRenumbering(at: reboot + 7 * minute)
+    }
+}
