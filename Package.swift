@@ -234,7 +234,7 @@ let package = Package(
             "Services/TrafficQueries",
             [
                 "Alerts", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "JSON", "Labels",
-                "Monitors", "NetworkModel", "Queries", "QueryDistribution", "SFlow", "ShardEngine", "Supervision",
+                "Monitors", "NetworkModel", "Queries", "QueryDistribution", "RecordStorage", "SFlow", "ShardEngine", "Supervision",
             ], common + requests),
         module(
             "Services/ClusterLeadership",

@@ -22,12 +22,12 @@ import Testing
             for port: UInt32 in 3...6 { network.poll(time, "a", port) }
         }
         network.observe = { monitor, _ in
-            for agent in monitor.tracker.report.blackHoles.candidates {
+            for agent in monitor.tracker.report.silentLoss.blackHoles.candidates {
                 monitor.tracker.note(forwarded: [agent: sampled])
             }
         }
         let report = network.report()
-        return report.blackHoles.problems(in: report).map(\.location.ifIndex)
+        return report.silentLoss.problems(in: report).map(\.location.ifIndex)
     }
 
     @Test func uncountedLossIsFoundAtItsPort() {

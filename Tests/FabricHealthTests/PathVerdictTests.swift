@@ -30,7 +30,7 @@ import Testing
 
     private func verdict(atLastPort peaks: PathVerdict.Peaks) -> PathVerdict {
         var verdict = unchecked(sampledAt: [a, b])
-        verdict.checkCounters { $0.agent == b && $0.isOutput ? peaks : healthy }
+        verdict.checkCounters(during: 100..<200) { $0.agent == b && $0.isOutput ? peaks : healthy }
         return verdict
     }
 
@@ -52,15 +52,35 @@ import Testing
     @Test(arguments: [(19, PathVerdict.Status.ok), (20, .unknown)])
     func onlyASmallFlowMaySkipAHop(samples: Int, status: PathVerdict.Status) {
         var verdict = unchecked(sampledAt: [a], samples: samples)
-        verdict.checkCounters { _ in healthy }
+        verdict.checkCounters(during: 100..<200) { _ in healthy }
         #expect(verdict.status == status)
         #expect(verdict.unchecked.contains("No packet of this traffic was sampled at b"))
+    }
+
+    private func fault(_ kind: FabricProblem.Kind, at ifIndex: UInt32?, isOutput: Bool = false) -> FabricProblem {
+        FabricProblem(
+            kind, .critical, at: survey.inventory.location(agent: a, ifIndex: ifIndex),
+            variant: isOutput ? "out" : "in", start: 150, "A fault")
+    }
+
+    @Test func faultsCountOnlyInTheirTime() {
+        func periods(during interval: Range<Int64>) -> [Range<Int64>?] {
+            var past = fault(.linkDown, at: 2)
+            past.end = 170
+            var verdict = verdict(atLastPort: healthy)
+            verdict.add([past], during: interval)
+            return verdict.findings.map(\.period)
+        }
+        #expect(periods(during: 100..<200) == [150..<170])
+        #expect(periods(during: 160..<200) == [160..<170])
+        #expect(periods(during: 100..<150).isEmpty)
+        #expect(periods(during: 171..<200).isEmpty)
     }
 
     @Test func faultsCountOnlyOnThePath() {
         func status(_ kind: FabricProblem.Kind, at ifIndex: UInt32?, isOutput: Bool = false) -> PathVerdict.Status {
             var verdict = verdict(atLastPort: healthy)
-            verdict.add(kind, .critical, at: [(a, ifIndex)], isOutput: isOutput, summary: "A fault", incident: nil)
+            verdict.add([fault(kind, at: ifIndex, isOutput: isOutput)], during: 100..<200)
             return verdict.status
         }
         #expect(status(.discards, at: 2, isOutput: true) == .problem)

@@ -125,6 +125,18 @@ private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt
         return tracker.report.problems.map(\.location.node)
     }
 
+    @Test func aSecondLossOfShardsCountsDuringWarming() {
+        var tracker = FabricTracker()
+        var status = CollectorStatus()
+        status.isWarming = true
+        let polls: [(seconds: Int64, loss: UInt64, listening: Int64)] = [(100, 1, 100), (110, 1, 100), (120, 2, 120)]
+        for poll in polls {
+            status.lossEpoch = poll.loss
+            tracker.update([device(1, to: poll.seconds)], status, at: epoch + poll.seconds * second)
+            #expect(tracker.report.listeningSince == epoch + poll.listening * second)
+        }
+    }
+
     @Test func silenceBeginsAfterTwoMissedPollsAndIsForgottenAfterThirtyDays() {
         var tracker = FabricTracker()
         #expect(silent(&tracker, [device(1, to: 100)], at: 100) == [])

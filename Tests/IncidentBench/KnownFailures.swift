@@ -2,17 +2,12 @@
 // other, but do not fail the run. A seed that fails is listed here or fixed; the judge is not relaxed for it.
 
 let knownFailures: [Int: [Finding.Kind]] = [
-    // Two leaves receive too little light from one spine at once, and join there. The judge relates only the switches
-    // that report a fault.
-    9_000_097: [.missed],
     // A port is shut down and removed while its switch is off, so no poll shows the shutdown.
     9_100_505: [.wrongBlame],
     // Weir restarts around the removal of a port that was shut down, and pages for the other end.
     9_200_009: [.wrongBlame],
     9_201_228: [.wrongBlame],
     9_300_105: [.wrongBlame],
-    // Weir is killed three seconds after it finds two more host ports down, and does not report them after its restart.
-    9_300_248: [.missed, .missed],
     // Congestion pages 2 to 4 seconds late.
     9_200_633: [.late],
     9_200_667: [.late],

@@ -220,6 +220,9 @@ extension Incident {
             + labels.ordered { $0.key < $1.key }.map { ($0.key, $0.value) }
         fields.append(("summary", summary.shortened(to: 512)))
         if status == .resolved, let reason { fields.append(("reason", reason)) }
+        if status == .firing, !effects.isEmpty {
+            fields.append(("effects", effects.joined(separator: "; ").shortened(to: 512)))
+        }
         if status == .firing, !topFlows.isEmpty { fields.append(("topFlows", flowTexts.joined(separator: "; "))) }
         return (fields + [("url", url)]).map { "\($0)=\(AlertMessage.field($1))" }.joined(separator: " ")
     }

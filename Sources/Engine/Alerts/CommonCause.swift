@@ -60,6 +60,13 @@ extension Incident {
         return isFabricWide || shared.contains(where: condition.objects.contains)
     }
 
+    /// Transceivers fail one by one, so weak light at two switches is two repairs. It takes a third to implicate their
+    /// common neighbor.
+    func mayCoincide(with condition: AlertCondition) -> Bool {
+        guard rule.kind == "optical_power", groupSize == 1, condition.peer != nil else { return false }
+        return symptoms[0].condition.location.agent != condition.location.agent
+    }
+
     /// - Returns: whether an update has become due.
     mutating func publishNews(at now: Int64) -> Bool {
         let delay = Int64(min(groupSize - 2, Incident.updateDelaySecondsMax)) * 1_000_000_000

@@ -82,10 +82,11 @@ extension IncidentTracker {
         let bundled = first.bundles.flatMap { index.incidentsOfBundle[$0.id] ?? [] }.first {
             active[$0].accepts(first, isMuted: isMuted) && active[$0].sharesBundle(with: first, of: rule.key, at: now)
         }
-        let simultaneous = index.incidentsOfRule[rule.key]?.first {
+        let simultaneous = (index.incidentsOfRule[rule.key] ?? []).filter {
             active[$0].accepts(first, isMuted: isMuted) && active[$0].hasCommonCause(with: first, at: now)
         }
-        guard let position = bundled ?? simultaneous else { return false }
+        let isCoincidence: Bool = simultaneous.count == 1 && active[simultaneous[0]].mayCoincide(with: first)
+        guard let position = bundled ?? (isCoincidence ? nil : simultaneous.first) else { return false }
         for condition in conditions { add(condition, of: rule, to: position, &index, at: now) }
         active[position].widen(to: first)
         if active[position].recipients.isEmpty {

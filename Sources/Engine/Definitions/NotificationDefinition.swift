@@ -65,6 +65,9 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
 
         /// The first version of the node protocol whose coordinators can read it; 0 for all.
         package var protocolVersion: Int { self == .teams || self == .email ? 6 : 0 }
+
+        /// Programs read the other formats, and may route the alert of an effect by its own labels.
+        fileprivate var mergesEffectsByDefault: Bool { [.slack, .teams, .email, .pagerduty].contains(self) }
     }
 
     package let address: NotificationAddress
@@ -74,6 +77,8 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
     /// The lowest severity of fabric problems that are sent; nil for none.
     package let problems: AlertSeverity?
     package let attacks: Bool
+    /// Whether a GPU job's problem updates the alert of its cause, instead of having an alert of its own.
+    package let mergesEffects: Bool
     /// Seconds between messages that show that Weir is running; nil for none.
     package let heartbeat: Int?
     /// The incidents that it receives; empty for all.
@@ -82,6 +87,7 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
 
     static let members = [
         "url", "format", "key", "routing_key", "routingKey", "problems", "attacks", "heartbeat", "filter",
+        "mergeEffects",
     ]
     private static let secretBytesMax = 4096
 
@@ -115,6 +121,7 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
         guard problems == nil || format != .ddosProtect else {
             throw DefinitionError(.badValue, at: "problems", "the format ddos-protect is for attacks only")
         }
+        mergesEffects = try members.flag("mergeEffects") ?? format.mergesEffectsByDefault
         selector = try LabelSelector(filterOf: json)
         if format == .ddosProtect, !selector.isEmpty {
             throw DefinitionError(.badValue, at: "filter", "the format ddos-protect has no filter")
@@ -163,6 +170,7 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
         object.set("format", .string(format.rawValue))
         object.set("problems", problems.map { .string($0.rawValue) } ?? .bool(false))
         object.set("attacks", .bool(attacks))
+        if mergesEffects != format.mergesEffectsByDefault { object.set("mergeEffects", .bool(mergesEffects)) }
         if !selector.isEmpty { object.set("filter", selector.json) }
         if let heartbeat { object.set("heartbeat", .number(Double(heartbeat))) }
         if case .mail(let mail) = address { mail.addMembers(to: &object) }

@@ -1,4 +1,4 @@
-// Something that is wrong in the fabric now.
+// The finding of a check that fails: what is wrong, where, when, and the evidence.
 
 internal import Bytes
 package import JSON
@@ -36,9 +36,6 @@ package struct FabricProblem: Hashable, Sendable {
         }
         /// The `node` of such a problem's location is the job.
         package var isOfJob: Bool { self == .jobStalled || self == .jobSlowed }
-        package var affectsJobs: Bool {
-            !isOfJob && ![.collectorDown, .counterMismatch].contains(self) && !isOfSampling
-        }
         package var isOfSampling: Bool { self == .samplingStopped || self == .samplingMismatch }
         /// The `magnitude` of such a problem is the number of the sub-agent.
         package var isOfSubAgent: Bool { self == .subAgentSilent || self == .samplingStopped }
@@ -85,6 +82,10 @@ package struct FabricProblem: Hashable, Sendable {
     package internal(set) var severity: Severity
     /// Unit: nanoseconds since the Unix epoch.
     package var start: Int64
+    /// The end of a past problem; nil while it lasts.
+    package var end: Int64?
+    /// The ID of the incident from which a past problem was read.
+    package var incident: String?
     package let location: Location
     /// The other end of the link.
     package var peer: Location?
@@ -112,7 +113,7 @@ package struct FabricProblem: Hashable, Sendable {
     package internal(set) var origin: Origin?
     package var job: JobDetails?
 
-    /// What `FabricReport.state` needs to know about its size, and by which a recurrence is compared with it.
+    /// What a later `Check` needs to know about its size, and by which a recurrence is compared with it.
     package var magnitude: Double? {
         if kind == .errors || kind == .discards { return episode?.share }
         if kind == .pfcPause { return evidence.first { $0.name == "framesPerSecond" }?.value }
@@ -211,7 +212,8 @@ extension FabricProblem.JobDetails {
         .members([
             "switches": .count(switches), "ports": .count(ports), "uncheckedPorts": .count(uncheckedPorts),
             "complete": .bool(isComplete),
-            "kinds": .array(FabricProblem.Kind.allCases.filter(\.affectsJobs).map { .string($0.rawValue) }),
+            "kinds": .array(
+                FabricProblem.Kind.allCases.filter(CauseRule.jobPath.causes.contains).map { .string($0.rawValue) }),
         ])
     }
 }

@@ -99,13 +99,6 @@ package actor DefinitionService {
         }
     }
 
-    /// Derives a change from the definitions and makes it, so that it cannot undo another one that comes in between.
-    package func update(_ derive: @escaping @Sendable (DefinitionSet) throws -> DefinitionChange?) async throws {
-        try await inTurn { service in
-            if let change = try derive(service.current) { try await service.make([change])[0].get() }
-        }
-    }
-
     /// Puts everything in a document in force beside what there is, or nothing if a part of it is not possible, or a
     /// probable mistake. Throws the same as for a single change.
     package func apply(_ document: DefinitionDocument, by script: String? = nil) async throws {
@@ -266,7 +259,7 @@ package actor DefinitionService {
     }
 
     /// Makes several changes at once. Invalid ones are left out.
-    private func make(_ changes: [DefinitionChange]) async -> [Result<Void, any Error>] {
+    func make(_ changes: [DefinitionChange]) async -> [Result<Void, any Error>] {
         if changes.contains(where: { $0.kind.category == .analytics }) { await followFiles() }
         var set = current
         var programs = programs

@@ -153,10 +153,7 @@ package actor AlertService: PersistentService {
         let now = alertTime(on: clock)
         follow(set.notifications.dictionary)
         followDeletions(in: set)
-        let merging = set.notifications.dictionary.filter {
-            [.slack, .teams, .email, .pagerduty].contains($0.value.format)
-        }
-        tracker.mergingDestinations = Set(merging.keys)
+        tracker.mergingDestinations = Set(set.notifications.dictionary.filter(\.value.mergesEffects).keys)
         // A store that fails or hangs must not hold back notifications.
         unstored = []
         dispatch()

@@ -50,21 +50,21 @@ extension FabricReport {
         guard let kind = FabricProblem.Kind(rawValue: symptom.rule.name) else { return nil }
         let location = symptom.condition.location
         let agent = location.agent.flatMap { IPAddress($0) }
-        let job = kind.isOfJob ? location.node : nil
-        guard agent != nil || job != nil || kind == .collectorDown else { return recovery(ofUnlocated: symptom) }
+        let object: Check.Object
+        if kind == .collectorDown {
+            object = .collector
+        } else if kind.isOfJob, let job = location.node {
+            object = .job(job, troubledSince: symptom.condition.since ?? 0)
+        } else if let agent {
+            object = .device(agent, ifIndex: location.ifIndex.flatMap { UInt32($0) })
+        } else {
+            return recovery(ofUnlocated: symptom)
+        }
         let isMild = symptom.condition.severity == .info
-        let isShutdown = kind == .linkDown && isMild && symptom.condition.labels["link"] != nil
-        let state =
-            job.map {
-                self.state(
-                    of: kind, job: $0, baseline: symptom.condition.magnitude, start: symptom.condition.since ?? 0,
-                    lastFailing: symptom.lastFailing)
-            }
-            ?? self.state(
-                of: kind, agent: agent, ifIndex: location.ifIndex.flatMap { UInt32($0) },
-                value: symptom.condition.magnitude,
-                lastFailing: symptom.lastFailing, isShutdown: isShutdown)
-        guard case .ok(let since, let reason) = state else { return nil }
+        var check: Check = Check(kind, of: object, since: symptom.lastFailing)
+        check.magnitude = symptom.condition.magnitude
+        check.isShutdown = kind == .linkDown && isMild && symptom.condition.labels["link"] != nil
+        guard case .healthy(let since, let reason) = result(of: check) else { return nil }
         guard let agent, reason == nil, !isMild, kind.mayRecur else { return Recovery(at: since, because: reason) }
         return Recovery(at: since, hold: liveness.recurrenceTime(agent))
     }

@@ -31,13 +31,13 @@ extension FabricMonitor {
             try await dominantTraffic(at: report.unreadOverloads)
         }
         tracker.note(overloads: overloads ?? [:])
-        if abs(report.time - report.blackHoles.lastRead) >= Self.blackHolePeriod {
+        if abs(report.time - report.silentLoss.blackHoles.lastRead) >= Self.blackHolePeriod {
             let forwarded = await failures.attempt("black holes") {
-                try await forwardedTraffic(of: report.blackHoles.candidates)
+                try await forwardedTraffic(of: report.silentLoss.blackHoles.candidates)
             }
             tracker.note(forwarded: forwarded ?? [:])
             let arrivals = await failures.attempt("isolated switches") {
-                try await self.arrivals(at: report.cutOff.candidates)
+                try await self.arrivals(at: report.silentLoss.cutOff.candidates)
             }
             tracker.note(arrivals: arrivals ?? [:])
         }

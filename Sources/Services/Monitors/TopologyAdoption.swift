@@ -46,7 +46,10 @@ package actor TopologyAdoption {
             return
         }
         let adopted = try Definition(.topology, json: document)
-        try await definitions.update { $0.topology.version == survey.topology.version ? .put(name: "", adopted) : nil }
+        let isAdopted: Bool = try await definitions.update {
+            $0.topology.version == survey.topology.version ? .put(name: "", adopted) : nil
+        }
+        guard isAdopted else { return }
         logger.notice("Adopted discovered links", metadata: ["links": "\(definitions.active.topology.links.count)"])
     }
 }

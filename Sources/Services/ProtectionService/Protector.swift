@@ -38,6 +38,8 @@ package actor Protector {
     /// Why detection may miss an attack.
     private(set) var blindSpot: String?
     private var hasTakenOver = false, hasFollowed = false
+    /// Changes when a leader term ends. Cancelling a task would not reach a change that waits for its turn.
+    private let standbyCount = Mutex<Int>(0)
     /// The version of the definitions from which the detector has its policy.
     private var policyVersion: UInt64?
     /// The version of the definitions, if they protect nothing and have nothing that may need to be withdrawn.
@@ -80,6 +82,7 @@ package actor Protector {
         idleVersion.withLock { $0 = nil }
         hasTakenOver = false
         hasFollowed = true
+        standbyCount.withLock { $0 += 1 }
         dependencies.notifier.report([], isComplete: false, entry: entry)
     }
 
@@ -167,18 +170,22 @@ package actor Protector {
         followerLosses = 0
         if hasFollowed { staleRoutes.coordinatorLost(set, at: machineTime) }
         guard !dependencies.prefixes.isEmpty else { return }
+        let term: Int = standbyCount.withLock { $0 }
         // A slow store must not delay detection.
-        let work = Task { await protectCommandLinePrefixes() }
+        let work = Task { await protectCommandLinePrefixes(in: term) }
         if playsCapture { await work.value }
     }
 
-    private func protectCommandLinePrefixes() async {
+    private func protectCommandLinePrefixes(in term: Int) async {
         do {
-            try await dependencies.definitions.update { [prefixes = dependencies.prefixes] set in
+            try await dependencies.definitions.update { [self, prefixes = dependencies.prefixes] set in
+                guard standbyCount.withLock({ $0 }) == term else { return nil }
                 let extended = try set.protection.protecting(prefixes, as: ProtectionDefinition.commandLineGroup)
                 return extended == set.protection ? nil : .put(name: "", .protection(extended))
             }
         } catch {
+            // The next leader adds them.
+            guard standbyCount.withLock({ $0 }) == term else { return }
             logger.error("Failed to add the prefixes of --protect", metadata: ["error": "\(error)"])
         }
     }

@@ -109,6 +109,30 @@ def test_a_new_leader_repeats_no_event():
             equal("the events", events(follower), ["all", "site", "then"])
 
 
+@pytest.mark.exhaustive
+def test_a_crossing_during_a_failover_has_its_event():
+    """The follower has no labels until it leads, so it never sees the value below the level."""
+    with clustered(workers=1, coordinators=2) as cluster:
+        leader, follower = sorted(cluster.coordinators, key=lambda node: not node.leads)
+
+        def runs():
+            return leader.json("/analyzer/json")["jobs"]["threshold-rearming"]["runs"]
+
+        put(leader, "/label/site/json", switches=["*"], labels={"site": "ams1"})
+        put(leader, "/threshold/site/json", metric="ifspeed", aggMode="sum", value=5e9, filter={"label.site": ["ams1"]})
+        with Switch(int(cluster.add_ingest("ingest-1", "--sflow-port", 0).ready["sflow"])) as switch:
+            switch.fast = {1}
+            wait_equal("it triggers", lambda: len(follower.json("/events/json")), 1, 30)
+            switch.fast = set()
+            wait_equal("it re-arms", lambda: leader.json("/triggered/ALL/json"), [], 30)
+            before = runs()
+            wait_until("that is stored", lambda: runs() >= before + 2, 30)
+            leader.kill()
+            switch.fast = {1}
+            wait_until("the follower leads", lambda: follower.leads, 60)
+            wait_equal("it triggers again", lambda: len(follower.json("/events/json")), 2, 60)
+
+
 def test_warming_lasts_two_polls(directory):
     network = Network()
     for seconds in (0, 120, 240):

@@ -10,7 +10,13 @@ from .test_forwarding import LINE_RATE
 
 def kinds(path):
     with replayed(path) as server:
-        return [incident["kind"] for incident in server.json("/incidents/json")["incidents"]]
+        found = [incident["kind"] for incident in server.json("/incidents/json")["incidents"]]
+        ports = server.json("/dump/ALL/ifspeed/json")
+        for start in ("-30s", "-5m", "-6h"):
+            urls = [f"/fabric/link/json?agent={one['agent']}&ifindex={one['dataSource']}&from={start}" for one in ports]
+            findings = [finding["kind"] for url in urls for finding in server.json(url)["findings"]]
+            equal(f"the ports agree since {start}", findings, found)
+        return found
 
 
 def test_a_steady_load_with_samples():

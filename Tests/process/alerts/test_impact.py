@@ -254,6 +254,11 @@ def test_gpu_demo_opens_with_its_fault():
             text = hook.wait("slack", 1)[0]["text"]
             check("the alert names the job", "errors*" in text and "per step instead of" in text, text)
             equal("it is the only one", [one["name"] for one in server.json("/alerts/json")["alerts"]], ["errors"])
+            put(server, "/notification/merged/json", url=hook.url("merged"), problems="warning", mergeEffects=True)
+            check("a webhook can merge them", "per step" in hook.wait("merged", 1)[0]["effects"][0])
+            put(server, "/notification/both/json", url=hook.url("both"), problems="warning")
+            equal("by default it gets both", {one["name"] for one in hook.wait("both", 2)}, {"errors", "job_slowed"})
+            equal("the merged alerts", {one["name"] for one in hook.received["merged"]}, {"errors"})
 
 
 @pytest.mark.timeout(300)

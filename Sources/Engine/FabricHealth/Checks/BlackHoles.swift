@@ -44,11 +44,6 @@ package struct BlackHoles: Sendable {
         return Array(suspected + waiting.filter { unsent[$0] == nil }.prefix(count))
     }
 
-    /// Counters follow a change of the traffic within two polls.
-    static func confirmationTime(_ pollingInterval: Int64) -> Int64 {
-        max(window - second, silenceLimit(pollingInterval))
-    }
-
     // MARK: Counters
 
     mutating func note(read devices: Set<Int>, in survey: FabricSurvey) {
@@ -97,21 +92,16 @@ package struct BlackHoles: Sendable {
 
     // MARK: Results
 
-    func problems(in report: FabricReport) -> [FabricProblem] {
+    func signs(in report: FabricReport) -> [SilentLoss.Sign] {
         let survey = report.survey
         return unsent.flatMap { agent, suspicions in
-            let duration = Self.confirmationTime(report.liveness.pollingInterval(agent))
-            return suspicions.compactMap { suspicion -> FabricProblem? in
-                guard suspicion.last - suspicion.start >= duration else { return nil }
+            suspicions.compactMap { suspicion -> SilentLoss.Sign? in
                 guard let end = survey.inventory.endpoint(agent, suspicion.ifIndex) else { return nil }
                 let location = survey.inventory.location(end)
-                var problem = FabricProblem(
-                    .silentLoss, .critical, at: location, variant: "out", start: suspicion.start,
-                    "\(location) \(suspicion.text)")
-                problem.link = survey.link(at: end)?.name
-                problem.peer = survey.link(at: end)?.peer.map(survey.inventory.location)
-                problem.findSubjects()
-                return problem
+                return SilentLoss.Sign(
+                    port: location, peer: survey.link(at: end)?.peer.map(survey.inventory.location),
+                    link: survey.link(at: end)?.name, variant: "out", start: suspicion.start, last: suspicion.last,
+                    pollingInterval: report.liveness.pollingInterval(agent), summary: "\(location) \(suspicion.text)")
             }
         }
     }

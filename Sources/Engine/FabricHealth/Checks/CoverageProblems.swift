@@ -43,15 +43,15 @@ struct CoverageProblems: Sendable {
     }
 
     /// For a problem that is no longer reported.
-    func state(of kind: FabricProblem.Kind, at agent: IPAddress, subAgent: Double?, now: Int64) -> CheckState {
-        guard let number = subAgent.flatMap({ UInt32(exactly: $0) }),
+    func check(_ check: Check, at agent: IPAddress, now: Int64) -> CheckResult {
+        guard let number = check.magnitude.flatMap({ UInt32(exactly: $0) }),
             let status = statuses[SubAgentID(agent: agent, subAgent: number)]
         else { return .unknown }
         switch status.state {
-        case .retired: return .ok(since: now, reason: "the sub-agent was retired or replaced")
-        case .sampling: return .ok(since: status.since)
-        case .heard: return kind == .subAgentSilent ? .ok(since: status.since) : .unknown
-        case .unsampled: return kind == .subAgentSilent ? .ok(since: now) : .unknown
+        case .retired: return .healthy(since: now, reason: "the sub-agent was retired or replaced")
+        case .sampling: return .healthy(since: status.since)
+        case .heard: return check.kind == .subAgentSilent ? .healthy(since: status.since) : .unknown
+        case .unsampled: return check.kind == .subAgentSilent ? .healthy(since: now) : .unknown
         case .silent: return .unknown
         }
     }

@@ -96,18 +96,15 @@ package struct CutOffSwitches: Sendable {
         }
     }
 
-    func problems(in report: FabricReport) -> [FabricProblem] {
+    func signs(in report: FabricReport) -> [SilentLoss.Sign] {
         interruptions.compactMap { agent, found in
-            let duration = BlackHoles.confirmationTime(report.liveness.pollingInterval(agent))
-            guard let cause = found.cause, found.last - found.start >= duration else { return nil }
+            guard let cause = found.cause else { return nil }
             let location = report.location(agent: agent, ifIndex: found.port.ifIndex)
-            var problem = FabricProblem(
-                .silentLoss, .critical, at: location, variant: "cutoff:out", start: found.start,
-                "\(location.node) is cut off although its link is up: \(cause)")
-            problem.peer = report.location(agent: found.peer.agent, ifIndex: found.peer.ifIndex)
-            problem.link = report.survey.link(at: found.port)?.name
-            problem.findSubjects()
-            return problem
+            return SilentLoss.Sign(
+                port: location, peer: report.location(agent: found.peer.agent, ifIndex: found.peer.ifIndex),
+                link: report.survey.link(at: found.port)?.name, variant: "cutoff:out", start: found.start,
+                last: found.last, pollingInterval: report.liveness.pollingInterval(agent),
+                summary: "\(location.node) is cut off although its link is up: \(cause)")
         }
     }
 }

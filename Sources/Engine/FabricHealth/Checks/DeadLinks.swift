@@ -25,25 +25,18 @@ struct DeadLinks: Sendable {
         }
     }
 
-    func problems(in report: FabricReport) -> [FabricProblem] {
-        guard !polls.isEmpty else { return [] }
-        let survey = report.survey
+    func signs(in survey: FabricSurvey) -> [SilentLoss.Sign] {
         let inventory = survey.inventory
-        let measured = Set(survey.problems.filter { $0.kind == .silentLoss }.map(\.location))
         return polls.flatMap { agent, ports in
-            ports.compactMap { ifIndex, polls -> FabricProblem? in
+            ports.compactMap { ifIndex, polls -> SilentLoss.Sign? in
                 guard let end = inventory.endpoint(agent, ifIndex), let peer = survey.peers[end] else { return nil }
+                guard survey.missesAllFrames(at: end) else { return nil }
                 let interval = [end, peer].map { inventory.devices[$0.device].pollingInterval }.reduce(0, max)
-                guard polls.last - polls.first >= BlackHoles.confirmationTime(interval) else { return nil }
                 let (from, to) = (inventory.location(peer), inventory.location(end))
-                guard !measured.contains(to), survey.missesAllFrames(at: end) else { return nil }
-                var problem = FabricProblem(
-                    .silentLoss, .critical, at: to, variant: "in", start: polls.first,
-                    "Nothing that \(from) sends arrives at \(to), although the link is up")
-                problem.peer = from
-                problem.link = survey.link(at: end)?.name
-                problem.findSubjects()
-                return problem
+                return SilentLoss.Sign(
+                    port: to, peer: from, link: survey.link(at: end)?.name, variant: "in", start: polls.first,
+                    last: polls.last, pollingInterval: interval,
+                    summary: "Nothing that \(from) sends arrives at \(to), although the link is up")
             }
         }
     }

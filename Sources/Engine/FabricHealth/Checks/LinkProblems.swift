@@ -36,11 +36,6 @@ struct LinkProblems {
     /// A switch with at most so many links lacks so much capacity without one of them that this also explains later
     /// congestion.
     private static let fewLinks = 8
-    /// The mean utilization from which bursts of rerouted traffic are a likely reason for a full queue.
-    private static let busyUtilization: Float = 0.5
-
-    /// How long a failed link explains the loss and the load of other links. After that they are reported themselves.
-    private static let lossAttributionMax = 600 * second, loadAttributionMax = hour
 
     init(_ report: FabricReport) {
         self.report = report
@@ -100,25 +95,25 @@ struct LinkProblems {
             problem.isSymptom = true
         }
         problems.append(problem)
-        let margin = 3 * report.liveness.pollingCycle(port.agent)
-        let failure = Failure(subjects: problem.subjects, effects: since - margin...since + margin, transitions: [])
+        let interval: Int64 = report.liveness.pollingInterval(port.agent)
+        let effects: ClosedRange<Int64> = CauseRule.reroutingByLACP.onset(ofEffectsOf: since...since, period: interval)
+        let failure = Failure(subjects: problem.subjects, effects: effects, transitions: [])
         for end in ends { failureAtPort[end] = failure }
         if link != nil { for agent in agents { failuresAtSwitch[agent, default: []].append(failure) } }
     }
 
     private func transitions(at end: Endpoint) -> [Int64] { report.port(end)?.faults?.transitions ?? [] }
 
-    /// The problems of a port outlast their cause by two polls.
     private mutating func noteRecovery(of end: Endpoint) {
         let agent = report.survey.inventory.devices[end.device].agent
         let interval = report.liveness.pollingInterval(agent)
         guard let poll = report.port(end)?.counters, poll.status == .up, poll.hasChanged else { return }
         let peer = report.survey.link(at: end)?.peer.map { report.survey.inventory.devices[$0.device].agent }
-        guard report.time - poll.statusSince < 4 * max(interval, peer.map(report.liveness.pollingInterval) ?? 0) else {
-            return
-        }
+        let slowest: Int64 = max(interval, peer.map(report.liveness.pollingInterval) ?? 0)
+        guard report.time - poll.statusSince < CauseRule.ownCable.aftermath.length(period: slowest) else { return }
+        let lastEffect: Int64 = poll.statusSince + CauseRule.ownCable.lag.length(period: interval)
         let failure = Failure(
-            subjects: subjects([end]), effects: .min...poll.statusSince + 2 * interval, recovery: poll.statusSince,
+            subjects: subjects([end]), effects: .min...lastEffect, recovery: poll.statusSince,
             transitions: transitions(at: end))
         failureAtPort[end] = failureAtPort[end] ?? failure
         if report.survey.linkAt[end] != nil { failuresAtSwitch[agent, default: []].append(failure) }
@@ -188,11 +183,12 @@ struct LinkProblems {
             symptoms.append(symptom)
             linksDown[agent, default: 0] += 1
         }
-        // Counters show the effects up to a poll before the status does, and an imbalance takes three.
-        let margin = cable.pollingInterval + 5 * second
         // A shard that has lost its state does not know since when a port is down.
         let isStartKnown = cable.down.allSatisfy(\.poll.hasChanged)
-        let effects = earliest.map { (isStartKnown ? $0 - 2 * margin : .min)...max($0, latest) + 4 * margin }
+        let effects: ClosedRange<Int64>? = earliest.map { from in
+            let onset = CauseRule.rerouting.onset(ofEffectsOf: from...max(from, latest), period: cable.pollingInterval)
+            return isStartKnown ? onset : Int64.min...onset.upperBound
+        }
         let changes = ends.map(transitions).max { $0.count < $1.count } ?? []
         let failure = Failure(subjects: subjects, effects: effects, transitions: changes)
         for end in ends { failureAtPort[end] = failure }
@@ -202,11 +198,8 @@ struct LinkProblems {
     /// The problem as a symptom, if a failed link explains it: its own, or for congestion another one of the same
     /// switch. Congestion is a symptom without subjects while a poll that could show its cause is missing.
     func attributed(_ problem: FabricProblem) -> FabricProblem {
-        guard !failureAtPort.isEmpty || problem.kind.isCongestion, problem.kind != .miscabling,
-            problem.kind != .railMismatch
-        else {
-            return problem
-        }
+        guard !failureAtPort.isEmpty || problem.kind.isCongestion else { return problem }
+        guard CauseRule.ownCable.explains(problem.kind) else { return problem }
         let locations = [problem.location, problem.peer].compactMap(\.self)
         let ends = locations.compactMap(report.endpoint)
         var causes = ends.compactMap { failureAtPort[$0] }
@@ -219,8 +212,10 @@ struct LinkProblems {
             let measured = port.counters.polled - report.liveness.pollingInterval(agent) / 2
             causes.removeAll { $0.recovery ?? .max < measured }
         }
-        if problem.kind.isCongestion, let end = ends.first, report.survey.linkAt[end] != nil,
-            !isLossWithoutLoad(problem, at: end), !isTooOldToAttribute(problem)
+        let rule: CauseRule = problem.losesTraffic ? .lossByRerouting : .rerouting
+        let age: Int64 = report.time - (problem.episode?.start ?? problem.start)
+        if rule.explains(problem.kind, age: age), let end = ends.first, report.survey.linkAt[end] != nil,
+            !isLossWithoutLoad(problem, at: end)
         {
             // Missing capacity explains a high load at any time, but the start of traffic loss is news.
             let mayBeginLater = !problem.losesTraffic || !isStartKnown(of: problem, at: end)
@@ -235,7 +230,8 @@ struct LinkProblems {
                 causes += (failuresAtSwitch[agent] ?? []).filter { failure in
                     guard let effects = failure.effects, problem.start >= effects.lowerBound else { return false }
                     if problem.losesTraffic, failure.hasFlapped(during: problem) { return false }
-                    guard report.time - effects.upperBound < LinkProblems.loadAttributionMax else { return false }
+                    let failureAge: Int64 = report.time - effects.upperBound
+                    guard CauseRule.rerouting.explains(problem.kind, age: failureAge) else { return false }
                     if problem.kind == .discards, let episode = problem.episode, episode.worsened > episode.start {
                         guard episode.worsened <= effects.upperBound else { return false }
                     }
@@ -251,11 +247,6 @@ struct LinkProblems {
         return symptom
     }
 
-    private func isTooOldToAttribute(_ problem: FabricProblem) -> Bool {
-        let age = report.time - (problem.episode?.start ?? problem.start)
-        return age > (problem.losesTraffic ? LinkProblems.lossAttributionMax : LinkProblems.loadAttributionMax)
-    }
-
     /// Whether a link keeps losing traffic although it has capacity to spare, which rerouted traffic cannot explain.
     private func isLossWithoutLoad(_ problem: FabricProblem, at end: Endpoint) -> Bool {
         guard problem.losesTraffic, let port = report.port(end) else { return false }
@@ -268,7 +259,7 @@ struct LinkProblems {
         let peers = report.survey.link(at: end)?.peer.map(report.survey.inventory.physicalPorts) ?? []
         let isBusy = ([port] + peers.compactMap(report.port)).map(\.counters).contains { poll in
             let rates = [poll.inputRate, poll.outputRate, poll.previousOutputRate]
-            return rates.contains { $0 >= LinkProblems.busyUtilization * poll.speed }
+            return rates.contains { $0 >= Overloads.busy * poll.speed }
         }
         return isCurrent && outlastsConvergence && !isBusy
     }
@@ -285,7 +276,7 @@ struct LinkProblems {
     {
         let survey = report.survey
         let interval = report.liveness.pollingInterval(agent)
-        guard report.time - congestion.start < interval else { return false }
+        guard report.time - congestion.start < CauseRule.rerouting.wait.length(period: interval) else { return false }
         let oldestPolls = link.ends.map { end in
             let polls = survey.inventory.physicalPorts(end).compactMap { report.port($0)?.counters }.filter {
                 $0.status == .up

@@ -42,8 +42,8 @@ struct LinkStatus {
     static let flapsMin = 3
     /// Agents report cached values.
     fileprivate static let staleness = 5 * second
-    /// How long ports may take to come up after their switch has returned, and after they were enabled.
-    private static let bootTime = 60 * second, negotiationTime = 30 * second
+    /// How long ports may take to come up after they were enabled.
+    private static let negotiationTime = 30 * second
 
     var ports: [Port] { [near] + far }
     var down: [Port] { ports.filter(\.isDown) }
@@ -124,7 +124,7 @@ struct LinkStatus {
     }
 
     static func endOfBoot(_ agent: IPAddress, _ report: FabricReport) -> Int64 {
-        (report.liveness.contacts[agent]?.returned ?? .min) + bootTime
+        (report.liveness.contacts[agent]?.returned ?? .min) + CauseRule.silentSwitch.aftermath.length()
     }
 }
 

@@ -45,7 +45,7 @@ package struct LoadSharingGroup: Sendable {
 
     /// Utilization of the busiest member from which an imbalance is reported, and from which it has no capacity to
     /// spare and is a warning.
-    private static let reported = 0.1, serious = 0.9
+    fileprivate static let reported = 0.1, serious = 0.9
 
     /// Imbalanced groups are listed first, then those with members down, then the busiest.
     typealias Rank = (imbalanced: Int, degraded: Int, rate: Double)
@@ -62,7 +62,7 @@ package struct LoadSharingGroup: Sendable {
 
     /// Whether it is balanced, or clearly no longer serious.
     /// - Parameter utilization: of the busiest member when the imbalance was last reported.
-    func hasRecovered(from utilization: Double) -> Bool {
+    fileprivate func hasRecovered(from utilization: Double) -> Bool {
         let harmless =
             utilization >= LoadSharingGroup.serious ? LoadSharingGroup.serious * 0.75 : LoadSharingGroup.reported
         let limit = max(harmless, 2 * (members.map(\.utilization).min() ?? 0))
@@ -318,5 +318,18 @@ extension Inventory {
             }
         }
         return total > 0 ? (fromHosts / total, unsampled / total, unlinked / total) : (0, 0, 0)
+    }
+}
+
+extension FabricSurvey {
+    func isBalanced(_ check: Check, at end: Endpoint) -> Bool {
+        let location: NetworkLocation = inventory.location(end)
+        let ofKind = groups(of: end.device).filter { $0.members.count > 1 && $0.isLAG == (check.kind == .lagImbalance) }
+        if let group = ofKind.first(where: { $0.members.contains { $0.location == location } }) {
+            return group.hasRecovered(from: (check.magnitude ?? 0) / 100)
+        }
+        // Its group may be gone for good, or only until another member reports again.
+        let polls: [PortPoll] = inventory.physicalPorts(end).compactMap(inventory.counters)
+        return !polls.contains { $0.outputRate >= Float(LoadSharingGroup.serious / 2) * $0.speed }
     }
 }

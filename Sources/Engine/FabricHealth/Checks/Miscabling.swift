@@ -70,3 +70,11 @@ extension Inventory {
         return problem
     }
 }
+
+extension FabricSurvey {
+    func isCabledAsConfigured(_ end: Endpoint) -> Bool {
+        guard !topology.links.isEmpty else { return true }
+        guard let names = confirmedLink(at: end)?.ends.map(inventory.configuredLinkNames) else { return false }
+        return names[0].contains(where: names[1].contains)
+    }
+}

@@ -84,9 +84,9 @@ struct PortProblems {
         }
         if problem.kind.isCongestion, problem.link == nil, let host = hostAddress(at: end) {
             problem.subjects.append(Subject.congestion(ofHost: host))
-            // The switch has the queue and the flows, so it should head the incident whichever end is polled first.
             let device = survey.inventory.devices[end.device]
-            let isEarly = report.time - fault.start < 2 * report.liveness.pollingCycle(device.agent)
+            let wait: Int64 = CauseRule.accessPort.wait.length(period: report.liveness.pollingInterval(device.agent))
+            let isEarly = report.time - fault.start < wait
             problem.isSymptom = fault.kind == .inputSaturation && device.hasNICs && isEarly
         }
         problems.append(weighed(problem, fault, at: end))

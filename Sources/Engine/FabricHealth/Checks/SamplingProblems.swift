@@ -46,11 +46,11 @@ struct SamplingProblems: Sendable {
     }
 
     /// For a problem that is no longer reported.
-    func state(of agent: IPAddress, _ ifIndex: UInt32, lastFailing: Int64, at now: Int64) -> CheckState {
+    func check(_ agent: IPAddress, _ ifIndex: UInt32, since: Int64, at now: Int64) -> CheckResult {
         let port = Port(agent: agent, ifIndex: ifIndex)
-        if let time = agreed[port] { return .ok(since: min(max(time, lastFailing), now)) }
-        guard now - lastFailing > SamplingProblems.lifetime else { return .unknown }
-        return .ok(since: now, reason: "the mismatch has not shown again")
+        if let time = agreed[port] { return .healthy(since: min(max(time, since), now)) }
+        guard now - since > SamplingProblems.lifetime else { return .unknown }
+        return .healthy(since: now, reason: "the mismatch has not shown again")
     }
 }
 

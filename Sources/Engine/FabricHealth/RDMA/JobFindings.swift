@@ -19,33 +19,28 @@ package struct JobFindings: Sendable {
     package static let recoveredRatio = 1.08
 
     package init() {}
-}
 
-extension FabricReport {
-    /// For a problem that is no longer reported.
-    /// - Parameter baseline: the problem's `magnitude`. A new leader does not know it otherwise.
-    package func state(of kind: FabricProblem.Kind, job: String, baseline: Double?, start: Int64, lastFailing: Int64)
-        -> CheckState
-    {
-        guard let observed = jobs.observed, observed.upperBound > lastFailing else { return .unknown }
-        if let end = jobs.ends[job], end >= start - second {
-            return .ok(since: observed.upperBound, reason: "the job has ended or was renamed")
+    /// The check's `magnitude` is the job's baseline, which a new leader does not know otherwise.
+    func check(_ check: Check, job: String, start: Int64) -> CheckResult {
+        guard let observed, observed.upperBound > check.since else { return .unknown }
+        if let end = ends[job], end >= start - second {
+            return .healthy(since: observed.upperBound, reason: "the job has ended or was renamed")
         }
-        if let step = jobs.running[job],
-            kind == .jobStalled || step ?? .infinity <= JobFindings.recoveredRatio * (baseline ?? 0)
+        if let step = running[job],
+            check.kind == .jobStalled || step ?? .infinity <= JobFindings.recoveredRatio * (check.magnitude ?? 0)
         {
-            return .ok(since: observed.upperBound)
+            return .healthy(since: observed.upperBound)
         }
-        guard !jobs.known.contains(job), observed.upperBound - max(observed.lowerBound, lastFailing) > hour else {
+        guard !known.contains(job), observed.upperBound - max(observed.lowerBound, check.since) > hour else {
             return .unknown
         }
-        return .ok(since: observed.upperBound, reason: "the job was not seen for an hour")
+        return .healthy(since: observed.upperBound, reason: "the job was not seen for an hour")
     }
 
     /// A checkpoint interrupts a collision, but does not end it.
-    func stateOfCollision(at agent: IPAddress, lastFailing: Int64) -> CheckState {
-        guard let observed = jobs.observed, let heard = liveness.heard(agent) else { return .unknown }
-        let since = max(observed.lowerBound, heard.lowerBound, lastFailing, jobs.undersampled[agent] ?? .min)
-        return min(observed.upperBound, heard.upperBound) - since > 120 * second ? .ok(since: since) : .unknown
+    func checkCollisions(at agent: IPAddress, since lastFailing: Int64, _ liveness: Liveness) -> CheckResult {
+        guard let observed, let heard = liveness.heard(agent) else { return .unknown }
+        let since = max(observed.lowerBound, heard.lowerBound, lastFailing, undersampled[agent] ?? .min)
+        return min(observed.upperBound, heard.upperBound) - since > 120 * second ? .healthy(since: since) : .unknown
     }
 }

@@ -53,11 +53,8 @@ struct PauseOrigins {
         problem.origin = FabricProblem.Origin(location: origin, isNeighbor: isReceiving)
         if survey.hasRDMA, let source = origin.agent {
             problem.subjects.append(Subject.pauses(source))
-            // Polls show a storm port by port. Until that switch has reported all its ports, the pauses may come from
-            // beyond it.
-            problem.isSymptom =
-                problem.isSymptom
-                || !isReceiving && report.time - problem.start < report.liveness.pollingInterval(source) / 2 * 3
+            let wait: Int64 = CauseRule.backpressure.wait.length(period: report.liveness.pollingInterval(source))
+            if !isReceiving, report.time - problem.start < wait { problem.isSymptom = true }
         }
         if isReceiving, let host = survey.inventory[port].flatMap({ owners[$0.frames.pair.remote] }) {
             problem.summary += "; the pauses start behind \(origin), at \(survey.inventory.names[host])"

@@ -25,6 +25,8 @@ package struct CollectorStatus: Sendable {
     package var received: UInt64 = 0, dropped: UInt64 = 0
     /// Whether all shards responded, and whether one has lost its state lately.
     package var isComplete = true, isWarming = false
+    /// The version of the latest shard map in which a shard lost its state.
+    package var lossEpoch: UInt64 = 0
     /// For how long the process was suspended since the last poll. Unit: nanoseconds.
     package var pause: Int64 = 0
     package var hasClockJumped = false
@@ -69,7 +71,7 @@ struct CollectorHealth: Sendable {
     /// A failover, and the age of what the former leader has stored.
     private static let failoverMax = 30 * second
     /// Interruptions that are closer than this are one outage.
-    static let hold = 10 * second
+    private static let hold = 10 * second
 
     var record: JSONValue { .array(receiving.union(missing.keys).ordered().map(JSONValue.string)) }
 
@@ -118,7 +120,7 @@ struct CollectorHealth: Sendable {
             lastPause = nil
         }
         let isQuiet = checkQuiet(&liveness, at: now)
-        let hasLostShard = status.isWarming && !last.isWarming
+        let hasLostShard = hasLostShard(status)
         if isBlind || isQuiet || !status.isComplete {
             healthySince = nil
         } else if hasLostShard || liveness.listeningSince == now || healthySince ?? .max > now {
@@ -144,6 +146,18 @@ struct CollectorHealth: Sendable {
     var problem: FabricProblem? {
         guard let outage, outage.end - outage.start >= CollectorHealth.delay else { return nil }
         return FabricProblem(.collectorDown, .critical, at: .collector, start: outage.start, outage.cause)
+    }
+
+    func check(_ liveness: Liveness, at now: Int64) -> CheckResult {
+        if let problem { return .failing(problem) }
+        guard let since = healthySince, now - since >= CollectorHealth.hold else { return .unknown }
+        let hasDatagrams: Bool = liveness.newestArrival >= since || liveness.expectedIntervals.isEmpty
+        return hasDatagrams ? .healthy(since: since) : .unknown
+    }
+
+    /// Whether a shard has lost its state since the last update, also while an earlier loss is still warming up.
+    func hasLostShard(_ status: CollectorStatus) -> Bool {
+        status.isWarming && (!last.isWarming || status.lossEpoch > last.lossEpoch)
     }
 
     private mutating func note(_ cause: String, since: Int64? = nil, hasLostData: Bool = false, at now: Int64) {

@@ -30,10 +30,8 @@ package struct FabricReport: Sendable {
     fileprivate(set) var coverage = CoverageProblems()
     fileprivate(set) var jobs = JobFindings()
     fileprivate(set) var memory = PortMemory()
-    package fileprivate(set) var blackHoles = BlackHoles()
+    package fileprivate(set) var silentLoss = SilentLoss()
     package fileprivate(set) var bursts = BurstFindings()
-    package fileprivate(set) var cutOff = CutOffSwitches()
-    fileprivate(set) var deadLinks = DeadLinks()
     fileprivate(set) var overloads = Overloads()
     /// The agents with faults, with only those ports. They are newer than the survey's.
     fileprivate(set) var faulty = Inventory([])
@@ -68,7 +66,6 @@ package struct FabricTracker: Sendable {
     package private(set) var report: FabricReport
     /// The last time at which all was well, for the next process or leader.
     private var lastListening: Int64?
-    private var wasWarming = false
     package private(set) var builder = GraphBuilder()
 
     package init(gradesLinksByImpact: Bool = false) {
@@ -102,9 +99,7 @@ package struct FabricTracker: Sendable {
         report.survey.follow(changes, of: reading)
         report.survey.graph.removeSeries()
         report.memory.note(read: changes.read, in: report.survey.inventory, at: now)
-        report.blackHoles.note(read: changes.read, in: report.survey)
-        report.cutOff.note(read: changes.read, in: report.survey)
-        report.deadLinks.note(read: changes.read, in: report.survey)
+        report.silentLoss.note(read: changes.read, in: report.survey)
         report.bursts.note(read: changes.read, in: report.survey.inventory)
     }
 
@@ -127,8 +122,8 @@ package struct FabricTracker: Sendable {
     package mutating func update(_ devices: [DeviceState], _ status: CollectorStatus = CollectorStatus(), at now: Int64)
     {
         report.time = now
-        report.liveness.note(devices, isShardMissing: !status.isComplete || status.isWarming && !wasWarming, at: now)
-        wasWarming = status.isWarming
+        report.liveness.note(
+            devices, isShardMissing: !status.isComplete || report.collector.hasLostShard(status), at: now)
         var collector = report.collector
         collector.update(status, &report.liveness, oldestArrival: devices.map(\.firstArrival).min(), at: now)
         report.collector = collector
@@ -151,10 +146,7 @@ package struct FabricTracker: Sendable {
         let faults =
             PortProblems(report).problems.map(PauseOrigins(report).traced) + report.survey.problems
             + report.jobs.problems
-        let uncounted =
-            report.blackHoles.problems(in: report) + report.deadLinks.problems(in: report)
-            + report.cutOff.problems(in: report)
-            + report.bursts.problems(at: now)
+        let uncounted = report.silentLoss.problems(in: report) + report.bursts.problems(at: now)
         let attributed = report.overloads.traced(faults + uncounted, in: report).map(links.attributed)
         let own = [collector.problem, report.workers.problem(at: now)].compactMap(\.self)
         let silent = Impact(report).withCommonCauses(silent: silentSwitches(links))
@@ -176,11 +168,11 @@ package struct FabricTracker: Sendable {
     }
 
     package mutating func note(forwarded: [IPAddress: BlackHoles.Forwarded]) {
-        report.blackHoles.note(forwarded, in: report.survey)
+        report.silentLoss.blackHoles.note(forwarded, in: report.survey)
     }
 
     package mutating func note(arrivals: [SwitchPort: CutOffSwitches.Arrivals]) {
-        report.cutOff.note(arrivals, in: report.survey.inventory)
+        report.silentLoss.cutOff.note(arrivals, in: report.survey.inventory)
     }
 
     package mutating func note(bursts: [SwitchPort: PortBurst], readAt ports: [SwitchPort]) {

@@ -67,7 +67,7 @@ struct LostWorkers: Sendable {
     }
 
     /// - Parameter count: the number of workers before the failure, from the incident.
-    func state(expecting count: Double) -> CheckState {
-        Double(running.count) >= count ? .ok(since: lastChange) : .unknown
+    func check(expecting count: Double) -> CheckResult {
+        Double(running.count) >= count ? .healthy(since: lastChange) : .unknown
     }
 }

@@ -17,10 +17,8 @@ package struct Overloads: Sendable {
     /// nil unless samples are being read.
     fileprivate var traffic: [Port: [String]]?
 
-    /// How long a page waits for the samples.
-    private static let delayMax = 8 * second
     /// The mean utilization from which the load is a likely reason for a full queue.
-    fileprivate static let busy: Float = 0.5
+    static let busy: Float = 0.5
     fileprivate static let portsPerRead = 64
 
     mutating func note(_ found: [Port: [String]], current: [Port]) {
@@ -32,7 +30,7 @@ package struct Overloads: Sendable {
         guard let traffic else { return problems }
         let overloaded = Dictionary(grouping: report.overloadedPorts, by: \.port)
         return problems.map { problem in
-            guard problem.kind.isCongestion, problem.kind != .pfcPause else { return problem }
+            guard CauseRule.sharedTraffic.explains(problem.kind) else { return problem }
             guard let agent = problem.location.agent, let ifIndex = problem.location.ifIndex else { return problem }
             let isOutput = !problem.id.hasSuffix(":in")
             guard let port = overloaded[SwitchPort(agent, ifIndex)]?.first(where: { $0.isOutput == isOutput }) else {
@@ -40,7 +38,7 @@ package struct Overloads: Sendable {
             }
             var traced = problem
             traced.traffic = traffic[port] ?? []
-            let isUnread = traffic[port] == nil && report.time - port.start < Overloads.delayMax
+            let isUnread = traffic[port] == nil && report.time - port.start < CauseRule.sharedTraffic.wait.length()
             if isUnread, overloaded.count > 1 { traced.isSymptom = true }
             return traced
         }

@@ -1,5 +1,6 @@
 // One fault at one location, with its time and its cause.
 
+internal import Bytes
 package import JSON
 internal import NetworkModel
 
@@ -13,10 +14,26 @@ extension PathVerdict {
         var packetsPerSecond: Double?, incident: String?
         /// The port whose traffic is the cause, with the ifIndexes by which samples may name it.
         package internal(set) var congested: (port: Port, ifIndexes: [UInt32])?
-        /// When the congestion was worst, and the flows of that time.
+        /// When the fault lasted or the congestion was worst, and the flows of that time.
         package var period: Range<Int64>?, flows: JSONValue?
         /// Whether only packet samples show it.
         var isBurst = false
+        var affectsOutput: Bool?
+
+        func describes(_ problem: FabricProblem) -> Bool {
+            guard kind == problem.kind.rawValue, affectsOutput == problem.affectsOutput else { return false }
+            return location.agent == problem.location.agent && location.ifIndex == problem.location.ifIndex
+        }
+
+        /// Takes the incident and the time of one occurrence of the fault.
+        mutating func merge(_ problem: FabricProblem, during interval: Range<Int64>) {
+            incident = incident ?? problem.incident
+            // Samples date congestion more precisely than polls do.
+            guard congested == nil else { return }
+            let start: Int64 = min(problem.start, period?.lowerBound ?? .max)
+            let end: Int64 = max(problem.end ?? .max, period?.upperBound ?? start)
+            period = (start..<end).clamped(to: interval)
+        }
 
         package var lacksReason: Bool { kind == "discards" && reason == nil }
 

@@ -198,50 +198,37 @@ package struct PathVerdict: Sendable {
         findings.append(finding)
     }
 
-    /// Applies the thresholds of fabric problems to the recorded counters, so that the result does not depend on an
-    /// incident.
-    package mutating func checkCounters(_ peaks: (Port) -> Peaks) {
+    /// Checks the recorded counters, so that the result does not depend on an incident.
+    package mutating func checkCounters(during interval: Range<Int64>, _ peaks: (Port) -> Peaks) {
         var missing: [String] = []
         for port in ports {
-            var peak = peaks(port)
-            if let device = survey.inventory.indexOfAgent[port.agent], survey.inventory.countsCapturedPackets(device) {
-                (peak.discards, peak.errors) = (nil, nil)
-            }
             let location = survey.inventory.location(agent: port.agent, ifIndex: port.ifIndex)
-            let direction = port.isOutput ? "output" : "input"
-            if peak.discards != nil { checked.insert(port.agent) }
-            let load = (peak.utilization ?? .infinity) / 100
-            if peak.discards == nil || peak.errors == nil || load > CounterLimits.saturation.upperBound {
-                missing.append(location.description)
+            for (kind, result) in survey.checkCounters(of: port, during: interval, peaks(port)) {
+                if kind == .discards, result != .unknown { checked.insert(port.agent) }
+                switch result {
+                case .failing(let problem):
+                    var found: Finding = finding(problem)
+                    found.packetsPerSecond = problem.evidence.first?.value
+                    findings.append(found)
+                case .healthy(_, let reason?): unchecked.append(reason)
+                case .healthy: break
+                case .unknown: missing.append(location.description)
+                }
             }
-            for (kind, rate, limit) in [
-                ("discards", peak.discards, CounterLimits.discards), ("errors", peak.errors, CounterLimits.errors),
-            ] {
-                guard let rate, limit.isReached(by: rate, of: peak.packets ?? 0) else { continue }
-                findings.append(
-                    Finding(
-                        kind: kind, severity: .warning, location: location,
-                        summary: "Up to \(rate.brief) \(direction) \(kind) per second at \(location)",
-                        packetsPerSecond: rate,
-                        congested: kind == "discards" && port.isOutput ? congestion(at: port) : nil))
-            }
-            guard CounterLimits.saturation.contains(load) else { continue }
-            guard !carriesRDMA(port) else {
-                unchecked.append("\(location) ran at line rate, which is normal for RDMA")
-                continue
-            }
-            findings.append(
-                Finding(
-                    kind: "saturation", severity: .warning, location: location,
-                    summary: "Congestion at \(location): up to \(load.percent) \(direction) utilization",
-                    congested: congestion(at: port)))
         }
         note("Discards, errors or utilization are not known for", missing)
     }
 
-    /// A full port is then normal, as it is for fabric problems.
-    private func carriesRDMA(_ port: Port) -> Bool {
-        survey.inventory.endpoint(port.agent, port.ifIndex).map(survey.carriesRDMA) ?? false
+    private func finding(_ problem: FabricProblem) -> Finding {
+        var finding = Finding(
+            kind: problem.kind.rawValue, severity: problem.severity, location: problem.location,
+            summary: problem.summary, affectsOutput: problem.affectsOutput)
+        guard let agent = problem.location.agent, let ifIndex = problem.location.ifIndex else { return finding }
+        guard problem.kind.isCongestion, let isOutput = problem.affectsOutput else { return finding }
+        // Input discards are rarely a full queue.
+        guard isOutput || problem.kind == .saturation else { return finding }
+        finding.congested = congestion(at: Port(agent: agent, ifIndex: ifIndex, isOutput: isOutput))
+        return finding
     }
 
     package mutating func add(_ bursts: [PortBurst], at port: Port) {
@@ -254,10 +241,10 @@ package struct PathVerdict: Sendable {
                 findings[undated].period = burst.period
                 continue
             }
-            findings.append(
-                Finding(
-                    kind: problem.kind.rawValue, severity: problem.severity, location: problem.location,
-                    summary: problem.summary, congested: congestion(at: port), period: burst.period, isBurst: true))
+            var found: Finding = finding(problem)
+            found.period = burst.period
+            found.isBurst = true
+            findings.append(found)
         }
     }
 
@@ -272,48 +259,16 @@ package struct PathVerdict: Sendable {
         }
     }
 
-    /// Adds a problem or the symptom of an incident, if it is on the path.
-    /// - Parameter ends: its location, and the other end of its link.
-    package mutating func add(
-        _ kind: FabricProblem.Kind, _ severity: FabricProblem.Severity, at ends: [(agent: IPAddress, ifIndex: UInt32?)],
-        isOutput: Bool = false, summary: String,
-        incident: String?
-    ) {
-        guard let first = ends.first, severity > .info else { return }
-        let location = survey.inventory.location(agent: first.agent, ifIndex: first.ifIndex)
-        if let index = findings.firstIndex(where: { $0.kind == kind.rawValue && $0.location == location }) {
-            findings[index].incident = findings[index].incident ?? incident
-            return
-        }
-        let isOnPath =
-            switch kind {
-            case .silentLoss, .errors, .discards, .saturation: passes(first, asOutput: [isOutput])
-            case .hashCollision: passes(first, asOutput: [true])
-            case .linkDown, .linkFlapping, .opticalPower, .pfcPause:
-                ends.contains { passes($0, asOutput: [false, true]) }
-            case .switchSilent: ports.contains { $0.agent == first.agent }
-            default: false
-            }
-        if isOnPath, kind == .switchSilent {
-            silence = "\(summary), so the path cannot be checked"
-        } else if isOnPath {
-            let port = first.ifIndex.map { Port(agent: first.agent, ifIndex: $0, isOutput: isOutput) }
-            let isCongested = kind == .saturation || [.discards, .hashCollision].contains(kind) && isOutput
-            findings.append(
-                Finding(
-                    kind: kind.rawValue, severity: severity, location: location, summary: summary, incident: incident,
-                    congested: isCongested ? port.map(congestion) : nil))
-        }
-    }
-
-    private func passes(_ end: (agent: IPAddress, ifIndex: UInt32?), asOutput directions: [Bool]) -> Bool {
-        guard let ifIndex = end.ifIndex else { return false }
-        let members =
-            survey.inventory.endpoint(end.agent, ifIndex).map { survey.inventory.physicalPorts($0).map(\.ifIndex) } ?? [
-                ifIndex
-            ]
-        return members.contains { member in
-            directions.contains { portSet.contains(Port(agent: end.agent, ifIndex: member, isOutput: $0)) }
+    /// Adds those of the current and past problems that affect the path.
+    package mutating func add(_ problems: [FabricProblem], during interval: Range<Int64>) {
+        let inputs: Set<SwitchPort> = Set(ports.filter { !$0.isOutput }.map { SwitchPort($0.agent, $0.ifIndex) })
+        let known: Findings = Findings(problems.filter { $0.severity > .info }, during: interval, survey)
+        for problem in known.affecting(inputs: inputs, outputs: Set(ports.compactMap(\.output))) {
+            if problem.kind == .switchSilent { silence = "\(problem.summary), so the path cannot be checked" }
+            guard CauseRule.trafficPath.causes.contains(problem.kind) else { continue }
+            let index: Int = findings.firstIndex { $0.describes(problem) } ?? findings.count
+            if index == findings.count { findings.append(finding(problem)) }
+            findings[index].merge(problem, during: interval)
         }
     }
 

@@ -18,8 +18,8 @@ struct Silence {
     /// How long a job may pause without visible storage traffic, for a checkpoint to a local disk or over another
     /// network.
     private static let pauseMax = 240 * second
-    /// How long the counters of a failed link take to arrive.
-    private static let pollDelay = 40 * second
+    /// How long the latest datagrams of a switch may take to arrive.
+    private static let arrivalDelayMax = 60 * second
     /// How long an evaluation and a checkpoint explain busy GPUs without RDMA.
     private static let otherWorkMax = 1_800 * second, transferMax = 600 * second
     /// Logs and heartbeats are far below this. Unit: bits per second.
@@ -37,7 +37,7 @@ struct Silence {
             ? environment.hosts.activity(of: job.hosts, in: last..<end) : nil
         if activity == .released { return (.ended, "its processes have left the GPUs") }
         guard end - last >= job.silenceLimit else { return (.running, nil) }
-        guard let observed = observedPeriod(of: job), end - observed.upperBound < 3 * Silence.pollDelay / 2 else {
+        guard let observed = observedPeriod(of: job), end - observed.upperBound < Silence.arrivalDelayMax else {
             return (.unknown, "samples of its switches are missing")
         }
         let paused = observed.upperBound - max(observed.lowerBound, job.lastCheckpoint ?? .min)
@@ -47,11 +47,10 @@ struct Silence {
         guard paused >= job.silenceLimit else { return (.unknown, "its switches have not confirmed the silence yet") }
         // A transfer of weights ends, and leaves the GPUs busy.
         let trains = job.trains
-        let onset = last - Silence.pollDelay...last + Silence.pollDelay
         if activity == .busy, trains || job.isSustained {
             let mayBeWorking = job.stallReason == nil && paused < Silence.otherWorkMax
             if mayBeWorking, let work = otherWork(of: job),
-                !suspects.hasOutage(on: job, beginningIn: onset, includingEnded: true)
+                !suspects.hasOutage(on: job, silentSince: last, includingEnded: true)
             {
                 return (.unknown, work)
             }
@@ -60,7 +59,7 @@ struct Silence {
         if activity == .busy, !job.isWorkload { return (.ended, "it had no step, and was probably a transfer") }
         // A fault that has ended can explain the start of a stall, but must not prolong it.
         let mayBegin = job.stallReason == nil && activity != .idle
-        let hasFault = isCurrent && trains && suspects.hasOutage(on: job, beginningIn: onset, includingEnded: mayBegin)
+        let hasFault = isCurrent && trains && suspects.hasOutage(on: job, silentSince: last, includingEnded: mayBegin)
         if hasFault, activity != .pending { return (.stalled, "a network fault began at the same time") }
         if job.isWorkload, trains, paused >= Silence.pauseMax { return (.stalled, "its workload has not ended") }
         let isIdle =

@@ -5,47 +5,42 @@ internal import FabricHealth
 
 struct Suspects {
     private let report: FabricReport
-    private let problems: [FabricProblem]
-    /// Indices in `problems`. A switch has the ifIndex 0.
-    private var atPort: [SwitchPort: [Int]] = [:]
+    private let findings: Findings
 
     static let listedMax = 100
-    /// A hash collision takes this long to show.
-    private static let detectionTime = 60 * second
+    private static let rule: CauseRule = .jobPath
 
     /// - Parameter collisions: newer than those of the report.
     init(_ report: FabricReport, collisions: [FabricProblem] = []) {
         self.report = report
         let faults = report.problems.filter {
-            $0.kind.affectsJobs && $0.kind != .hashCollision && ($0.severity > .info || $0.kind == .linkDown)
+            guard Suspects.rule.causes.contains($0.kind), $0.kind != .hashCollision else { return false }
+            return $0.severity > .info || $0.kind == .linkDown
         }
         let known = faults + collisions
         let locations = Set(known.map(\.location))
-        problems = known + report.problems.filter { $0.isBurst && !locations.contains($0.location) }
-        for (index, problem) in problems.enumerated() {
-            guard let agent = problem.location.agent else { continue }
-            atPort[SwitchPort(agent, problem.location.ifIndex ?? 0), default: []].append(index)
-        }
+        let bursts: [FabricProblem] = report.problems.filter { $0.isBurst && !locations.contains($0.location) }
+        findings = Findings(known + bursts, report.survey)
     }
 
     /// The most severe first, and pauses that have only spread last. Those with one origin are one suspect.
     func problems(on job: GPUJob) -> [FabricProblem] {
-        guard !problems.isEmpty else { return [] }
+        guard !findings.isEmpty else { return [] }
         let ports = job.pathPorts(in: report.survey)
-        let indices = Set(ports.flatMap { (atPort[$0] ?? []) + (atPort[SwitchPort($0.agent, 0)] ?? []) })
+        let problems: [FabricProblem] = findings.affecting(inputs: ports, outputs: ports)
         func rank(_ index: Int) -> (Int, Int) {
             (problems[index].origin.map { $0.location == problems[index].location ? 0 : 1 } ?? 0, index)
         }
         var origins: Set<FabricProblem.Origin> = []
-        return indices.ordered { rank($0) < rank($1) }.map { problems[$0] }.filter { problem in
+        return problems.indices.ordered { rank($0) < rank($1) }.map { problems[$0] }.filter { problem in
             problem.origin.map { origins.insert($0).inserted } ?? true
         }
     }
 
     /// Whether a fault that can stop all traffic of a connection began at about this time.
-    func hasOutage(on job: GPUJob, beginningIn times: ClosedRange<Int64>, includingEnded: Bool) -> Bool {
+    func hasOutage(on job: GPUJob, silentSince time: Int64, includingEnded: Bool) -> Bool {
         (problems(on: job) + (includingEnded ? job.suspectMemory.problems(besides: []) : [])).contains { problem in
-            times.contains(problem.start) && problem.canStallJobs
+            CauseRule.jobOutage.onset(ofEffectsOf: problem.start...problem.start).contains(time) && problem.canStallJobs
         }
     }
 
@@ -61,19 +56,19 @@ struct Suspects {
         let isTroubled = job.slowedSince != nil || job.reason != nil
         job.suspectMemory.update(
             causes, at: report.time, lastData: job.active.upperBound, pause: isTroubled ? job.recentPause : 0,
-            recovery: isTroubled ? 120 * second + Int64(15e9 * step) : 0)
+            recovery: isTroubled ? Suspects.rule.aftermath.length(period: Int64(1e9 * step)) : 0)
     }
 
     /// What began long after a job fell silent is hardly the cause.
     private func isLate(_ problem: FabricProblem, for job: GPUJob) -> Bool {
-        problem.start > job.active.upperBound + Suspects.detectionTime
+        problem.start > job.active.upperBound + Suspects.rule.lead.length()
     }
 
     /// An outage that began with a stall comes before chronic problems.
     private func ranked(_ suspects: [FabricProblem], for job: GPUJob) -> [FabricProblem] {
         func rank(_ problem: FabricProblem) -> Int {
             if isLate(problem, for: job) { return 2 }
-            let isRecent = problem.start >= job.active.upperBound - Suspects.detectionTime
+            let isRecent = problem.start >= job.active.upperBound - Suspects.rule.lag.length()
             return job.status == .stalled && isRecent && problem.canStallJobs ? 0 : 1
         }
         return suspects.ordered { rank($0) < rank($1) }
@@ -86,7 +81,7 @@ struct Suspects {
         let suspects = ranked(current + ended, for: job)
         let isStalled = job.status == .stalled
         let start = isStalled ? job.active.upperBound : job.slowedSince ?? report.time
-        let isEarly = !isStalled && suspects.isEmpty && report.time - start < Suspects.detectionTime
+        let isEarly = !isStalled && suspects.isEmpty && report.time - start < Suspects.rule.wait.length()
         let ports = job.pathPorts(in: report.survey)
         let checked = ports.filter(report.survey.hasCounters)
         // Without hosts, the fault may be on another rail. And a port's problem ends when a checkpoint leaves it idle

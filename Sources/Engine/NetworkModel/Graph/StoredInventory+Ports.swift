@@ -54,7 +54,9 @@ extension StoredInventory.Switch {
     }
 
     private mutating func noteUsedPorts(of device: DeviceState) {
-        if usedPorts.count > device.ports.count, device.hasPolledAllPorts {
+        // The first polls of a port may be lost after a restart, and its outage is reported only if it was in use.
+        let isPortListFinal: Bool = device.lastArrival - device.firstArrival > 2 * silenceLimit(device.pollingInterval)
+        if usedPorts.count > device.ports.count, device.hasPolledAllPorts, isPortListFinal {
             usedPorts = usedPorts.filter { device.index(ofPort: $0) != nil }
         }
         for index in device.ports.indices {

@@ -37,7 +37,9 @@ package struct PortCheck {
 
     /// - Parameter filter: selects the traffic whose drops the verdict has.
     func run(on verdict: inout PathVerdict, filter: String?) async throws {
-        verdict.checkCounters(try await RecordedTraffic(service, interval).peaks(of: verdict.ports))
+        let peaks = try await RecordedCounters(history: service.history, interval: interval).peaks(
+            of: verdict.ports, survey)
+        verdict.checkCounters(during: interval) { peaks[$0] ?? (nil, nil, nil, nil) }
         addKnownFaults(to: &verdict)
         try await addBursts(to: &verdict)
         verdict.rank()
@@ -52,16 +54,8 @@ package struct PortCheck {
     }
 
     private func addKnownFaults(to verdict: inout PathVerdict) {
-        for problem in problems {
-            let ends = [problem.location, problem.peer].compactMap { end in
-                end?.agent.map { (agent: $0, ifIndex: end?.ifIndex) }
-            }
-            verdict.add(
-                problem.kind, problem.severity, at: ends, isOutput: problem.id.hasSuffix(":out"),
-                summary: problem.summary, incident: nil)
-        }
         let incidents = known.incidents.filter { $0.rule.source == .problem }
-        for incident in incidents { verdict.add(incident, during: interval) }
+        verdict.add(problems + incidents.flatMap { $0.problems(in: survey) }, during: interval)
         if let large = incidents.first(where: \.lacksSymptoms) {
             verdict.unchecked.append("Not all locations of the incident \(large.id) were retained")
         }

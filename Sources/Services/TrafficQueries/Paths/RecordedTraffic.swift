@@ -192,36 +192,6 @@ package struct RecordedTraffic {
         }
     }
 
-    /// The highest polls of these ports.
-    func peaks(of ports: [PathVerdict.Port]) async throws -> (PathVerdict.Port) -> PathVerdict.Peaks {
-        let names = ["ifin", "ifout"].flatMap { prefix in
-            ["pkts", "discards", "errors", "utilization"].map { prefix + $0 }
-        }
-        let listed = ports.prefix(HistoryMetricsQuery.countMax)
-        let agents = Set(Set(listed.map(\.agent)).ordered().prefix(QueryLimits.agentsMax))
-        guard !agents.isEmpty else { return { _ in (nil, nil, nil, nil) } }
-        var query = HistoryMetricsQuery(
-            try names.map { try HistoryMetricsQuery.Term($0) }, agents: .listed(addresses: agents, names: []),
-            interval: interval,
-            step: Int64(interval.count))
-        query.count = 0
-        for term in names.indices {
-            query.extraPorts[term] = listed.filter { $0.isOutput == (term >= 4) }.map { ($0.agent, $0.ifIndex) }
-        }
-        let series = try await history.metrics(query).series
-        var maxima: [IPAddress: [UInt32: [Int: Double]]] = [:]
-        for one in series {
-            if let port = one.port {
-                maxima[port.agent, default: [:]][port.ifIndex, default: [:]][one.term] = one.maximum
-            }
-        }
-        return { port in
-            let found = maxima[port.agent]?[port.ifIndex] ?? [:]
-            let first = port.isOutput ? 4 : 0
-            return (found[first], found[first + 1], found[first + 2], found[first + 3])
-        }
-    }
-
     /// The flows that have at least a twentieth of a member's load; nil without the history.
     package mutating func largeFlows(on member: LoadSharingGroup.Member) async throws -> JSONValue? {
         guard let agent = member.location.agent else { return nil }

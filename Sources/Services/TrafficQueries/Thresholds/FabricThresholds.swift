@@ -9,6 +9,7 @@ package import EventLogs
 internal import FlowLanguage
 package import Queries
 internal import QueryDistribution
+package import RecordStorage
 package import ShardEngine
 package import Supervision
 internal import Synchronization
@@ -27,6 +28,8 @@ package actor FabricThresholds {
         var confirmedValues: [String?: Double] = [:]
         /// By flow key; the only key is nil without `byFlow`.
         var states: [String?: State] = [:]
+        /// The latest re-arming, or else the first reading that could have re-armed it.
+        var rearming: Rearming?
 
         var mayLackStates: Bool { !isMeasured && (threshold.byFlow || states.isEmpty) }
     }
@@ -54,6 +57,10 @@ package actor FabricThresholds {
     private var hasDefinitions = false
     /// Where the events of this coordinator's latest leader term begin in the log.
     private var ownEvents: (term: Int, firstID: Int64)?
+    /// The cluster's store; nil in a single server.
+    private let records: RecordBackend?
+    /// What that store has, once it was read in a leader term.
+    private var stored: (term: Int, rearmings: [String: Rearming])?
 
     private static let aggregatesPause = Duration.seconds(2)
     /// Per threshold. Beyond it, flows that are below the level re-arm before their timeout.
@@ -62,13 +69,14 @@ package actor FabricThresholds {
     private static let leaderAdvanceMax: Int64 = 2_000_000_000
 
     package init(
-        traffic: TrafficService, events: EventLog, leader: LeaderStatus,
+        traffic: TrafficService, events: EventLog, leader: LeaderStatus, records: RecordBackend? = nil,
         logEvents: @escaping @Sendable ([ThresholdEvent]) async -> Void
     ) {
         self.traffic = traffic
         queries = traffic.queries
         self.events = events
         self.leader = leader
+        self.records = records
         self.logEvents = logEvents
     }
 
@@ -88,6 +96,26 @@ package actor FabricThresholds {
         // Many thresholds take at most a quarter of the time.
         job.pause = { max(Self.aggregatesPause, ($0.lastDuration ?? .zero) * 3) }
         return job
+    }
+
+    /// A separate job, because a slow store must not delay the thresholds.
+    package nonisolated var rearmingJob: Job? {
+        guard let records else { return nil }
+        return Job("threshold-rearming", every: Self.aggregatesPause, .leaderOnly) { _ in
+            try await self.storeRearmings(in: records)
+        }
+    }
+
+    private func storeRearmings(in records: RecordBackend) async throws {
+        guard !watches.isEmpty, let term = await leader.term() else { return }
+        if stored?.term != term { stored = (term, Rearming.decode(try await records.read(Rearming.recordKey) ?? [])) }
+        // The events that have waited for the former leader's record need it before it is replaced.
+        await report()
+        var current: [String: Rearming] = [:]
+        for (name, watch) in watches { current[name] = watch.rearming ?? stored?.rearmings[name] }
+        guard current != stored?.rearmings else { return }
+        try await records.write(Rearming.recordKey, Rearming.encode(current))
+        stored = (term, current)
     }
 
     /// The thresholds with `aggMode` whose value is known. Nothing shows that the others have recovered.
@@ -205,17 +233,21 @@ package actor FabricThresholds {
         watch.confirmedValues = above
         let isFull = watch.states.count > FabricThresholds.statesMax
         guard isComplete && reading.canRearm(threshold) || isFull else { return }
+        let formerCount: Int = watch.states.count
         for (key, state) in watch.states where above[key] == nil {
             let since = state.belowSince ?? now
             watch.states[key]?.belowSince = since
             if isFull || now - since >= timeout { watch.states[key] = nil }
         }
+        guard watch.rearming == nil || watch.states.count < formerCount else { return }
+        guard watch.states.count <= Rearming.triggeredMax else { return }
+        watch.rearming = Rearming(time: now, triggered: Set(watch.states.keys.map { $0 ?? "" }))
     }
 
     /// The leader logs the pending events; a follower waits until it finds them in its copy of the log.
     ///
-    /// The log does not record re-arming. So another leader's event counts as the same crossing unless this coordinator
-    /// has seen the value below the level since then.
+    /// Another leader's event counts as the same crossing, unless this coordinator has seen the value below the level
+    /// since then, or a leader has recorded that the threshold re-armed.
     private func report() async {
         guard watches.values.contains(where: { $0.states.values.contains { $0.pending != nil } }) else { return }
         let term = await leader.term()
@@ -231,7 +263,11 @@ package actor FabricThresholds {
                 .reduce(into: [String?: Int64]()) { $0[watch.threshold.byFlow ? $1.flowKey : nil] = $1.time }
             for (key, state) in watch.states {
                 guard let event = state.pending else { continue }
-                let isLogged = times[key].map { $0 >= state.earliestCrossing - Self.leaderAdvanceMax } ?? false
+                var isLogged = times[key].map { $0 >= state.earliestCrossing - Self.leaderAdvanceMax } ?? false
+                if isLogged, isLeader, records != nil, let time = times[key] {
+                    guard let stored, stored.term == term else { continue }
+                    isLogged = stored.rearmings[name]?.follows(eventAt: time, key: key) != true
+                }
                 if !isLogged, isLeader { due.append(event) }
                 if isLogged || isLeader { watches[name]?.states[key]?.pending = nil }
             }

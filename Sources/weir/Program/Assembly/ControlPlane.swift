@@ -128,7 +128,8 @@ struct ControlPlane: Sendable {
         traffic.counting = counting
         traffic.labels = labels
         fabricThresholds = FabricThresholds(
-            traffic: traffic, events: node.events, leader: leader, logEvents: node.logEvents)
+            traffic: traffic, events: node.events, leader: leader, records: node.cluster == nil ? nil : node.records,
+            logEvents: node.logEvents)
         let schedule = NetBoxSource.Schedule(
             pause: .seconds(settings.netboxInterval), includesCables: settings.netboxCables)
         netBox = try netBoxClient(settings).map { [fabricMonitor, labels] client in
@@ -174,7 +175,7 @@ struct ControlPlane: Sendable {
             fabricMonitor.dropReasonsJob,
             fabricMonitor.trafficJob,
             fabricMonitor.samplingJob, fabricMonitor.coverageJob, gpuJobs.job, fabricThresholds.job, protector.job,
-            fabricThresholds.aggregatesJob, alerts.job,
+            fabricThresholds.aggregatesJob, fabricThresholds.rearmingJob, alerts.job,
             EventPins(events: node.events, queries: queries).job, IncidentPins(alerts, history: queries.history).job,
         ].compactMap { $0?.withReservedQueries }
     }
@@ -212,6 +213,7 @@ extension ControlPlane.Node {
         let counters = ingest()
         status.received = counters.datagramsReceived
         status.dropped = counters.droppedByKernel
+        status.lossEpoch = cluster?.map?.owners.map(\.lostIn).max() ?? 0
         // The time of a capture waits for its ingest node.
         guard let cluster, !clock.isCapture else { return status }
         for member in cluster.snapshot?.members ?? [] where member.join.role == .worker && !member.heartbeat.isDraining

@@ -180,20 +180,26 @@ function showTraffic(query) {
 }
 
 /**
- * A job's suspects, or the origin of PFC pauses. Only current problems have them.
+ * A job's suspects, the jobs that suspect this fault, and the origin of PFC pauses. Only current problems have them.
  * @param {Details} details
  * @param {AbortSignal} signal
  */
 async function relatedView(details, signal) {
   const paused = details.symptoms.filter(({ kind }) => kind === 'pfc_pause').map(({ location }) => keyOf(location));
-  if (details.end || !isOfJob(details) && paused.length === 0) return null;
+  if (details.end || !isOfJob(details) && !details.location?.agent) return null;
   const { problems } = await currentProblems(signal);
   const suspects = problems.find(({ kind, location }) =>
     kind === details.kind && location.node === details.location.node
   )?.suspects;
   if (suspects?.length) return notice('Suspects on the job’s paths', problemItems(suspects, problems));
   const pause = problems.find(({ origin, location }) => origin && paused.includes(keyOf(location)));
-  return pause && notice('PFC pauses', originNote(pause));
+  const own = new Set(details.symptoms.map(({ kind, location }) => location && `${kind} ${keyOf(location)}`));
+  const ids = problems.filter(({ kind, location }) => own.has(`${kind} ${keyOf(location)}`)).map(({ id }) => id);
+  const jobs = problems.filter((job) => job.suspects?.some((id) => ids.includes(id))).map(({ id }) => id);
+  return [
+    pause && notice('PFC pauses', originNote(pause)),
+    jobs.length > 0 && notice('Affected GPU jobs', problemItems(jobs, problems)),
+  ];
 }
 
 /** Selects a range that includes the time before the incident, which shows the traffic that it interrupted. */

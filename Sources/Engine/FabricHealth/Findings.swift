@@ -1,0 +1,64 @@
+// What checks return, and which of their findings affect a port. Verdicts, the port page and the suspects of GPU jobs
+// all select their findings here.
+
+internal import Bytes
+package import NetworkModel
+
+/// The result of checking one object for one interval.
+package enum CheckResult: Equatable, Sendable {
+    case failing(FabricProblem)
+    /// - Parameter reason: why the check does not apply, if the object has not simply passed it.
+    case healthy(since: Int64, reason: String? = nil)
+    case unknown
+}
+
+package struct Findings: Sendable {
+    private let problems: [FabricProblem]
+    /// Indices in `problems`. A switch has the ifIndex 0.
+    private var atPort: [SwitchPort: [Int]] = [:]
+
+    package init(_ problems: [FabricProblem], during interval: Range<Int64>? = nil, _ survey: FabricSurvey) {
+        self.problems = problems.filter { interval.map($0.overlaps) ?? true }
+        for (index, problem) in self.problems.enumerated() {
+            let peer: NetworkLocation? = problem.kind.affectsBothEnds ? problem.peer : nil
+            for case let location? in [problem.location, peer] {
+                guard let agent = location.agent else { continue }
+                let port: SwitchPort = SwitchPort(agent, location.ifIndex ?? 0)
+                for affected in Set([port] + survey.members(of: port)) { atPort[affected, default: []].append(index) }
+            }
+        }
+    }
+
+    package var isEmpty: Bool { problems.isEmpty }
+
+    /// The problems that affect traffic through these ports, in their original order.
+    package func affecting(inputs: Set<SwitchPort>, outputs: Set<SwitchPort>) -> [FabricProblem] {
+        var found: Set<Int> = []
+        for (ports, isOutput) in [(inputs, false), (outputs, true)] {
+            for port in ports {
+                found.formUnion(atPort[SwitchPort(port.agent, 0)] ?? [])
+                found.formUnion((atPort[port] ?? []).filter { problems[$0].affectsOutput != !isOutput })
+            }
+        }
+        return found.ordered().map { problems[$0] }
+    }
+}
+
+extension FabricProblem.Kind {
+    fileprivate var affectsBothEnds: Bool { [.linkDown, .linkFlapping, .opticalPower, .pfcPause].contains(self) }
+}
+
+extension FabricProblem {
+    /// Whether the problem affects the output of its port rather than the input; nil if it affects both.
+    var affectsOutput: Bool? {
+        switch kind {
+        case .silentLoss, .errors, .discards, .saturation: id.hasSuffix(":out")
+        case .hashCollision: true
+        default: nil
+        }
+    }
+
+    fileprivate func overlaps(_ interval: Range<Int64>) -> Bool {
+        start < interval.upperBound && end ?? .max >= interval.lowerBound
+    }
+}

@@ -1,0 +1,29 @@
+// Reads the findings of the past back from the incidents that have stored them.
+
+internal import Alerts
+internal import Bytes
+internal import Definitions
+internal import FabricHealth
+
+extension Incident {
+    func problems(in survey: FabricSurvey) -> [FabricProblem] {
+        func location(_ stored: AlertLocation) -> FabricProblem.Location? {
+            guard let agent = stored.agent.flatMap({ IPAddress($0) }) else { return nil }
+            return survey.inventory.location(agent: agent, ifIndex: stored.ifIndex.flatMap { UInt32($0) })
+        }
+        return allSymptoms.compactMap { symptom -> FabricProblem? in
+            let condition: AlertCondition = symptom.condition
+            guard let kind = FabricProblem.Kind(rawValue: symptom.rule.name),
+                let severity = FabricProblem.Severity(rawValue: condition.severity.rawValue),
+                let port = location(condition.location)
+            else { return nil }
+            var problem = FabricProblem(
+                kind, severity, at: port, variant: condition.labels["direction"], start: condition.since ?? start,
+                symptom.summary)
+            problem.peer = condition.peer.flatMap(location)
+            problem.end = symptom.end ?? end
+            problem.incident = id
+            return problem
+        }
+    }
+}
