@@ -49,6 +49,8 @@ actor MemoryLimit {
     private static let resident = 90, allocated = 60, residentMost = 97
     /// An agent takes less with its first datagrams. Unit: bytes.
     private static let agentBytes = 8_192
+    /// New agents per check that may rely on free memory between used pieces, which cannot be measured.
+    private static let admissibleMin = 16
 
     /// The history grows to its budget whatever is evicted, so the rest of that budget counts as used.
     private var residentBytes: Int { ProcessMemory.resident + (pool.history?.service.store.unusedBytes ?? 0) }
@@ -57,6 +59,8 @@ actor MemoryLimit {
 
     private var isResidentReached: Bool { residentBytes > bytesMax / 100 * MemoryLimit.resident }
     private var isReached: Bool { isResidentReached && allocatedBytes > bytesMax / 100 * MemoryLimit.allocated }
+
+    private var unusedBytes: Int { bytesMax / 100 * MemoryLimit.residentMost - residentBytes }
 
     private func makeRoom() async -> Dropped {
         var all = Dropped()
@@ -77,6 +81,9 @@ actor MemoryLimit {
                 ProcessMemory.release()
                 guard isReached else { break }
             }
+        } else if !isFull, unusedBytes < 0 {
+            // Under a small limit, the program's own code fills so much of it that `allocated` is reached too late.
+            all = await pool.drop(.agentsHeardOnce)
         }
         pool.room.admit(admissible)
         return all
@@ -85,9 +92,7 @@ actor MemoryLimit {
     /// Number of new agents for which there is memory.
     private var admissible: Int {
         if isReached { return 0 }
-        let unused = bytesMax / 100 * MemoryLimit.residentMost - residentBytes
-        let free = isResidentReached ? bytesMax / 100 * MemoryLimit.allocated - allocatedBytes : 0
-        return max(0, unused, free) / MemoryLimit.agentBytes
+        return max(unusedBytes / MemoryLimit.agentBytes, MemoryLimit.admissibleMin)
     }
 }
 
