@@ -19,9 +19,10 @@ struct HostObservationsRequest: HistoryRequest {
 
     func respond(_ context: ScanContext) -> Scanned<[HostObservation]> {
         var collector = ObservationCollector(counted: counted, serverMACs: Set(serverMACs))
-        var report = DatagramScan(selection, context, for: .datagrams).run { collector.add($0, $1) }
-        report.isTruncated = collector.isTruncated
-        return Scanned(report: report, result: collector.observations)
+        var samples = SamplesAhead(count: 64)
+        var report = DatagramScan(selection, context, for: .datagrams).run { collector.add($0, $1, &samples) }
+        report.isTruncated = collector.observations.isTruncated
+        return Scanned(report: report, result: collector.observations.all)
     }
 }
 
@@ -38,18 +39,10 @@ extension HostObservationsRequest {
 }
 
 private struct ObservationCollector: FlowSampleVisitor {
-    private struct Station: Hashable {
-        let agent: IPAddress
-        let mac: MACAddress
-    }
 
     private let counted: Range<Int64>
     private let serverMACs: Set<UInt64>
-    private(set) var observations: [HostObservation] = []
-    private(set) var isTruncated = false
-    private var indexes: [HostObservation.Key: Int] = [:]
-    private var countOfStation: [Station: Int] = [:]
-    private var countOfAgent: [IPAddress: Int] = [:]
+    private(set) var observations = DistinctObservations()
 
     // The current datagram and sample.
     private var inferred = InferredSamples()
@@ -61,8 +54,6 @@ private struct ObservationCollector: FlowSampleVisitor {
     private var frame = 0..<0
     private var reportedVLAN: UInt16?
 
-    /// Forged source addresses must not displace other hosts.
-    private static let perStationMax = 128, perAgentMax = 32_768
     private static let ethernet: UInt32 = 1
 
     init(counted: Range<Int64>, serverMACs: Set<UInt64>) {
@@ -70,7 +61,8 @@ private struct ObservationCollector: FlowSampleVisitor {
         self.serverMACs = serverMACs
     }
 
-    mutating func add(_ datagram: ScannedDatagram, _ payload: RawSpan) {
+    /// - Parameter samples: scratch space.
+    mutating func add(_ datagram: ScannedDatagram, _ payload: RawSpan, _ samples: inout SamplesAhead) {
         let bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
         guard let header = try? DatagramHeader(bytes, udpSource: datagram.entry.agent) else { return }
         agent = datagram.agent.currentAddress
@@ -78,7 +70,24 @@ private struct ObservationCollector: FlowSampleVisitor {
         arrival = datagram.entry.arrival
         weight = UInt64(UInt32(clamping: datagram.weight))
         inferred.read(payload)
-        decodeSamples(bytes, header, into: &self)
+        samples.removeAll()
+        // Inferred sampling rates are matched to the samples in order, so none can be skipped then.
+        guard inferred.isEmpty, let indices = samples.read(bytes, header) else {
+            return decodeSamples(bytes, header, into: &self)
+        }
+        for index in indices where samples[index].kind != .counter {
+            if samples[index].kind == .plainFlow, isInTransit(bytes.extracting(samples.flow(index).packetRange)) {
+                continue
+            }
+            decodeSample(bytes, at: Int(samples[index].offset), into: &self)
+        }
+    }
+
+    /// Whether a frame is between two routers, as most are in a fabric. It then shows no host.
+    private func isInTransit(_ bytes: RawSpan) -> Bool {
+        guard let frame = try? FrameAddresses(bytes) else { return false }
+        guard HostObservation.Evidence(ttl: frame.ttl) == .routed else { return false }
+        return !serverMACs.contains(frame.sourceMAC.bits) && !serverMACs.contains(frame.destinationMAC.bits)
     }
 
     mutating func beginFlowSample(_ sample: FlowSample) -> Bool {
@@ -135,18 +144,6 @@ private struct ObservationCollector: FlowSampleVisitor {
         let observation = HostObservation(
             key, at: arrival, samples: counted.contains(arrival) ? 1 : 0,
             samplingRate: UInt32(clamping: UInt64(max(1, sample.samplingRate)) * weight))
-        if let index = indexes[key] { return observations[index].merge(observation) }
-        let station = Station(agent: agent, mac: key.mac)
-        guard countOfStation[station, default: 0] < Self.perStationMax else { return }
-        guard observations.count < HostObservationsRequest.countMax,
-            countOfAgent[agent, default: 0] < Self.perAgentMax
-        else {
-            isTruncated = true
-            return
-        }
-        countOfStation[station, default: 0] += 1
-        countOfAgent[agent, default: 0] += 1
-        indexes[key] = observations.count
-        observations.append(observation)
+        observations.add(observation)
     }
 }

@@ -98,6 +98,8 @@ private final class AgentSums {
     /// By ifIndex, and then by generation.
     private(set) var ports: [HourSums] = []
     private var keys: [UInt64] = []
+    /// That of the last poll. Most agents poll their ports in order.
+    private var position = 0
     private let succession: PortSuccession
 
     init(_ succession: PortSuccession) { self.succession = succession }
@@ -108,7 +110,8 @@ private final class AgentSums {
         let generation = succession.generation(of: ifIndex, at: poll.upperBound)
         guard generation == succession.generation(of: ifIndex, at: PortPoint.start(of: poll)) else { return nil }
         let key = UInt64(high: ifIndex, low: UInt32(generation))
-        let position = keys.partitionPoint { $0 < key }
+        let isNext = position + 1 < keys.count && keys[position + 1] == key
+        position = isNext ? position + 1 : keys.partitionPoint { $0 < key }
         if position == keys.count || keys[position] != key {
             guard room > 0 else { return nil }
             room -= 1

@@ -64,11 +64,13 @@ struct SlotCoverage: BitwiseCopyable {
     }
 
     private func partialSeconds(during times: Range<Int64>, of slot: Range<Int64>, read: Intervals) -> Double {
+        let total = min(seconds, Double(read.duration) / 1e9)
+        if let bounds = read.bounds, bounds.clamped(to: times) == bounds { return total }
         let part = position == 0 ? slot : part(of: slot)
         let overlap = read.clamped(to: part).union(read.clamped(to: part.shifted(by: -PortHour.slotLength)))
         // A short part, or one with several gaps, can miss them.
         let covered = overlap.isEmpty ? read : overlap
-        let total = min(seconds, Double(read.duration) / 1e9)
+        
         return total * Double(covered.clamped(to: times).duration) / Double(covered.duration)
     }
 }

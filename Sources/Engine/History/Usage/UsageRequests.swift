@@ -4,13 +4,16 @@ internal import Wire
 
 struct PortTallies: Sendable {
     fileprivate struct Port: Sendable {
+        let id: PortID
         var name: String?
         /// By step.
         var tallies: [UsageTally]
         var details = UsageDetails()
     }
 
-    fileprivate var ports: [PortID: Port] = [:]
+    /// They are too large to be rehashed.
+    fileprivate var ports: [Port] = []
+    private var indexes: [PortID: Int] = [:]
 
     /// The memory of a scan, and the size of what a host may send.
     static let scanBytesMax = 64 << 20, messageBytesMax = 32 << 20
@@ -26,19 +29,35 @@ struct PortTallies: Sendable {
         _ scan: UsageScan, _ context: ScanContext, in partition: AgentPartition, bytesMax: Int
     ) -> Scanned<PortTallies> {
         let countMax = countMax(scan.steps, bytesMax: bytesMax)
+        // Passing on the entire scan would copy it for each piece.
+        let (steps, recordedSince, listsPeriods) = (scan.steps, scan.recordedSince, scan.listsPeriods)
         var all = PortTallies()
         var report = ScanReport()
         let unreadable = scan.run(context, in: partition, until: { partition.canSplit && report.isTruncated }) {
             piece, step in
             guard !piece.isRepeated else { return }
-            guard all.ports.count < countMax || all.ports[piece.port] != nil else {
+            guard all.ports.count < countMax || all.indexes[piece.port] != nil else {
                 report.isTruncated = true
                 return
             }
-            all.ports[piece.port, default: Port(scan.steps)].add(piece, to: step, of: scan)
+            let index = all.index(of: piece.port, steps)
+            all.ports[index].tallies[step].add(piece, of: steps[step], recordedSince: recordedSince)
+            all.ports[index].details.add(piece, listsPeriods: listsPeriods)
         }
         report.unreadable = unreadable
         return Scanned(report: report, result: all)
+    }
+
+    /// Adds the port if it is new.
+    private mutating func index(of id: PortID, _ steps: Steps) -> Int {
+        if let known = indexes[id] { return known }
+        append(Port(id: id, tallies: Array(repeating: UsageTally(), count: steps.count)))
+        return ports.count - 1
+    }
+
+    private mutating func append(_ port: Port) {
+        indexes[port.id] = ports.count
+        ports.append(port)
     }
 
     func isFull(_ steps: Steps) -> Bool {
@@ -46,37 +65,30 @@ struct PortTallies: Sendable {
     }
 
     mutating func merge(_ other: PortTallies, _ steps: Steps) throws {
-        for (id, port) in other.ports {
+        for port in other.ports {
             guard port.tallies.count == steps.count else { throw HistoryError.invalidResponse }
-            var own = ports.removeValue(forKey: id) ?? Port(steps)
+            let index = index(of: port.id, steps)
+            var own = ports[index]
             own.name = [own.name, port.name].compactMap(\.self).min()
             for step in own.tallies.indices { own.tallies[step].merge(port.tallies[step], of: steps[step]) }
             own.details.merge(port.details)
-            ports[id] = own
+            ports[index] = own
         }
     }
 
     /// One row for each port that has data, with the figures of each step.
     func rows(_ steps: Steps) -> [UsageRow] {
-        ports.compactMap { id, port in
+        ports.compactMap { port in
             let figures = port.tallies.indices.map { port.tallies[$0].figures(of: steps[$0]) }
             guard figures.contains(where: { $0.volumeCoverage > 0 }) else { return nil }
-            return UsageRow(port: id, interfaceName: port.name, figures: figures, details: port.details.shortened)
+            return UsageRow(port: port.id, interfaceName: port.name, figures: figures, details: port.details.shortened)
         }
     }
 }
 
-extension PortTallies.Port {
-    init(_ steps: Steps) {
-        self.init(tallies: Array(repeating: UsageTally(), count: steps.count))
-    }
-
-    mutating func add(_ piece: UsagePiece, to step: Int, of scan: UsageScan) {
-        let interval = scan.steps[step]
-        piece.forEachSlot {
-            tallies[step].add($0, speed: piece.hour.speed, of: interval, recordedSince: scan.recordedSince)
-        }
-        details.add(piece, listsPeriods: scan.listsPeriods)
+extension UsageTally {
+    fileprivate mutating func add(_ piece: UsagePiece, of interval: Range<Int64>, recordedSince: Int64) {
+        piece.forEachSlot { add($0, speed: piece.hour.speed, of: interval, recordedSince: recordedSince) }
     }
 }
 
@@ -114,7 +126,7 @@ struct UsageTalliesRequest: HistoryRequest {
         let all = PortTallies.scan(scan, context, in: partition, bytesMax: PortTallies.messageBytesMax)
         var tallies = all.report.isTruncated && partition.canSplit ? PortTallies() : all.result
         let identities = ScannedIdentities(context, scan.selection)
-        for port in tallies.ports.keys { tallies.ports[port]?.name = identities.name(of: port) }
+        for index in tallies.ports.indices { tallies.ports[index].name = identities.name(of: tallies.ports[index].id) }
         return Scanned(report: all.report, result: tallies)
     }
 }
@@ -124,8 +136,8 @@ struct UsageTalliesRequest: HistoryRequest {
 extension PortTallies: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.write(unsigned: UInt64(ports.count))
-        for (id, port) in ports {
-            writer.write(id)
+        for port in ports {
+            writer.write(port.id)
             writer.write(port.name)
             writer.write(port.tallies)
             writer.write(port.details, tag: .usageDetails)
@@ -134,10 +146,10 @@ extension PortTallies: WireCodable {
 
     init(from reader: inout WireReader) throws(WireError) {
         for _ in 0..<(try reader.count(minimumBytes: 4)) {
-            let id: PortID = try reader.value()
-            ports[id] = Port(
-                name: try reader.value(), tallies: try reader.value(),
+            let port = Port(
+                id: try reader.value(), name: try reader.value(), tallies: try reader.value(),
                 details: try reader.value(UsageDetails.self, tag: .usageDetails) ?? UsageDetails())
+            append(port)
         }
     }
 }
