@@ -54,6 +54,19 @@ extension FactRecorder {
         recorder.expectRenumbering(at: reboot)
     }
 
+    @Test func aMissedRenamingEndsWhenItWasUndone() {
+        var recorder: FactRecorder = FactRecorder()
+        recorder.observe(at: origin)
+        var name: Dated<String> = Dated("swp1")
+        name.set("swp2", from: reboot)
+        name.set("swp1", from: reboot + 20 * minute)
+        for now in [reboot + 60 * minute, reboot + 600 * minute] {
+            recorder.record(reportedNames: [1: name], lags: [:], of: agent, since: origin, at: now)
+            let history: DeviceHistory = DeviceHistory(agent, recorder.log[agent])
+            #expect(history.portNames[1]?.changes.map(\.time) == [reboot, reboot + 20 * minute])
+        }
+    }
+
     @Test func anOlderObservationUndoesNothing() {
         var recorder: FactRecorder = FactRecorder()
         recorder.observe(at: origin)

@@ -26,6 +26,10 @@ package struct CauseRule: Sendable {
         effects.contains(effect) && age <= lifetime?.length() ?? .max
     }
 
+    package func explains(_ effect: FabricProblem.Kind, by cause: FabricProblem.Kind, age: Int64 = 0) -> Bool {
+        causes.contains(cause) && explains(effect, age: age)
+    }
+
     /// The times at which the effects of a cause may begin.
     package func onset(ofEffectsOf cause: ClosedRange<Int64>, period: Int64 = 0) -> ClosedRange<Int64> {
         cause.lowerBound - lead.length(period: period)...cause.upperBound + lag.length(period: period)
@@ -63,7 +67,8 @@ extension CauseRule {
 
     /// Rerouting around a LAG member without a partner, which is recognized only once its traffic has ended.
     static let reroutingByLACP: CauseRule = CauseRule(
-        causes: [.linkDown], effects: congestion, lead: Span(periods: 4.5), lag: Span(periods: 4.5))
+        causes: [.linkDown], effects: congestion, lead: Span(periods: 4.5), lag: Span(periods: 4.5),
+        lifetime: rerouting.lifetime)
 
     /// The traffic that fills one port explains the others that it fills, once its samples are read.
     static let sharedTraffic: CauseRule = CauseRule(

@@ -12,7 +12,7 @@ def kinds(path):
     with replayed(path) as server:
         found = [incident["kind"] for incident in server.json("/incidents/json")["incidents"]]
         ports = server.json("/dump/ALL/ifspeed/json")
-        for start in ("-30s", "-5m", "-6h"):
+        for start in ("-30s", "-5m", "-6h", "-7d"):
             urls = [f"/fabric/link/json?agent={one['agent']}&ifindex={one['dataSource']}&from={start}" for one in ports]
             findings = [finding["kind"] for url in urls for finding in server.json(url)["findings"]]
             equal(f"the ports agree since {start}", findings, found)
@@ -29,3 +29,20 @@ def test_load(directory, load, expected):
     for seconds in range(0, 400, 20):
         network.poll(seconds, "a", 1, sent=int(load * LINE_RATE) * (seconds // 30 * 30))
     equal("the incidents", kinds(network.write(directory / "a.pcap")), expected)
+
+
+@pytest.mark.parametrize(
+    "refresh, base, busy, expected",
+    [(30, 0.35, 0.65, []), (30, 0.1, 0.98, ["saturation"]), (20, 0.1, 0.98, ["saturation"])],
+)
+def test_a_past_load_in_a_long_range(directory, refresh, base, busy, expected):
+    """Without caching, a single full poll counts."""
+    network, duration = Network(), 1800 if refresh == 30 else 20
+    for seconds in range(0, 4000, 20):
+        read = seconds // refresh * refresh
+        full_seconds = base * read + (busy - base) * min(max(read - 900, 0), duration)
+        network.poll(seconds, "a", 1, sent=int(LINE_RATE * full_seconds))
+    with replayed(network.write(directory / "a.pcap")) as server:
+        link = server.json(f"/fabric/link/json?agent={network.agent('a')}&ifindex=1&from=-7d")
+        equal("the findings", [finding["kind"] for finding in link["findings"]], expected)
+        equal("the averaging is stated", "cached counters" in str(link["unchecked"]), refresh == 30)

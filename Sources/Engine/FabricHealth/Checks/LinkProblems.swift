@@ -13,6 +13,9 @@ struct LinkProblems {
         var recovery: Int64?
         /// The cable's latest changes between up and not up.
         let transitions: [Int64]
+        var kind: FabricProblem.Kind = .linkDown
+        /// The rule for its effects on other links.
+        var rule: CauseRule = .rerouting
 
         /// Whether a problem went on through a whole period in which the cable was up.
         func hasFlapped(during problem: FabricProblem) -> Bool {
@@ -97,7 +100,7 @@ struct LinkProblems {
         problems.append(problem)
         let interval: Int64 = report.liveness.pollingInterval(port.agent)
         let effects: ClosedRange<Int64> = CauseRule.reroutingByLACP.onset(ofEffectsOf: since...since, period: interval)
-        let failure = Failure(subjects: problem.subjects, effects: effects, transitions: [])
+        let failure = Failure(subjects: problem.subjects, effects: effects, transitions: [], rule: .reroutingByLACP)
         for end in ends { failureAtPort[end] = failure }
         if link != nil { for agent in agents { failuresAtSwitch[agent, default: []].append(failure) } }
     }
@@ -146,6 +149,7 @@ struct LinkProblems {
             return problem
         }
         var earliest: Int64? = since
+        var kind: FabricProblem.Kind = .linkDown
         switch cable.verdict {
         case .up: return
         case .pending: break
@@ -167,6 +171,7 @@ struct LinkProblems {
                 former.append(down)
             }
         case .flapping(let flaps):
+            kind = .linkFlapping
             earliest = flaps[0]
             latest = report.time
             let text = "has gone down or up \(flaps.count) times in 10 minutes"
@@ -190,7 +195,7 @@ struct LinkProblems {
             return isStartKnown ? onset : Int64.min...onset.upperBound
         }
         let changes = ends.map(transitions).max { $0.count < $1.count } ?? []
-        let failure = Failure(subjects: subjects, effects: effects, transitions: changes)
+        let failure = Failure(subjects: subjects, effects: effects, transitions: changes, kind: kind)
         for end in ends { failureAtPort[end] = failure }
         if !isEdge { for agent in cable.agents { failuresAtSwitch[agent, default: []].append(failure) } }
     }
@@ -199,10 +204,10 @@ struct LinkProblems {
     /// switch. Congestion is a symptom without subjects while a poll that could show its cause is missing.
     func attributed(_ problem: FabricProblem) -> FabricProblem {
         guard !failureAtPort.isEmpty || problem.kind.isCongestion else { return problem }
-        guard CauseRule.ownCable.explains(problem.kind) else { return problem }
         let locations = [problem.location, problem.peer].compactMap(\.self)
         let ends = locations.compactMap(report.endpoint)
         var causes = ends.compactMap { failureAtPort[$0] }
+        causes.removeAll { !CauseRule.ownCable.explains(problem.kind, by: $0.kind) }
         var isCauseOpen = false
         // Errors and low power that a later poll still shows are not left over from the failure.
         if [.errors, .opticalPower].contains(problem.kind), let port = ends.first.flatMap(report.port),
@@ -228,10 +233,11 @@ struct LinkProblems {
                     isCauseOpen = true
                 }
                 causes += (failuresAtSwitch[agent] ?? []).filter { failure in
+                    guard rule.causes.contains(failure.kind) else { return false }
                     guard let effects = failure.effects, problem.start >= effects.lowerBound else { return false }
                     if problem.losesTraffic, failure.hasFlapped(during: problem) { return false }
                     let failureAge: Int64 = report.time - effects.upperBound
-                    guard CauseRule.rerouting.explains(problem.kind, age: failureAge) else { return false }
+                    guard failure.rule.explains(problem.kind, by: failure.kind, age: failureAge) else { return false }
                     if problem.kind == .discards, let episode = problem.episode, episode.worsened > episode.start {
                         guard episode.worsened <= effects.upperBound else { return false }
                     }

@@ -56,7 +56,7 @@ struct LinkStatus {
         if down.contains(where: { $0.poll.status == .disabled }) { return .shutDown }
         if let polled = down.map(\.poll.polled).min() {
             let cause = agents.first { report.liveness.isSilent($0) || polled < LinkStatus.endOfBoot($0, report) }
-            if let cause { return .explained(by: cause) }
+            if let cause, CauseRule.silentSwitch.explains(.linkDown, by: .switchSilent) { return .explained(by: cause) }
         }
         guard let since else { return flaps.count >= LinkStatus.flapsMin ? .flapping(flaps) : .up }
         let isNegotiating = down.contains {

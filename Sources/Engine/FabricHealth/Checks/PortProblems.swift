@@ -78,16 +78,18 @@ struct PortProblems {
         let peers = survey.link(at: end)?.peer.map(survey.inventory.physicalPorts) ?? []
         problem.findSubjects(peers: peers.count == 1 || counterpart != nil ? peers.map(survey.inventory.location) : [])
         // The cause is at the sender, which may have lost another link as well.
-        if counterpart != nil, let sender = problem.peer?.agent, report.liveness.isSilent(sender) {
+        let maySenderExplain = counterpart != nil && CauseRule.silentSwitch.explains(problem.kind, by: .switchSilent)
+        if maySenderExplain, let sender = problem.peer?.agent, report.liveness.isSilent(sender) {
             problem.subjects = [Subject.device(sender)]
             problem.isSymptom = true
         }
-        if problem.kind.isCongestion, problem.link == nil, let host = hostAddress(at: end) {
+        if CauseRule.accessPort.causes.contains(problem.kind), problem.link == nil, let host = hostAddress(at: end) {
             problem.subjects.append(Subject.congestion(ofHost: host))
             let device = survey.inventory.devices[end.device]
             let wait: Int64 = CauseRule.accessPort.wait.length(period: report.liveness.pollingInterval(device.agent))
             let isEarly = report.time - fault.start < wait
-            problem.isSymptom = fault.kind == .inputSaturation && device.hasNICs && isEarly
+            let isInputOfNIC = device.hasNICs && problem.affectsOutput == false
+            problem.isSymptom = CauseRule.accessPort.explains(problem.kind) && isInputOfNIC && isEarly
         }
         problems.append(weighed(problem, fault, at: end))
     }

@@ -29,7 +29,7 @@ struct PauseOrigins {
     /// Adds the origin to a `pfc_pause` problem. Pauses that run in a cycle have none.
     func traced(_ problem: FabricProblem) -> FabricProblem {
         let survey = report.survey
-        guard problem.kind == .pfcPause, let agent = problem.location.agent,
+        guard CauseRule.backpressure.explains(problem.kind, by: .pfcPause), let agent = problem.location.agent,
             var port = problem.location.ifIndex.flatMap({ survey.inventory.endpoint(agent, $0) })
         else { return problem }
         var problem = problem

@@ -56,7 +56,10 @@ extension FabricReport {
         var found: [Overloads.Port] = []
         for device in faulty.devices {
             for state in device.ports where state.counters.status == .up {
-                func start(of kind: PortFault.Kind) -> Int64? { state.faults?.active.first { $0.kind == kind }?.start }
+                func start(of kind: PortFault.Kind) -> Int64? {
+                    guard CauseRule.sharedTraffic.causes.contains(kind.problemKind) else { return nil }
+                    return state.faults?.active.first { $0.kind == kind }?.start
+                }
                 let port = SwitchPort(device.agent, state.ifIndex)
                 let isBusy = state.counters.outputRate >= Overloads.busy * state.counters.speed
                 if let start = start(of: .outputSaturation) ?? start(of: .outputDiscards) {

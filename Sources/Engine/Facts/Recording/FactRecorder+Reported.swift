@@ -46,9 +46,7 @@ extension FactRecorder {
         _ names: [UInt32: Dated<String>], observed: Series, of agent: IPAddress, at now: Int64
     ) {
         let missed: [MissedRenaming] = names.filter { !$0.value.isConstant }.flatMap { ifIndex, name in
-            name.periods.dropFirst().compactMap {
-                MissedRenaming(of: String(ifIndex), to: $0.value, during: $0.times, observed: observed, at: now)
-            }
+            MissedRenaming.all(of: String(ifIndex), reported: name, observed: observed, at: now)
         }
         guard !missed.isEmpty else { return }
         let byItem: [String: [MissedRenaming]] = Dictionary(grouping: missed, by: \.item)
@@ -70,9 +68,18 @@ private struct MissedRenaming {
     /// The time that the leader has given it.
     let lateTime: Int64?
 
-    init?(of item: String, to name: String, during times: Range<Int64>, observed: Series, at now: Int64) {
+    static func all(of item: String, reported: Dated<String>, observed: Series, at now: Int64) -> [MissedRenaming] {
+        var facts: [Fact] = observed[item]
+        return reported.periods.dropFirst().compactMap { period in
+            let missed = MissedRenaming(of: item, to: period.value, during: period.times, facts: facts, at: now)
+            // After a missed renaming, the return to the observed name is one too.
+            if let fact = missed?.fact { facts.insert(fact, at: facts.count { $0.since < fact.since }) }
+            return missed
+        }
+    }
+
+    private init?(of item: String, to name: String, during times: Range<Int64>, facts: [Fact], at now: Int64) {
         func hasName(_ names: String) -> Bool { names.lines.contains(name) }
-        let facts: [Fact] = observed[item]
         let timeline: Dated<String> = facts.timeline
         let start: Int64 = times.lowerBound
         guard start > facts.first?.since ?? .max, !hasName(timeline[start]) else { return nil }

@@ -40,7 +40,10 @@ struct Suspects {
     /// Whether a fault that can stop all traffic of a connection began at about this time.
     func hasOutage(on job: GPUJob, silentSince time: Int64, includingEnded: Bool) -> Bool {
         (problems(on: job) + (includingEnded ? job.suspectMemory.problems(besides: []) : [])).contains { problem in
-            CauseRule.jobOutage.onset(ofEffectsOf: problem.start...problem.start).contains(time) && problem.canStallJobs
+            guard CauseRule.jobOutage.explains(.jobStalled, by: problem.kind), problem.canStallJobs else {
+                return false
+            }
+            return CauseRule.jobOutage.onset(ofEffectsOf: problem.start...problem.start).contains(time)
         }
     }
 
@@ -78,8 +81,9 @@ struct Suspects {
         guard job.status == .stalled || job.status == .slowed else { return nil }
         let current = problems(on: job)
         let ended = job.suspectMemory.problems(besides: current)
-        let suspects = ranked(current + ended, for: job)
         let isStalled = job.status == .stalled
+        let kind: FabricProblem.Kind = isStalled ? .jobStalled : .jobSlowed
+        let suspects = ranked((current + ended).filter { Suspects.rule.explains(kind, by: $0.kind) }, for: job)
         let start = isStalled ? job.active.upperBound : job.slowedSince ?? report.time
         let isEarly = !isStalled && suspects.isEmpty && report.time - start < Suspects.rule.wait.length()
         let ports = job.pathPorts(in: report.survey)
@@ -119,7 +123,7 @@ struct Suspects {
             : step.map { "takes \($0.brief) s per step instead of \(baseline.brief) s" }
                 ?? "has not returned to its step of \(baseline.brief) s"
         var problem = FabricProblem(
-            isStalled ? .jobStalled : .jobSlowed, isStalled ? .critical : .warning, at: .job(job.id), variant: job.id,
+            kind, isStalled ? .critical : .warning, at: .job(job.id), variant: job.id,
             start: start, "Job \(job.id) \(text). \(cause)",
             evidence: ["stepSeconds": step ?? .nan, "baselineSeconds": baseline, "nics": Double(job.nics.count)])
         problem.job = details

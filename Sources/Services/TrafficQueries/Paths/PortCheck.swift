@@ -37,9 +37,7 @@ package struct PortCheck {
 
     /// - Parameter filter: selects the traffic whose drops the verdict has.
     func run(on verdict: inout PathVerdict, filter: String?) async throws {
-        let peaks = try await RecordedCounters(history: service.history, interval: interval).peaks(
-            of: verdict.ports, survey)
-        verdict.checkCounters(during: interval) { peaks[$0] ?? (nil, nil, nil, nil) }
+        try await RecordedCounters(history: service.history, interval: interval).check(&verdict, survey)
         addKnownFaults(to: &verdict)
         try await addBursts(to: &verdict)
         verdict.rank()

@@ -60,7 +60,7 @@ package actor FabricThresholds {
     /// The cluster's store; nil in a single server.
     private let records: RecordBackend?
     /// What that store has, once it was read in a leader term.
-    private var stored: (term: Int, rearmings: [String: Rearming])?
+    private var stored: StoredRearmings?
 
     private static let aggregatesPause = Duration.seconds(2)
     /// Per threshold. Beyond it, flows that are below the level re-arm before their timeout.
@@ -108,14 +108,12 @@ package actor FabricThresholds {
 
     private func storeRearmings(in records: RecordBackend) async throws {
         guard !watches.isEmpty, let term = await leader.term() else { return }
-        if stored?.term != term { stored = (term, Rearming.decode(try await records.read(Rearming.recordKey) ?? [])) }
-        // The events that have waited for the former leader's record need it before it is replaced.
-        await report()
-        var current: [String: Rearming] = [:]
-        for (name, watch) in watches { current[name] = watch.rearming ?? stored?.rearmings[name] }
-        guard current != stored?.rearmings else { return }
-        try await records.write(Rearming.recordKey, Rearming.encode(current))
-        stored = (term, current)
+        if stored?.term != term {
+            stored = StoredRearmings(try await records.read(StoredRearmings.key) ?? [], term: term)
+        }
+        guard let record = stored?.dueRecord(watches.mapValues(\.rearming), at: .now) else { return }
+        try await records.write(StoredRearmings.key, record)
+        stored?.noteWritten(record, at: .now)
     }
 
     /// The thresholds with `aggMode` whose value is known. Nothing shows that the others have recovered.
@@ -266,7 +264,7 @@ package actor FabricThresholds {
                 var isLogged = times[key].map { $0 >= state.earliestCrossing - Self.leaderAdvanceMax } ?? false
                 if isLogged, isLeader, records != nil, let time = times[key] {
                     guard let stored, stored.term == term else { continue }
-                    isLogged = stored.rearmings[name]?.follows(eventAt: time, key: key) != true
+                    isLogged = stored.inherited[name]?.follows(eventAt: time, key: key) != true
                 }
                 if !isLogged, isLeader { due.append(event) }
                 if isLogged || isLeader { watches[name]?.states[key]?.pending = nil }
