@@ -33,7 +33,7 @@ def test_load(directory, load, expected):
 
 @pytest.mark.parametrize(
     "refresh, base, busy, expected",
-    [(30, 0.35, 0.65, []), (30, 0.1, 0.98, ["saturation"]), (20, 0.1, 0.98, ["saturation"])],
+    [(30, 0.1, 0.65, []), (30, 0.1, 0.98, ["saturation"]), (20, 0.1, 0.98, ["saturation"])],
 )
 def test_a_past_load_in_a_long_range(directory, refresh, base, busy, expected):
     """Without caching, a single full poll counts."""

@@ -70,7 +70,6 @@ struct SlotCoverage: BitwiseCopyable {
         let overlap = read.clamped(to: part).union(read.clamped(to: part.shifted(by: -PortHour.slotLength)))
         // A short part, or one with several gaps, can miss them.
         let covered = overlap.isEmpty ? read : overlap
-        
         return total * Double(covered.clamped(to: times).duration) / Double(covered.duration)
     }
 }

@@ -68,11 +68,9 @@ struct PortTallies: Sendable {
         for port in other.ports {
             guard port.tallies.count == steps.count else { throw HistoryError.invalidResponse }
             let index = index(of: port.id, steps)
-            var own = ports[index]
-            own.name = [own.name, port.name].compactMap(\.self).min()
-            for step in own.tallies.indices { own.tallies[step].merge(port.tallies[step], of: steps[step]) }
-            own.details.merge(port.details)
-            ports[index] = own
+            ports[index].name = [ports[index].name, port.name].compactMap(\.self).min()
+            for step in port.tallies.indices { ports[index].tallies[step].merge(port.tallies[step], of: steps[step]) }
+            ports[index].details.merge(port.details)
         }
     }
 

@@ -42,8 +42,9 @@ package struct CachedCounters: Sendable, BitwiseCopyable {
             if !wasBusy { repeats = 0 }
             return 1
         }
-        // Half of the limit, because the load varies from poll to poll.
-        wasBusy = load >= CounterLimits.saturation.lowerBound / 2
+        // Far below saturation, so that a sudden rise of the load is corrected too.
+        let busyLoadMin: Double = 0.001
+        wasBusy = load >= busyLoadMin
         if freshPolls < Self.freshPollsMax { freshPolls += 1 } else { repeats = 0 }
         return Double(freshPolls) / Double(freshPolls + repeats)
     }

@@ -1,5 +1,6 @@
 // The access ports of the hosts that the directory lacks, because only packets to them were sampled.
 
+internal import Clocks
 internal import FabricHealth
 internal import Bytes
 internal import History
@@ -10,6 +11,8 @@ struct ReceivingHosts {
     private var found: [IPAddress: (port: HostPort, time: Int64)] = [:]
     private var readUntil: Int64 = 0
     private var nextSearch = ContinuousClock.now
+    /// Whether the last search was expensive and found no host.
+    private var wasWasted = false
 
     /// An address has the labels of its port, so each host is read only until it is found.
     private static let filter = "label:outputifindex:kind=host,unknown&label:[\(DeliverySearch.addressKey)]:kind=null"
@@ -17,6 +20,8 @@ struct ReceivingHosts {
     private static let window: Int64 = 300_000_000_000
     /// A host is then located again, because it may have moved.
     private static let lifetime: Int64 = 3_600_000_000_000
+    /// After a wasted search, the next one reads only the end of the pause. Otherwise a longer pause saves nothing.
+    private static let shortWindow = Duration.seconds(30)
     private static let hostsMax = 500_000
     /// Searches take at most one part in so many of the time.
     private static let pauseFactor = 200
@@ -35,12 +40,14 @@ struct ReceivingHosts {
                 .now
                 + min(max(begin.duration(to: .now) * Self.pauseFactor, Self.pauses.lowerBound), Self.pauses.upperBound)
         }
-        let start = max(0, now - Self.window, readUntil < now ? readUntil : 0)
+        let window = wasWasted ? Self.shortWindow.nanoseconds : Self.window
+        let start = max(0, now - window, readUntil < now ? readUntil : 0)
         // After an error, the next search reads these times again.
         guard let attachments = try? await search.attachments(where: Self.filter, in: start..<now + 1) else {
             return []
         }
         readUntil = now
+        wasWasted = attachments.isEmpty && begin.duration(to: .now) * Self.pauseFactor > Self.shortWindow
         var changed = Array(
             found.filter { _, one in
                 abs(now - one.time) > Self.lifetime
