@@ -2,6 +2,7 @@
 
 import Alerts
 import Definitions
+import JSON
 import Testing
 
 private func cable(_ agent: Int, _ port: Int) -> AlertCondition {
@@ -54,6 +55,22 @@ extension Bench {
             #expect(bench.incidents.map(\.count) == [count + 2] && former.map(\.state) == states)
             #expect(former.count { $0.end != nil } == count && !bench.incidents[0].lacksSymptoms)
         }
+    }
+
+    @Test func aGrowingIncidentRemainsOneAlertInAlertmanager() throws {
+        var bench = Bench(kind: "switch_silent")
+        bench.run([cable(1, 1)], seconds: 5)
+        bench.run([cable(1, 1), cable(2, 1)], seconds: 30)
+        try bench.failOver()
+        bench.run([], seconds: 300)
+        #expect(bench.incidents.map(\.count) == [2])
+        #expect(bench.sent.map(\.status) == [.firing, .firing, .resolved])
+        let settings = JSONObject(["url": .string("http://h"), "format": .string("alertmanager")])
+        let destination = try NotificationDefinition(json: .object(settings))
+        let labels = bench.sent.map { sent in
+            AlertMessage(sent.alert, sent.status, to: "noc", destination, at: 0).text.prefix { $0 != "}" }
+        }
+        #expect(Set(labels).count == 1)
     }
 
     @Test func aSlowlyRecurringOutageReopensItsIncidentOnce() throws {

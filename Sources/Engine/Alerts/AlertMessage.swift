@@ -154,7 +154,7 @@ extension Incident {
         posted["source"] = rule.source.rawValue
         posted["severity"] = severity.rawValue
         // Labels are an alert's identity, and those of two groups can be the same.
-        if groupSize > 1 { posted["alert_id"] = id }
+        if groupSize > 1, !wasSentAlone { posted["alert_id"] = id }
         let isSuperseded = status == .resolved && end == nil
         let description = isSuperseded ? ["The severity has changed to \(self.severity.rawValue)"] : details(status)
         let begin = min(start, now)

@@ -39,7 +39,7 @@ extension Incident {
                 "unlistedDetails": details.isEmpty ? nil : .array(details),
                 "condensed": condensed.isEmpty ? nil : .array(condensed), "url": .string(url),
                 "reason": reason.map(JSONValue.string), "acknowledgement": acknowledgement?.json,
-                "muted": isMuted ? .bool(true) : nil,
+                "muted": isMuted ? .bool(true) : nil, "sentAlone": wasSentAlone ? .bool(true) : nil,
                 "recipients": .object(JSONObject(recipients)), "lastConfirmed": .milliseconds(lastConfirmed),
                 "deferredMailboxes": deferred,
                 "deliveries": deliveries.isEmpty ? nil : deliveriesJSON,
@@ -76,6 +76,7 @@ extension Incident {
         }
         condensed = stored.elements("condensed").compactMap { Symptom(row: $0, source: rule.source) }
         isMuted = stored["muted"] == .bool(true)
+        wasSentAlone = stored["sentAlone"] == .bool(true)
         revision = stored.integer("revision") ?? 0
         newsSince = stored.time("newsSince")
         reopened = stored.time("reopened")

@@ -132,6 +132,8 @@ package struct Incident: Equatable, Sendable {
     var reopened: Int64?
     /// The objects that contain all members of a group.
     var groupObjects: [IncidentObject] = []
+    /// Whether destinations knew it before it became a group, so that it has the labels of its first object.
+    var wasSentAlone: Bool = false
     /// The ID of the incident that probably causes it.
     var cause: String?
     /// The summaries of the open incidents that it probably causes. They are not stored.

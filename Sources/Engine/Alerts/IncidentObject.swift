@@ -98,6 +98,7 @@ extension Incident {
     /// Takes in the fault of a further object.
     mutating func widen(to condition: AlertCondition) {
         groupObjects = objects.filter(condition.objects.contains)
+        if groupSize == 1 { wasSentAlone = !recipients.isEmpty }
         groupSize += 1
     }
 }
