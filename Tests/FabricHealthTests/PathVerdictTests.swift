@@ -77,6 +77,21 @@ import Testing
         #expect(periods(during: 171..<200).isEmpty)
     }
 
+    @Test func anOutagePrecedesItsEffects() {
+        var verdict = unchecked(sampledAt: [a, b])
+        let elsewhere = survey.inventory.location(agent: b, ifIndex: 1)
+        verdict.findings = [
+            PathVerdict.Finding(kind: "drops", severity: .critical, location: elsewhere, summary: "", reason: "unknown")
+        ]
+        verdict.checkCounters(during: 100..<200) { $0.agent == a && $0.isOutput ? (1e6, 1e5, 0, 10) : healthy }
+        var flapping = fault(.linkFlapping, at: 2)
+        flapping.severity = .warning
+        verdict.add([fault(.discards, at: 2, isOutput: true), flapping], during: 100..<200)
+        verdict.rank()
+        #expect(verdict.findings.map(\.kind) == ["link_flapping", "drops", "discards"])
+        #expect(verdict.findings.last?.severity == .critical, "as its incident is")
+    }
+
     @Test func faultsCountOnlyOnThePath() {
         func status(_ kind: FabricProblem.Kind, at ifIndex: UInt32?, isOutput: Bool = false) -> PathVerdict.Status {
             var verdict = verdict(atLastPort: healthy)

@@ -7,7 +7,7 @@ internal import NetworkModel
 extension PathVerdict {
     package struct Finding: Sendable {
         package let kind: String
-        package let severity: FabricProblem.Severity
+        package internal(set) var severity: FabricProblem.Severity
         let location: FabricProblem.Location
         var summary: String
         package internal(set) var reason: String?
@@ -25,15 +25,30 @@ extension PathVerdict {
             return location.agent == problem.location.agent && location.ifIndex == problem.location.ifIndex
         }
 
-        /// Takes the incident and the time of one occurrence of the fault.
+        /// Takes the incident, the severity and the time of one occurrence of the fault.
         mutating func merge(_ problem: FabricProblem, during interval: Range<Int64>) {
             incident = incident ?? problem.incident
+            severity = max(severity, problem.severity)
             // Samples date congestion more precisely than polls do.
             guard congested == nil else { return }
             let start: Int64 = min(problem.start, period?.lowerBound ?? .max)
             let end: Int64 = max(problem.end ?? .max, period?.upperBound ?? start)
             period = (start..<end).clamped(to: interval)
         }
+
+        /// The lowest is the most likely cause of harm to the traffic.
+        func rank(beside outages: [Finding]) -> (tier: Int, position: Int) {
+            let isDrop: Bool = kind == "drops"
+            // Bridges drop flooded copies without a reason.
+            let isStrayDrop: Bool = isDrop && congested == nil && (severity < .critical || reason == "unknown")
+            let isOnFailedCable: Bool = outages.contains {
+                $0.location.agent == location.agent && $0.location.ifIndex == location.ifIndex
+            }
+            if isStrayDrop || isOnFailedCable && !isOutage { return (2, 0) }
+            return (severity == .critical ? 0 : 1, isDrop ? 0 : isOutage ? 1 : 2)
+        }
+
+        var isOutage: Bool { CauseRule.ownCable.causes.contains { $0.rawValue == kind } }
 
         package var lacksReason: Bool { kind == "discards" && reason == nil }
 

@@ -274,13 +274,13 @@ package struct PathVerdict: Sendable {
 
     /// Call it after the last check. A stray drop is less likely to be the cause than a faulty port.
     package mutating func rank() {
-        let ranks = findings.map { $0.severity == .critical ? 0 : $0.kind == "drops" && $0.congested == nil ? 2 : 1 }
+        let outages: [Finding] = Array(findings.filter(\.isOutage).prefix(PathVerdict.findingsMax))
+        let ranks = findings.map { $0.rank(beside: outages) }
         if findings.count > PathVerdict.findingsMax {
             unchecked.append("Only the first \(PathVerdict.findingsMax) of \(findings.count) findings are listed")
         }
-        findings = findings.indices.ordered { (ranks[$0], $0) < (ranks[$1], $1) }.prefix(PathVerdict.findingsMax).map {
-            findings[$0]
-        }
+        let order: [Int] = findings.indices.ordered { ranks[$0] == ranks[$1] ? $0 < $1 : ranks[$0] < ranks[$1] }
+        findings = order.prefix(PathVerdict.findingsMax).map { findings[$0] }
     }
 
     private var checkedHopCount: Int { switchesOfHops.count { $0.allSatisfy(checked.contains) } }
