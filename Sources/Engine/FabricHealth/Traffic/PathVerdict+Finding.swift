@@ -37,7 +37,7 @@ extension PathVerdict {
         }
 
         /// The lowest is the most likely cause of harm to the traffic.
-        func rank(beside outages: [Finding]) -> (tier: Int, position: Int) {
+        func rank(beside outages: [Finding], criticalQueues: Set<Port>) -> (tier: Int, position: Int) {
             let isDrop: Bool = kind == "drops"
             // Bridges drop flooded copies without a reason.
             let isStrayDrop: Bool = isDrop && congested == nil && (severity < .critical || reason == "unknown")
@@ -45,7 +45,8 @@ extension PathVerdict {
                 $0.location.agent == location.agent && $0.location.ifIndex == location.ifIndex
             }
             if isStrayDrop || isOnFailedCable && !isOutage { return (2, 0) }
-            return (severity == .critical ? 0 : 1, isDrop ? 0 : isOutage ? 1 : 2)
+            let isInCriticalQueue: Bool = isDrop && congested.map { criticalQueues.contains($0.port) } == true
+            return (severity == .critical || isInCriticalQueue ? 0 : 1, isDrop ? 0 : isOutage ? 1 : 2)
         }
 
         var isOutage: Bool { CauseRule.ownCable.causes.contains { $0.rawValue == kind } }

@@ -274,8 +274,10 @@ package struct PathVerdict: Sendable {
 
     /// Call it after the last check. A stray drop is less likely to be the cause than a faulty port.
     package mutating func rank() {
+        // The traffic's own drops are a part of their queue's discards, and say more.
+        let criticalQueues: Set<Port> = Set(findings.filter { $0.severity == .critical }.compactMap(\.congested?.port))
         let outages: [Finding] = Array(findings.filter(\.isOutage).prefix(PathVerdict.findingsMax))
-        let ranks = findings.map { $0.rank(beside: outages) }
+        let ranks = findings.map { $0.rank(beside: outages, criticalQueues: criticalQueues) }
         if findings.count > PathVerdict.findingsMax {
             unchecked.append("Only the first \(PathVerdict.findingsMax) of \(findings.count) findings are listed")
         }
