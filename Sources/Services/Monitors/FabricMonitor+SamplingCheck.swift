@@ -4,10 +4,11 @@ internal import Bytes
 internal import Clocks
 internal import FabricHealth
 internal import History
-internal import Queries
+package import Queries
 internal import QueryDistribution
 internal import ShardEngine
 package import Supervision
+internal import Synchronization
 
 extension FabricMonitor {
     /// Takes the agents in turn, so that a run stays short.
@@ -20,10 +21,18 @@ extension FabricMonitor {
         return job
     }
 
+    /// Whether a current mismatch at one of these agents began before a time. It does not wait for a poll.
+    package nonisolated func hasSamplingMismatch(at agents: AgentSelector, before end: Int64) -> Bool {
+        mismatchStarts.withLock { $0 }.contains { $0.value < end && agents.mayInclude($0.key) }
+    }
+
     private func compareSamples(at now: Int64) async throws {
         var verdicts: [SamplingVerdict] = []
         // Earlier verdicts expire also while there are no new ones.
-        defer { tracker.note(verdicts, at: now) }
+        defer {
+            tracker.note(verdicts, at: now)
+            mismatchStarts.withLock { [starts = report.mismatchStarts] in $0 = starts }
+        }
         guard !isCatchingUp, !yieldsToIngest else { return }
         var rotation = samplingRotation
         let batches = rotation.next(among: report.survey.inventory.devices.map { ($0.agent, $0.ports.count) })

@@ -59,6 +59,7 @@ package actor FabricMonitor: PersistentService {
     /// Whether the next write includes the collector's record, however recent the last one is.
     private var isCollectorRecordDue = false
     var samplingRotation = SamplingRotation()
+    let mismatchStarts = Mutex<[IPAddress: Int64]>([:])
 
     static let intervalSeconds = 2
     /// Up to this number of ports, requests get a new survey.
@@ -144,6 +145,7 @@ package actor FabricMonitor: PersistentService {
         guard clock != nil || persistence.term != nil else { return }
         endTerm()
         ownIdentities.withLock { $0 = nil }
+        mismatchStarts.withLock { $0 = [:] }
         clock = nil
         lastPoll = nil
         lastRequested = nil

@@ -5,9 +5,6 @@ package struct AgentJudgement: Sendable {
     private let unlistedBefore: ServerLook.UnlistedAgents
     private let now: ServerLook
 
-    /// Time without datagrams after which an agent counts as silent: it reports counters every 20 to 30 seconds, so it has
-    /// missed two reports. Unit: seconds.
-    package static let silenceMax = 60.0
     /// Fewer restarts are maintenance.
     package static let restartsMin = 3.0
     /// Share of lost datagrams below which losses are ignored unless they are still increasing.
@@ -100,7 +97,7 @@ package struct AgentJudgement: Sendable {
     }
 
     private func silent(_ agents: [ServerLook.Agent]) -> Finding? {
-        let silent = agents.filter { $0.silence > AgentJudgement.silenceMax }.sorted { $0.silence > $1.silence }
+        let silent = agents.filter(now.isSilent).sorted { $0.silence > $1.silence }
         guard let first = silent.first else { return nil }
         let others = now.agents.count + now.unlisted.count - silent.count
         let advice =

@@ -50,6 +50,8 @@ package struct ServerLook: Sendable {
     }
 
     package var agents: [Agent]
+    /// The addresses from `/inventory/silent/json`; nil if the server does not list them.
+    private var silentAgents: Set<String>?
     package var unlisted = UnlistedAgents()
     var rejected: [Rejected] = []
     var warnings: [String] = []
@@ -68,6 +70,8 @@ package struct ServerLook: Sendable {
     package var listeningPort: Int?, externalPort: Int?
 
     private static let standardPort = 6343
+    /// For servers that do not list their silent agents: two polls at the usual interval. Unit: seconds.
+    package static let silenceMax = 60.0
 
     /// The UDP port to which agents must send, for advice.
     var sflowPort: String {
@@ -114,6 +118,18 @@ package struct ServerLook: Sendable {
         listeningPort = setup?["listeners"]?.list?.compactMap(port).first
         externalPort = setup?["external"].flatMap(port)
     }
+
+    /// - Parameter list: the body of `/inventory/silent/json`.
+    package mutating func readSilentAgents(_ list: JSONValue?) {
+        silentAgents = list?["agents"]?.list.map { Set($0.compactMap(\.text)) }
+    }
+
+    package func isSilent(_ agent: Agent) -> Bool {
+        silentAgents?.contains(agent.address) ?? (agent.silence > ServerLook.silenceMax)
+    }
+
+    /// The number of listed agents that are not silent.
+    package var reportingCount: Int { agents.count { !isSilent($0) } }
 
     /// One of the numbers; 0 if it is missing.
     package func figure(_ name: String) -> Double { figures[name] ?? 0 }

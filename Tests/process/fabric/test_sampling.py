@@ -102,6 +102,9 @@ def test_samples_and_counters(directory):
 
         flagged = [bool(agent.expected) for agent in AGENTS.values()]
         wait_equal("the flows of those agents have a warning", lambda: list(map(is_flagged, names)), flagged)
+        for address, name in names.items():
+            warnings = server.json(f"/history/compare/{address}/json?from=-60s&aggMode=max")["warnings"]
+            equal(f"so has a comparison: {name}", "disagree" in str(warnings), bool(AGENTS[name].expected))
     of = {
         name: [problem for problem in found if problem["location"]["agent"] == address]
         for address, name in names.items()

@@ -3,7 +3,7 @@
 import pytest
 from weirtest import capture, check, equal
 from weirtest.leaves import LOCAL, REMOTE, SPINE, UPLINK, Leaves, between
-from weirtest.switches import replayed
+from weirtest.switches import frame, replayed
 
 
 def served(directory, seconds=600, **options):
@@ -27,9 +27,26 @@ def test_a_leaf_that_begins_to_sample_late(directory):
         response = total(server, 150)
         check_range(response.json, 18_000, excess=0.6)
         check_range(total(server, 150, "value=bytes").json, 18_000_000, excess=0.6)
-        check("a warning names it", "10.0.0.1 forwarded traffic" in str(response.headers), response.headers)
+        check("a warning names it", "10.0.0.1 forwarded traffic before" in str(response.headers), response.headers)
         equal("its own total is unknown", total(server, 150, agents="switch1").json["other"]["total"], None)
         check_range(total(server, 1350).json, 18_000)
+
+
+@pytest.mark.parametrize("trickle", [0, 1], ids=["idle", "control traffic"])
+def test_switches_without_traffic_lack_no_samples(directory, trickle):
+    """Each switch has local traffic, which begins between two polls."""
+    other = (9000, [(2, 5, 6, frame(205, 206, 64, ("10.2.0.5", "10.2.0.6")))])
+    starts = {1: 65, 2: 125}
+    with served(
+        directory,
+        200,
+        flows=(LOCAL, other),
+        trickle=lambda switch, second: trickle if second < starts[switch] else None,
+    ) as server:
+        for agents, seconds in {"switch1": 85, "switch2": 25, "ALL": 110}.items():
+            response = total(server, 50, agents=agents)
+            equal(f"{agents} has no warning", response.headers["Warning"], None)
+            check_range(response.json, 9000 * seconds / 100, excess=0.2)
 
 
 @pytest.mark.parametrize("samples_uplinks", [False, True])
@@ -56,7 +73,9 @@ def test_a_spine_without_samples_hides_nothing(directory, samples_uplinks):
 )
 def test_unsampled_leaves(directory, options):
     with served(directory, flows=(*REMOTE, LOCAL), **options) as server:
-        check_range(total(server, 450).json, 18_000, excess=1)
+        response = total(server, 450)
+        check_range(response.json, 18_000, excess=1)
+        check("a warning", "sent no packet samples" in str(response.headers), response.headers)
 
 
 def test_a_silent_leaf_without_samples(directory):

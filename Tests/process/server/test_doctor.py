@@ -2,6 +2,7 @@
 dns`, with whose records agents find the server."""
 
 from weirtest import *
+from weirtest.switches import replayed
 
 
 def doctor(server, *arguments):
@@ -62,6 +63,19 @@ def test_silent():
             wait_until("all is read", lambda: server.json("/agents/json").get("10.0.0.2", {}).get("sFlowDatagramsReceived") == 8)
             told("a silent agent", doctor(server.http), 1, "10.0.0.1 (leaf1) is not reporting: last datagram 2 min ago",
                  "Other agents are reporting (1)", "1 of 2 agents reporting")
+
+
+def test_silence_follows_the_polling_interval(directory):
+    """The first switch has missed eight polls in 40 seconds, and the second none in 100."""
+    polls = {"10.0.0.1": range(0, 541, 5), "10.0.0.2": range(0, 481, 120), "10.0.0.3": range(0, 581, 10)}
+    sent = [(second, agent, report(agent, n)) for agent in polls for n, second in enumerate(polls[agent], 1)]
+    with replayed(capture(directory / "polls.pcap", sorted(sent))) as server:
+        problems = server.json("/fabric/problems/json?kind=switch_silent")["problems"]
+        equal("fabric health", [problem["location"]["agent"] for problem in problems], ["10.0.0.1"])
+        told("the doctor", doctor(server.http), 1, "10.0.0.1 is not reporting", "2 of 3 agents reporting")
+        setup = server.json("/setup/json")
+        check("the setup page", "10.0.0.1 is not reporting" in str(setup), setup)
+        equal("the console's list", server.json("/inventory/silent/json")["agents"], ["10.0.0.1"])
 
 
 def test_records():

@@ -43,6 +43,8 @@ class Leaves:
     is_down: Callable = lambda switch, second: False
     is_lost: Callable = lambda switch, second: False
     is_sampled: Callable = lambda switch, second, port: True
+    # The packets per second of each flow while it is too light to be sampled, or None.
+    trickle: Callable = lambda switch, second: None
 
     def datagrams(self, seconds=600):
         return sorted(
@@ -66,6 +68,8 @@ class Leaves:
 
     def forward(self, switch, second, hop, counts):
         rate, port, output, header = hop
+        if (trickle := self.trickle(switch, second)) is not None:
+            rate = trickle
         shift = self.shift(switch, second)
         counts["in", port] += rate
         counts["out", output] += rate

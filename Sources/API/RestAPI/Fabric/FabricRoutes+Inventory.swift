@@ -18,6 +18,7 @@ extension FabricRoutes {
                 queryParameters: Route.Parameter.paging(searching: "the name or address of a switch") + [.label],
                 answer: FabricRoutes.object, problems: [400: "invalid parameter"]
             ) { request in response(await monitor.current().inventoryJSON(try await context.page(of: request))) },
+            silentAgents,
             retire(
                 "switch", Route.Parameter("agent", "Address of the switch's agent.", example: "10.0.0.9"),
                 details:
@@ -31,6 +32,20 @@ extension FabricRoutes {
                 details: "Forgets it and resolves its incidents. Its ports are checked again when they come up."
             ) { try await monitor.retire(link: $0) },
         ]
+    }
+
+    private var silentAgents: Route {
+        Route(
+            .get, "/inventory/silent/json", needs: .read, group: FabricRoutes.group,
+            summary: "List the agents that have stopped reporting",
+            details: "Weir extension. `agents` has the addresses of the switches and servers that have missed two "
+                + "counter polls, also if the cause may be an outage of the collector.",
+            answer: FabricRoutes.object
+        ) { _ in
+            let report = await monitor.current()
+            let agents = report.liveness.unheardAgents(at: report.time)
+            return response(.members(["agents": .array(agents.map { .string($0.description) })]))
+        }
     }
 
     private func retire(

@@ -11,6 +11,7 @@ internal import JSON
 internal import Labels
 package import Monitors
 internal import QueryDistribution
+internal import TrafficQueries
 internal import Transport
 
 package struct FabricRoutes: Sendable {

@@ -8,6 +8,7 @@ package import FlowLanguage
 package import HTTPRouter
 internal import JSON
 internal import Queries
+internal import TrafficQueries
 
 package enum PrefixRoutes {
     /// - Parameter flow: the name of a flow definition, which is made if necessary.
@@ -159,4 +160,15 @@ extension JSONWriter {
 
     /// With the length, also for a single address.
     private func text(_ prefix: AddressPrefix) -> String { "\(prefix.address)/\(prefix.length)" }
+}
+
+extension PrefixTraffic {
+    fileprivate init(
+        of neighbor: PrefixRoutes.Neighbor, isIPv6: Bool, bySource: Bool, count: Int = 0, _ context: APIContext,
+        _ flow: @Sendable (FlowDefinition) async throws -> String
+    ) async throws {
+        try await self.init(
+            of: neighbor.name, announced: { neighbor.routes?.announced(around: $0) }, isIPv6: isIPv6,
+            bySource: bySource, count: count, context.traffic, flow)
+    }
 }

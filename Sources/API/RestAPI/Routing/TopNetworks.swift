@@ -4,6 +4,7 @@
 internal import BGP
 internal import HTTPRouter
 internal import JSON
+internal import TrafficQueries
 internal import Transport
 
 struct TopNetworks {

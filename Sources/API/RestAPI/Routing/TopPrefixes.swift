@@ -5,6 +5,7 @@ internal import BGP
 internal import Bytes
 internal import HTTPRouter
 internal import JSON
+internal import TrafficQueries
 internal import Transport
 
 struct TopPrefixes {

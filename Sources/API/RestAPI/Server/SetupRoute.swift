@@ -13,6 +13,7 @@ package import Monitors
 internal import Queries
 internal import QueryDistribution
 internal import ShardEngine
+internal import TrafficQueries
 internal import Transport
 
 package enum SetupRoute {

@@ -15,6 +15,7 @@ internal import NetworkTopology
 package import Queries
 internal import QueryDistribution
 internal import ShardEngine
+internal import TrafficQueries
 internal import WorkloadService
 internal import Workloads
 
@@ -71,7 +72,8 @@ extension APIContext {
 
     private func warnAboutFlow(_ definition: FlowDefinition, at agents: AgentSelector, in request: RouteRequest) async {
         await warnAboutStaleRoutes(for: definition, in: request)
-        await warnAboutSamples(of: agents, before: .max, in: request)
+        warnAboutLoops(in: request)
+        request.warn(about: traffic.samplingCaveats(at: agents))
         guard workloads.table.count > 0, definition.readsWorkloads else { return }
         let now = queries.now.nanoseconds
         let isShared = await accuracyChecks.result(for: .sharedHost) {
@@ -84,7 +86,7 @@ extension APIContext {
         let addsEdgePorts = query.mode == .edge || query.mode == .sum && query.agents.base == .edge
         if addsEdgePorts { await warnIfTopologyIsPartial(in: request) }
         await warnAboutStaleRoutes(for: query.definition, in: request)
-        await warnAboutSamples(of: query.agents, before: query.interval.upperBound, in: request)
+        warnAboutLoops(in: request)
         guard query.definition.readsWorkloads else { return }
         let isShared = await accuracyChecks.result(for: AccuracyCheck(sharedHostIn: query.interval)) {
             workloads.table.hasSharedHost(in: query.interval)
@@ -105,19 +107,11 @@ extension APIContext {
         await warnAboutLAGs(overlap, in: request)
     }
 
-    /// Sequence numbers show neither the samples that an agent omits silently, nor every copy from a forwarding loop.
-    private func warnAboutSamples(of agents: AgentSelector, before end: Int64, in request: RouteRequest) async {
+    /// Sequence numbers do not show every copy from a forwarding loop.
+    private func warnAboutLoops(in request: RouteRequest) {
         if forwarding.contains(where: { $0.looped > 0 }) {
             request.warnings.add("forwarded datagrams have looped, so some samples may count twice; run weir doctor")
         }
-        guard let fabricMonitor else { return }
-        let start = await mismatchStarts.result(for: agents) {
-            await fabricMonitor.report.problems.filter { $0.distortsSamples(of: agents) }.map(\.start).min() ?? .max
-        }
-        guard let start, start < end else { return }
-        request.warnings.add(
-            "values may be wrong at ports whose samples disagree with their counters; "
-                + "see /fabric/problems/json?kind=sampling_mismatch")
     }
 
     private func warnAboutLAGs(_ query: LAGOverlapQuery, in request: RouteRequest) async {
@@ -150,13 +144,6 @@ extension APIContext {
         for name in Set(sources.flatMap { [$0.neighbor, $0.neighbor6] }.map(set.neighborName)).sorted() {
             request.warnIfStale(neighbor: name, await speaker.status(of: name))
         }
-    }
-}
-
-extension FabricProblem {
-    fileprivate func distortsSamples(of agents: AgentSelector) -> Bool {
-        guard kind == .samplingMismatch, let agent = location.agent else { return false }
-        return agents.mayInclude(agent)
     }
 }
 

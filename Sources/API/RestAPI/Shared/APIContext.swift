@@ -26,8 +26,6 @@ package struct APIContext: Sendable {
     package var speaker: Speaker?
     package var workloads = CurrentWorkloads()
     let accuracyChecks = CachedChecks<AccuracyCheck, Bool>()
-    /// Since when the samples of some of these agents have disagreed with their counters; `.max` if they do not.
-    let mismatchStarts = CachedChecks<AgentSelector, Int64>()
     /// Spaces per level in JSON answers.
     package var indent: Int
     /// `<major>.<minor>-<build>`

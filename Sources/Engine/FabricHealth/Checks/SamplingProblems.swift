@@ -1,7 +1,7 @@
 // Reports the ports whose samples disagree with their counters. The network may be fine, but its flows are measured
 // wrongly.
 
-internal import Bytes
+package import Bytes
 internal import ShardEngine
 
 struct SamplingProblems: Sendable {
@@ -20,6 +20,10 @@ struct SamplingProblems: Sendable {
 
     var counts: (agreeing: Int, mismatched: Int) { (agreed.count, mismatched.count) }
 
+    fileprivate var starts: [IPAddress: Int64] {
+        Dictionary(mismatched.map { ($0.key.agent, $0.value.start) }, uniquingKeysWith: min)
+    }
+
     mutating func note(_ verdicts: [SamplingVerdict], at now: Int64) {
         for verdict in verdicts.ordered(by: { $0.end < $1.end }) {
             let port = Port(agent: verdict.agent, ifIndex: verdict.ifIndex)
@@ -32,9 +36,7 @@ struct SamplingProblems: Sendable {
 
     func problems(in report: FabricReport) -> [FabricProblem] {
         mismatched.flatMap { port, found -> [FabricProblem] in
-            guard !report.liveness.isSilent(port.agent), report.survey.inventory.indexOfAgent[port.agent] != nil else {
-                return []
-            }
+            guard report.showsMismatches(of: port.agent) else { return [] }
             return found.verdict.mismatches.map { mismatch in
                 var problem = mismatch.problem(
                     at: report.location(agent: port.agent, ifIndex: port.ifIndex), start: found.start)
@@ -57,6 +59,13 @@ struct SamplingProblems: Sendable {
 extension FabricReport {
     /// The numbers of ports whose samples were compared with their counters.
     package var comparedPorts: (agreeing: Int, mismatched: Int) { sampling.counts }
+
+    /// Since when the samples of each agent with a mismatch have disagreed with its counters.
+    package var mismatchStarts: [IPAddress: Int64] { sampling.starts.filter { showsMismatches(of: $0.key) } }
+
+    fileprivate func showsMismatches(of agent: IPAddress) -> Bool {
+        !liveness.isSilent(agent) && survey.inventory.indexOfAgent[agent] != nil
+    }
 }
 
 extension SamplingMismatch {

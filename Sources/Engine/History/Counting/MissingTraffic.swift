@@ -29,7 +29,8 @@ extension HistoryFlows {
 
     /// Counters have no keys, so a flow or a filter is assumed to have its usual share.
     fileprivate mutating func allowForUnsampled(
-        atSwitches: CountedTraffic, atPorts: CountedTraffic, _ query: HistoryFlowsQuery, _ compiled: CompiledFlow
+        atSwitches: CountedTraffic, atLateSwitches: CountedTraffic, atPorts: CountedTraffic,
+        _ query: HistoryFlowsQuery, _ compiled: CompiledFlow
     ) {
         let isTotal = query.definition.filter == nil && query.definition.keys.isEmpty
         func ratio(of traffic: CountedTraffic) -> Double {
@@ -37,14 +38,15 @@ extension HistoryFlows {
             if isTotal, let factor = FlowInputs(compiled).bytesFactor { return traffic.y * factor / total }
             return traffic.x > 0 ? traffic.x * samplesPerPacket / coverage.sampled : 0
         }
-        let ratios = (switches: ratio(of: atSwitches), ports: ratio(of: atPorts))
-        let sum = ratios.switches + ratios.ports
+        let ratios = (switches: ratio(of: atSwitches), late: ratio(of: atLateSwitches), ports: ratio(of: atPorts))
+        let sum = ratios.switches + ratios.late + ratios.ports
         guard sum >= CoverageSummary.notableShare else { return }
         allowForMissing(ratio: sum)
-        if 2 * ratios.switches >= CoverageSummary.notableShare {
-            unsampledAgents = query.unsampled?.switches.agents ?? []
-        }
-        if 2 * ratios.ports >= CoverageSummary.notableShare { unsampledPort = query.unsampled?.example }
+        // At least one of the three causes is named.
+        let ratioMin = CoverageSummary.notableShare / 3
+        if ratios.switches >= ratioMin { unsampledAgents = query.unsampled?.switches.agents ?? [] }
+        if ratios.late >= ratioMin { lateAgents = query.unsampled?.lateSwitches.agents ?? [] }
+        if ratios.ports >= ratioMin { unsampledPort = query.unsampled?.example }
         if total > 0, sum.isFinite, let range { uncertainty = CountingUncertainty(of: total, within: range) }
     }
 }
@@ -70,12 +72,16 @@ extension HistoryCoordinator {
             let rates = try await rates(of: agents, isInput: isInput, in: interval).map { $0 ?? absent }
             return CountedTraffic(rates[0], rates[1]) * min(recordedSeconds, Double(interval.count) / 1e9)
         }
-        let switches = unsampled.switches
-        let allPorts = Dictionary(uniqueKeysWithValues: switches.agents.map { ($0, PortSet.all) })
-        // A filter may select none of their ports.
-        let absent = query.agents.restriction.isOfAgentsOnly ? Double.infinity : 0
-        let received = try await traffic(at: allPorts, isInput: true, during: switches.interval, absent: absent)
-        let share = switches.hiddenShare(during: switches.interval.clamped(to: query.interval).clamped(to: past))
+        func hiddenTraffic(at switches: UnsampledSwitches) async throws -> CountedTraffic {
+            let allPorts = Dictionary(uniqueKeysWithValues: switches.agents.map { ($0, PortSet.all) })
+            // A filter may select none of their ports.
+            let absent = query.agents.restriction.isOfAgentsOnly ? Double.infinity : 0
+            let times = switches.interval.clamped(to: query.interval).clamped(to: past)
+            let received = try await traffic(at: allPorts, isInput: true, during: times, absent: absent)
+            return received * switches.hiddenShare(of: received.y, during: times)
+        }
+        let atSwitches = try await hiddenTraffic(at: unsampled.switches)
+        let atLateSwitches = try await hiddenTraffic(at: unsampled.lateSwitches)
         var atPorts = CountedTraffic.zero
         for group in unsampled.portGroups(during: query.interval.clamped(to: past)) {
             let ports = group.ifIndexes.mapValues { PortSet($0) }
@@ -87,7 +93,8 @@ extension HistoryCoordinator {
                 atPorts = CountedTraffic(repeating: .infinity)
             }
         }
-        result.allowForUnsampled(atSwitches: received * share, atPorts: atPorts, query, compiled)
+        result.allowForUnsampled(
+            atSwitches: atSwitches, atLateSwitches: atLateSwitches, atPorts: atPorts, query, compiled)
     }
 
     /// The total packet rate and octet rate of some agents in one direction.

@@ -131,6 +131,8 @@ package struct HistoryFlows: Sendable {
     package var coverage = CoverageSummary()
     /// The switches without packet samples for whose counters the ranges allow.
     package var unsampledAgents: [IPAddress] = []
+    /// The same for those that have begun to sample since.
+    package var lateAgents: [IPAddress] = []
     /// The busiest port without sampling, if such ports have raised the upper bounds.
     package var unsampledPort: NetworkLocation?
 

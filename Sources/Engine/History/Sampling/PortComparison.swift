@@ -6,6 +6,7 @@
 //
 // The test needs a polling interval of at most 80 seconds. From 120 seconds on it has no result.
 
+internal import NetworkModel
 internal import SFlow
 internal import ShardEngine
 
@@ -91,17 +92,12 @@ private struct DeviationTest {
         let own = pairing.samples(window)
         let all = own + pairing.others(window)
         let (low, high) = pairing.counters(window)
-        // Agents report counters that are up to five seconds old.
-        let factor = tolerance + 5 / window.seconds
+        let factor = tolerance + Double(SamplingTest.counterAgeMax) / 1e9 / window.seconds
         return (0..<2).map { unit in
             guard high[unit] > 0, all.total[unit] > 0 else { return nil }
-            // The variance of a Poisson sum is proportional to its mean.
-            func margin(at mean: Double) -> Double {
-                significance * (mean * all.variance[unit] / all.total[unit]).squareRoot()
-            }
-            if own.total[unit] - margin(at: own.total[unit]) > high[unit] * factor { return 1 }
-            let least = low[unit] / factor / lossFactor
-            return all.total[unit] < least - margin(at: least) ? -1 : 0
+            let test = SamplingTest(weight: all.variance[unit] / all.total[unit], significance: significance)
+            if test.isTooHigh(own.total[unit], for: high[unit] * factor) { return 1 }
+            return test.isTooLow(all.total[unit], for: low[unit] / factor / lossFactor) ? -1 : 0
         }
     }
 }

@@ -6,34 +6,57 @@ package import Bytes
 internal import ShardEngine
 
 package struct UnsampledSwitches: Sendable {
-    /// The switches that hide traffic, the most first. Its share follows from the current rates.
-    private let switches: [(agent: IPAddress, interval: Range<Int64>, hidden: Double, received: Double)]
+    /// The time before a switch's first sample.
+    struct Period: Equatable, Sendable {
+        let interval: Range<Int64>
+        let hasEnded: Bool
+        /// The most that it has received in that time. Unit: bits per second.
+        let rateMax: Double
+    }
 
-    /// - Parameter intervals: when each has forwarded traffic without sampling it.
-    init(_ intervals: [IPAddress: Range<Int64>], in graph: NetworkGraph, isSelected: (IPAddress) -> Bool) {
+    /// The switches that hide traffic, the most first. Its share follows from the current rates.
+    private var switches: [(agent: IPAddress, period: Period, hidden: Double, received: Double)]
+
+    init(_ periods: [IPAddress: Period], in graph: NetworkGraph, isSelected: (IPAddress) -> Bool) {
         let devices = graph.inventory.devices
         let selected = devices.indices.filter { !devices[$0].isHost && isSelected(devices[$0].agent) }
-        let unsampled = selected.filter { intervals[devices[$0].agent] != nil }
+        let unsampled = selected.filter { periods[devices[$0].agent] != nil }
         var search = EntrySearch(graph, unsampled: Set(unsampled), among: Set(selected))
-        let balances = search.run().filter(\.mayHideTraffic).ordered { ($1.hidden, $0.device) < ($0.hidden, $1.device) }
-        switches = balances.map { balance in
+        switches = search.run().filter(\.mayHideTraffic).compactMap { balance in
             let agent = devices[balance.device].agent
-            return (agent, intervals[agent] ?? 0..<0, balance.hidden, balance.received)
+            return periods[agent].map { (agent, $0, balance.hidden, balance.received) }
         }
+        switches = switches.ordered {
+            (min($1.hidden, $1.period.rateMax), $0.agent) < (min($0.hidden, $0.period.rateMax), $1.agent)
+        }
+    }
+
+    func filter(_ isIncluded: (Period) -> Bool) -> UnsampledSwitches {
+        var part = self
+        part.switches.removeAll { !isIncluded($0.period) }
+        return part
     }
 
     package var agents: [IPAddress] { switches.map(\.agent) }
 
     /// The interval from the first to the last time at which any of the switches was without samples.
     package var interval: Range<Int64> {
-        (switches.map(\.interval.lowerBound).min() ?? 0)..<(switches.map(\.interval.upperBound).max() ?? 0)
+        (switches.map(\.period.interval.lowerBound).min() ?? 0)..<(switches.map(\.period.interval.upperBound).max() ?? 0)
     }
 
     /// The hidden traffic, as a share of what all their ports receive.
-    package func hiddenShare(during times: Range<Int64>) -> Double {
+    /// - Parameter octets: what their counters show for these times, which includes traffic after a first sample.
+    package func hiddenShare(of octets: Double, during times: Range<Int64>) -> Double {
         let received = switches.reduce(0) { $0 + $1.received * Double(times.count) }
-        let hidden = switches.reduce(0) { $0 + $1.hidden * Double($1.interval.clamped(to: times).count) }
-        return received > 0 ? hidden / received : 1
+        let hidden = switches.reduce(0) { $0 + $1.hidden * Double($1.period.interval.clamped(to: times).count) }
+        let share = received > 0 ? hidden / received : 1
+        guard octets > 0, octets.isFinite else { return share }
+        return min(share, octetsMax(during: times) / octets)
+    }
+
+    private func octetsMax(during times: Range<Int64>) -> Double {
+        let periods = switches.map(\.period).filter { $0.interval.overlaps(times) }
+        return periods.reduce(0) { $0 + $1.rateMax / 8 * Double($1.interval.clamped(to: times).count) / 1e9 }
     }
 }
 

@@ -5,7 +5,7 @@ internal import ShardEngine
 
 /// The times at which switches, or some of their ports, had no sampling.
 package struct SamplingAbsence: Equatable, Sendable {
-    fileprivate var switches: [IPAddress: Range<Int64>] = [:]
+    fileprivate var switches: [IPAddress: UnsampledSwitches.Period] = [:]
     fileprivate var ports: [IPAddress: [UInt32: Range<Int64>]] = [:]
 
     package var isEmpty: Bool { switches.isEmpty && ports.isEmpty }
@@ -32,7 +32,8 @@ extension StoredInventory {
         // Records are expensive to copy.
         for index in switches.indices {
             let ports = switches.values[index].unsampledPorts
-            let unsampled = switches.values[index].unsampled ?? 0..<0
+            let wasIdle = switches.values[index].unsampledPeak == 0
+            let unsampled = wasIdle ? 0..<0 : switches.values[index].unsampled ?? 0..<0
             let agent = switches.keys[index]
             guard !ports.isEmpty || !unsampled.isEmpty, isSelected(agent) else { continue }
             let record = switches.values[index]
@@ -40,7 +41,11 @@ extension StoredInventory {
             func relevant(_ interval: Range<Int64>) -> Range<Int64>? {
                 interval.clamped(to: reported).overlaps(times) ? interval.clamped(to: reported) : nil
             }
-            absence.switches[agent] = relevant(unsampled)
+            let hasEnded = unsampled.upperBound < .max
+            let rateMax = hasEnded ? record.unsampledPeak ?? .infinity : .infinity
+            absence.switches[agent] = relevant(unsampled).map {
+                UnsampledSwitches.Period(interval: $0, hasEnded: hasEnded, rateMax: rateMax)
+            }
             // The same dictionary takes no memory, and is compared at once.
             let relevantPorts =
                 ports.values.allSatisfy { relevant($0) == $0 } ? ports : ports.compactMapValues(relevant)
@@ -60,7 +65,8 @@ package struct UnsampledTraffic: Sendable {
         package let isInput: Bool
     }
 
-    package let switches: UnsampledSwitches
+    /// Those that still send no samples, and those that have begun to. Each group's counters are read together.
+    package let switches: UnsampledSwitches, lateSwitches: UnsampledSwitches
     private var ports: [(port: SwitchPort, interval: Range<Int64>, isInput: Bool)] = []
     /// The busiest of those ports.
     package private(set) var example: NetworkLocation?
@@ -73,7 +79,9 @@ package struct UnsampledTraffic: Sendable {
     package init(
         _ absence: SamplingAbsence, in graph: NetworkGraph, uplinks: UplinkEvidence, isSelected: (IPAddress) -> Bool
     ) {
-        switches = UnsampledSwitches(absence.switches, in: graph, isSelected: isSelected)
+        let all = UnsampledSwitches(absence.switches, in: graph, isSelected: isSelected)
+        switches = all.filter { !$0.hasEnded }
+        lateSwitches = all.filter(\.hasEnded)
         var busiest: (end: Endpoint, rate: Float)?
         for (agent, intervals) in absence.ports.ordered(by: { $0.key < $1.key }) {
             guard let device = graph.inventory.indexOfAgent[agent] else { continue }

@@ -15,8 +15,6 @@ struct CounterCheck: Sendable {
     private var explained = 0.0
     private var hasDrops = false
 
-    /// Agents report counters that are up to this old.
-    private static let counterAgeMax = 5 * Nanoseconds.second
     private static let lengthMin = 60 * Nanoseconds.second
     private static let pollsMin: Int64 = 6
     private static let samplesMin = 100.0
@@ -30,7 +28,7 @@ struct CounterCheck: Sendable {
     mutating func add(_ report: SubAgentReport, explained packets: Double = 0) {
         sampled += report.sampled
         counted += report.counted
-        if report.countedSince >= start + CounterCheck.counterAgeMax { countedWithin += report.counted }
+        if report.countedSince >= start + SamplingTest.counterAgeMax { countedWithin += report.counted }
         explained += packets
         if report.droppedPackets > 0 { hasDrops = true }
     }
@@ -48,8 +46,8 @@ struct CounterCheck: Sendable {
             sampled.y > 0 ? min(traffic.x, traffic.y * sampled.x / sampled.y) : traffic.x
         }
         let expected = packets(hasDrops ? counted : countedWithin)
-        let noise = CounterCheck.significance * (expected * samplingRate).squareRoot()
-        guard sampled.x + explained < expected * (1 - CounterCheck.tolerance) - noise else { return 0 }
+        let test = SamplingTest(weight: samplingRate, significance: CounterCheck.significance)
+        guard test.isTooLow(sampled.x + explained, for: expected * (1 - CounterCheck.tolerance)) else { return 0 }
         return packets(counted) / sampled.x - 1
     }
 }

@@ -189,6 +189,17 @@ package struct Liveness: Sendable {
 
     package func isSilent(_ agent: IPAddress) -> Bool { inventory.switches[agent]?.isSilent ?? false }
 
+    /// The silent switches, and all other agents that have missed two polls: servers, and switches whose silence may
+    /// have its cause near Weir. In ascending order.
+    package func unheardAgents(at now: Int64) -> [IPAddress] {
+        contacts.compactMap { agent, contact in
+            let interval = max(pollingInterval(agent), contact.interval.length)
+            let limit = interval > 0 ? silenceLimit(interval) : SilenceRule.defaultLimit
+            let isOverdue = contact.isPresent && now - contact.lastArrival > limit
+            return isOverdue || isSilent(agent) ? agent : nil
+        }.ordered()
+    }
+
     package func isReporting(_ agent: IPAddress, at now: Int64) -> Bool {
         heard(agent).map { now - $0.upperBound <= silenceLimit(pollingInterval(agent)) } ?? false
     }

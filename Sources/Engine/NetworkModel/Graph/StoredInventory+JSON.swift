@@ -16,6 +16,7 @@ extension StoredInventory.Switch {
             "formerLinks": .array(formerLinks.map(\.json)),
             "past": past.json, "unsampledSince": unsampled.map { .time($0.lowerBound) },
             "unsampledUntil": unsampled.flatMap { $0.upperBound < .max ? .time($0.upperBound) : nil },
+            "unsampledPeak": .known(unsampledPeak),
             "unsampledPorts": unsampledPorts.isEmpty ? nil : .byIfIndex(unsampledPorts.mapValues(Self.record(of:))),
             "takeover": storedTakeover.first?.json,
             "portNames": .byIfIndex(portNames.mapValues(JSONValue.string)),
@@ -57,6 +58,7 @@ extension StoredInventory.Switch {
         unsampled = stored["unsampledSince"]?.nanoseconds.map {
             $0..<max($0, stored["unsampledUntil"]?.nanoseconds ?? .max)
         }
+        if case .number(let peak)? = stored["unsampledPeak"], peak >= 0 { unsampledPeak = peak }
         unsampledPorts = stored["unsampledPorts"]?.membersByIfIndex.compactMapValues(Self.interval) ?? [:]
         storedTakeover = [stored["takeover"].flatMap(AddressTakeover.init(json:))].compactMap(\.self)
         portNames = stored["portNames"]?.membersByIfIndex.compactMapValues(\.text) ?? [:]

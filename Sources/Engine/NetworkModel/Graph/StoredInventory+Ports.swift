@@ -44,6 +44,7 @@ extension StoredInventory.Switch {
     /// Sampling that stops later is part of the coverage.
     private mutating func noteSampling(of device: DeviceState) {
         guard let hasSamples = device.facts?.hasPacketSamples else { return }
+        if !hasSamples { noteUnsampledRate(of: device) }
         if let since = unsampled?.lowerBound {
             if hasSamples, unsampled?.upperBound == .max { unsampled = since..<max(since, device.lastArrival) }
         } else if hasSamples {
@@ -51,6 +52,16 @@ extension StoredInventory.Switch {
         } else if device.hasPolledAllPorts {
             unsampled = device.firstArrival..<Int64.max
         }
+    }
+
+    /// An idle switch has nothing to sample, so its first sample comes with its first traffic. Only the counters that
+    /// arrive before that sample show what was missed.
+    private mutating func noteUnsampledRate(of device: DeviceState) {
+        // Release 0.4 stores no peak, and later rates say nothing about its time.
+        guard unsampled == nil || unsampled?.upperBound == .max && unsampledPeak != nil else { return }
+        let rates = device.ports.indices.map { Double(device.ports[$0].counters.inputRate) }.filter(\.isFinite)
+        guard !rates.isEmpty else { return }
+        unsampledPeak = max(unsampledPeak ?? 0, rates.reduce(0, +).rounded(.up))
     }
 
     private mutating func noteUsedPorts(of device: DeviceState) {

@@ -28,6 +28,8 @@ extension StoredInventory {
         package internal(set) var past = SwitchPast()
         /// The time before its first packet sample, which ends at `Int64.max` until then; nil if that is not known yet.
         var unsampled: Range<Int64>?
+        /// The most that its ports received together in that time; nil if unknown. Unit: whole bits per second.
+        var unsampledPeak: Double?
         /// The latest time in which each port had no sampling while others had. It ends at `Int64.max` while it lasts.
         var unsampledPorts: [UInt32: Range<Int64>] = [:]
         /// At most one, and only while the record is on its way to or from storage; see `takeovers`.

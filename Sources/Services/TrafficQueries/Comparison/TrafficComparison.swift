@@ -82,7 +82,7 @@ package struct TrafficComparison {
         found += side.results[0].caveats.compactMap { $0.text(about: title) }
         if let cause = side.result.coverage.gaps.text(naming: name) {
             found.append("\(cause) in the \(title), which may hide changes")
-        } else if let agent = traffic.silentSwitches(in: side.query).first {
+        } else if side.result.coverage.isPartial, let agent = traffic.silentSwitches(in: side.query).first {
             found.append("\(name(agent)) stopped sending sFlow in the \(title), which may appear as changes")
         }
         return found

@@ -10,6 +10,8 @@ package enum Caveat: Sendable {
     case lostSamples(share: Double, [CoverageGap])
     case missingShards
     case unsampledSwitches([IPAddress])
+    case lateSampling([IPAddress])
+    case samplingMismatch
     case unsampledPorts(example: NetworkLocation)
     /// The agents whose samples have no output port, by which the query selects.
     case missingOutputs([IPAddress])
@@ -30,6 +32,11 @@ package enum Caveat: Sendable {
         case .missingShards: "values may be too low: the history of some shards is missing; see gaps"
         case .unsampledSwitches(let agents):
             "values may be too low: \(Self.list(agents)) forwarded traffic but sent no packet samples"
+        case .lateSampling(let agents):
+            "values may be too low: \(Self.list(agents)) forwarded traffic before sampling began"
+        case .samplingMismatch:
+            "values may be wrong at ports whose samples disagree with their counters; "
+                + "see /fabric/problems/json?kind=sampling_mismatch"
         case .unsampledPorts(let port):
             "values may be too low: ports without sampling, such as \(port), forwarded traffic; "
                 + "enable sampling there, or add their links to the topology"
@@ -90,6 +97,7 @@ extension HistoryFlows {
         }
         if range != nil, lacksShards { found.append(.missingShards) }
         if !unsampledAgents.isEmpty { found.append(.unsampledSwitches(unsampledAgents)) }
+        if !lateAgents.isEmpty { found.append(.lateSampling(lateAgents)) }
         if let unsampledPort { found.append(.unsampledPorts(example: unsampledPort)) }
         if sources.hasSummaries, query.isStepFixed, !query.hasSteps(resolvedBy: sources.resolution) {
             found.append(.coarseSteps(period: sources.periodText))

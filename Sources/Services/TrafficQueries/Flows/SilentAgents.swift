@@ -1,5 +1,5 @@
 // Release 0.3 records no coverage, so its history cannot distinguish an idle switch from one that sends nothing.
-// Incidents can, so they turn its rates of 0 into gaps.
+// Incidents can, so they turn its rates of 0 into gaps. They are not consulted for times with coverage.
 
 internal import Bytes
 internal import History

@@ -6,7 +6,7 @@ internal import FlowLanguage
 package import History
 internal import Monitors
 internal import NetworkModel
-internal import Queries
+package import Queries
 
 package struct TrafficResult: Sendable {
     package var result: HistoryFlows
@@ -49,12 +49,18 @@ extension TrafficService {
         var results: [TrafficResult] = []
         for query in queries.count > 1 ? history.sharingScan(queries) : queries {
             var result = try await history.flows(query)
-            result.markUnknown(silence(of: query.agents), query)
+            if result.coverage.isPartial { result.markUnknown(silence(of: query.agents), query) }
             if result.lacksShards { result.removeUpperBounds() }
-            let caveats = await result.caveats(for: query) + missingOutputs(in: query)
+            var caveats = await result.caveats(for: query) + missingOutputs(in: query)
+            caveats += samplingCaveats(at: query.agents, before: query.interval.upperBound)
             results.append(TrafficResult(result: result, caveats: caveats, counted: query))
         }
         return results
+    }
+
+    /// They also apply to live flows.
+    package func samplingCaveats(at agents: AgentSelector, before end: Int64 = .max) -> [Caveat] {
+        fabric?.hasSamplingMismatch(at: agents, before: end) == true ? [.samplingMismatch] : []
     }
 
     private func missingOutputs(in query: HistoryFlowsQuery) async -> [Caveat] {

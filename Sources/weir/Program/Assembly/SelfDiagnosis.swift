@@ -86,12 +86,17 @@ actor SelfDiagnosis {
     private func look() async -> (look: ServerLook, totals: AgentCensus.Totals)? {
         let completeness = Completeness()
         let instant = queries.now
-        let found = try? await Completeness.$current.withValue(completeness) { try await self.agents(at: instant) }
+        let silent = await get("/inventory/silent/json")
+        let addresses = (silent?.object?["agents"]?.elements ?? []).compactMap { $0.text.flatMap { IPAddress($0) } }
+        let found = try? await Completeness.$current.withValue(completeness) {
+            try await self.agents(including: addresses, at: instant)
+        }
         let hasWorkers = completeness.share?.all != 0
         guard let found, hasWorkers, let analyzer = await get("/analyzer/json") else { return nil }
         var look = ServerLook(
             agents: .null, analyzer: analyzer, cluster: await get("/cluster/json"),
             warnings: await get("/warnings/json"))
+        look.readSilentAgents(silent)
         look.agents = found.notable.map { ServerLook.Agent($0, sharedBy: found.devices[$0.address] ?? [], at: instant) }
         let listed = AgentCensus.Totals(of: found.notable)
         func unlisted(_ total: (AgentCensus.Totals) -> UInt64) -> UInt64 {
@@ -105,16 +110,16 @@ actor SelfDiagnosis {
     }
 
     /// - Returns: also the devices that share each agent address.
-    private func agents(at instant: Instant) async throws
+    private func agents(including silent: [IPAddress], at instant: Instant) async throws
         -> (totals: AgentCensus.Totals, notable: [AgentSummary], devices: [IPAddress: [IPAddress]])
     {
         let criteria = AgentCensusQuery.Criteria(
-            silentSince: instant.nanoseconds - Int64(AgentJudgement.silenceMax * 1e9),
+            silentSince: instant.nanoseconds - Int64(ServerLook.silenceMax * 1e9),
             restartsMin: UInt64(AgentJudgement.restartsMin))
         let census = try await queries.census(AgentCensusQuery(listing: criteria), at: instant)
         let shared = try await queries.gather(AgentSharingQuery(agents: .all), at: instant)
         let devices = Dictionary(shared.map { ($0.agent, $0.devices) }) { first, _ in first }
-        let missing = Set(devices.keys).subtracting(census.notable.map(\.address))
+        let missing = Set(devices.keys).union(silent).subtracting(census.notable.map(\.address))
         guard !missing.isEmpty else { return (census.totals, census.notable, devices) }
         let query = AgentQuery(agents: .listed(addresses: Set(missing.prefix(QueryLimits.agentsMax)), names: []))
         return (census.totals, query.sorted(census.notable + (try await queries.gather(query, at: instant))), devices)

@@ -2,11 +2,19 @@
 // The statistics of an agent, as `/agents/json` reports them.
 
 import { count } from '../format.js';
+import { get, unlessMissing } from './api.js';
 
 /**
  * @typedef {Record<`sFlow${string}`, any> & {hostName?: string, lastSeen: number, uptime: number, faults?:
  *   Record<string, number>}} Agent
  */
+
+/**
+ * The addresses of those that have stopped reporting. A leader of release 0.4 does not list them.
+ * @param {AbortSignal} signal @returns {Promise<string[]>}
+ */
+export const silentAgents = async (signal) =>
+  (await unlessMissing(get('inventory/silent/json', {}, signal)))?.agents ?? [];
 
 /** The share of its datagrams that did not arrive. @param {Record<`sFlow${string}`, any>} agent */
 export function lossPercent({ sFlowDatagramsReceived: received, sFlowDatagramsLost: lost }) {

@@ -4,7 +4,7 @@
 import { read, write } from '../address.js';
 import { count, duration, natural, percent } from '../format.js';
 import { showCurl } from '../frame.js';
-import { faultsText, lossPercent } from '../data/agents.js';
+import { faultsText, lossPercent, silentAgents } from '../data/agents.js';
 import { getPage } from '../data/api.js';
 import { currentProblems } from '../data/fabric.js';
 import { parameter, switchURL } from '../data/urls.js';
@@ -14,7 +14,7 @@ import { pager } from '../components/pager.js';
 import { refresh } from '../components/refresh.js';
 
 /**
- * @typedef {import('../data/agents.js').Agent & {address: string, rate: number | null, problems:
+ * @typedef {import('../data/agents.js').Agent & {address: string, rate: number | null, isSilent: boolean, problems:
  *   import('../data/fabric.js').Problem[]}} Row
  */
 
@@ -24,7 +24,7 @@ if (parameter('agent')) location.replace(switchURL(parameter('agent')));
 const defaults = { find: '', sort: '0', down: '' };
 let state = read(defaults);
 /** Unit: milliseconds. Hosts send a datagram or two in half a minute. */
-const rateLength = 30_000, silentAfter = 60_000;
+const rateLength = 30_000;
 const pageSize = 200;
 /** The server's order for each column. */
 const orders = [
@@ -51,8 +51,8 @@ function remember(changes) {
 }
 
 /** @param {Row} row @returns {[text: string, level: string]} */
-function stateOf({ problems, lastSeen }) {
-  if (problems.some((problem) => problem.kind === 'switch_silent') || lastSeen > silentAfter) return ['silent', 'bad'];
+function stateOf({ problems, isSilent }) {
+  if (problems.some((problem) => problem.kind === 'switch_silent') || isSilent) return ['silent', 'bad'];
   if (problems.length === 0) return ['reporting', ''];
   return [
     `${problems.length} ${problems.length > 1 ? 'problems' : 'problem'}`,
@@ -94,9 +94,10 @@ filter.addEventListener('input', () => remember({ find: filter.value }));
 const reload = refresh(byId('devices'), async (signal) => {
   const sort = (state.down === 'y' ? '-' : '') + (orders[Number(state.sort)] ?? 'name');
   const selection = { search: state.find.slice(0, 60), sort, offset: pages.offset, limit: pageSize };
-  const [{ entries, total }, report] = await Promise.all([
+  const [{ entries, total }, report, unheard] = await Promise.all([
     getPage('agents/json', selection, signal),
     currentProblems(signal),
+    silentAgents(signal),
   ]);
   const time = performance.now();
   const faults = report.problems.filter((problem) => problem.severity !== 'info');
@@ -112,6 +113,7 @@ const reload = refresh(byId('devices'), async (signal) => {
       ...agent,
       address,
       rate: increase >= 0 && time > first.time ? 1_000 * increase / (time - first.time) : null,
+      isSilent: unheard.includes(address),
       problems: faults.filter(({ location, peer }) => [location.agent, peer?.agent].includes(address)),
     };
   }).sort((a, b) => natural.compare(a.address, b.address));

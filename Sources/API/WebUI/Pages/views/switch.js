@@ -5,7 +5,7 @@ import { name } from '../dom.js';
 import { count, dateTime, duration, isNumber, natural, nothing, percent, plain, scaled } from '../format.js';
 import { showCurl } from '../frame.js';
 import { segment } from '../server.js';
-import { faultsText, lossPercent } from '../data/agents.js';
+import { faultsText, lossPercent, silentAgents } from '../data/agents.js';
 import { get, send, unlessMissing } from '../data/api.js';
 import { isSilent, linksOf, loadSharingGroups, peersOf } from '../data/fabric.js';
 import { byTenants, flowsThrough } from '../data/flows.js';
@@ -35,8 +35,6 @@ import { refresh } from '../components/refresh.js';
 
 /** An address or a name. */
 const selector = parameter('agent');
-/** Unit: milliseconds. */
-const silentAfter = 60_000;
 const recordedMetrics = [
   'ifoperstatus',
   'ifinutilization',
@@ -60,7 +58,7 @@ function showExport(address, agent) {
   const fault = (label, value) => figure(label, count(value), value > 0 ? 'warn' : '');
   render(
     byId('figures'),
-    figure('Last seen', duration(agent.lastSeen), agent.lastSeen > silentAfter ? 'bad' : ''),
+    figure('Last seen', duration(agent.lastSeen), isUnheard ? 'bad' : ''),
     figure('Uptime', duration(agent.uptime)),
     figure('Datagrams', count(agent.sFlowDatagramsReceived)),
     figure('Lost', percent(lossPercent(agent)), Number(lossPercent(agent)) > 0.1 ? 'warn' : ''),
@@ -254,7 +252,7 @@ function showAbsent({ agent, name: hostName, lastSeen, state }) {
   );
 }
 
-let isStarted = false, lastSeen = 0;
+let isStarted = false, isUnheard = false;
 /** @type {(() => void) | undefined} */
 let reloadIncidents;
 render(byId('title'), name(selector));
@@ -264,7 +262,7 @@ const reload = refresh(byId('export'), async (signal) => {
     : [];
   byId('details').hidden = !address && !isStarted;
   if (!address) {
-    lastSeen = Infinity;
+    isUnheard = true;
     /** @type {Parameters<typeof showAbsent>[0][]} */
     const switches =
       (await unlessMissing(get('inventory/json', { search: selector.slice(0, 60), limit: 10 }, signal)))?.switches ??
@@ -285,13 +283,13 @@ const reload = refresh(byId('export'), async (signal) => {
     return showAbsent(known);
   }
   reloadIncidents ??= showIncidentsAt(byId('incidents'), address);
-  lastSeen = agent.lastSeen;
+  isUnheard = (await silentAgents(signal)).includes(address);
   showExport(address, agent);
   if (isStarted) return;
   isStarted = true;
   setBandScope({ agent: address });
   showTraffic(address);
-  showSources(address, () => lastSeen > silentAfter);
+  showSources(address, () => isUnheard);
   showCurl([['Agent', `agents/json?agent=${address}`], ['Sampling', `datasources/${address}/json`], [
     'All metrics',
     `metric/${address}/json`,

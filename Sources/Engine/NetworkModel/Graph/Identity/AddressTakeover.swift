@@ -87,6 +87,7 @@ extension StoredInventory {
         replacePast(at: device.agent, with: past, firstSeen: old.firstSeen)
         change(device.agent) { record in
             record.unsampled = old.unsampled
+            record.unsampledPeak = old.unsampledPeak
             record.unsampledPorts = PortMoves(moves).applied(to: old.unsampledPorts)
         }
         changeTakeover(of: device.agent) { $0?.isIdentified = true }

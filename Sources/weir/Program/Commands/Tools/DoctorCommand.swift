@@ -67,7 +67,7 @@ struct DoctorCommand {
     private func receiving(_ looks: (before: ServerLook, now: ServerLook)?) -> MachineJudgement.Receiving {
         let isLocal = ["localhost", "127.", "[::1]"].contains { settings.server.contains("://\($0)") }
         guard isLocal, looks?.now.role != "coordinator" else { return .elsewhere }
-        let isHeard = looks?.now.agents.contains { $0.silence <= AgentJudgement.silenceMax } ?? false
+        let isHeard = looks?.now.reportingCount ?? 0 > 0
         return isHeard ? .seen : .expected
     }
 
@@ -85,9 +85,12 @@ struct DoctorCommand {
         guard let agents = try await ask(client, "/agents/json"), let analyzer = try await ask(client, "/analyzer/json") else {
             throw ServerProblem(finding: .notOurs(settings.server))
         }
-        return ServerLook(
+        var look = ServerLook(
             agents: agents, analyzer: analyzer, cluster: try await ask(client, "/cluster/json"),
             warnings: try await ask(client, "/warnings/json"))
+        // Only the leader has the list, and a cluster without one must be diagnosed too.
+        look.readSilentAgents(try? await ask(client, "/inventory/silent/json"))
+        return look
     }
 
     /// The answer to a query; nil when the server has no such path.
@@ -113,7 +116,7 @@ struct DoctorCommand {
 
     private func report(_ look: ServerLook?, _ machine: MachineJudgement, _ findings: [Finding]) {
         if let look {
-            let heard = look.agents.count { $0.silence <= AgentJudgement.silenceMax }
+            let heard = look.reportingCount
             let members = look.role == "coordinator" ? ", \(look.members.count) members" : ""
             say("\(settings.server): weir \(look.version), up \(spoken(seconds: look.figure("uptime") / 1000))\(members)\n")
             let received = Int(exactly: look.figure("sFlowDatagramsReceived")) ?? 0

@@ -1,16 +1,15 @@
 // The traffic that belongs to the prefixes of a neighbour: how much comes from a flow definition, and to which prefix
 // from the neighbour's table.
 
-internal import BGP
-internal import Bytes
+package import Bytes
 internal import Definitions
-internal import FlowLanguage
+package import FlowLanguage
 internal import History
 internal import Queries
 internal import QueryDistribution
 internal import ShardEngine
 
-struct PrefixTraffic {
+package struct PrefixTraffic {
     /// Traffic that came in at agents, and that went out.
     private struct Throughput {
         var incoming = 0.0, outgoing = 0.0
@@ -25,18 +24,20 @@ struct PrefixTraffic {
     }
 
     /// By announced prefix.
-    private(set) var values: [AddressPrefix: Double] = [:]
+    package private(set) var values: [AddressPrefix: Double] = [:]
     /// Includes what belongs to none of these prefixes, and prefixes that are too small for the flow tables.
-    private(set) var total = 0.0
+    package private(set) var total = 0.0
 
     /// The number of prefixes that a flow table has per data source, and that are read from the history.
     private static let liveCountMax = FlowLimits.flowCount.upperBound, countMax = DefinitionLimits.scriptRoutes
 
     /// - Parameters:
+    ///   - announced: the prefix of the neighbor that contains another one.
     ///   - count: the number of prefixes that the caller needs.
     ///   - flow: the name of a flow definition, which is made if necessary.
-    init(
-        of neighbor: PrefixRoutes.Neighbor, isIPv6: Bool, bySource: Bool, count: Int = 0, _ context: APIContext,
+    package init(
+        of neighbor: String, announced: (AddressPrefix) -> AddressPrefix?, isIPv6: Bool, bySource: Bool, count: Int,
+        _ service: TrafficService,
         _ flow: @Sendable (FlowDefinition) async throws -> String
     ) async throws {
         func measure(
@@ -47,7 +48,7 @@ struct PrefixTraffic {
                 let query = ActiveFlowsQuery(
                     agents: agents, flow: flow, maxFlows: ActiveFlowsQuery.maxFlowsMax,
                     mode: traffic.isEdge ? .edge : .sum)
-                guard let answer = try await context.queries.activeFlows(query, at: instant) else { continue }
+                guard let answer = try await service.queries.activeFlows(query, at: instant) else { continue }
                 for flow in answer.flows {
                     if let prefix = AddressPrefix(answer.keyText(flow)), prefix.address.isIPv6 == isIPv6 {
                         add(prefix, flow.tally, factor)
@@ -57,10 +58,10 @@ struct PrefixTraffic {
         }
         var found: [AddressPrefix?: Throughput] = [:]
         var all = Throughput()
-        for traffic in context.definitions().traffic(of: neighbor.name, isIPv6: isIPv6, bySource: bySource) {
+        for traffic in service.definitions().traffic(of: neighbor, isIPv6: isIPv6, bySource: bySource) {
             let byPrefix = try await flow(traffic.flow)
             let total = try await flow(traffic.total)
-            let instant = context.queries.now
+            let instant = service.queries.now
             var own = Throughput()
             var prefixes: [AddressPrefix: Throughput] = [:]
             // The total first: samples that arrive between the two queries then do not count as uncovered.
@@ -74,7 +75,7 @@ struct PrefixTraffic {
             // The history may be disabled, busy or downsampled, and then has no more to offer.
             if count > PrefixTraffic.liveCountMax, missing > 1e-9 * own.value,
                 let recorded = try? await PrefixTraffic.recorded(
-                    traffic, total: own, isIPv6: isIPv6, context, at: instant),
+                    traffic, total: own, isIPv6: isIPv6, service, at: instant),
                 recorded.count > prefixes.count
             {
                 prefixes = recorded
@@ -83,7 +84,7 @@ struct PrefixTraffic {
             for (prefix, throughput) in prefixes {
                 // Samples may say themselves which prefix they belong to, and that may be a part of what the neighbour
                 // announces.
-                found[neighbor.routes?.announced(around: prefix), default: Throughput()].add(
+                found[announced(prefix), default: Throughput()].add(
                     (throughput.incoming, throughput.outgoing), times: 1)
             }
         }
@@ -94,7 +95,8 @@ struct PrefixTraffic {
     /// Divides the live total among the prefixes by their shares in the history. Twice the smoothing time has the same
     /// mean age as the moving average.
     private static func recorded(
-        _ traffic: DefinitionSet.Traffic, total: Throughput, isIPv6: Bool, _ context: APIContext, at instant: Instant
+        _ traffic: DefinitionSet.Traffic, total: Throughput, isIPv6: Bool, _ service: TrafficService,
+        at instant: Instant
     ) async throws -> [AddressPrefix: Throughput] {
         let end = instant.nanoseconds + 1
         let interval = max(0, end - Int64(2e9 * traffic.flow.t))..<end
@@ -112,7 +114,7 @@ struct PrefixTraffic {
                 query.mode = traffic.isEdge ? .edge : .sum
                 query.countMax = countMax
                 query.count = countMax
-                let result = try await context.queries.history.flows(query)
+                let result = try await service.history.flows(query)
                 sum += factor * result.flows.reduce(result.other?.total ?? 0) { $0 + $1.total }
                 for flow in result.flows {
                     if let prefix = AddressPrefix(flow.key) { totals[prefix, default: 0] += factor * flow.total }
