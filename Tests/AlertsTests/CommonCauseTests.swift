@@ -73,6 +73,16 @@ extension Bench {
         #expect(Set(labels).count == 1)
     }
 
+    @Test func aLaterIncidentDoesNotShareTheLabelsOfAGroup() {
+        var bench = Bench(kind: "link_down")
+        bench.run([cable(1, 1)], seconds: 5)
+        bench.run([cable(1, 1), cable(1, 2)], seconds: 30)
+        bench.run([cable(1, 2)], seconds: 900, step: 10)
+        bench.run([cable(1, 1), cable(1, 2)], seconds: 30)
+        #expect(bench.incidents.map(\.count) == [1, 2])
+        #expect(Set(bench.incidents.map(\.labels)).count == 2)
+    }
+
     @Test func aSlowlyRecurringOutageReopensItsIncidentOnce() throws {
         var bench = Bench(kind: "link_down")
         for _ in 0..<8 {

@@ -26,8 +26,7 @@ import Testing
                 monitor.tracker.note(forwarded: [agent: sampled])
             }
         }
-        let report = network.report()
-        return report.silentLoss.problems(in: report).map(\.location.ifIndex)
+        return network.report().silentLoss.problems.map(\.location.ifIndex)
     }
 
     @Test func uncountedLossIsFoundAtItsPort() {

@@ -92,6 +92,42 @@ import Testing
         #expect(verdict.findings.last?.severity == .critical, "as its incident is")
     }
 
+    private func past(_ kind: FabricProblem.Kind, seconds: Range<Int64>) -> FabricProblem {
+        var problem = fault(kind, at: 2, isOutput: true)
+        problem.start = seconds.lowerBound * second
+        problem.end = seconds.upperBound * second
+        return problem
+    }
+
+    @Test func eachOutageHasItsOwnPeriod() {
+        var verdict = verdict(atLastPort: healthy)
+        let outages: [Range<Int64>] = [10..<20, 500..<520, 505..<530]
+        verdict.add(outages.map { past(.linkDown, seconds: $0) }, during: 0..<hour)
+        let seconds: [Int] = verdict.findings.compactMap(\.period).map { $0.count / Int(second) }
+        #expect(seconds == [10, 30])
+    }
+
+    @Test(arguments: [(Int64(15), "link_down"), (900, "errors")])
+    func anOutageExplainsOnlyTheFindingsOfItsTime(start: Int64, first: String) {
+        var verdict = verdict(atLastPort: healthy)
+        var outage = past(.linkDown, seconds: 10..<20)
+        outage.severity = .warning
+        verdict.add([outage, past(.errors, seconds: start..<start + 10)], during: 0..<hour)
+        verdict.rank()
+        #expect(verdict.findings.first?.kind == first)
+    }
+
+    @Test func anOutageOfWeirIsNotHealthy() {
+        func status(missing: Int64, of seconds: Int64) -> PathVerdict.Status {
+            var verdict = verdict(atLastPort: healthy)
+            verdict.add(collectorOutages: [0..<missing * second], during: 0..<seconds * second)
+            return verdict.status
+        }
+        #expect(status(missing: 60, of: 600) == .unknown)
+        #expect(status(missing: 5, of: 8) == .unknown)
+        #expect(status(missing: 5, of: 600) == .ok)
+    }
+
     @Test func faultsCountOnlyOnThePath() {
         func status(_ kind: FabricProblem.Kind, at ifIndex: UInt32?, isOutput: Bool = false) -> PathVerdict.Status {
             var verdict = verdict(atLastPort: healthy)

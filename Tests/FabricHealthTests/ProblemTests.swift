@@ -216,7 +216,7 @@ private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt
         for time: Int64 in 0..<100 {
             let returns: [String: Int64] = ["w1": 50, "w2": 54, "w3": 1_000]
             workers.update(returns.mapValues { time < 10 || time >= $0 }, at: time * second)
-            #expect((workers.problem(at: time * second) != nil) == (time >= 69))
+            #expect((workers.check(at: time * second).problem != nil) == (time >= 69))
         }
     }
 }

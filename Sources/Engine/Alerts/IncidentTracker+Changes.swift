@@ -213,7 +213,8 @@ extension Incident {
     package static let dataLabel = "data"
 
     fileprivate var isFinished: Bool { end != nil && recipients.isEmpty && deferredMailboxes.isEmpty }
-    var outage: Range<Int64>? {
+    /// The time in which Weir did not receive all datagrams, if that is what the incident is about.
+    package var outage: Range<Int64>? {
         rule.kind == Incident.outageKind && symptoms.first?.condition.labels[Incident.dataLabel] == nil
             ? start..<max(start, end ?? .max) : nil
     }

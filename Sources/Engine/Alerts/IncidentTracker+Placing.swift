@@ -141,7 +141,19 @@ extension IncidentTracker {
         incident.isMuted = isMuted
         index.add(incident, at: active.count)
         active.append(incident)
+        distinguishLabels(active.count - 1)
         changed.insert(incident.id)
+    }
+
+    /// A group that was first sent alone retains the labels of its first object, also after that has recovered. Labels
+    /// are an alert's identity in Alertmanager, so another incident of that object needs a further one.
+    private mutating func distinguishLabels(_ position: Int) {
+        let incident = active[position]
+        let isAmbiguous: Bool = active.indices.contains { other in
+            guard other != position, incident.wasSentAlone || active[other].wasSentAlone else { return false }
+            return active[other].symptoms[0].key == incident.symptoms[0].key
+        }
+        if isAmbiguous { active[position].labels["alert_id"] = incident.id }
     }
 
     /// - Returns: whether the conditions continue an incident that was resolved lately.
@@ -153,6 +165,7 @@ extension IncidentTracker {
         guard let position = activate(where: { $0.recurs(as: first, of: rule.key, at: now) }) else { return false }
         active[position].reopen(with: first, at: now)
         active[position].isMuted = isMuted
+        distinguishLabels(position)
         index.add(active[position], at: position)
         for condition in conditions { add(condition, of: rule, to: position, &index, at: now) }
         changed.insert(active[position].id)

@@ -159,7 +159,7 @@ extension FabricSurvey {
     private func stateOfPort(_ port: Endpoint) -> (status: LinkSelection.Status, utilization: Float) {
         let poll = graph.inventory.counters(port) ?? .unknown
         return switch graph.inventory.evidentStatus(port) ?? .unknown {
-        case .up: (.up, Float.maximum(0, Float.maximum(poll.inputRate, poll.outputRate) / poll.speed))
+        case .up: (.up, Float.maximum(0, poll.load))
         case .down: (.down, 0)
         case .disabled: (.disabled, 0)
         case .unknown: (.unknown, 0)
@@ -260,7 +260,8 @@ extension FabricSurvey {
         if inventory.devices[end.device].isHost { json.set("server", .bool(true)) }
         let speed = up.reduce(0) { $0 + Double($1.speed) }
         let rates = [
-            ("in", up.reduce(0) { $0 + Double($1.inputRate) }), ("out", up.reduce(0) { $0 + Double($1.outputRate) }),
+            ("in", up.reduce(0) { $0 + Double($1.correctedRates.input) }),
+            ("out", up.reduce(0) { $0 + Double($1.correctedRates.output) }),
         ]
         for (direction, rate) in rates where status == "up" && speed > 0 && rate.isFinite {
             json.set("\(direction)Utilization", .number((100_000 * rate / speed).rounded() / 1_000))

@@ -59,7 +59,7 @@ extension DeviceState {
         var highest: Float?
         for index in ports.indices {
             let poll = ports[index].counters
-            let share = Float.maximum(poll.inputRate, poll.outputRate) / poll.speed
+            let share = poll.load
             guard poll.status == .up, share.isFinite, share > highest ?? -.infinity else { continue }
             if isSelected(ports[index].ifIndex) { highest = share }
         }

@@ -51,7 +51,8 @@ private struct DeviceChecks: Sendable {
     var hasOutdatedGroups = false
     var windows = LinkWindows()
     /// By the ifIndex of the link's first end.
-    var losses: [(ifIndex: UInt32, problem: FabricProblem)] = []
+    var losses: [(ifIndex: UInt32, evidence: LossEvidence)] = []
+    var wrongCounters: [(ifIndex: UInt32, problem: FabricProblem)] = []
 }
 
 package struct FabricSurvey: Sendable {
@@ -63,6 +64,7 @@ package struct FabricSurvey: Sendable {
     /// The ports of links that are not up, and other ports that were in use and are down.
     private(set) var portsDown: [Endpoint] = []
     private(set) var problems: [FabricProblem] = []
+    private(set) var measuredLosses: [LossEvidence] = []
     package private(set) var portCount = 0
     package private(set) var hasRDMA = false
     private(set) var rails = RailCabling()
@@ -192,7 +194,8 @@ package struct FabricSurvey: Sendable {
             checks[device].portsDown.map { Endpoint(device: device, ifIndex: $0) }
         }
         let starts = Dictionary(problems.map { ($0.id, $0.start) }, uniquingKeysWith: min)
-        problems = checks.flatMap { $0.losses.map(\.problem) } + checks.flatMap(\.imbalances)
+        measuredLosses = checks.flatMap { $0.losses.map(\.evidence) }
+        problems = checks.flatMap { $0.wrongCounters.map(\.problem) } + checks.flatMap(\.imbalances)
         problems += differences.compactMapValues(\.problem).ordered { $0.key < $1.key }.map(\.value)
         problems += rails.problems
         for index in problems.indices { problems[index].start = starts[problems[index].id] ?? problems[index].start }
@@ -286,11 +289,13 @@ package struct FabricSurvey: Sendable {
         for port in changes.relinked.union(silent.flatMap(links.all).map(\.first)) {
             checks[port.device].windows.directions.removeAll { $0.ifIndex == port.ifIndex }
             checks[port.device].losses.removeAll { $0.ifIndex == port.ifIndex }
+            checks[port.device].wrongCounters.removeAll { $0.ifIndex == port.ifIndex }
         }
         let miscabled = Set(differences.values.flatMap(\.contradicted))
         for device in changes.compared {
             checks[device].windows = LinkWindows(time: graph.time)
             checks[device].losses = []
+            checks[device].wrongCounters = []
             for link in links.starting(at: device) where !miscabled.contains(link.name) { findLoss(on: link) }
             // Without the spare capacity.
             checks[device].windows.windows = checks[device].windows.windows.map(\.self)
@@ -311,13 +316,13 @@ package struct FabricSurvey: Sendable {
             if let loss = windows.loss, inventory.contradicts(loss, from: sender, to: receiver) {
                 losses[location, default: LossHistory()].dismiss(loss)
                 let problem = inventory.counterProblem(loss, from: sender, to: receiver)
-                checks[link.first.device].losses.append((link.first.ifIndex, problem))
+                checks[link.first.device].wrongCounters.append((link.first.ifIndex, problem))
                 continue
             }
             guard windows.loss != nil || losses[location] != nil else { continue }
             guard let loss = losses[location, default: LossHistory()].update(windows, at: now) else { continue }
-            let problem = inventory.lossProblem(loss, from: sender, to: receiver, link: link.name)
-            checks[link.first.device].losses.append((link.first.ifIndex, problem))
+            let evidence = LossEvidence(loss, from: inventory.location(sender), to: location, link: link.name)
+            checks[link.first.device].losses.append((link.first.ifIndex, evidence))
         }
     }
 

@@ -10,6 +10,9 @@ package enum CheckResult: Equatable, Sendable {
     /// - Parameter reason: why the check does not apply, if the object has not simply passed it.
     case healthy(since: Int64, reason: String? = nil)
     case unknown
+
+    /// The finding of a check that fails.
+    var problem: FabricProblem? { if case .failing(let problem) = self { problem } else { nil } }
 }
 
 package struct Findings: Sendable {

@@ -40,6 +40,8 @@ extension FabricMonitor {
                 try await self.arrivals(at: report.silentLoss.cutOff.candidates)
             }
             tracker.note(arrivals: arrivals ?? [:])
+            let links = await failures.attempt("recorded loss") { try await lossAcrossRestarts() }
+            tracker.note(recorded: links ?? [])
         }
         if abs(report.time - report.bursts.lastRead) >= Self.burstPeriod {
             let ports = report.bursts.candidates(in: report.survey.inventory)
@@ -52,6 +54,14 @@ extension FabricMonitor {
             tracker.note(bursts: bursts ?? [:], readAt: bursts == nil ? [] : ports)
         }
         try failures.report()
+    }
+
+    private func lossAcrossRestarts() async throws -> [RecordedLink] {
+        let links = report.linksWithUnmeasuredLoss(countMax: RecordedLoss.portsMax / 2)
+        do {
+            return try await RecordedLoss.measure(
+                links, during: latest(Self.sampledTimeMax), in: queries.history, now: report.time)
+        } catch HistoryError.disabled { return [] }
     }
 
     private func pollingCycle(of ports: [SwitchPort]) -> Int64 {

@@ -63,4 +63,5 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case utilizations = 180
     case usageExtras = 181
     case recordedSince = 182
+    case portRepeatedShare = 190
 }

@@ -46,3 +46,13 @@ def test_a_past_load_in_a_long_range(directory, refresh, base, busy, expected):
         link = server.json(f"/fabric/link/json?agent={network.agent('a')}&ifindex=1&from=-7d")
         equal("the findings", [finding["kind"] for finding in link["findings"]], expected)
         equal("the averaging is stated", "cached counters" in str(link["unchecked"]), refresh == 30)
+
+
+@pytest.mark.parametrize("end, utilization", [(180, 65), (200, None), (220, 65)])
+def test_utilization_of_a_link(directory, end, utilization):
+    network = Network()
+    for seconds in range(0, end + 1, 20):
+        network.poll(seconds, "a", 1, sent=int(0.65 * LINE_RATE) * (seconds // 30 * 30))
+    with replayed(network.write(directory / "a.pcap")) as server:
+        [port] = server.json(f"/fabric/link/json?agent={network.agent('a')}&ifindex=1")["ends"]
+    equal("the utilization", port.get("outUtilization"), utilization)

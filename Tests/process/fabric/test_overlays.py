@@ -104,3 +104,11 @@ def test_faults_at_a_spine_name_the_tenants(directory):
         definitions.write_text(json.dumps({"notifications": {"noc": {"url": hook.url("noc"), "problems": "warning"}}}))
         with replayed(directory / "a.pcap", "--define", definitions) as server:
             wait_until("the incident's flows have their VNI", lambda: "VNI 10000" in server.get("/alerts/json").text)
+
+
+def test_a_tunnel_inside_the_overlay_is_not_lost(directory):
+    simulate_faults(directory / "a.pcap", "--overlay", "--duration", 45)
+    with replayed(directory / "a.pcap") as server:
+        verdict = server.json("/fabric/verdict/json?source=172.16.0.1&destination=172.16.0.2")
+    equal("the status", verdict["status"], "unknown")
+    check("the tunnel is named", "check the path from 10.1.1.1 to 10.1.4.4" in verdict["summary"], verdict["summary"])

@@ -25,7 +25,9 @@ extension FabricRoutes {
                 Route.Parameter("agent", "Agent address of one end.", example: "10.0.1.1"),
                 Route.Parameter("ifindex", "ifIndex of that end.", example: "1"),
                 Route.Parameter(
-                    "from", "Adds the `findings` since then, as in a verdict. Needs the history.", example: "-5m"),
+                    "from",
+                    "Adds the `findings` since then, as in a verdict, and `detectableLossPercent`. Needs the history.",
+                    example: "-5m"),
                 FabricRoutes.linkTime,
             ],
             answer: FabricRoutes.object, problems: [400: "invalid parameter", 404: "link or port not found"]
@@ -63,6 +65,7 @@ extension FabricRoutes {
                 .members([
                     "name": found.name.map(JSONValue.string), "ends": .array(ends),
                     "problems": .array(problems.map(\.json)), "findings": verdict?.findingsJSON,
+                    "detectableLossPercent": .known(verdict?.detectableLossShare.map { 100 * $0 }),
                     "unchecked": verdict.map { .array($0.unchecked.map(JSONValue.string)) },
                 ]))
         }

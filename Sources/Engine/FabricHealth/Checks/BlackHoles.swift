@@ -92,13 +92,13 @@ package struct BlackHoles: Sendable {
 
     // MARK: Results
 
-    func signs(in report: FabricReport) -> [SilentLoss.Sign] {
+    func evidence(in report: FabricReport) -> [LossEvidence] {
         let survey = report.survey
         return unsent.flatMap { agent, suspicions in
-            suspicions.compactMap { suspicion -> SilentLoss.Sign? in
+            suspicions.compactMap { suspicion -> LossEvidence? in
                 guard let end = survey.inventory.endpoint(agent, suspicion.ifIndex) else { return nil }
                 let location = survey.inventory.location(end)
-                return SilentLoss.Sign(
+                return LossEvidence(
                     port: location, peer: survey.link(at: end)?.peer.map(survey.inventory.location),
                     link: survey.link(at: end)?.name, variant: "out", start: suspicion.start, last: suspicion.last,
                     pollingInterval: report.liveness.pollingInterval(agent), summary: "\(location) \(suspicion.text)")

@@ -45,15 +45,6 @@ extension FabricReport {
         if check.kind == .saturation, isNearlyFull, polled - observedSince < longWait { return .unknown }
         return judge(polled - 2 * interval)
     }
-
-    /// Includes the faults that are not listed, because the other end reports them or the agent is not heard.
-    func hasFault(_ kind: FabricProblem.Kind, at end: Endpoint) -> Bool {
-        let peer: Endpoint? = kind == .pfcPause || kind == .saturation ? survey.link(at: end)?.peer : nil
-        return ([end] + (peer.map(survey.inventory.physicalPorts) ?? [])).contains { port in
-            let faults = survey.inventory[port]?.faults?.active.filter { $0.kind.problemKind == kind } ?? []
-            return faults.contains { harmlessReason(of: $0, at: port) == nil }
-        }
-    }
 }
 
 extension FabricSurvey {

@@ -96,11 +96,11 @@ package struct CutOffSwitches: Sendable {
         }
     }
 
-    func signs(in report: FabricReport) -> [SilentLoss.Sign] {
+    func evidence(in report: FabricReport) -> [LossEvidence] {
         interruptions.compactMap { agent, found in
             guard let cause = found.cause else { return nil }
             let location = report.location(agent: agent, ifIndex: found.port.ifIndex)
-            return SilentLoss.Sign(
+            return LossEvidence(
                 port: location, peer: report.location(agent: found.peer.agent, ifIndex: found.peer.ifIndex),
                 link: report.survey.link(at: found.port)?.name, variant: "cutoff:out", start: found.start,
                 last: found.last, pollingInterval: report.liveness.pollingInterval(agent),

@@ -25,15 +25,15 @@ struct DeadLinks: Sendable {
         }
     }
 
-    func signs(in survey: FabricSurvey) -> [SilentLoss.Sign] {
+    func evidence(in survey: FabricSurvey) -> [LossEvidence] {
         let inventory = survey.inventory
         return polls.flatMap { agent, ports in
-            ports.compactMap { ifIndex, polls -> SilentLoss.Sign? in
+            ports.compactMap { ifIndex, polls -> LossEvidence? in
                 guard let end = inventory.endpoint(agent, ifIndex), let peer = survey.peers[end] else { return nil }
                 guard survey.missesAllFrames(at: end) else { return nil }
                 let interval = [end, peer].map { inventory.devices[$0.device].pollingInterval }.reduce(0, max)
                 let (from, to) = (inventory.location(peer), inventory.location(end))
-                return SilentLoss.Sign(
+                return LossEvidence(
                     port: to, peer: from, link: survey.link(at: end)?.name, variant: "in", start: polls.first,
                     last: polls.last, pollingInterval: interval,
                     summary: "Nothing that \(from) sends arrives at \(to), although the link is up")
@@ -45,9 +45,8 @@ struct DeadLinks: Sendable {
 extension FabricSurvey {
     /// Whether a port receives nothing while both ends send. One that seems to send nothing either may be frozen.
     func missesAllFrames(at end: Endpoint) -> Bool {
-        guard let peer = links.peer(of: end), let link = links[at: end], isVerified(link) else { return false }
         guard inventory.counters(end)?.inputRate == 0 else { return false }
-        guard !differences.values.contains(where: { $0.contradicted.contains(link.name) }) else { return false }
+        guard let peer = links.peer(of: end), let link = links[at: end], canShowLoss(link) else { return false }
         return [end, peer].allSatisfy { port in
             let device = inventory.devices[port.device]
             guard !device.isHost, !inventory.countsCapturedPackets(port.device) else { return false }

@@ -126,68 +126,29 @@ struct LinkProblems {
         guard !cable.down.contains(where: { report.liveness.inventory.isRetired($0.agent, $0.end.ifIndex) }) else {
             return
         }
-        let ends = [cable.near.end] + (cable.far.count == 1 ? [cable.far[0].end] : [])
+        let ends = cable.ends
         let isEdge = cable.link == nil
-        let inventory = report.survey.inventory
-        let location = inventory.location(ends[0])
-        let peer = (ends.count == 2 ? ends[1] : report.survey.link(at: ends[0])?.peer).map(inventory.location)
-        let subject = peer.map { "The link between \(location) and \($0)" } ?? location.description
         let since = cable.since ?? report.time
-        let endsDown = Double(cable.down.count)
+        let verdict = cable.verdict
         var subjects = subjects(ends)
-        var latest = since
-        func problem(
-            _ kind: FabricProblem.Kind, _ severity: FabricProblem.Severity, start: Int64, _ text: String,
-            flaps: Int? = nil
-        ) -> FabricProblem {
-            var problem = FabricProblem(
-                kind, severity, at: location, start: start, "\(subject) \(text)",
-                evidence: ["transitions": flaps.map(Double.init) ?? .nan, "endsDown": endsDown])
-            problem.link = cable.link?.name
-            problem.peer = peer
-            problem.subjects = subjects
-            return problem
-        }
         var earliest: Int64? = since
-        var kind: FabricProblem.Kind = .linkDown
-        switch cable.verdict {
+        var latest = since
+        switch verdict {
         case .up: return
-        case .pending: break
-        case .shutDown:
-            // Congestion that maintenance causes is news to the operator.
-            earliest = nil
-            if !isEdge { problems.append(problem(.linkDown, .info, start: since, "is administratively down")) }
         case .down where cable.isDecommissioned:
             decommissioned += cable.down.map(\.end)
             return
-        case .down:
-            var down = problem(
-                .linkDown, isEdge ? .warning : impact.severity(ofFailed: cable.link), start: since, "is down")
-            if isEdge { impact.weigh(&down, atEdge: ends[0]) }
-            if let link = cable.link, let text = impact.ofLink(link) { down.summary += "; \(text)" }
-            if !isEdge || report.time - since <= LinkProblems.edgeLifetime {
-                problems.append(down)
-            } else if report.time - since <= LinkProblems.edgeIncidentLifetime {
-                former.append(down)
-            }
+        case .pending, .down: break
+        // Congestion that maintenance causes is news to the operator.
+        case .shutDown: earliest = nil
         case .flapping(let flaps):
-            kind = .linkFlapping
             earliest = flaps[0]
             latest = report.time
-            let text = "has gone down or up \(flaps.count) times in 10 minutes"
-            var flapping = problem(
-                .linkFlapping, isEdge ? .warning : .critical, start: flaps[0], text, flaps: flaps.count)
-            if isEdge { impact.weigh(&flapping, atEdge: ends[0]) }
-            if endsDown > 0, let link = cable.link, let text = impact.ofLink(link) { flapping.summary += "; \(text)" }
-            problems.append(flapping)
-        case .explained(let agent):
-            subjects.append(Subject.device(agent))
-            guard !isEdge else { break }
-            var symptom = problem(.linkDown, .critical, start: since, "is down")
-            symptom.isSymptom = true
-            symptoms.append(symptom)
-            linksDown[agent, default: 0] += 1
+        case .explained(let agent): subjects.append(Subject.device(agent))
         }
+        var problem = cable.problem(of: verdict)
+        problem?.subjects = subjects
+        if let problem { list(problem, of: cable, verdict) }
         // A shard that has lost its state does not know since when a port is down.
         let isStartKnown = cable.down.allSatisfy(\.poll.hasChanged)
         let effects: ClosedRange<Int64>? = earliest.map { from in
@@ -195,9 +156,34 @@ struct LinkProblems {
             return isStartKnown ? onset : Int64.min...onset.upperBound
         }
         let changes = ends.map(transitions).max { $0.count < $1.count } ?? []
-        let failure = Failure(subjects: subjects, effects: effects, transitions: changes, kind: kind)
+        let failure = Failure(
+            subjects: subjects, effects: effects, transitions: changes, kind: problem?.kind ?? .linkDown)
         for end in ends { failureAtPort[end] = failure }
         if !isEdge { for agent in cable.agents { failuresAtSwitch[agent, default: []].append(failure) } }
+    }
+
+    private mutating func list(_ found: FabricProblem, of cable: LinkStatus, _ verdict: LinkStatus.Verdict) {
+        var problem = found
+        switch (verdict, cable.link) {
+        case (.shutDown, nil), (.explained, nil): break
+        case (.shutDown, _): problems.append(problem)
+        case (.explained(let agent), _):
+            problem.isSymptom = true
+            symptoms.append(problem)
+            linksDown[agent, default: 0] += 1
+        case (_, let link?):
+            if problem.kind == .linkDown { problem.severity = impact.severity(ofFailed: link) }
+            if !cable.down.isEmpty, let text = impact.ofLink(link) { problem.summary += "; \(text)" }
+            problems.append(problem)
+        case (_, nil):
+            impact.weigh(&problem, atEdge: cable.near.end)
+            let age: Int64 = report.time - found.start
+            if problem.kind == .linkFlapping || age <= LinkProblems.edgeLifetime {
+                problems.append(problem)
+            } else if age <= LinkProblems.edgeIncidentLifetime {
+                former.append(problem)
+            }
+        }
     }
 
     /// The problem as a symptom, if a failed link explains it: its own, or for congestion another one of the same

@@ -1,4 +1,4 @@
-// Decides whether a cable has stayed up, and whether a port is gone.
+// Checks a cable: whether it has failed, or has stayed up. Also decides whether a port is gone.
 
 internal import Bytes
 internal import ShardEngine
@@ -8,6 +8,35 @@ extension LinkStatus {
     fileprivate static let stableTime: Int64 = 300 * second
     /// A port that its agent omits for this long has been deleted, or its breakout has changed.
     fileprivate static let removalTime: Int64 = 600 * second
+
+    /// The near end, and the far end if it is a single port.
+    var ends: [Endpoint] { [near.end] + (far.count == 1 ? [far[0].end] : []) }
+
+    /// The finding of a verdict, before its impact is weighed; nil if the cable is up or its verdict is pending.
+    func problem(of verdict: Verdict) -> FabricProblem? {
+        let severity: FabricProblem.Severity = link == nil ? .warning : .critical
+        return switch verdict {
+        case .up, .pending: nil
+        case .shutDown: problem(.info, "is administratively down")
+        case .down, .explained: problem(severity, "is down")
+        case .flapping(let flaps):
+            problem(severity, "has gone down or up \(flaps.count) times in 10 minutes", flaps: flaps)
+        }
+    }
+
+    private func problem(_ severity: FabricProblem.Severity, _ text: String, flaps: [Int64] = []) -> FabricProblem {
+        let inventory: Inventory = report.survey.inventory
+        let location: NetworkLocation = inventory.location(near.end)
+        let peer = (ends.dropFirst().first ?? report.survey.link(at: near.end)?.peer).map(inventory.location)
+        let subject: String = peer.map { "The link between \(location) and \($0)" } ?? location.description
+        var problem = FabricProblem(
+            flaps.isEmpty ? .linkDown : .linkFlapping, severity, at: location,
+            start: flaps.first ?? since ?? report.time, "\(subject) \(text)",
+            evidence: ["transitions": flaps.isEmpty ? .nan : Double(flaps.count), "endsDown": Double(down.count)])
+        problem.link = link?.name
+        problem.peer = peer
+        return problem
+    }
 }
 
 extension FabricReport {
@@ -19,7 +48,7 @@ extension FabricReport {
     }
 
     /// A cable that is down without a problem is unknown: its verdict is pending.
-    func checkStability(_ check: Check, at ends: [Endpoint]) -> CheckResult {
+    func checkCable(_ check: Check, at ends: [Endpoint]) -> CheckResult {
         let wasFlapping: Bool = check.kind == .linkFlapping
         let agents = ends.map { survey.inventory.devices[$0.device].agent }
         let polls = zip(ends, agents).map { end, agent in (agent: agent, poll: port(end)?.counters ?? PortPoll.unknown)
@@ -28,6 +57,10 @@ extension FabricReport {
             \.poll)
         if !check.isShutdown, let shut = current.first(where: { $0.status == .disabled }) {
             return .healthy(since: shut.statusSince, reason: "the port was shut down")
+        }
+        let cable: LinkStatus? = cables(at: ends[0]).first { $0.near.end == ends[0] }
+        if let cable, let problem = cable.problem(of: cable.verdict), problem.kind == check.kind {
+            return .failing(problem)
         }
         if current.contains(where: { $0.status != .up }) { return .unknown }
         if ends.contains(where: survey.inventory.isBlockedByLACP) { return .unknown }

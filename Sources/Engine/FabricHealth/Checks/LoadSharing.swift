@@ -60,25 +60,25 @@ package struct LoadSharingGroup: Sendable {
         return mean > 0 ? busiest.utilization / mean : 1
     }
 
-    /// Whether it is balanced, or clearly no longer serious.
-    /// - Parameter utilization: of the busiest member when the imbalance was last reported.
-    fileprivate func hasRecovered(from utilization: Double) -> Bool {
-        let harmless =
-            utilization >= LoadSharingGroup.serious ? LoadSharingGroup.serious * 0.75 : LoadSharingGroup.reported
-        let limit = max(harmless, 2 * (members.map(\.utilization).min() ?? 0))
-        return members.allSatisfy { $0.isSettled && max($0.rate, $0.previousRate) / $0.speed < limit }
-    }
+    package var problem: FabricProblem? { check(since: 0).problem }
 
-    /// The busiest member has more than twice the load of another. Two intervals must show it, because ports are polled
-    /// at different times.
-    package var problem: FabricProblem? {
+    /// Fails if the busiest member has more than twice the load of another. Two intervals must show it, because ports
+    /// are polled at different times.
+    /// - Parameter former: the highest utilization of an earlier imbalance. A serious one is over once it is clearly
+    ///   no longer serious.
+    fileprivate func check(since start: Int64, former: Double = 0) -> CheckResult {
+        let lowest = members.map(\.utilization).min() ?? 0
+        let harmless = former >= Self.serious ? Self.serious * 0.75 : Self.reported
+        let limit = max(harmless, 2 * lowest)
+        if members.allSatisfy({ $0.isSettled && max($0.rate, $0.previousRate) / $0.speed < limit }) {
+            return .healthy(since: start)
+        }
         let busiest = busiest
         let sustained = min(busiest.rate, busiest.previousRate) / busiest.speed
         guard !busiest.previousRate.isNaN, sustained >= LoadSharingGroup.reported,
             let least = members.filter(\.isSettled).map({ max($0.rate, $0.previousRate) / $0.speed }).min(),
             least < sustained / 2
-        else { return nil }
-        let lowest = members.map(\.utilization).min() ?? 0
+        else { return .unknown }
         var problem = FabricProblem(
             isLAG ? .lagImbalance : .ecmpImbalance, sustained >= LoadSharingGroup.serious ? .warning : .info,
             at: busiest.location,
@@ -95,7 +95,7 @@ package struct LoadSharingGroup: Sendable {
         problem.subjects += busiest.ifIndexes.dropFirst().map {
             Subject.congestion(.init(agent: busiest.location.agent, node: "", ifIndex: $0))
         }
-        return problem
+        return .failing(problem)
     }
 
     /// - Parameter flows: the large flows on the busiest member; nil if they were not looked up.
@@ -225,6 +225,13 @@ extension Inventory {
             || frames(at: peer).contains(where: \.receivesRoutedPackets)
     }
 
+    /// Whether a link has samples, and none of them shows a router at either end.
+    func isBridged(_ end: Endpoint, to peer: Endpoint, at now: Int64) -> Bool {
+        let frames: [PortFrames] = [end, peer].flatMap(physicalPorts).compactMap { self[$0]?.frames }
+        guard frames.contains(where: { now - $0.seen < hour }) else { return false }
+        return !routes(over: end, to: peer, at: now) && !routes(over: peer, to: end, at: now)
+    }
+
     /// nil unless it is up, with a known rate and speed.
     private func member(_ end: Endpoint, peer: Endpoint?, lastArrival: Int64) -> LoadSharingGroup.Member? {
         let up = upPorts(end)
@@ -322,14 +329,15 @@ extension Inventory {
 }
 
 extension FabricSurvey {
-    func isBalanced(_ check: Check, at end: Endpoint) -> Bool {
+    func checkBalance(_ check: Check, at end: Endpoint, polledSince start: Int64) -> CheckResult {
         let location: NetworkLocation = inventory.location(end)
         let ofKind = groups(of: end.device).filter { $0.members.count > 1 && $0.isLAG == (check.kind == .lagImbalance) }
         if let group = ofKind.first(where: { $0.members.contains { $0.location == location } }) {
-            return group.hasRecovered(from: (check.magnitude ?? 0) / 100)
+            return group.check(since: start, former: (check.magnitude ?? 0) / 100)
         }
         // Its group may be gone for good, or only until another member reports again.
         let polls: [PortPoll] = inventory.physicalPorts(end).compactMap(inventory.counters)
-        return !polls.contains { $0.outputRate >= Float(LoadSharingGroup.serious / 2) * $0.speed }
+        let isBusy: Bool = polls.contains { $0.outputRate >= Float(LoadSharingGroup.serious / 2) * $0.speed }
+        return isBusy ? .unknown : .healthy(since: start)
     }
 }

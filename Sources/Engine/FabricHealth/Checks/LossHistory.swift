@@ -9,8 +9,8 @@ extension [LossWindow] {
     /// The shortest window that shows loss, unless a shorter one suggests that it has ended. That takes less than
     /// proof, or a loss would return when a longer window is complete.
     var loss: LossWindow? {
-        guard let index = firstIndex(where: { $0.lost > $0.detectable && $0.isSustained }) else { return nil }
-        let share = self[index].lost / self[index].sent
+        guard let index = firstIndex(where: \.showsLoss) else { return nil }
+        let share = self[index].share
         return self[..<index].contains { $0.lost + $0.detectable / 4 < share / 2 * $0.sent } ? nil : self[index]
     }
 
@@ -49,13 +49,13 @@ struct LossHistory: Sendable {
     mutating func update(_ windows: [LossWindow], at now: Int64) -> LossWindow? {
         let current = hasRecovered ? windows.filter { $0.start >= shown?.end ?? .min } : windows
         if let loss = current.loss {
-            noteLastLoss(in: current, share: loss.lost / loss.sent)
+            noteLastLoss(in: current, share: loss.share)
             shown = loss
             hasRecovered = false
             return loss
         }
         guard let shown, !hasRecovered else { return nil }
-        let share = shown.lost / shown.sent
+        let share = shown.share
         noteLastLoss(in: windows, share: share)
         if now - shown.end < LossHistory.hold, windows[0].lost > share / 2 * windows[0].sent { return shown }
         hasRecovered = windows.showsRecovery(from: share)
@@ -79,6 +79,11 @@ extension FabricLink {
 }
 
 extension FabricSurvey {
+    /// Whether the ends of a link are known to face each other.
+    func canShowLoss(_ link: FabricLink) -> Bool {
+        isVerified(link) && !differences.values.contains { $0.contradicted.contains(link.name) }
+    }
+
     /// Whether a link was adopted for its equal counters, and has no better evidence yet. If the counters then differ,
     /// the link may simply be wrong.
     func restsOnCounters(configured link: FabricLink) -> Bool {
@@ -100,12 +105,7 @@ extension Inventory {
         // Linux does not count discarded packets as sent, which also looks like a surplus.
         let faults = ports.flatMap { $0.faults?.active ?? [] }
         if faults.contains(where: { $0.kind == .outputDiscards || $0.kind == .outputErrors }) { return false }
-        // No cable delivers more than was sent. A port that counts too little does so in both directions.
-        return lossWindows(from: receiver, to: sender).contains { reverse in
-            let surplus = -reverse.lost
-            guard reverse.start == loss.start, surplus > reverse.detectable / 2 else { return false }
-            return surplus / (reverse.sent + surplus) > loss.lost / loss.sent / 2
-        }
+        return lossWindows(from: receiver, to: sender).contains(where: loss.isContradicted)
     }
 
     func counterProblem(_ window: LossWindow, from sender: Endpoint, to receiver: Endpoint) -> FabricProblem {

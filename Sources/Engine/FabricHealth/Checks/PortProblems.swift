@@ -1,4 +1,4 @@
-// Turns the faults that agents' ports have now into problems, using the links of the last survey.
+// Checks the faults that agents' ports have now, using the links of the last survey.
 
 package import Bytes
 package import NetworkModel
@@ -6,46 +6,58 @@ internal import ShardEngine
 
 struct PortProblems {
     private let report: FabricReport
-    private(set) var problems: [FabricProblem] = []
 
-    init(_ report: FabricReport) {
-        self.report = report
-        let inventory = report.survey.inventory
-        for device in report.faulty.devices {
-            // A port that is down discards what is flooded to it, and its module is dark.
-            for port in device.ports where port.counters.status == .up {
-                // An agent that is newer than the survey is checked after the next one. A LAG has only its members'
-                // faults.
-                guard let end = inventory.endpoint(device.agent, port.ifIndex), inventory.lags[end] == nil else {
-                    continue
-                }
-                for fault in port.faults?.active ?? [] where !isSingleError(fault, at: inventory.switchPort(end)) {
-                    let poll = port.counters
-                    // A fault outlasts its cause by two polls.
-                    let wasDown = fault.start < poll.statusSince && (fault.isFading || poll.polled == poll.statusSince)
-                    // Links have a few errors and discards when they come up.
-                    let isTraining =
-                        poll.hasChanged && fault.start == poll.statusSince
-                        && (fault.isFading || poll.polled == fault.start)
-                    if wasDown && [.opticalPower, .discards].contains(fault.kind.problemKind)
-                        || isTraining && [.errors, .discards].contains(fault.kind.problemKind)
-                    {
-                        continue
-                    }
-                    add(fault, at: end)
-                }
+    init(_ report: FabricReport) { self.report = report }
+
+    /// The failing results of all ports.
+    var problems: [FabricProblem] {
+        report.faulty.devices.flatMap { device in
+            device.ports.flatMap { port -> [FabricProblem] in
+                // An agent that is newer than the survey is checked after the next one.
+                guard let end = report.survey.inventory.endpoint(device.agent, port.ifIndex) else { return [] }
+                return (port.faults?.active ?? []).compactMap { check($0, at: end, port.counters).problem }
             }
         }
     }
 
-    private mutating func add(_ fault: PortFault, at end: Endpoint) {
+    /// A port is healthy only without any harmful fault of the kind, also one that the other end reports for it.
+    func check(_ kind: FabricProblem.Kind, at end: Endpoint, polledSince start: Int64) -> CheckResult {
         let survey = report.survey
+        let peer: Endpoint? = kind == .pfcPause || kind == .saturation ? survey.link(at: end)?.peer : nil
+        for port in [end] + (peer.map(survey.inventory.physicalPorts) ?? []) {
+            guard let state = survey.inventory[port] else { continue }
+            for fault in state.faults?.active ?? [] where fault.kind.problemKind == kind {
+                if report.harmlessReason(of: fault, at: port) == nil { return check(fault, at: port, state.counters) }
+            }
+        }
+        return .healthy(since: start)
+    }
+
+    /// Whether a fault is only due to the port being down or coming up.
+    private func followsFromStatus(_ fault: PortFault, _ poll: PortPoll) -> Bool {
+        // A port that is down discards what is flooded to it, and its module is dark.
+        guard poll.status == .up else { return true }
+        guard fault.isFading || poll.polled == poll.statusSince else { return false }
+        // A fault outlasts its cause by two polls.
+        if fault.start < poll.statusSince { return [.opticalPower, .discards].contains(fault.kind.problemKind) }
+        // Links have a few errors and discards when they come up.
+        let isTraining: Bool = poll.hasChanged && fault.start == poll.statusSince
+        return isTraining && [.errors, .discards].contains(fault.kind.problemKind)
+    }
+
+    private func check(_ fault: PortFault, at end: Endpoint, _ poll: PortPoll) -> CheckResult {
+        let survey = report.survey
+        // A LAG has only its members' faults.
+        guard survey.inventory.lags[end] == nil, !followsFromStatus(fault, poll) else { return .unknown }
+        guard !isSingleError(fault, at: survey.inventory.switchPort(end)) else { return .unknown }
         // Both ends of a link see these; the sender reports them.
         let counterpart: PortFault.Kind? =
             fault.kind == .inputSaturation ? .outputSaturation : fault.kind == .pauseSent ? .pauseReceived : nil
         if let counterpart, let peer = survey.link(at: end)?.peer {
             let senders = survey.inventory.physicalPorts(peer).compactMap(report.port)
-            if senders.contains(where: { $0.faults?.active.contains { $0.kind == counterpart } == true }) { return }
+            if senders.contains(where: { $0.faults?.active.contains { $0.kind == counterpart } == true }) {
+                return .unknown
+            }
             // The sender's next poll will show it too, or its problem has just ended.
             let agent = survey.inventory.devices[peer.device].agent
             let polled = report.port(end)?.counters.polled ?? 0
@@ -54,20 +66,22 @@ struct PortProblems {
             let episodes = senders.compactMap {
                 report.memory.episode(of: counterpart, at: SwitchPort(agent, $0.ifIndex))
             }
-            if episodes.contains(where: { $0.lastPoll > measuredSince }) { return }
+            if episodes.contains(where: { $0.lastPoll > measuredSince }) { return .unknown }
             let heardSince = report.liveness.contacts[agent].map { max($0.heardSince, $0.unobservableUntil) } ?? .min
             let isConfirmed =
                 polled - max(fault.start, heardSince) > 3
                 * max(report.liveness.pollingInterval(agent), survey.inventory.devices[end.device].pollingInterval)
             let isUnheard = !report.liveness.isReporting(agent, at: report.time) && !report.liveness.isSilent(agent)
-            if !isConfirmed || fault.isFading || isUnheard, !survey.inventory.devices[peer.device].isHost { return }
+            if !isConfirmed || fault.isFading || isUnheard, !survey.inventory.devices[peer.device].isHost {
+                return .unknown
+            }
         }
         // A configured link has only one end until the ports of a switch that has returned are polled.
         if counterpart != nil, let link = survey.linkAt[end].map({ survey.links[$0] }), link.ends.count == 1,
             let sender = report.agents(of: link).dropFirst().first, report.liveness.inventory.switches[sender] != nil,
             !report.wouldHavePolled(sender, since: .min)
         {
-            return
+            return .unknown
         }
         var problem = fault.problem(at: survey.inventory.location(end))
         if let (name, peer) = survey.link(at: end) {
@@ -91,7 +105,7 @@ struct PortProblems {
             let isInputOfNIC = device.hasNICs && problem.affectsOutput == false
             problem.isSymptom = CauseRule.accessPort.explains(problem.kind) && isInputOfNIC && isEarly
         }
-        problems.append(weighed(problem, fault, at: end))
+        return .failing(weighed(problem, fault, at: end))
     }
 
     /// Identifies the cable of a server at both of its ends.

@@ -67,7 +67,7 @@ struct CollectorHealth: Sendable {
     private(set) var healthySince: Int64?
 
     /// Restarts and failovers take less time than this, and should not page anybody.
-    private static let delay = 15 * second
+    static let delay = 15 * second
     /// A failover, and the age of what the former leader has stored.
     private static let failoverMax = 30 * second
     /// Interruptions that are closer than this are one outage.
@@ -86,6 +86,7 @@ struct CollectorHealth: Sendable {
     /// - Parameter oldestArrival: the first datagram that any shard remembers.
     mutating func update(_ status: CollectorStatus, _ liveness: inout Liveness, oldestArrival: Int64?, at now: Int64) {
         defer { last = status }
+        recordPauseWithoutLoss(at: now)
         if status.pause > 0 { lastPause = now - status.pause..<now }
         if let former = formerListening, status.isComplete {
             if oldestArrival ?? .max > former, former < now {
@@ -143,7 +144,7 @@ struct CollectorHealth: Sendable {
         outage = nil
     }
 
-    var problem: FabricProblem? {
+    private var problem: FabricProblem? {
         guard let outage, outage.end - outage.start >= CollectorHealth.delay else { return nil }
         return FabricProblem(.collectorDown, .critical, at: .collector, start: outage.start, outage.cause)
     }
@@ -166,6 +167,14 @@ struct CollectorHealth: Sendable {
         current.cause = cause
         current.hasLostData = current.hasLostData || hasLostData
         outage = current
+    }
+
+    /// The socket's buffer has held the datagrams of a pause if the kernel reports no drops soon after it.
+    private mutating func recordPauseWithoutLoss(at now: Int64) {
+        guard let pause = lastPause, now - pause.upperBound >= CollectorHealth.hold else { return }
+        lastPause = nil
+        guard pause.count >= CollectorHealth.delay else { return }
+        recordPast(pause, "Weir was suspended, so the network was checked late", hasLostData: false)
     }
 
     private mutating func recordPast(_ period: Range<Int64>, _ cause: String, hasLostData: Bool = true) {

@@ -146,9 +146,10 @@ package struct FabricTracker: Sendable {
         let faults =
             PortProblems(report).problems.map(PauseOrigins(report).traced) + report.survey.problems
             + report.jobs.problems
-        let uncounted = report.silentLoss.problems(in: report) + report.bursts.problems(at: now)
+        report.silentLoss = report.silentLoss.updated(in: report)
+        let uncounted = report.silentLoss.problems + report.bursts.problems(at: now)
         let attributed = report.overloads.traced(faults + uncounted, in: report).map(links.attributed)
-        let own = [collector.problem, report.workers.problem(at: now)].compactMap(\.self)
+        let own = [collector.check(report.liveness, at: now), report.workers.check(at: now)].compactMap(\.problem)
         let silent = Impact(report).withCommonCauses(silent: silentSwitches(links))
         let problems = own + silent + links.problems + attributed
         report.problems =
@@ -170,6 +171,8 @@ package struct FabricTracker: Sendable {
     package mutating func note(forwarded: [IPAddress: BlackHoles.Forwarded]) {
         report.silentLoss.blackHoles.note(forwarded, in: report.survey)
     }
+
+    package mutating func note(recorded links: [RecordedLink]) { report.silentLoss.note(links, at: report.time) }
 
     package mutating func note(arrivals: [SwitchPort: CutOffSwitches.Arrivals]) {
         report.silentLoss.cutOff.note(arrivals, in: report.survey.inventory)
@@ -247,21 +250,8 @@ package struct FabricTracker: Sendable {
     }
 
     private func silentSwitches(_ links: LinkProblems) -> [FabricProblem] {
-        report.liveness.inventory.switches.filter(\.value.isSilent).map { agent, record in
-            let location = report.survey.inventory.location(agent: agent, ifIndex: nil)
-            let down = links.linksDown[agent] ?? 0
-            var problem = FabricProblem(
-                .switchSilent, .critical, at: location, start: record.lastSeen,
-                """
-                \(location) has stopped sending \
-                sFlow\(down > 0 ? ", and its neighbors report \(down) of its links down" : "")
-                """,
-                evidence: [
-                    "pollingSeconds": (Double(record.pollingInterval) / 1e9).rounded(), "linksDown": Double(down),
-                ])
-            problem.subjects = [Subject.device(agent)]
-            return problem
-        }
+        let silent = report.liveness.inventory.switches.filter(\.value.isSilent).keys
+        return silent.compactMap { report.checkSilence(of: $0, linksDown: links.linksDown[$0] ?? 0).problem }
     }
 
     // MARK: Retiring

@@ -51,23 +51,21 @@ struct LostWorkers: Sendable {
 
     mutating func forget() { lost = [] }
 
-    func problem(at now: Int64) -> FabricProblem? {
+    /// - Parameter count: the number of workers before an earlier failure, from its incident.
+    func check(expecting count: Double? = nil, at now: Int64) -> CheckResult {
+        if Double(running.count) >= count ?? Double(expectedCount) { return .healthy(since: lastChange) }
         // Without any worker, the outage is the problem.
-        guard !lost.isEmpty, !running.isEmpty, now - since >= LostWorkers.delay else { return nil }
+        guard !lost.isEmpty, !running.isEmpty, now - since >= LostWorkers.delay else { return .unknown }
         let names =
             lost.ordered().prefix(LostWorkers.namesMax).joined(separator: ", ")
             + (lost.count > LostWorkers.namesMax ? " and others" : "")
-        return FabricProblem(
+        let problem = FabricProblem(
             .collectorDown, .warning, at: .collector, variant: "workers", start: since,
             """
             \(lost.count == 1 ? "The worker \(names) is" : "The workers \(names) are") down; the cluster runs on \
             \(running.count) of \(expectedCount) workers
             """,
             evidence: ["workers": Double(running.count), "expectedWorkers": Double(expectedCount)])
-    }
-
-    /// - Parameter count: the number of workers before the failure, from the incident.
-    func check(expecting count: Double) -> CheckResult {
-        Double(running.count) >= count ? .healthy(since: lastChange) : .unknown
+        return .failing(problem)
     }
 }

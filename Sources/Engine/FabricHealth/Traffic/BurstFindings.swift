@@ -12,7 +12,7 @@ extension FabricSurvey {
     func problem(of found: PortBurst, at port: SwitchPort) -> FabricProblem? {
         guard found.burst.isFull, found.senders > 1 else { return nil }
         guard let end = inventory.endpoint(port.agent, port.ifIndex) else { return nil }
-        let isCollision = hasParallelLink(port)
+        let isCollision = isChosenByHash(port, end)
         guard isCollision || !carriesRDMA(end) else { return nil }
         let location = inventory.location(end)
         let text = "flows from \(found.senders) ports filled it for \(found.burst.seconds.brief) s"
@@ -27,13 +27,18 @@ extension FabricSurvey {
         return problem
     }
 
-    private func hasParallelLink(_ port: SwitchPort) -> Bool {
+    /// Whether the flows of a port could have taken another link. Bridges hash only within a bundle: their other links
+    /// carry traffic only when the spanning tree changes, as it does when an overload drops its BPDUs.
+    private func isChosenByHash(_ port: SwitchPort, _ end: Endpoint) -> Bool {
         guard let peer = neighbor(of: port.agent, port.ifIndex) else { return false }
-        if linkedPorts(of: port.agent).count(where: { neighbor(of: $0.agent, $0.ifIndex) == peer }) > 1 { return true }
-        let location = inventory.location(agent: port.agent, ifIndex: port.ifIndex)
+        let isBridged: Bool = link(at: end)?.peer.map { inventory.isBridged(end, to: $0, at: graph.time) } ?? false
+        let cableCount: Int = linkedPorts(of: port.agent).count { neighbor(of: $0.agent, $0.ifIndex) == peer }
+        if cableCount > 1, !isBridged { return true }
+        let location = inventory.location(end)
         let devices = [port.agent, peer].compactMap { inventory.indexOfAgent[$0] }
         return devices.flatMap { groups(of: $0) }.contains { group in
-            group.members.count > 1 && group.members.contains { $0.location == location || $0.peer == location }
+            guard group.members.count > 1, !isBridged || group.isLAG || cableCount > 1 else { return false }
+            return group.members.contains { $0.location == location || $0.peer == location }
         }
     }
 }

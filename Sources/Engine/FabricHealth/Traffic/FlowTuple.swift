@@ -4,7 +4,7 @@ package import FlowLanguage
 package import JSON
 
 package struct Tunnel: Hashable, Sendable {
-    let source: String, destination: String
+    package let source: String, destination: String
     let vni: Int?
 
     package static let keys: [PacketKey] = [.tunnelSource, .tunnelDestination, .vni]

@@ -22,7 +22,23 @@ extension PathVerdict {
 
         func describes(_ problem: FabricProblem) -> Bool {
             guard kind == problem.kind.rawValue, affectsOutput == problem.affectsOutput else { return false }
-            return location.agent == problem.location.agent && location.ifIndex == problem.location.ifIndex
+            guard isAt(problem.location) else { return false }
+            // Congestion is listed for its worst period, and other faults for each occurrence.
+            guard congested == nil, let period else { return true }
+            return problem.start <= period.upperBound && problem.end ?? .max >= period.lowerBound
+        }
+
+        private func isAt(_ port: FabricProblem.Location) -> Bool {
+            location.agent == port.agent && location.ifIndex == port.ifIndex
+        }
+
+        /// A finding without a time may be from any part of the interval.
+        private func isExplained(by outage: Finding, pollingInterval: Int64) -> Bool {
+            guard !isOutage, isAt(outage.location) else { return false }
+            guard let period, let down = outage.period else { return true }
+            // The port went down at some time since its previous poll.
+            let cause: ClosedRange<Int64> = down.lowerBound - pollingInterval...down.upperBound
+            return CauseRule.ownCable.onset(ofEffectsOf: cause, period: pollingInterval).overlaps(period)
         }
 
         /// Takes the incident, the severity and the time of one occurrence of the fault.
@@ -37,14 +53,14 @@ extension PathVerdict {
         }
 
         /// The lowest is the most likely cause of harm to the traffic.
-        func rank(beside outages: [Finding], criticalQueues: Set<Port>) -> (tier: Int, position: Int) {
+        func rank(beside outages: [Finding], criticalQueues: Set<Port>, pollingInterval: Int64) -> (
+            tier: Int, position: Int
+        ) {
             let isDrop: Bool = kind == "drops"
             // Bridges drop flooded copies without a reason.
             let isStrayDrop: Bool = isDrop && congested == nil && (severity < .critical || reason == "unknown")
-            let isOnFailedCable: Bool = outages.contains {
-                $0.location.agent == location.agent && $0.location.ifIndex == location.ifIndex
-            }
-            if isStrayDrop || isOnFailedCable && !isOutage { return (2, 0) }
+            let isOnFailedCable: Bool = outages.contains { isExplained(by: $0, pollingInterval: pollingInterval) }
+            if isStrayDrop || isOnFailedCable { return (2, 0) }
             let isInCriticalQueue: Bool = isDrop && congested.map { criticalQueues.contains($0.port) } == true
             return (severity == .critical || isInCriticalQueue ? 0 : 1, isDrop ? 0 : isOutage ? 1 : 2)
         }

@@ -22,15 +22,19 @@ package struct PathVerdict: Sendable {
     /// The highest polls of the interval; nil if unknown. Units: per second, and percent.
     package typealias Peaks = (packets: Double?, discards: Double?, errors: Double?, utilization: Double?)
 
-    private let survey: FabricSurvey
+    let survey: FabricSurvey
     private var portSet: Set<Port> = []
     /// The switches of each hop, and those whose ports on the path have counters.
     private let switchesOfHops: [[IPAddress]]
     private var checked: Set<IPAddress> = []
     private var isPartial = false
     /// A switch that should have sampled the traffic, but has not.
-    private var deadEnd: String?
-    /// Whether a switch on the path was silent, which is no evidence of loss or of health.
+    package private(set) var deadEnd: IPAddress?
+    /// The traffic's own tunnel, if that switch has it inside another one.
+    package var nestedTunnel: Tunnel?
+    /// The smallest silent loss that is ruled out on all links; nil if one could not be measured.
+    package internal(set) var detectableLossShare: Double?
+    /// Says that Weir or a switch on the path was away, which is no evidence of loss or of health.
     private var silence: String?
     /// In the order of the hops.
     package private(set) var ports: [Port] = []
@@ -81,13 +85,11 @@ package struct PathVerdict: Sendable {
                     if !device.isHost, !agents.contains(device.agent) {
                         unsampled.append(inventory.names[peer.device])
                         if isOutput, step.samples >= PathVerdict.samplesMin, !survey.lacksSampling(at: peer) {
-                            deadEnd = inventory.names[peer.device]
+                            deadEnd = device.agent
                         }
                     }
                 }
-                if !isOutput, !isServer, step.hop > 1,
-                    peer.flatMap({ survey.peers[$0] }).flatMap({ survey.lossWindows[$0] }) == nil
-                {
+                if !isOutput, !isServer, step.hop > 1, survey.switchLinkEnd(at: end) == nil {
                     uncompared.append(inventory.location(end).description)
                 }
             }
@@ -110,7 +112,7 @@ package struct PathVerdict: Sendable {
                 if isOutput, !inventory.devices[end.device].lacksSampling,
                     steps.contains(where: { $0.samples >= PathVerdict.samplesMin })
                 {
-                    deadEnd = deadEnd ?? inventory.names[end.device]
+                    deadEnd = deadEnd ?? inventory.devices[end.device].agent
                 }
             }
         }
@@ -128,7 +130,7 @@ package struct PathVerdict: Sendable {
             note("No packet of this traffic was sampled at", unsampled)
         }
         note("The samples name no output port at", portless)
-        note("Silent loss cannot be measured on the link to", uncompared)
+        note(Self.unmeasuredLoss, uncompared)
         // Samples and notifications are about the same drops, and may not both name the port.
         let located = Set(path.drops.filter { $0.port != nil }.map { "\($0.agent) \($0.reason)" })
         let distinct = path.drops.filter { $0.port != nil || !located.contains("\($0.agent) \($0.reason)") }
@@ -160,7 +162,7 @@ package struct PathVerdict: Sendable {
         }
     }
 
-    private mutating func note(_ text: String, _ names: [String]) {
+    mutating func note(_ text: String, _ names: [String]) {
         let names = Set(names).ordered()
         let listed = names.prefix(5)
         guard !names.isEmpty else { return }
@@ -272,12 +274,28 @@ package struct PathVerdict: Sendable {
         }
     }
 
+    /// - Parameter outages: the times in which Weir did not receive all datagrams.
+    package mutating func add(collectorOutages outages: [Range<Int64>], during interval: Range<Int64>) {
+        let missed: Int = min(interval.count, outages.reduce(0) { $0 + $1.clamped(to: interval).count })
+        guard missed > 0 else { return }
+        let text: String =
+            "Weir did not receive all sFlow for \((Double(missed) / 1e9).rounded(.up).brief) s of this interval"
+        unchecked.append(text)
+        // Counters bridge a restart, unless it takes most of the interval.
+        guard missed >= min(Int(CollectorHealth.delay), interval.count / 2) else { return }
+        silence = "\(text), so the path cannot be checked"
+    }
+
     /// Call it after the last check. A stray drop is less likely to be the cause than a faulty port.
     package mutating func rank() {
         // The traffic's own drops are a part of their queue's discards, and say more.
         let criticalQueues: Set<Port> = Set(findings.filter { $0.severity == .critical }.compactMap(\.congested?.port))
         let outages: [Finding] = Array(findings.filter(\.isOutage).prefix(PathVerdict.findingsMax))
-        let ranks = findings.map { $0.rank(beside: outages, criticalQueues: criticalQueues) }
+        let ranks = findings.map { finding in
+            let device: Int? = finding.location.agent.flatMap { survey.inventory.indexOfAgent[$0] }
+            let polling: Int64 = device.map { survey.inventory.devices[$0].pollingInterval } ?? 0
+            return finding.rank(beside: outages, criticalQueues: criticalQueues, pollingInterval: polling)
+        }
         if findings.count > PathVerdict.findingsMax {
             unchecked.append("Only the first \(PathVerdict.findingsMax) of \(findings.count) findings are listed")
         }
@@ -301,7 +319,11 @@ package struct PathVerdict: Sendable {
         if let silence { return silence }
         if isTruncated { return "No loss or congestion found on the largest paths; select fewer hosts to check all" }
         if count == 0 { return "No packets of this traffic were sampled at a switch, so its path is unknown" }
-        if let deadEnd {
+        if let deadEnd = deadEnd.map({ survey.inventory.location(agent: $0, ifIndex: nil).node }) {
+            if let tunnel = nestedTunnel {
+                return
+                    "A second tunnel hides this traffic at \(deadEnd); check the path from \(tunnel.source) to \(tunnel.destination)"
+            }
             return "The traffic is not seen at \(deadEnd): it is lost on the way, or that switch does not sample it"
         }
         if checkedHopCount == 0 { return "No drops were reported on \(hops), but there are no port counters to check" }

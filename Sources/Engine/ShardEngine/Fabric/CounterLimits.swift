@@ -28,8 +28,19 @@ package struct CachedCounters: Sendable, BitwiseCopyable {
     /// Longer runs are a real pause, and a real load.
     private static var repeatsMax: UInt8 { 2 }
     private static var freshPollsMax: UInt8 { 4 }
+    /// The share of the speed below which a port may have only control traffic. It is far below saturation, so that a
+    /// sudden rise of the load is corrected too.
+    package static var busyLoadMin: Double { 0.001 }
+    /// The denominator of `repeatedShare`. It is a multiple of the number of polls in any cycle.
+    static var shareScale: UInt8 { 60 }
 
     package init() {}
+
+    /// Whether recent polls have repeated the counters.
+    var isCorrecting: Bool { repeats > 0 }
+
+    /// The share of the polls of the current cycle that have repeated the counters; nil before its first fresh poll.
+    var repeatedShare: UInt8? { freshPolls > 0 ? Self.shareScale / (freshPolls + repeats) * repeats : nil }
 
     /// - Parameter load: the larger direction of the next poll, as a share of the speed.
     /// - Returns: the factor that spreads its rates over the time since the counters were last repeated.
@@ -42,9 +53,7 @@ package struct CachedCounters: Sendable, BitwiseCopyable {
             if !wasBusy { repeats = 0 }
             return 1
         }
-        // Far below saturation, so that a sudden rise of the load is corrected too.
-        let busyLoadMin: Double = 0.001
-        wasBusy = load >= busyLoadMin
+        wasBusy = load >= Self.busyLoadMin
         if freshPolls < Self.freshPollsMax { freshPolls += 1 } else { repeats = 0 }
         return Double(freshPolls) / Double(freshPolls + repeats)
     }

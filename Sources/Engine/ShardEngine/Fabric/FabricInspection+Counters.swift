@@ -93,7 +93,7 @@ extension FabricInspection {
         check(columns.input, errors: .inputErrors, discards: .inputDiscards)
         check(columns.output, errors: .outputErrors, discards: .outputDiscards)
         let load = status == .up ? Double.maximum(input, output) / speed : .nan
-        let correction = agent.fabric.counters[source].cache.correction(forNext: load)
+        let correction = agent.fabric.counters[source].correction(forLoad: load)
         if CounterLimits.saturation.contains(correction * input / speed) {
             note(.inputSaturation, correction * input, of: speed, source: source)
         }

@@ -91,6 +91,7 @@ extension PortPoll: WireCodable {
         let sent = writer.format == .positional ? packed : self
         for number in [speed, sent.inputRate, outputRate, previousOutputRate] { writer.write(float: number) }
         writer.write(flag: wasReset, tag: .portWasReset)
+        if repeatedShare > 0 { writer.write(UInt32(repeatedShare), tag: .portRepeatedShare) }
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -106,6 +107,9 @@ extension PortPoll: WireCodable {
         previousOutputRate = try reader.float()
         wasReset = try reader.flag(tag: .portWasReset)
         if reader.format == .positional { unpack() }
+        guard let share = try reader.value(UInt32.self, tag: .portRepeatedShare) else { return }
+        guard share < CachedCounters.shareScale else { throw reader.fault(.badValue) }
+        repeatedShare = UInt8(share)
     }
 }
 
@@ -137,7 +141,10 @@ extension PacketSeries: WireCodable {
 
 extension PortCounters: WireCodable {
     func encode(into writer: inout WireWriter) {
-        writer.write(last)
+        var poll: PortPoll = last
+        // It follows from `cache`, which is not encoded.
+        poll.repeatedShare = 0
+        writer.write(poll)
         writer.write(hasFaults)
         writer.write(series)
         guard series.start > 0 else { return }

@@ -18,6 +18,18 @@ package struct PortPoll: Sendable, BitwiseCopyable {
     /// Whether the counters began again, as after a reboot: before the last poll, or before the port was first seen
     /// down.
     package internal(set) var wasReset = false
+    /// The `repeatedShare` of the last complete cycle of cached counters; otherwise 0. Snapshots omit it.
+    var repeatedShare: UInt8 = 0
+
+    /// The rates to show, corrected for cached counters. They are NaN if the poll has only repeated the counters.
+    package var correctedRates: (input: Float, output: Float) {
+        if repeatedShare > 0, inputRate == 0, outputRate == 0 { return (.nan, .nan) }
+        let factor: Float = 1 - Float(repeatedShare) / Float(CachedCounters.shareScale)
+        return (factor * inputRate, factor * outputRate)
+    }
+
+    /// The corrected rate of the busier direction, as a share of the speed.
+    package var load: Float { Float.maximum(correctedRates.input, correctedRates.output) / speed }
 }
 
 /// The two ends of a link are polled at different times, so their counters cannot be compared directly. Each end
@@ -117,6 +129,14 @@ struct PortCounters: Sendable {
 
     /// Unit: nanoseconds.
     private static let intervalMax: Int64 = 300_000_000_000
+
+    /// Passes the load of the last poll to `cache`, and returns its correction.
+    mutating func correction(forLoad load: Double) -> Double {
+        if load == 0, let completed = cache.repeatedShare { last.repeatedShare = completed }
+        let correction: Double = cache.correction(forNext: load)
+        if !cache.isCorrecting { last.repeatedShare = 0 }
+        return correction
+    }
 
     /// Continues the series with a poll later than the last one, or starts another if the counters were reset.
     /// - Parameter new: nil if the port does not count packets.

@@ -107,6 +107,7 @@ package struct PathCheck {
         let filter = direction.filter
         let path = try await traffic.path(filter: filter, ends: ends, survey)
         var verdict = PathVerdict(path, source: direction.from.locations, destination: direction.to.locations)
+        if let agent = verdict.deadEnd { verdict.nestedTunnel = try await traffic.nestedTunnel(of: path, at: agent) }
         try await ports.run(on: &verdict, filter: filter)
         verdict.unchecked += unchecked + direction.from.unchecked + direction.to.unchecked
         if !traffic.isComplete, !path.isTruncated {

@@ -38,28 +38,48 @@ package struct PortCheck {
     /// - Parameter filter: selects the traffic whose drops the verdict has.
     func run(on verdict: inout PathVerdict, filter: String?) async throws {
         try await RecordedCounters(history: service.history, interval: interval).check(&verdict, survey)
-        addKnownFaults(to: &verdict)
+        try await addFaults(to: &verdict)
         try await addBursts(to: &verdict)
         verdict.rank()
-        var explainedPorts: Set<PathVerdict.Port> = []
-        let congested = verdict.findings.enumerated().filter { _, finding in
-            finding.congested.map { explainedPorts.insert($0.port).inserted || finding.period != nil } ?? false
-        }
-        for (index, _) in congested.prefix(Self.explainedMax) {
+        for index in indicesToExplain(verdict.findings) {
             try await explain(&verdict.findings[index], filter: filter)
         }
         verdict.removeExplainedBursts()
+        // Their times now show which findings an outage explains.
+        verdict.rank()
     }
 
-    private func addKnownFaults(to verdict: inout PathVerdict) {
+    /// The first finding of each port and the bursts; then saturation, which can have other times than the drops.
+    private func indicesToExplain(_ findings: [PathVerdict.Finding]) -> ArraySlice<Int> {
+        var ports: Set<PathVerdict.Port> = []
+        var first: [Int] = []
+        var further: [Int] = []
+        for (index, finding) in findings.enumerated() {
+            guard let port = finding.congested?.port else { continue }
+            if ports.insert(port).inserted || finding.period != nil {
+                first.append(index)
+            } else if finding.kind == "saturation" {
+                further.append(index)
+            }
+        }
+        return (first + further).prefix(Self.explainedMax)
+    }
+
+    private func addFaults(to verdict: inout PathVerdict) async throws {
         let incidents = known.incidents.filter { $0.rule.source == .problem }
-        verdict.add(problems + incidents.flatMap { $0.problems(in: survey) }, during: interval)
+        let all = problems + incidents.flatMap { $0.problems(in: survey) }
+        verdict.add(all, during: interval)
+        verdict.add(collectorOutages: Intervals(union: incidents.compactMap(\.outage)).ranges, during: interval)
+        let links = verdict.comparableLinks(despite: all, during: interval)
+        let measured = try await RecordedLoss.measure(
+            links, during: interval, in: service.history, now: survey.graph.time)
+        verdict.add(measured: measured, during: interval)
         if let large = incidents.first(where: \.lacksSymptoms) {
             verdict.unchecked.append("Not all locations of the incident \(large.id) were retained")
         }
         if !known.isComplete {
             verdict.unchecked.append(
-                "Some incidents are not available, so past silent loss, PFC and optics are not known")
+                "Some incidents are not available, so past outages, PFC and optics are not known")
         }
     }
 
@@ -94,6 +114,8 @@ package struct PortCheck {
             faulty = try await peakOfCounter(
                 ["drops", "discards"].contains(finding.kind) ? "discards" : "octets", at: port)
             finding.period = try await burst(at: port, during: faulty ?? interval) ?? faulty
+            // A port without a peak was full throughout.
+            if finding.period == nil, finding.kind == "saturation" { finding.period = interval }
         }
         var traffic = await RecordedTraffic(service, finding.period ?? interval)
         finding.flows = try await traffic.largeFlows(at: port.agent, ifIndexes, isOutput: port.isOutput, count: 5)

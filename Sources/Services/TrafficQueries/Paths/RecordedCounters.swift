@@ -29,8 +29,6 @@ struct RecordedCounters {
     /// So many polls show whether counters are cached, and caching hardly changes their mean.
     private static let averagedPolls: Int64 = 30
     private static let repeatsMin: Int = 3
-    /// A port with only control traffic really has polls without any.
-    private static let loadMin: Double = 0.001
 
     func check(_ verdict: inout PathVerdict, _ survey: FabricSurvey) async throws {
         var peaks: Peaks = try await highestPolls(of: verdict.ports)
@@ -104,9 +102,10 @@ struct RecordedCounters {
         let latest = try await polls(of: port, during: start..<device.lastArrival, polling: device.pollingInterval)
         var cache: CachedCounters = CachedCounters()
         // A port that is not busy now may have been then, so any load counts as a full one.
-        let runs = (latest ?? []).map { $0.load < Self.loadMin ? $0.load : 1 }
+        let runs = (latest ?? []).map { $0.load < CachedCounters.busyLoadMin ? $0.load : 1 }
             .map { $0 * cache.correction(forNext: $0) }.split(separator: 0).dropFirst()
-        return runs.count >= Self.repeatsMin && runs.joined().allSatisfy { (Self.loadMin..<1).contains($0) }
+        return runs.count >= Self.repeatsMin
+            && runs.joined().allSatisfy { (CachedCounters.busyLoadMin..<1).contains($0) }
     }
 
     /// In percent; nil if no poll of that time has repeated the counters.

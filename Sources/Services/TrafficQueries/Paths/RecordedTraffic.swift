@@ -179,6 +179,20 @@ package struct RecordedTraffic {
         return found
     }
 
+    /// A tunnel of the path that a switch has sampled inside another tunnel. Filters do not reach its packets there,
+    /// and sampled headers rarely do.
+    func nestedTunnel(of path: FlowPath, at agent: IPAddress) async throws -> Tunnel? {
+        guard let tunnel = path.tunnels.min(by: { $0.key < $1.key })?.value.first else { return nil }
+        let ends = [PacketEnd.source.condition([tunnel.source]), PacketEnd.destination.condition([tunnel.destination])]
+        let definition = FlowDefinition(
+            keys: [PacketKey.tunnelSource.required(readsTunnels: readsTunnels)], value: "bytes",
+            filter: ends.joined(separator: "&"))
+        var query = query(definition, agents: .listed(addresses: [agent], names: []))
+        query.mode = .sum
+        let outerSources = try await run(query)?.flows.map(\.key) ?? []
+        return outerSources.contains { $0 != tunnel.source } ? tunnel : nil
+    }
+
     private mutating func pathSamples(_ hops: FlowDefinition, at agents: AgentSelector) async throws -> [PathSamples] {
         try await rows(
             hops.keys, value: hops.value, filter: hops.filter, agents: agents, count: branchesMax.map { $0 + 1 }

@@ -190,7 +190,7 @@ async function showRecorded({ ends }, signal) {
   return rows;
 }
 
-/** @typedef {Partial<import('./path-verdict.js').Direction>} Checks */
+/** @typedef {Partial<import('./path-verdict.js').Direction> & {detectableLossPercent?: number}} Checks */
 
 /** @type {{range: string, checks: Checks} | undefined} */
 let lastChecks;
@@ -234,23 +234,25 @@ function conclusion({ ends, problems }, { incidents, complete }, recorded, check
     (recorded.length === 0 || recorded.some((row) => recordedStatus(row).includes('unknown')) ||
       incidents.some((incident) => !incident.location?.agent)) && 'time without counters',
   ].filter(Boolean);
-  const limits = ends.map((end) =>
-    Math.min(...(end.received ?? []).map((window) => window.detectablePercent ?? Infinity))
-  );
+  const limit = checks.detectableLossPercent, hasLoss = checks.findings?.some(({ kind }) => kind === 'silent_loss');
   const unchecked = [
     ...missing,
     ends.length < 2 && 'the other end, which is unknown or not monitored',
     !ends.some((end) => end.ports.some((port) => port.lanes?.length)) && 'optics',
-    limits.every(Number.isFinite) ? `silent loss below ${percent(Math.max(...limits))}` : 'silent loss',
+    !hasLoss && (limit ? `silent loss below ${percent(limit)}` : 'silent loss'),
   ].filter(Boolean).join('; ');
   const past = wasDown && (ends[0].lag ? 'had a member that was down' : 'was down') ||
     incidentCount > 0 && `had ${counted(incidentCount, 'incident')}` ||
     hadErrors && 'had errors' ||
     findingCount > 0 && `had ${counted(findingCount, 'problem')}`;
+  // Only problems of the severity `info` are left.
+  const notice = problems[0]?.summary ??
+    (incidents.some(({ location }) => location?.agent) && 'This link had an informational incident in this time range');
+  const now = problems.length > 0 ? `${notice}.` : 'It has no problem now.';
   return verdict(
-    past ? 'warn' : missing.length > 0 ? '' : 'good',
-    past ? `This link ${past} in this time range. It has no problem now.` : 'No problem found on this link.',
-    `Not checked: ${unchecked}.`,
+    past ? 'warn' : notice || missing.length > 0 ? '' : 'good',
+    past ? `This link ${past} in this time range. ${now}` : `${notice || 'No problem found on this link'}.`,
+    unchecked && `Not checked: ${unchecked}.`,
     (checks.unchecked ?? []).map((text) => ` ${text}.`).join(''),
   );
 }

@@ -11,8 +11,8 @@ import { range } from './time-range.js';
  *   Record<string, number>, lanes?: Lane[]}} Port
  */
 /**
- * @typedef {import('./fabric.js').End & {silent?: boolean, lag?: boolean, ports: Port[], received?:
- *   {detectablePercent?: number}[]}} LinkEnd `ports` are the members of a LAG, or the port itself
+ * @typedef {import('./fabric.js').End & {silent?: boolean, lag?: boolean, ports: Port[]}} LinkEnd
+ *   `ports` are the members of a LAG, or the port itself
  */
 /** @typedef {{name?: string, ends: LinkEnd[], problems: import('./fabric.js').Problem[]}} LinkDetails */
 

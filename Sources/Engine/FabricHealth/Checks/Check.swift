@@ -1,5 +1,5 @@
-// Repeats the check of a problem that is no longer reported. Its absence proves nothing: the agent, a shard or Weir
-// itself may be away. This file only selects the check; the limits are beside those that found the problem.
+// Selects the check of an object. A report lists the results that are failing; an incident ends only when the same check
+// is healthy, because the absence of a problem proves nothing: the agent, a shard or Weir itself may be away.
 
 package import Bytes
 internal import NetworkTopology
@@ -32,7 +32,8 @@ package struct Check: Sendable {
 extension FabricReport {
     package func result(of check: Check) -> CheckResult {
         switch check.object {
-        case .collector: check.magnitude.map(workers.check) ?? collector.check(liveness, at: time)
+        case .collector:
+            check.magnitude.map { workers.check(expecting: $0, at: time) } ?? collector.check(liveness, at: time)
         case .job(let id, let start): jobs.check(check, job: id, start: start)
         case .device(let agent, let ifIndex): result(of: check, at: agent, ifIndex)
         }
@@ -41,10 +42,7 @@ extension FabricReport {
     private func result(of check: Check, at agent: IPAddress, _ ifIndex: UInt32?) -> CheckResult {
         if let reason = liveness.retirement(of: agent) { return .healthy(since: time, reason: reason) }
         if check.kind.isOfSubAgent { return coverage.check(check, at: agent, now: time) }
-        if check.kind == .switchSilent {
-            guard !liveness.isSilent(agent), liveness.isReporting(agent, at: time) else { return .unknown }
-            return liveness.heard(agent).map { .healthy(since: $0.lowerBound) } ?? .unknown
-        }
+        if check.kind == .switchSilent { return checkSilence(of: agent) }
         guard let ifIndex, let end = survey.inventory.endpoint(agent, ifIndex) else { return .unknown }
         let ends: [Endpoint] = [end, survey.peers[end]].compactMap(\.self)
         // The configured far end of a miscabled port is not its far end.
@@ -59,20 +57,35 @@ extension FabricReport {
             return .healthy(since: time, reason: "the port is down")
         case _ where ends == [end] && isRemoved(end, since: check.since):
             return .healthy(since: time, reason: "the port is no longer reported")
-        case .linkDown, .linkFlapping: return checkStability(check, at: ends)
+        case .linkDown, .linkFlapping: return checkCable(check, at: ends)
         default: return checkPolls(check, at: ends) { result(of: check, at: end, polledSince: $0) }
         }
     }
 
     private func result(of check: Check, at end: Endpoint, polledSince start: Int64) -> CheckResult {
-        let isHealthy: Bool
         switch check.kind {
-        case .silentLoss: return silentLoss.check(check, at: end, polledSince: start, in: survey)
-        case .railMismatch: isHealthy = survey.rails.correct.contains(end)
-        case .miscabling: isHealthy = survey.isCabledAsConfigured(end)
-        case .ecmpImbalance, .lagImbalance: isHealthy = survey.isBalanced(check, at: end)
-        default: isHealthy = !hasFault(check.kind, at: end)
+        case .silentLoss: silentLoss.check(check, at: end, polledSince: start, in: survey)
+        case .railMismatch: survey.rails.correct.contains(end) ? .healthy(since: start) : .unknown
+        case .miscabling: survey.isCabledAsConfigured(end) ? .healthy(since: start) : .unknown
+        case .ecmpImbalance, .lagImbalance: survey.checkBalance(check, at: end, polledSince: start)
+        default: PortProblems(self).check(check.kind, at: end, polledSince: start)
         }
-        return isHealthy ? .healthy(since: start) : .unknown
+    }
+
+    func checkSilence(of agent: IPAddress, linksDown: Int = 0) -> CheckResult {
+        guard let record = liveness.inventory.switches[agent], record.isSilent else {
+            guard liveness.isReporting(agent, at: time), let heard = liveness.heard(agent) else { return .unknown }
+            return .healthy(since: heard.lowerBound)
+        }
+        let location: NetworkLocation = location(agent: agent, ifIndex: nil)
+        let links: String = linksDown > 0 ? ", and its neighbors report \(linksDown) of its links down" : ""
+        var problem = FabricProblem(
+            .switchSilent, .critical, at: location, start: record.lastSeen,
+            "\(location) has stopped sending sFlow\(links)",
+            evidence: [
+                "pollingSeconds": (Double(record.pollingInterval) / 1e9).rounded(), "linksDown": Double(linksDown),
+            ])
+        problem.subjects = [Subject.device(agent)]
+        return .failing(problem)
     }
 }

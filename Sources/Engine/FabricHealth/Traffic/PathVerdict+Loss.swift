@@ -1,0 +1,46 @@
+// Checks the links of a verdict for silent loss, so that the result does not depend on an incident.
+
+internal import Bytes
+internal import ShardEngine
+
+extension PathVerdict {
+    static let unmeasuredLoss: String = "Silent loss cannot be measured on the link to"
+    /// The ends of a link with one of these problems count different packets.
+    private static let incomparable: Set<FabricProblem.Kind> = [.miscabling, .counterMismatch, .pfcPause]
+
+    /// The ends at which the traffic arrives from another switch.
+    private var receivingEnds: [Endpoint] {
+        let inputs = ports.filter { !$0.isOutput }.compactMap { survey.inventory.endpoint($0.agent, $0.ifIndex) }
+        return Set(inputs.compactMap(survey.switchLinkEnd)).ordered()
+    }
+
+    package func comparableLinks(despite problems: [FabricProblem], during interval: Range<Int64>) -> [RecordedLink] {
+        let obstacles = Findings(problems.filter { Self.incomparable.contains($0.kind) }, during: interval, survey)
+        return receivingEnds.compactMap { RecordedLink(towards: $0, in: survey) }.filter {
+            obstacles.affecting(inputs: Set($0.ports), outputs: []).isEmpty
+        }
+    }
+
+    /// Call it after the known problems are added. A loss that has an incident retains that one's figures and times.
+    package mutating func add(measured links: [RecordedLink], during interval: Range<Int64>) {
+        var unknown: Set<NetworkLocation> = Set(receivingEnds.map(survey.inventory.location))
+        for link in links {
+            for result in link.results(during: interval) where result != .unknown {
+                unknown.remove(link.receiver)
+                guard let problem = result.problem else { continue }
+                if !findings.contains(where: { $0.describes(problem) }) { add([problem], during: interval) }
+            }
+        }
+        let lossy = findings.filter { $0.kind == FabricProblem.Kind.silentLoss.rawValue }.map(\.location)
+        note(Self.unmeasuredLoss, unknown.subtracting(lossy).map(\.description))
+        if unknown.isEmpty, lossy.isEmpty { detectableLossShare = links.compactMap(\.detectableShare).max() }
+    }
+}
+
+extension FabricSurvey {
+    /// The port or its LAG, if that is the end of a link between two switches.
+    func switchLinkEnd(at port: Endpoint) -> Endpoint? {
+        guard let peer = link(at: port)?.peer else { return nil }
+        return inventory.devices[port.device].isHost || inventory.devices[peer.device].isHost ? nil : peers[peer]
+    }
+}

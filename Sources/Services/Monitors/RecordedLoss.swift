@@ -1,0 +1,43 @@
+// Reads the counters at both ends of links from the history.
+
+internal import Bytes
+package import FabricHealth
+package import History
+internal import NetworkModel
+internal import Queries
+
+package enum RecordedLoss {
+    /// The points of all ports, metrics and slots must fit into one query.
+    package static let portsMax: Int = 128
+    private static let slotsMax: Int64 = 210
+
+    /// - Returns: the links, of which those within `portsMax` are measured.
+    package static func measure(
+        _ links: [RecordedLink], during interval: Range<Int64>, in history: HistoryCoordinator, now: Int64
+    ) async throws -> [RecordedLink] {
+        guard let polling = links.map(\.pollingInterval).max() else { return [] }
+        // A loss in the interval may show only in a window that reaches beyond it.
+        let start: Int64 = max(0, interval.lowerBound - RecordedLink.windowLength)
+        let end: Int64 = min(min(interval.upperBound, now) + RecordedLink.windowLength, now - polling)
+        guard end - start >= RecordedLink.slotLengthMin else { return links }
+        let step: Int64 = ((end - start) / slotsMax / RecordedLink.slotLengthMin + 1) * RecordedLink.slotLengthMin
+        let read: Range<Int64> = start / step * step..<end / step * step
+        let ports: Set<SwitchPort> = Set(links.flatMap(\.ports).prefix(portsMax))
+        var query = HistoryMetricsQuery(
+            try RecordedLink.metrics.map { try HistoryMetricsQuery.Term($0) },
+            agents: .listed(addresses: Set(ports.map(\.agent)), names: []), interval: read, step: step)
+        query.count = 0
+        for term in query.terms.indices { query.extraPorts[term] = ports.map { ($0.agent, $0.ifIndex) } }
+        let result: HistoryMetrics = try await history.metrics(query)
+        var means: [SwitchPort: [String: [Double?]]] = [:]
+        for series in result.series {
+            guard let port = series.port else { continue }
+            means[SwitchPort(port.agent, port.ifIndex), default: [:]][RecordedLink.metrics[series.term]] = series.points
+        }
+        return links.map { link in
+            var measured: RecordedLink = link
+            measured.measure(interval, read: read, step: step, resolution: result.resolution) { means[$0]?[$1] ?? [] }
+            return measured
+        }
+    }
+}

@@ -1,0 +1,94 @@
+"""Findings that come from the history, whether or not Weir has seen them live."""
+
+import json
+
+import pytest
+from weirtest import CAPTURE_START, capture, check, equal
+from weirtest.leaves import between
+from weirtest.switches import Network, frame, replayed
+
+LOSS_START, LOSS_END = 200, 360
+# Packets per second of a full port.
+LINE_RATE = 12_250_000
+
+
+def topology(directory, *links):
+    """The arguments that define links such as `a swp1 b swp2`."""
+    defined = {link.replace(" ", ""): dict(zip(["node1", "port1", "node2", "port2"], link.split())) for link in links}
+    (directory / "topology.json").write_text(json.dumps({"topology": {"links": defined}}))
+    return "--define", directory / "topology.json"
+
+
+def link(server, network, switch, start, end):
+    return server.json(f"/fabric/link/json?agent={network.agent(switch)}&ifindex=1&{between(start, end)}")
+
+
+def times(one, *names):
+    return [one[name] / 1000 - CAPTURE_START for name in names]
+
+
+@pytest.mark.parametrize(
+    "outage, undercounts, incident_count",
+    [(range(290, 300), False, 1), (range(290, 300), True, 0), (range(290, 700), False, 0)],
+    ids=["restart", "wrong counters", "long outage"],
+)
+def test_silent_loss_across_a_restart(directory, outage, undercounts, incident_count):
+    network = Network()
+    for seconds in range(0, 900, 5):
+        sent = 1000 * seconds
+        received = sent - 400 * (min(max(seconds, LOSS_START), LOSS_END) - LOSS_START)
+        for switch in "ab":
+            network.describe(seconds, switch)
+        network.poll(seconds, "a", 1, sent=sent, received=sent)
+        network.poll(seconds, "b", 1, sent=received if undercounts else sent, received=received)
+    datagrams = network.datagrams()
+    arguments = "--data-dir", directory / "data", *topology(directory, "a swp1 b swp1")
+    with replayed(capture(directory / "a.pcap", [one for one in datagrams if one[0] < outage.start]), *arguments):
+        pass
+    later = capture(directory / "b.pcap", [one for one in datagrams if one[0] >= outage.stop])
+    with replayed(later, *arguments) as server:
+        incidents = [one for one in server.json("/incidents/json")["incidents"] if one["kind"] == "silent_loss"]
+        before, during = link(server, network, "b", 20, 180), link(server, network, "b", 300, LOSS_END)
+    equal("the incidents", len(incidents), incident_count)
+    for incident in incidents:
+        equal("its times", times(incident, "start", "end"), pytest.approx([LOSS_START, LOSS_END], abs=25))
+    equal("the findings", [one["kind"] for one in during["findings"]], ["silent_loss"] * incident_count)
+    check("no loss is ruled out", "detectableLossPercent" not in during, during)
+    equal("the earlier time", (before["findings"], before["detectableLossPercent"]), ([], pytest.approx(6.25)))
+
+
+def test_silent_loss_without_an_incident(directory):
+    network = Network()
+    for seconds in range(0, 4000, 20):
+        lost = 400 * sum(min(max(seconds - start, 0), 160) for start in (200, 1000))
+        for switch in "ab":
+            network.describe(seconds, switch)
+        network.poll(seconds, "a", 1, sent=1000 * seconds, received=seconds)
+        network.poll(seconds, "b", 1, sent=seconds, received=1000 * seconds - lost)
+    with replayed(network.write(directory / "a.pcap")) as server:
+        _, path = topology(directory, "a swp1 b swp1")
+        server.put("/topology/json", json.dumps(json.loads(path.read_text())["topology"]))
+        found = [times(one, "from", "to") for one in link(server, network, "b", 0, 2000)["findings"]]
+    equal("each loss", found, [[200, 360], [1000, 1160]])
+
+
+@pytest.mark.parametrize("ttl, kinds", [(63, {"saturation", "hash_collision"}), (64, {"saturation"})])
+def test_only_routers_have_ecmp_collisions(directory, ttl, kinds):
+    """Both uplinks of the leaf a carry traffic, as those of a bridge do while its spanning tree changes."""
+    network = Network()
+    network.sampling_rate = LINE_RATE // 40
+    for seconds in range(0, 61, 10):
+        full = LINE_RATE * seconds
+        for switch in "abc":
+            network.describe(seconds, switch)
+        for port, spine, packets in (1, "b", full), (2, "c", full // 8):
+            network.poll(seconds, "a", port, sent=packets, received=full // 10)
+            network.poll(seconds, spine, 1, sent=full // 10, received=packets)
+            network.poll(seconds, "a", 2 + port, received=full // 2)
+    for port in 3, 4:
+        network.receive("a", port, frame(port, 9, 64), output=1, times=[number / 20 for number in range(1200)])
+    network.receive("b", 1, frame(10, 11, ttl))
+    with replayed(network.write(directory / "a.pcap"), *topology(directory, "a swp1 b swp1", "a swp2 c swp1")) as server:
+        findings = link(server, network, "a", 0, 60)["findings"]
+    equal("the findings", {one["kind"] for one in findings}, kinds)
+    check("all have times and flows", all("from" in one and one["flows"] for one in findings), findings)
