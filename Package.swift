@@ -136,7 +136,7 @@ let package = Package(
         module("Engine/Labels", ["Bytes", "Wire"], pure),
         module("Engine/Workloads", ["Bytes", "Wire"], pure + busy),
         module("Engine/FloodSampling", ["Bytes", "Packets", "SFlow", "Wire"], pure + busy),
-        module("Engine/FlowLanguage", ["BGP", "Bytes", "Labels", "Packets", "SFlow", "Workloads"], pure + busy),
+        module("Engine/FlowLanguage", ["BGP", "Bytes", "Labels", "Packets", "SFlow", "Wire", "Workloads"], pure + busy),
         module("Engine/NetworkTopology", ["Bytes", "JSON"], pure),
         module("Engine/Protection", ["Bytes", "FloodSampling", "Packets"], pure + busy),
         module(
@@ -145,33 +145,63 @@ let package = Package(
             pure + requests),
         module("Engine/Facts", ["Bytes", "Definitions", "JSON", "Labels", "Wire"], pure + requests),
         module("Engine/Alerts", ["Bytes", "Definitions", "JSON", "Labels", "Timestamps"], pure + requests),
+        module("Engine/MetricCatalogue", ["Bytes", "SFlow", "Wire"], pure + requests),
+        module("Engine/AgentRecords", ["Bytes", "MetricCatalogue", "NetworkTopology", "SFlow", "Wire"], pure + busy),
+        module("Engine/QueryScope", ["AgentRecords", "Bytes", "Labels", "MetricCatalogue", "NetworkTopology", "Wire"], pure + requests),
         module(
             "Engine/ShardEngine",
             [
-                "BGP", "Bytes", "CPrefetch", "FloodSampling", "FlowLanguage", "Labels", "NetworkTopology", "Packets", "SFlow", "Wire",
-                "Workloads",
+                "AgentRecords", "BGP", "Bytes", "CPrefetch", "FloodSampling", "FlowLanguage", "Labels", "MetricCatalogue",
+                "NetworkTopology", "Packets", "QueryScope", "SFlow", "Wire", "Workloads",
             ],
             pure + busy),
+        module("Engine/AgentCoverage", ["AgentRecords", "Bytes", "SFlow", "Wire"], pure),
+        module("Engine/PacketCounting", ["AgentCoverage", "AgentRecords", "Bytes", "Packets", "SFlow", "Vectors", "Wire"], pure),
+        module("Engine/CountingAnalysis", ["AgentRecords", "Bytes", "PacketCounting", "SFlow", "Wire"], pure),
+        module("Engine/HostLocation", ["AgentRecords", "Bytes", "Packets", "Wire"], pure),
         module(
-            "Engine/NetworkModel", ["Bytes", "JSON", "Labels", "NetworkTopology", "Packets", "SFlow", "ShardEngine", "Wire"], pure,
+            "Engine/NetworkModel",
+            ["AgentCoverage", "AgentRecords", "Bytes", "CountingAnalysis", "JSON", "Labels", "NetworkTopology", "PacketCounting"], pure,
             exclude: ["README.md"]),
         module(
             "Engine/Queries",
-            ["Bytes", "ExactStatistics", "FloodSampling", "JSON", "Labels", "NetworkTopology", "SFlow", "ShardEngine", "Wire"], pure
+            [
+                "AgentRecords", "Bytes", "ExactStatistics", "FloodSampling", "JSON", "Labels", "MetricCatalogue", "NetworkTopology",
+                "QueryScope", "SFlow", "ShardEngine", "Wire",
+            ], pure
         ),
         module(
             "Engine/History",
             [
-                "BGP", "Bytes", "CPrefetch", "CZstd", "FlowLanguage", "JSON", "Labels", "NetworkModel", "NetworkTopology", "Packets",
-                "Queries", "SFlow", "ShardEngine", "Timestamps", "Vectors", "Wire", "Workloads",
+                "AgentCoverage", "AgentRecords", "BGP", "Bytes", "CPrefetch", "CZstd", "FlowLanguage", "JSON", "Labels", "MetricCatalogue",
+                "NetworkTopology", "PacketCounting", "Packets", "QueryScope", "SFlow", "Timestamps", "Vectors", "Wire", "Workloads",
             ],
             pure + busy + quicklyOptimized),
 
         module(
+            "Engine/CountingScans",
+            [
+                "AgentCoverage", "AgentRecords", "Bytes", "CountingAnalysis", "FlowLanguage", "History", "NetworkTopology",
+                "PacketCounting", "Packets", "QueryScope", "SFlow", "Wire",
+            ], pure),
+        module(
+            "Engine/HostScans",
+            [
+                "AgentCoverage", "AgentRecords", "Bytes", "FlowLanguage", "History", "HostLocation", "Packets", "QueryScope", "SFlow",
+                "Wire",
+            ], pure),
+        module("Engine/SamplingScans", ["AgentCoverage", "AgentRecords", "Bytes", "History", "QueryScope", "SFlow", "Wire"], pure),
+        module("Engine/RDMAScans", ["Bytes", "History", "Packets", "QueryScope", "SFlow", "Wire"], pure + busy + quicklyOptimized),
+        module("Engine/HistoryMessages", ["CountingScans", "History", "HostScans", "RDMAScans", "SamplingScans", "Wire"], pure + cold),
+        module(
             "Engine/FabricHealth",
-            ["Bytes", "FlowLanguage", "JSON", "Labels", "NetworkModel", "NetworkTopology", "Packets", "ShardEngine"],
+            [
+                "AgentCoverage", "AgentRecords", "Bytes", "FlowLanguage", "HostLocation", "JSON", "Labels", "NetworkModel",
+                "NetworkTopology", "Packets",
+            ],
             pure),
-        module("Engine/GPUJobs", ["Bytes", "FabricHealth", "History", "JSON", "NetworkModel", "Workloads"], pure),
+        module(
+            "Engine/GPUJobs", ["AgentRecords", "Bytes", "FabricHealth", "History", "HostLocation", "JSON", "RDMAScans", "Workloads"], pure),
 
         module("Cluster/Membership", ["Bytes", "Wire"], pure + requests, exclude: ["README.md"]),
         module(
@@ -186,13 +216,14 @@ let package = Package(
 
         module(
             "Services/HistoryStorage",
-            ["Bytes", "Clocks", "CZlib", "DataFiles", "Datagrams", "History", "ObjectStorage", "Wire", logging], common + requests),
+            ["Bytes", "Clocks", "CZlib", "DataFiles", "Datagrams", "History", "ObjectStorage", "RDMAScans", "Wire", logging],
+            common + requests),
         module("Services/FlowExport", ["Bytes", "DataFiles", "Datagrams", "FlowLanguage", "Resolver", "ShardEngine"], pure),
         module(
             "Services/ActiveDefinitions",
             [
                 "AddressDatabases", "BGP", "Bytes", "Clocks", "DataFiles", "Datagrams", "Definitions", "FlowExport", "FlowLanguage", "JSON",
-                "NetworkTopology", "Protection", "ShardEngine", "Supervision", "YAML",
+                "MetricCatalogue", "NetworkTopology", "Protection", "QueryScope", "ShardEngine", "Supervision", "YAML",
             ], pure + requests),
         module(
             "Services/BGPSpeaker", ["BGP", "Bytes", "CSocket", "DataFiles", "Transport", nioCore, nioPosix, logging], common + requests),
@@ -212,52 +243,60 @@ let package = Package(
         module(
             "Services/Worker",
             [
-                "BGP", "Bytes", "Clocks", "ClusterRPC", "Datagrams", "ExactStatistics", "FlowLanguage", "History", "HistoryStorage",
-                "Labels", "Membership", "NetworkTopology", "Queries", "ShardEngine", "Supervision", "Transport", "Wire", "Workloads",
-                nioCore,
-                logging,
+                "AgentRecords", "BGP", "Bytes", "Clocks", "ClusterRPC", "Datagrams", "ExactStatistics", "FlowLanguage", "History",
+                "HistoryMessages", "HistoryStorage", "Labels", "Membership", "MetricCatalogue", "NetworkTopology", "Queries", "QueryScope",
+                "ShardEngine", "Supervision", "Transport", "Wire", "Workloads", nioCore, logging,
             ], common),
         module("Services/EventLogs", ["Bytes", "FlowExport", "ShardEngine"], common + requests),
         module(
             "Services/QueryDistribution",
-            ["Bytes", "Clocks", "Definitions", "ExactStatistics", "FlowLanguage", "History", "Queries", "ShardEngine"],
+            [
+                "Bytes", "Clocks", "Definitions", "ExactStatistics", "FlowLanguage", "History", "MetricCatalogue", "Queries", "QueryScope",
+                "ShardEngine",
+            ],
             common + requests),
         module(
             "Services/Monitors",
             [
-                "ActiveDefinitions", "Bytes", "Clocks", "ClusterStore", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage",
-                "Facts", "GPUJobs", "History", "JSON", "Labels", "NetworkModel", "SFlow",
-                "NetworkTopology", "Queries", "QueryDistribution", "RecordStorage", "ShardEngine", "Supervision", "Wire", "Workloads",
-                logging,
+                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Bytes", "Clocks", "ClusterStore", "CountingAnalysis",
+                "CountingScans", "Definitions", "EventLogs", "FabricHealth", "Facts", "FlowLanguage", "History", "HostLocation",
+                "HostScans", "JSON", "Labels", "NetworkModel", "NetworkTopology", "PacketCounting", "Queries", "QueryDistribution",
+                "QueryScope", "RecordStorage", "SamplingScans", "SFlow", "ShardEngine", "Supervision", "Wire", "Workloads", logging,
+            ], common + requests),
+        module(
+            "Services/GPUMonitoring",
+            [
+                "AgentRecords", "Bytes", "Clocks", "FabricHealth", "GPUJobs", "History", "MetricCatalogue", "Monitors", "Queries",
+                "QueryDistribution", "QueryScope", "RDMAScans", "SFlow", "ShardEngine", "Supervision", "Workloads",
             ], common + requests),
         module(
             "Services/TrafficQueries",
             [
-                "Alerts", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "JSON", "Labels",
-                "Monitors", "NetworkModel", "Queries", "QueryDistribution", "RecordStorage", "SFlow", "ShardEngine", "Supervision",
+                "AgentCoverage", "AgentRecords", "Alerts", "Bytes", "Clocks", "CountingAnalysis", "CountingScans", "Definitions",
+                "EventLogs", "FabricHealth", "FlowLanguage", "History", "HostLocation", "HostScans", "JSON", "Labels", "MetricCatalogue",
+                "Monitors", "NetworkModel", "PacketCounting", "Queries", "QueryDistribution", "QueryScope", "RecordStorage", "SFlow",
+                "ShardEngine", "Supervision",
             ], common + requests),
         module(
             "Services/ClusterLeadership",
             [
-                "ActiveDefinitions", "BGP", "BGPSpeaker", "Bytes", "Clocks", "ClusterRPC", "ClusterStore", "DataFiles", "Datagrams",
-                "Definitions", "EventLogs", "ExactStatistics", "History", "JSON", "Labels", "Membership", "NetworkTopology", "Queries",
-                "ShardEngine", "Supervision",
-                "Transport", "Wire", nioCore, logging,
+                "ActiveDefinitions", "AgentRecords", "BGP", "BGPSpeaker", "Bytes", "Clocks", "ClusterRPC", "ClusterStore", "DataFiles",
+                "Datagrams", "Definitions", "EventLogs", "ExactStatistics", "History", "HistoryMessages", "JSON", "Labels", "Membership",
+                "NetworkTopology", "Queries", "QueryScope", "ShardEngine", "Supervision", "Transport", "Wire", nioCore, logging,
             ], common + requests),
         module(
             "Services/AlertService",
             [
-                "Alerts", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "JSON", "Labels",
-                "Monitors",
-                "NetworkTopology", "Notifications", "Protection", "Queries", "QueryDistribution", "RecordStorage",
-                "ShardEngine", "Supervision", logging, "TrafficQueries",
+                "AgentRecords", "Alerts", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "JSON",
+                "Labels", "MetricCatalogue", "Monitors", "NetworkTopology", "Notifications", "Protection", "Queries", "QueryDistribution",
+                "QueryScope", "RecordStorage", "ShardEngine", "Supervision", "TrafficQueries", logging,
             ], common + requests),
         module(
             "Services/ProtectionService",
             [
-                "ActiveDefinitions", "Alerts", "BGP", "BGPSpeaker", "Bytes", "Clocks", "Definitions", "EventLogs", "FloodSampling",
-                "FlowLanguage", "History", "JSON", "NetworkTopology", "Notifications", "Packets", "Protection", "Queries",
-                "QueryDistribution", "SFlow", "ShardEngine", "Supervision", "Timestamps", logging,
+                "ActiveDefinitions", "AgentRecords", "Alerts", "BGP", "BGPSpeaker", "Bytes", "Clocks", "Definitions", "EventLogs",
+                "FloodSampling", "FlowLanguage", "History", "JSON", "MetricCatalogue", "NetworkTopology", "Notifications", "Packets",
+                "Protection", "Queries", "QueryDistribution", "QueryScope", "SFlow", "ShardEngine", "Supervision", "Timestamps", logging,
             ], common + requests),
         module(
             "Services/Notifications",
@@ -266,7 +305,7 @@ let package = Package(
         module(
             "Services/WorkloadService",
             [
-                "Bytes", "Clocks", "ClusterRPC", "ClusterStore", "History", "JSON", "Monitors", "NetworkModel", "OutboundHTTP",
+                "Bytes", "Clocks", "ClusterRPC", "ClusterStore", "History", "HostLocation", "HostScans", "JSON", "Monitors", "OutboundHTTP",
                 "QueryDistribution", "RecordStorage", "ShardEngine", "Supervision", "Timestamps", "Transport", "Wire", "Workloads", logging,
             ], common + requests),
         module(
@@ -275,16 +314,15 @@ let package = Package(
         module(
             "Services/NetBox",
             [
-                "ActiveDefinitions", "Bytes", "Clocks", "DataFiles", "Definitions", "FabricHealth", "JSON", "Labels", "Monitors",
-                "NetworkModel", "NetworkTopology", "OutboundHTTP", "ShardEngine", "Supervision",
+                "ActiveDefinitions", "AgentRecords", "Bytes", "Clocks", "DataFiles", "Definitions", "FabricHealth", "JSON", "Labels",
+                "Monitors", "NetworkModel", "NetworkTopology", "OutboundHTTP", "Supervision",
             ], common + requests),
         module("Services/TopologyImport", ["Bytes", "JSON", "NetworkTopology", "YAML"], pure + requests),
         module(
             "Services/SNMPPolling",
             [
-                "Bytes", "Clocks", "Datagrams", "FabricHealth", "Labels", "Queries", "QueryDistribution", "ShardEngine", "SNMP",
-                "Supervision",
-                logging,
+                "AgentRecords", "Bytes", "Clocks", "Datagrams", "FabricHealth", "Labels", "Queries", "QueryDistribution", "QueryScope",
+                "ShardEngine", "SNMP", "Supervision", logging,
             ],
             common + requests),
         module("Services/CJavaScript"),
@@ -297,23 +335,46 @@ let package = Package(
         module(
             "API/RestAPI",
             [
-                "ActiveDefinitions", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes", "Capture", "Clocks", "ClusterLeadership",
-                "Daemon", "DataFiles", "Definitions", "EventLogs", "ExactStatistics", "FabricHealth", "FlowExport", "FlowLanguage",
-                "Facts", "GPUJobs", "History", "HTTPRouter", "Ingest", "JSON", "Labels", "Membership", "Monitors", "NetworkModel",
-                "NetworkTopology",
-                "NetBox", "Notifications",
-                "OutboundHTTP", "Packets", "Protection", "ProtectionService", "Queries", "QueryDistribution", "RecordStorage", "SFlow",
-                "ShardEngine", "SNMP", "SNMPPolling", "Supervision", "Timestamps", "TopologyImport", "Transport", "Workloads",
-                "WorkloadService", nioCore, logging, "TrafficQueries",
+                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes", "Clocks",
+                "ClusterLeadership", "Daemon", "DataFiles", "Definitions", "EventLogs", "ExactStatistics", "FabricHealth", "Facts",
+                "FlowExport", "FlowLanguage", "History", "HostLocation", "HTTPRouter", "Ingest", "JSON", "Labels", "Membership",
+                "MetricCatalogue", "Monitors", "NetworkModel", "NetworkTopology", "Notifications", "OutboundHTTP", "Packets", "Protection",
+                "ProtectionService", "Queries", "QueryDistribution", "QueryScope", "SFlow", "ShardEngine", "SNMP", "SNMPPolling",
+                "Supervision", "Timestamps", "TrafficQueries", "Transport", "Workloads", "WorkloadService", nioCore, logging,
+            ], common + requests),
+        module(
+            "API/ControlAPI",
+            [
+                "ActiveDefinitions", "AgentRecords", "BGP", "BGPSpeaker", "Bytes", "DataFiles", "Definitions", "FlowLanguage", "HTTPRouter",
+                "JSON", "Membership", "MetricCatalogue", "Monitors", "NetBox", "NetworkModel", "NetworkTopology", "Notifications",
+                "Protection", "ProtectionService", "Queries", "QueryDistribution", "QueryScope", "RestAPI", "SFlow", "ShardEngine",
+                "Supervision", "TopologyImport", "TrafficQueries", "Transport", "Workloads", "WorkloadService", nioCore,
+            ], common + requests),
+        module(
+            "API/FabricAPI",
+            [
+                "ActiveDefinitions", "AgentRecords", "Alerts", "AlertService", "Bytes", "Clocks", "ClusterLeadership", "CountingAnalysis",
+                "CountingScans", "Definitions", "FabricHealth", "Facts", "FlowLanguage", "GPUJobs", "GPUMonitoring", "History",
+                "HostLocation", "HTTPRouter", "Ingest", "JSON", "Labels", "Membership", "MetricCatalogue", "Monitors", "NetworkModel",
+                "NetworkTopology", "Notifications", "Queries", "QueryDistribution", "QueryScope", "RecordStorage", "RestAPI", "SFlow",
+                "ShardEngine", "Supervision", "TrafficQueries", "Transport", logging,
+            ], common + requests),
+        module(
+            "API/HistoryAPI",
+            [
+                "AgentCoverage", "AgentRecords", "Bytes", "Capture", "Definitions", "FabricHealth", "Facts", "FlowLanguage", "History",
+                "HostLocation", "HTTPRouter", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel", "NetworkTopology",
+                "Protection", "ProtectionService", "Queries", "QueryDistribution", "QueryScope", "RestAPI", "SFlow", "ShardEngine",
+                "Timestamps", "TrafficQueries", "Transport", nioCore,
             ], common + requests),
         module(
             "API/Prometheus",
             [
-                "ActiveDefinitions", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes", "ClusterLeadership", "ClusterStore", "Daemon",
-                "Definitions", "FabricHealth", "FlowLanguage", "GPUJobs", "History", "HTTPRouter", "Ingest", "JSON", "Labels", "Membership",
-                "Monitors", "Notifications",
-                "Packets", "Protection", "ProtectionService", "Queries", "QueryDistribution", "RestAPI", "ShardEngine", "Transport",
-                nioCore, "TrafficQueries",
+                "ActiveDefinitions", "AgentRecords", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes", "ClusterLeadership",
+                "ClusterStore", "Daemon", "Definitions", "FabricHealth", "FlowLanguage", "GPUJobs", "GPUMonitoring", "History",
+                "HTTPRouter", "Ingest", "JSON", "Labels", "Membership", "MetricCatalogue", "Monitors", "Notifications", "Packets",
+                "Protection", "ProtectionService", "Queries", "QueryDistribution", "QueryScope", "RestAPI", "ShardEngine", "TrafficQueries",
+                "Transport", nioCore,
             ], common + requests),
         module(
             "API/Applications",
@@ -338,17 +399,15 @@ let package = Package(
         program(
             "weir/Program",
             [
-                "Access", "ActiveDefinitions", "AlertService", "Applications", "Benchmarks", "BGP", "BGPSpeaker", "Bytes", "Capture",
-                "Clocks",
-                "ClusterLeadership", "ClusterRPC", "ClusterStore", "CSocket", "DataFiles", "DatagramForwarding", "Datagrams", "Definitions",
-                "Diagnosis", "EventLogs", "FabricHealth", "FlowExport", "FlowLanguage", "History", "HistoryStorage", "Labels",
-                "ObjectStorage",
-                "HTTPRouter", "Ingest",
-                "JSON", "Membership", "Monitors", "NetBox", "NetworkModel", "NetworkTopology", "Notifications",
-                "OutboundHTTP", "Prometheus",
-                "ProtectionService", "Queries", "QueryDistribution", "RecordStorage", "Resolver", "RestAPI", "ScriptRuntime", "Secrets",
-                "Settings", "SFlow", "ShardEngine", "Simulator", "SNMP", "SNMPPolling", "Supervision", "Timestamps", "Transport", "WebUI",
-                "Wire", "Worker", "Workloads", "WorkloadService", "YAML", nioCore, nioPosix, logging, "TrafficQueries",
+                "Access", "ActiveDefinitions", "AgentRecords", "AlertService", "Applications", "Benchmarks", "BGP", "BGPSpeaker", "Bytes",
+                "Capture", "Clocks", "ClusterLeadership", "ClusterRPC", "ClusterStore", "ControlAPI", "CSocket", "DataFiles",
+                "DatagramForwarding", "Datagrams", "Definitions", "Diagnosis", "EventLogs", "FabricAPI", "FabricHealth", "FlowExport",
+                "FlowLanguage", "GPUMonitoring", "History", "HistoryAPI", "HistoryStorage", "HostLocation", "HTTPRouter", "Ingest", "JSON",
+                "Labels", "Membership", "MetricCatalogue", "Monitors", "NetBox", "NetworkModel", "NetworkTopology", "Notifications",
+                "ObjectStorage", "OutboundHTTP", "Prometheus", "ProtectionService", "Queries", "QueryDistribution", "QueryScope",
+                "RecordStorage", "Resolver", "RestAPI", "ScriptRuntime", "Secrets", "Settings", "SFlow", "ShardEngine", "Simulator", "SNMP",
+                "SNMPPolling", "Supervision", "Timestamps", "TrafficQueries", "Transport", "WebUI", "Wire", "Worker", "Workloads",
+                "WorkloadService", "YAML", nioCore, nioPosix, logging,
             ]),
 
         .testTarget(
@@ -356,7 +415,7 @@ let package = Package(
             exclude: ["Databases", "make-databases.py"], swiftSettings: common),
         .testTarget(
             name: "FlowExportTests",
-            dependencies: ["Bytes", "FairWaiting", "FlowExport", "FlowLanguage", "SeededRandom", "SFlow", "ShardEngine"],
+            dependencies: ["AgentRecords", "Bytes", "FairWaiting", "FlowExport", "FlowLanguage", "SeededRandom", "SFlow", "ShardEngine"],
             swiftSettings: common),
         .testTarget(
             name: "AccessTests",
@@ -369,9 +428,10 @@ let package = Package(
         .testTarget(
             name: "AlertServiceTests",
             dependencies: [
-                "ActiveDefinitions", "Alerts", "AlertService", "Bytes", "Clocks", "DatagramBuilding", "Definitions", "EventLogs",
-                "FabricHealth", "FairWaiting", "Ingest", "JSON", "Monitors", "Notifications", "QueryDistribution", "RecordStorage", "SFlow",
-                "ShardEngine", "SimulatedTime", "Supervision", "Worker", logging, "TrafficQueries",
+                "ActiveDefinitions", "AgentRecords", "Alerts", "AlertService", "Bytes", "Clocks", "DatagramBuilding", "Definitions",
+                "EventLogs", "FabricHealth", "FairWaiting", "Ingest", "JSON", "MetricCatalogue", "Monitors", "Notifications",
+                "QueryDistribution", "RecordStorage", "SFlow", "ShardEngine", "SimulatedTime", "Supervision", "TrafficQueries", "Wire",
+                "Worker", logging,
             ], swiftSettings: common),
         .testTarget(
             name: "SupervisionTests", dependencies: ["Clocks", "FairWaiting", "SimulatedTime", "Supervision", logging, memoryLog],
@@ -387,22 +447,26 @@ let package = Package(
         .testTarget(
             name: "HistoryTests",
             dependencies: [
-                "Bytes", "Capture", "DataFiles", "DatagramBuilding", "FlowLanguage", "History", "HistoryStorage", "NetworkModel",
-                "Labels", "NetworkTopology", "ObjectStorage",
-                "PacketBuilding", "Packets", "Queries", "SeededRandom", "SFlow", "ShardEngine", "Vectors", "Wire", "Workloads", logging,
+                "AgentCoverage", "AgentRecords", "Bytes", "Capture", "CountingAnalysis", "CountingScans", "DataFiles", "DatagramBuilding",
+                "FlowLanguage", "History", "HistoryStorage", "Labels", "NetworkModel", "NetworkTopology", "ObjectStorage", "PacketBuilding",
+                "PacketCounting", "Packets", "Queries", "QueryScope", "RDMAScans", "SamplingScans", "SeededRandom", "SFlow", "ShardEngine",
+                "Vectors", "Wire", "Workloads", logging,
             ], swiftSettings: common),
         .testTarget(
             name: "FabricHealthTests",
             dependencies: [
-                "Bytes", "DatagramBuilding", "Definitions", "FabricHealth", "JSON", "NetworkModel", "NetworkTopology", "PacketBuilding",
-                "Queries",
-                "SeededRandom", "SFlow", "ShardEngine",
+                "AgentCoverage", "AgentRecords", "Bytes", "DatagramBuilding", "Definitions", "FabricHealth", "JSON", "NetworkModel",
+                "NetworkTopology", "PacketBuilding", "Queries", "SeededRandom", "SFlow", "ShardEngine",
             ], swiftSettings: common),
         .testTarget(name: "SNMPTests", dependencies: ["Bytes", "Queries", "SNMP", "SNMPPolling"], swiftSettings: common),
         .testTarget(
             name: "TopologyImportTests", dependencies: ["Definitions", "JSON", "NetworkTopology", "TopologyImport"], swiftSettings: common),
         .testTarget(
-            name: "NetworkModelTests", dependencies: ["Bytes", "NetworkModel", "SeededRandom", "SFlow", "ShardEngine", "Wire"],
+            name: "NetworkModelTests",
+            dependencies: [
+                "AgentCoverage", "AgentRecords", "Bytes", "CountingAnalysis", "HostLocation", "NetworkModel", "PacketCounting",
+                "SeededRandom", "SFlow", "ShardEngine", "Wire",
+            ],
             swiftSettings: common),
         .testTarget(name: "BytesTests", dependencies: ["Bytes", "SeededRandom"], swiftSettings: common),
         .testTarget(name: "WorkloadsTests", dependencies: ["Bytes", "SeededRandom", "Wire", "Workloads"], swiftSettings: common),
@@ -448,9 +512,10 @@ let package = Package(
         .testTarget(
             name: "RestAPITests",
             dependencies: [
-                "ActiveDefinitions", "Bytes", "Capture", "Clocks", "DatagramBuilding", "Definitions", "EventLogs", "FairWaiting",
-                "FlowLanguage", "HTTPRouter", "Ingest", "JSON", "Prometheus", "Queries", "QueryDistribution", "RestAPI", "SeededRandom",
-                "SFlow", "ShardEngine", "SimulatedTime", "Transport", "WebUI", "Worker", nioCore, logging, memoryLog,
+                "ActiveDefinitions", "AgentRecords", "Bytes", "Capture", "Clocks", "ControlAPI", "DatagramBuilding", "Definitions",
+                "EventLogs", "FairWaiting", "FlowLanguage", "HTTPRouter", "Ingest", "JSON", "MetricCatalogue", "Prometheus", "Queries",
+                "QueryDistribution", "QueryScope", "RestAPI", "SeededRandom", "SFlow", "ShardEngine", "SimulatedTime", "Transport", "WebUI",
+                "Worker", nioCore, logging, memoryLog,
             ],
             swiftSettings: common),
         .testTarget(
@@ -475,10 +540,10 @@ let package = Package(
         .executableTarget(
             name: "incident-bench",
             dependencies: [
-                "ActiveDefinitions", "Alerts", "AlertService", "Bytes", "Clocks", "Definitions", "EventLogs", "FabricHealth",
-                "FlowLanguage", "GPUJobs", "History", "JSON", "Monitors", "NetworkTopology", "Notifications", "Queries",
-                "QueryDistribution", "RecordStorage", "SeededRandom", "ShardEngine", "Simulator", "Supervision", "Wire", "Workloads",
-                logging, "TrafficQueries",
+                "ActiveDefinitions", "AgentRecords", "Alerts", "AlertService", "Bytes", "Clocks", "Definitions", "EventLogs",
+                "FabricHealth", "FlowLanguage", "GPUJobs", "GPUMonitoring", "History", "JSON", "MetricCatalogue", "Monitors",
+                "NetworkTopology", "Notifications", "Queries", "QueryDistribution", "QueryScope", "RDMAScans", "RecordStorage",
+                "SeededRandom", "ShardEngine", "Simulator", "Supervision", "TrafficQueries", "Wire", "Workloads", logging,
             ],
             path: "Tests/IncidentBench", exclude: ["README.md"], swiftSettings: common),
         .target(name: "PacketBuilding", path: "Tests/PacketBuilding", swiftSettings: common + busy),
@@ -488,33 +553,34 @@ let package = Package(
         .testTarget(
             name: "ShardEngineTests",
             dependencies: [
-                "Bytes", "Capture", "DatagramBuilding", "Definitions", "FloodSampling", "FlowLanguage", "JSON", "NetworkTopology",
-                "Membership", "PacketBuilding", "SeededRandom", "SFlow", "ShardEngine", "Wire",
+                "AgentRecords", "Bytes", "Capture", "DatagramBuilding", "Definitions", "FloodSampling", "FlowLanguage", "JSON",
+                "Membership", "MetricCatalogue", "NetworkTopology", "PacketBuilding", "QueryScope", "SeededRandom", "SFlow", "ShardEngine",
+                "Wire",
             ],
             swiftSettings: common),
         .testTarget(
             name: "QueriesTests",
             dependencies: [
-                "Bytes", "Capture", "DatagramBuilding", "ExactStatistics", "FlowLanguage", "Queries", "SeededRandom", "SFlow",
-                "ShardEngine", "Wire",
+                "AgentRecords", "Bytes", "Capture", "DatagramBuilding", "ExactStatistics", "FlowLanguage", "MetricCatalogue", "Queries",
+                "QueryScope", "SeededRandom", "SFlow", "ShardEngine", "Wire",
             ],
             swiftSettings: common),
         .testTarget(
             name: "WorkerTests",
             dependencies: [
-                "Bytes", "Capture", "Clocks", "ClusterLeadership", "ClusterRPC", "ClusterStore", "DatagramBuilding", "Datagrams",
-                "Definitions", "EventLogs", "ExactStatistics", "FairWaiting", "FlowLanguage", "History", "HistoryStorage", "JSON",
-                "Membership", "NetworkTopology", "Queries", "QueryDistribution", "SeededRandom", "SFlow", "ShardEngine", "Transport",
-                "Wire", "Worker", nioCore, nioPosix, logging,
+                "AgentRecords", "Bytes", "Capture", "Clocks", "ClusterLeadership", "ClusterRPC", "ClusterStore", "DatagramBuilding",
+                "Datagrams", "Definitions", "EventLogs", "ExactStatistics", "FairWaiting", "FlowLanguage", "History", "HistoryStorage",
+                "JSON", "Membership", "MetricCatalogue", "NetworkTopology", "Queries", "QueryDistribution", "QueryScope", "SeededRandom",
+                "SFlow", "ShardEngine", "Transport", "Wire", "Worker", nioCore, nioPosix, logging,
             ],
             swiftSettings: common),
         .testTarget(
             name: "ActiveDefinitionsTests",
             dependencies: [
-                "ActiveDefinitions", "Bytes", "Capture", "Clocks", "ClusterLeadership", "ClusterStore",
-                "DataFiles", "DatagramBuilding", "Definitions", "EventLogs",
-                "FairWaiting", "FlowLanguage", "HTTPRouter", "Ingest", "JSON", "NetworkTopology", "QueryDistribution", "RestAPI",
-                "SeededRandom", "SFlow", "ShardEngine", "Transport", "Worker", nioCore, logging,
+                "ActiveDefinitions", "AgentRecords", "Bytes", "Capture", "Clocks", "ClusterLeadership", "ClusterStore", "ControlAPI",
+                "DataFiles", "DatagramBuilding", "Definitions", "EventLogs", "FairWaiting", "FlowLanguage", "HTTPRouter", "Ingest", "JSON",
+                "MetricCatalogue", "NetworkTopology", "QueryDistribution", "QueryScope", "RestAPI", "SeededRandom", "SFlow", "ShardEngine",
+                "Transport", "Worker", nioCore, logging,
             ],
             swiftSettings: common),
         .testTarget(
@@ -558,10 +624,10 @@ if isFuzzing {
         .executableTarget(
             name: "weir-fuzz",
             dependencies: [
-                "Access", "Alerts", "BGP", "Bytes", "Capture", "ClusterStore", "DataFiles",
-                "DatagramForwarding", "Datagrams", "Definitions", "ExactStatistics", "FlowLanguage", "History", "HistoryStorage",
-                "HTTPRouter", "JSON", "NetworkTopology", "Packets", "Queries", "RestAPI", "Settings", "SFlow", "ShardEngine", "Timestamps",
-                "TopologyImport", "Transport", "Wire", nioCore, logging,
+                "Access", "Alerts", "BGP", "Bytes", "Capture", "ClusterStore", "DataFiles", "DatagramForwarding", "Datagrams",
+                "Definitions", "ExactStatistics", "FlowLanguage", "History", "HistoryStorage", "HTTPRouter", "JSON", "NetworkTopology",
+                "Packets", "Queries", "RDMAScans", "RestAPI", "Settings", "SFlow", "ShardEngine", "Timestamps", "TopologyImport",
+                "Transport", "Wire", nioCore, logging,
             ],
             path: "Tests/Fuzz",
             exclude: ["corpus", "corpus.py"] + excerpts.map(\.key),

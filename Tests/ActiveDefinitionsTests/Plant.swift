@@ -2,8 +2,10 @@
 // what was put in force.
 
 import ActiveDefinitions
+import AgentRecords
 import Bytes
 import Clocks
+import ControlAPI
 import DatagramBuilding
 import Definitions
 import EventLogs
@@ -11,8 +13,9 @@ import FairWaiting
 import HTTPRouter
 import Ingest
 import Logging
-import NIOCore
+import MetricCatalogue
 import NetworkTopology
+import NIOCore
 import QueryDistribution
 import RestAPI
 import ShardEngine

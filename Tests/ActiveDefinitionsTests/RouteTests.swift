@@ -7,7 +7,7 @@ import HTTPRouter
 import JSON
 import Testing
 
-@testable import RestAPI
+@testable import ControlAPI
 
 @Suite struct DefinitionRouteTests {
     private static let bodies: [(kind: String, body: String, wrong: String)] = [

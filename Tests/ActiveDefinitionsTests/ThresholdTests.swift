@@ -1,8 +1,11 @@
 // Thresholds as users define them, for shards.
 
 import Definitions
+import MetricCatalogue
+import QueryScope
 import ShardEngine
 import Testing
+
 @testable import ActiveDefinitions
 
 @Suite struct ThresholdConversionTests {

@@ -1,8 +1,8 @@
 // Whose ports a poll reads when all switches of a large fabric change at once.
 
+import AgentRecords
 import Bytes
 import FabricHealth
-import ShardEngine
 import Testing
 import Wire
 

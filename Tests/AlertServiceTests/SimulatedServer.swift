@@ -2,8 +2,9 @@
 // fakes.
 
 import ActiveDefinitions
-import AlertService
+import AgentRecords
 import Alerts
+import AlertService
 import Bytes
 import Clocks
 import DatagramBuilding
@@ -14,17 +15,17 @@ import FairWaiting
 import Ingest
 import JSON
 import Logging
+import MetricCatalogue
 import Monitors
 import Notifications
 import QueryDistribution
 import RecordStorage
 import SFlow
-import ShardEngine
 import SimulatedTime
 import Supervision
-import TrafficQueries
 import Synchronization
 import Testing
+import TrafficQueries
 import Worker
 
 /// What outlives a process.

@@ -1,5 +1,6 @@
 // A switch receives 8 Gbit/s at swp1, and its samples say that it forwards them to swp2.
 
+import AgentRecords
 import Bytes
 import Testing
 

@@ -1,5 +1,6 @@
 // Evidence that is late, weak or in transition must neither page nor hide a fault.
 
+import AgentRecords
 import NetworkTopology
 import ShardEngine
 import Testing

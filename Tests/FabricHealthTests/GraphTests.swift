@@ -5,9 +5,9 @@ import DatagramBuilding
 import JSON
 import NetworkTopology
 import SeededRandom
-import ShardEngine
 import Testing
 
+@testable import AgentRecords
 @testable import FabricHealth
 @testable import NetworkModel
 

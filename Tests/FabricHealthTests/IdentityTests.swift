@@ -4,6 +4,8 @@ import Bytes
 import SeededRandom
 import Testing
 
+@testable import AgentCoverage
+@testable import AgentRecords
 @testable import FabricHealth
 @testable import NetworkModel
 

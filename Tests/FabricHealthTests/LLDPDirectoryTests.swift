@@ -1,7 +1,7 @@
 // An LLDP neighbor's port is found by whatever that neighbor advertises for it.
 
+import AgentRecords
 import Bytes
-import ShardEngine
 import Testing
 
 @testable import FabricHealth

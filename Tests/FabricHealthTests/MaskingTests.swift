@@ -1,5 +1,6 @@
 // One condition must not hide another that it does not explain.
 
+import AgentRecords
 import DatagramBuilding
 import NetworkTopology
 import Testing

@@ -1,6 +1,7 @@
 // A network that is built sample by sample, and the report of a shard and a tracker that have seen its datagrams in
 // simulated time.
 
+import AgentRecords
 import Bytes
 import DatagramBuilding
 import Definitions

@@ -5,8 +5,8 @@ import DatagramBuilding
 import NetworkTopology
 import Testing
 
+@testable import AgentRecords
 @testable import FabricHealth
-@testable import ShardEngine
 
 /// Polls both ends of a link between a and b every 20 seconds.
 private func report(seconds: UInt64, _ counters: (_ device: String, _ time: UInt64) -> Network.Counters?) throws

@@ -1,5 +1,6 @@
 // Ports that are idle or dark by design, and similar ones that are not.
 
+import AgentRecords
 import Bytes
 import DatagramBuilding
 import NetworkTopology

@@ -1,5 +1,6 @@
 // The path from flow records to collectors: the destinations of each record, and the counters; then the service around it.
 
+import AgentRecords
 import Bytes
 import FlowExport
 import FlowLanguage

@@ -2,6 +2,7 @@
 // directory, which is then opened, queried and maintained. Checksums are computed here, because the fuzzer cannot guess
 // them.
 
+import RDMAScans
 import Bytes
 import DataFiles
 import FlowLanguage
@@ -190,7 +191,7 @@ private struct HistoryFiles {
     func open(_ body: (HistoryStore) -> Void) {
         do {
             try write()
-            let store = HistoryStore(bytesMax: 1 << 20, writers: 1)
+            let store = HistoryStore(bytesMax: 1 << 20, readerCache: RetainedWindows(bytesMax: 64 << 20), writers: 1)
             let logger = Logger(label: "fuzz") { _ in SwiftLogNoOpLogHandler() }
             let writer = try SegmentWriter(
                 path: scratchPath, bytesMax: 1 << 20, writesPayload: true, store: store, logger: logger)

@@ -3,9 +3,9 @@
 import Bytes
 import DataFiles
 import DatagramBuilding
-import Queries
-import SFlow
+import QueryScope
 import SeededRandom
+import SFlow
 import Wire
 
 @testable import History

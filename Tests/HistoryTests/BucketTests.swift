@@ -4,9 +4,9 @@ import Bytes
 import DataFiles
 import DatagramBuilding
 import Glibc
-import Queries
-import SFlow
+import QueryScope
 import SeededRandom
+import SFlow
 import Synchronization
 import Testing
 import Wire

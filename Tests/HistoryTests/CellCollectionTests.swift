@@ -2,7 +2,7 @@
 
 import Bytes
 import FlowLanguage
-import Queries
+import QueryScope
 import SeededRandom
 import Synchronization
 import Testing

@@ -4,7 +4,7 @@ import Bytes
 import DatagramBuilding
 import FlowLanguage
 import PacketBuilding
-import Queries
+import QueryScope
 import SeededRandom
 import Testing
 import Vectors

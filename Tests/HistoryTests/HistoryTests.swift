@@ -1,11 +1,11 @@
 // Properties of the recorded history: exact totals, unbiased downsampling, and independence from the split over
 // workers.
 
+import AgentCoverage
 import Bytes
 import DatagramBuilding
-import NetworkModel
-import SFlow
 import SeededRandom
+import SFlow
 import ShardEngine
 import Testing
 

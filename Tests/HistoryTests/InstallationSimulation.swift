@@ -4,9 +4,9 @@
 import Bytes
 import DatagramBuilding
 import FlowLanguage
-import Queries
-import SFlow
+import QueryScope
 import SeededRandom
+import SFlow
 import Synchronization
 import Testing
 import Wire

@@ -2,7 +2,7 @@
 
 import Bytes
 import DatagramBuilding
-import Queries
+import QueryScope
 import SFlow
 import Testing
 

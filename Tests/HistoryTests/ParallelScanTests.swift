@@ -4,14 +4,14 @@ import Bytes
 import DatagramBuilding
 import FlowLanguage
 import PacketBuilding
-import Queries
+import QueryScope
 import SeededRandom
 import Testing
 import Wire
 
 @testable import History
 @testable import HistoryStorage
-@testable import NetworkModel
+@testable import PacketCounting
 
 extension RecordedHistory {
     /// The same store, whose scans are divided however small they are.

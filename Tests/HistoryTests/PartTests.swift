@@ -1,19 +1,18 @@
 // Random queries give the same results from parts as from the original datagrams, which take the general path.
 
+import AgentRecords
 import Bytes
 import DatagramBuilding
 import FlowLanguage
 import PacketBuilding
-import Queries
-import SFlow
 import SeededRandom
-import ShardEngine
+import SFlow
 import Synchronization
 import Testing
 import Wire
 
 @testable import History
-@testable import NetworkModel
+@testable import PacketCounting
 
 extension SeededGenerator {
     fileprivate mutating func pick<Value>(_ values: [Value]) -> Value {

@@ -2,9 +2,9 @@
 
 import Bytes
 import DatagramBuilding
-import Queries
-import SFlow
+import QueryScope
 import SeededRandom
+import SFlow
 import Testing
 import Wire
 

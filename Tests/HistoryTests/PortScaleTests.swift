@@ -1,18 +1,19 @@
 // Port counters and usage with many ports, long times and several hosts. Polls are written directly to the store.
 
+import AgentRecords
 import Bytes
 import DataFiles
 import DatagramBuilding
 import Glibc
 import Labels
 import Logging
-import Queries
-import ShardEngine
+import QueryScope
 import Synchronization
 import Testing
 
 @testable import History
 @testable import HistoryStorage
+@testable import SamplingScans
 
 private let origin = PortHour.interval(at: start).upperBound
 

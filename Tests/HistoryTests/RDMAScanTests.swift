@@ -2,12 +2,13 @@
 
 import Bytes
 import DatagramBuilding
-import SFlow
 import SeededRandom
+import SFlow
 import Testing
 import Wire
 
 @testable import History
+@testable import RDMAScans
 
 private func nic(_ number: UInt32) -> IPAddress { IPAddress(v4: 0x0A40_0000 + number) }
 

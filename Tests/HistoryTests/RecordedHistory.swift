@@ -1,10 +1,11 @@
 // A shard that records into a store, and a coordinator that queries it through the messages that nodes exchange.
 
+import RDMAScans
 import Bytes
 import DatagramBuilding
 import FlowLanguage
 import NetworkTopology
-import Queries
+import QueryScope
 import ShardEngine
 import Wire
 
@@ -36,7 +37,8 @@ struct RecordedHistory {
         bytesMax: Int = 64 << 20, rdmaBytesMax: Int = 64 << 20, ownershipStart: RecordedIntervals.Start = .original,
         threads: any ParallelWork = SerialWork()
     ) {
-        store = HistoryStore(bytesMax: bytesMax, rdmaBytesMax: rdmaBytesMax, writers: 1, threads: threads)
+        store = HistoryStore(
+            bytesMax: bytesMax, readerCache: RetainedWindows(bytesMax: rdmaBytesMax), writers: 1, threads: threads)
         store.beginOwnership([0], ownershipStart)
         recorder = Recorder(store)
         shard = Shard(memory: IngestMemory(recorder: recorder))

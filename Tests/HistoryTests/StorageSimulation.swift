@@ -7,10 +7,9 @@ import DataFiles
 import DatagramBuilding
 import Glibc
 import Logging
-import Queries
-import SFlow
+import QueryScope
 import SeededRandom
-import ShardEngine
+import SFlow
 import Synchronization
 import Testing
 import Wire

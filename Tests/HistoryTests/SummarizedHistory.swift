@@ -6,9 +6,9 @@ import DatagramBuilding
 import FlowLanguage
 import Glibc
 import Logging
-import Queries
-import SFlow
+import QueryScope
 import SeededRandom
+import SFlow
 import Synchronization
 import Wire
 

@@ -3,15 +3,18 @@
 import Bytes
 import DatagramBuilding
 import FlowLanguage
-import Queries
-import SFlow
+import QueryScope
 import SeededRandom
+import SFlow
 import Testing
 import Wire
 
+@testable import AgentRecords
+@testable import CountingAnalysis
+@testable import CountingScans
 @testable import History
 @testable import HistoryStorage
-@testable import NetworkModel
+@testable import PacketCounting
 
 private let pairKeys = ["ipsource", "ipdestination"]
 

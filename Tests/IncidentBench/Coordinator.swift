@@ -1,20 +1,21 @@
 // The control plane of one process: the real monitor, alerts, record stores and delivery under a supervisor.
 
-import AlertService
 import Alerts
+import AlertService
 import Bytes
 import Clocks
 import EventLogs
 import FabricHealth
 import GPUJobs
+import GPUMonitoring
 import History
 import JSON
 import Logging
+import MetricCatalogue
 import Monitors
 import Notifications
 import QueryDistribution
 import RecordStorage
-import ShardEngine
 import Supervision
 import TrafficQueries
 import Workloads

@@ -5,8 +5,11 @@ import Bytes
 import Definitions
 import FlowLanguage
 import History
+import MetricCatalogue
 import NetworkTopology
 import Queries
+import QueryScope
+import RDMAScans
 import ShardEngine
 import Wire
 
@@ -38,7 +41,9 @@ final class Worker: ShardHost, HistoryHost, @unchecked Sendable {
     ) {
         isRemote = scenario.isCluster
         topology = definitions.topology
-        history = scenario.hasHistory ? HistoryStore(bytesMax: 1 << 30, writers: 1) : nil
+        history =
+            scenario.hasHistory
+            ? HistoryStore(bytesMax: 1 << 30, readerCache: RetainedWindows(bytesMax: 64 << 20), writers: 1) : nil
         history?.setShardCount(scenario.isCluster ? 2 : 1)
         history?.beginOwnership([index], start)
         recorder = history.map { Recorder($0) }

@@ -1,12 +1,14 @@
 // The counting rules: their inference from sparse and from arbitrary evidence, and their timeline.
 
 import Bytes
-import SFlow
 import SeededRandom
+import SFlow
 import Testing
 import Wire
 
-@testable import NetworkModel
+@testable import AgentRecords
+@testable import CountingAnalysis
+@testable import PacketCounting
 
 private struct Sample {
     var agent: UInt32

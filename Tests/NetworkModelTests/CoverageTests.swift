@@ -1,12 +1,12 @@
 // The coverage log, fed with reports of known loss.
 
+import AgentRecords
 import Bytes
 import SeededRandom
-import ShardEngine
 import Testing
 import Wire
 
-@testable import NetworkModel
+@testable import AgentCoverage
 
 private struct ReportedLog {
     var log = CoverageLog()

@@ -5,7 +5,7 @@ import SeededRandom
 import Testing
 import Wire
 
-@testable import NetworkModel
+@testable import HostLocation
 
 struct HostTableTests {
     private let second: Int64 = 1_000_000_000

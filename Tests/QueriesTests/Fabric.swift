@@ -2,7 +2,9 @@
 
 import Bytes
 import DatagramBuilding
+import MetricCatalogue
 import Queries
+import QueryScope
 import SFlow
 import ShardEngine
 

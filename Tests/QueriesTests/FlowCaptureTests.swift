@@ -4,9 +4,10 @@
 import Bytes
 import Capture
 import DatagramBuilding
-import Foundation
 import FlowLanguage
+import Foundation
 import Queries
+import QueryScope
 import SFlow
 import ShardEngine
 import Testing

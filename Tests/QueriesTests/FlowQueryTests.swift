@@ -3,11 +3,14 @@
 import Bytes
 import DatagramBuilding
 import FlowLanguage
-@testable import Queries
+import MetricCatalogue
 import SeededRandom
 import SFlow
 import ShardEngine
 import Testing
+
+@testable import Queries
+@testable import QueryScope
 
 extension ActiveFlowsQuery {
     /// The answer of a host with these shards only, each on its own thread.

@@ -3,11 +3,13 @@
 import Bytes
 import DatagramBuilding
 import FlowLanguage
-@testable import Queries
 import SeededRandom
 import SFlow
 import ShardEngine
 import Testing
+
+@testable import Queries
+@testable import QueryScope
 
 @Suite struct FlowSearchTests {
     /// Keys of one, two and three words, the last with a common prefix of sixteen bytes or more.

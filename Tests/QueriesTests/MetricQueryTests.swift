@@ -1,9 +1,12 @@
 // Statistics over data sources.
 
+import AgentRecords
 import Bytes
 import DatagramBuilding
 import ExactStatistics
+import MetricCatalogue
 import Queries
+import QueryScope
 import SeededRandom
 import SFlow
 import ShardEngine

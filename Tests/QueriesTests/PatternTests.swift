@@ -1,7 +1,7 @@
 import DatagramBuilding
-import Queries
+import MetricCatalogue
+import QueryScope
 import SeededRandom
-import ShardEngine
 import Testing
 
 @Suite struct Patterns {

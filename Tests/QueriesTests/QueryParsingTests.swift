@@ -1,7 +1,10 @@
 // Parsing queries, and the text of every refusal, because users see it.
 
+import AgentRecords
 import Bytes
+import MetricCatalogue
 import Queries
+import QueryScope
 import ShardEngine
 import Testing
 

@@ -1,8 +1,11 @@
 // Tables and dumps: the rows, their order, and pages.
 
+import AgentRecords
 import Bytes
 import DatagramBuilding
+import MetricCatalogue
 import Queries
+import QueryScope
 import SFlow
 import ShardEngine
 import Testing

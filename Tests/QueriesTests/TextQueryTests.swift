@@ -3,9 +3,9 @@
 import Bytes
 import DatagramBuilding
 import Queries
+import QueryScope
 import SeededRandom
 import SFlow
-import ShardEngine
 import Testing
 
 @Suite struct TextQueries {

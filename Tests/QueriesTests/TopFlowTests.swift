@@ -8,7 +8,9 @@ import SFlow
 import Testing
 import Wire
 
+@testable import AgentRecords
 @testable import Queries
+@testable import QueryScope
 @testable import ShardEngine
 
 /// Flows distributed over hosts, and the result of the slow method.

@@ -3,6 +3,7 @@
 
 import Bytes
 import Queries
+import QueryScope
 import ShardEngine
 import Testing
 import Wire

@@ -1,12 +1,15 @@
 // Every query and answer is decoded as it was encoded, and damaged messages cause nothing but errors. The values come from real
 // shards with a made-up fabric, and from the shared captures if they are available.
 
+import AgentRecords
 import Bytes
 import Capture
 import DatagramBuilding
 import ExactStatistics
 import FlowLanguage
+import MetricCatalogue
 import Queries
+import QueryScope
 import SeededRandom
 import SFlow
 import ShardEngine

@@ -1,5 +1,6 @@
 // /events/json and /flows/json: the format, the parameters, and waiting.
 
+import AgentRecords
 import Bytes
 import EventLogs
 import FairWaiting

@@ -7,9 +7,8 @@ import Definitions
 import FlowLanguage
 import JSON
 import Prometheus
-import RestAPI
+import QueryScope
 import SFlow
-import ShardEngine
 import SimulatedTime
 import Testing
 

@@ -1,7 +1,7 @@
 // The output for Prometheus: names, labels and their escaping, and the grouping of lines by metric.
 
 import Foundation
-import Queries
+import QueryScope
 import SFlow
 import Testing
 

@@ -1,14 +1,17 @@
 // The API as `weir serve` configures it, over shards with a small fabric, and with a clock that stands still.
 
 import ActiveDefinitions
+import AgentRecords
 import Bytes
 import Clocks
+import ControlAPI
 import DatagramBuilding
 import Definitions
 import EventLogs
 import HTTPRouter
 import Ingest
 import Logging
+import MetricCatalogue
 import NIOCore
 import Prometheus
 import QueryDistribution

@@ -6,7 +6,8 @@ import Foundation
 import SFlow
 import Testing
 
-@testable import ShardEngine
+@testable import AgentRecords
+@testable import MetricCatalogue
 
 @Suite struct WholeCatalogue {
     /// Layouts without metrics: they contain the owner of an address, and the host of a guest.

@@ -2,11 +2,12 @@
 
 import Bytes
 import DatagramBuilding
-import SFlow
 import SeededRandom
+import SFlow
 import Testing
 import Wire
 
+@testable import AgentRecords
 @testable import ShardEngine
 
 @Suite struct CompactState {

@@ -1,6 +1,7 @@
 // Metrics with names from software on a host (sample 4300:1002).
 
 import DatagramBuilding
+import MetricCatalogue
 import SFlow
 import ShardEngine
 import Testing

@@ -6,6 +6,7 @@ import FlowLanguage
 import SFlow
 import Testing
 
+@testable import QueryScope
 @testable import ShardEngine
 
 @Suite struct DropTests {

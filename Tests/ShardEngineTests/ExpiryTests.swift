@@ -1,5 +1,6 @@
 // The expiry of values and agents.
 
+import AgentRecords
 import Bytes
 import DatagramBuilding
 import SeededRandom

@@ -8,6 +8,7 @@ import SeededRandom
 import SFlow
 import Testing
 
+@testable import AgentRecords
 @testable import ShardEngine
 
 @Suite struct FlowAttacks {

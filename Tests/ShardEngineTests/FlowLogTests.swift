@@ -1,5 +1,6 @@
 // Logged flows: compared with a reference that divides each flow's samples into records afterwards, and tested rule by rule.
 
+import AgentRecords
 import Bytes
 import DatagramBuilding
 import FlowLanguage

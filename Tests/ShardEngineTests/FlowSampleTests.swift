@@ -1,5 +1,6 @@
 // Definitions and samples, as queries see them: what is counted for which data source, and how it changes over time.
 
+import AgentRecords
 import Bytes
 import DatagramBuilding
 import FlowLanguage

@@ -1,10 +1,12 @@
 // Captures with independent results: the simulated fabric with the simulator's true values, and the demonstration fabric of
 // fabric-view with the output of sflowtool, from which a simple reader calculates the rates.
 
+import AgentRecords
 import Bytes
 import Capture
 import DatagramBuilding
 import Foundation
+import MetricCatalogue
 import SFlow
 import ShardEngine
 import Testing

@@ -1,5 +1,6 @@
 // Hosts: where they are learned, how long they are remembered, and the limit on what a shard remembers.
 
+import AgentRecords
 import Bytes
 import DatagramBuilding
 import Definitions

@@ -4,6 +4,8 @@ import SeededRandom
 import SFlow
 import Testing
 
+@testable import AgentRecords
+@testable import MetricCatalogue
 @testable import ShardEngine
 
 @Suite struct IdleCounters {

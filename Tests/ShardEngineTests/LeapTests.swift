@@ -2,6 +2,7 @@
 
 import Bytes
 import DatagramBuilding
+import MetricCatalogue
 import SFlow
 import ShardEngine
 import Testing

@@ -4,6 +4,7 @@ import Bytes
 import Testing
 import Wire
 
+@testable import AgentRecords
 @testable import ShardEngine
 
 @Suite struct PortObservations {

@@ -1,7 +1,9 @@
 // Gauges and rates: the interval of a rate, counters that overflow or are reset, late and duplicate samples, and markers for
 // unknown values.
 
+import AgentRecords
 import DatagramBuilding
+import MetricCatalogue
 import SFlow
 import ShardEngine
 import Testing

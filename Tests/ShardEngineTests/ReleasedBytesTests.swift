@@ -7,6 +7,7 @@ import Membership
 import Testing
 import Wire
 
+@testable import AgentRecords
 @testable import ShardEngine
 
 /// A file has messages in hexadecimal, separated by empty lines.
@@ -36,7 +37,10 @@ private func released(_ name: String) throws -> [[UInt8]] {
     }
 
     private var idlePoll: PortPoll {
-        PortPoll(polled: 9, statusSince: 5, speed: 1e9, inputRate: 0, outputRate: 8, status: .up, hasChanged: true)
+        var poll = PortPoll()
+        (poll.polled, poll.statusSince, poll.status, poll.hasChanged) = (9, 5, .up, true)
+        (poll.speed, poll.inputRate, poll.outputRate) = (1e9, 0, 8)
+        return poll
     }
 
     private var resetPoll: PortPoll {
@@ -107,7 +111,9 @@ private func released(_ name: String) throws -> [[UInt8]] {
         func sent<Value: WireCodable>(_ value: Value) throws -> Value {
             try Value(wireBytes: value.encoded(.tagged), .tagged)
         }
-        #expect(try !sent(PortPoll(inputRate: -0.0, status: .up)).wasReset)
+        var negativeZero = idlePoll
+        negativeZero.inputRate = -0.0
+        #expect(try !sent(negativeZero).wasReset)
         let fault = PortFault(kind: .receivePower, start: 1, value: 1, reference: 9.5, detail: .init())
         #expect(try !sent(fault).detail.isBelowMinimum)
         let system = MACAddress(0x1122_3344_5566)

@@ -1,5 +1,6 @@
 // The port, direction and sampling rate of flow samples that do not state them.
 
+import AgentRecords
 import Bytes
 import DatagramBuilding
 import Definitions

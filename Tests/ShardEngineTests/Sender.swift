@@ -4,6 +4,8 @@ import Bytes
 import DatagramBuilding
 import SFlow
 
+@testable import AgentRecords
+@testable import MetricCatalogue
 @testable import ShardEngine
 
 final class Sender {

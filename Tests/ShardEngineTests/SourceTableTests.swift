@@ -5,6 +5,7 @@ import SeededRandom
 import SFlow
 import Testing
 
+@testable import AgentRecords
 @testable import ShardEngine
 
 @Suite struct SourceTables {

@@ -1,7 +1,9 @@
 // Individual structures: derived values, texts, instances, guests, custom metrics, limits, unknown formats.
 
+import AgentRecords
 import Bytes
 import DatagramBuilding
+import MetricCatalogue
 import SFlow
 import ShardEngine
 import Testing

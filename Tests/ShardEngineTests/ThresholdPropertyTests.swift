@@ -1,5 +1,6 @@
 // Compares thresholds with the slow reference, for random samples.
 
+import AgentRecords
 import Bytes
 import DatagramBuilding
 import FlowLanguage

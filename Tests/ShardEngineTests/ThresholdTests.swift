@@ -1,9 +1,12 @@
 // Thresholds, one rule at a time.
 
+import AgentRecords
 import Bytes
 import DatagramBuilding
 import FlowLanguage
 import Glibc
+import MetricCatalogue
+import QueryScope
 import SFlow
 import ShardEngine
 import Testing

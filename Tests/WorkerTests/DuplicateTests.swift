@@ -1,9 +1,10 @@
 // Datagrams that reach a shard's former owner are drops only if the current owner may lack them.
 
+import AgentRecords
 import Bytes
 import Datagrams
 import Membership
-import ShardEngine
+import MetricCatalogue
 import Testing
 
 @testable import Worker

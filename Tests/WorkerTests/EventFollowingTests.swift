@@ -1,10 +1,9 @@
 // The events that a follower receives from the leader, and the numbers, which two leaders must not assign twice.
 
+import AgentRecords
 import Bytes
-@testable import ClusterLeadership
 import Clocks
 import ClusterRPC
-@testable import EventLogs
 import Logging
 import Membership
 import NIOPosix
@@ -14,7 +13,9 @@ import Synchronization
 import Testing
 import Wire
 
+@testable import ClusterLeadership
 @testable import ClusterStore
+@testable import EventLogs
 
 @Suite struct EventFollowingTests {
     private static func event(_ number: Int) -> ThresholdEvent {

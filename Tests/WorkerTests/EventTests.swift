@@ -6,6 +6,8 @@ import DatagramBuilding
 import Datagrams
 import EventLogs
 import FlowLanguage
+import MetricCatalogue
+import QueryScope
 import SeededRandom
 import ShardEngine
 import Testing

@@ -1,5 +1,6 @@
 // An executor defers live datagrams for a limited time, and never beyond a query.
 
+import AgentRecords
 import Bytes
 import DatagramBuilding
 import Datagrams
@@ -7,7 +8,8 @@ import FairWaiting
 import History
 import HistoryStorage
 import Logging
-import Queries
+import MetricCatalogue
+import QueryScope
 import ShardEngine
 import Synchronization
 import Testing

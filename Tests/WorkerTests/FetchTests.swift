@@ -1,5 +1,6 @@
 // Shards are fetched over real connections from an owner that stops in the middle, without any notice.
 
+import AgentRecords
 import Bytes
 import ClusterRPC
 import DatagramBuilding
@@ -7,6 +8,7 @@ import Datagrams
 import FairWaiting
 import Logging
 import Membership
+import MetricCatalogue
 import NIOCore
 import NIOPosix
 import ShardEngine

@@ -9,7 +9,9 @@ import SFlow
 import Testing
 import Worker
 
+@testable import AgentRecords
 @testable import Queries
+@testable import QueryScope
 @testable import ShardEngine
 
 /// Samples of flows that cross several switches, with loss, duplicates, delays and pauses.

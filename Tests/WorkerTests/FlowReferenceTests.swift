@@ -4,8 +4,10 @@
 import Bytes
 import DatagramBuilding
 import FlowLanguage
+import MetricCatalogue
 import Queries
 import QueryDistribution
+import QueryScope
 import SeededRandom
 import SFlow
 import ShardEngine

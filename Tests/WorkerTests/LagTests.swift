@@ -1,9 +1,10 @@
 // The lag of a worker: what has arrived, but has not been processed by its executors.
 
+import AgentRecords
 import Bytes
 import Datagrams
 import Membership
-import ShardEngine
+import MetricCatalogue
 import Testing
 
 @testable import Worker

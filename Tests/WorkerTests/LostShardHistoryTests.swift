@@ -1,12 +1,13 @@
 // A worker that gets a lost shard must not report earlier times as recorded: they would read as zero.
 
+import AgentRecords
 import Bytes
 import Datagrams
 import History
 import HistoryStorage
 import Logging
 import Membership
-import ShardEngine
+import MetricCatalogue
 import Testing
 
 @testable import Worker

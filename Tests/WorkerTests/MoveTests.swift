@@ -1,12 +1,14 @@
 // Shards move from one worker's executors to another's while datagrams arrive: from some moment on both receive the same ones,
 // each at its own pace. Afterwards the new owner's state must be identical, in every bit, to that of an undisturbed one.
 
+import AgentRecords
 import Bytes
 import DatagramBuilding
 import Datagrams
 import Membership
-import SFlow
+import MetricCatalogue
 import SeededRandom
+import SFlow
 import ShardEngine
 import Testing
 import Wire

@@ -1,11 +1,14 @@
 // A query under a map that has been replaced: the coordinator is told so, learns the new map, repeats the query, and gets a
 // complete answer.
 
+import AgentRecords
 import Clocks
 import ExactStatistics
 import Membership
+import MetricCatalogue
 import Queries
 import QueryDistribution
+import QueryScope
 import ShardEngine
 import Synchronization
 import Testing

@@ -1,10 +1,12 @@
 // Batches, their pool, the clock, and executors separately.
 
+import AgentRecords
 import Bytes
 import Clocks
 import DatagramBuilding
 import Datagrams
 import Membership
+import MetricCatalogue
 import Queries
 import QueryDistribution
 import SFlow

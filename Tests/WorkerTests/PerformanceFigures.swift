@@ -7,6 +7,7 @@ import DatagramBuilding
 import ExactStatistics
 import Glibc
 import Queries
+import QueryScope
 import SFlow
 import ShardEngine
 import Testing

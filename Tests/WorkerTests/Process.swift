@@ -1,13 +1,16 @@
 // The parts of one process: executors, and the coordinator that queries them.
 
+import AgentRecords
 import Bytes
 import Clocks
 import DatagramBuilding
 import Datagrams
 import EventLogs
 import Membership
+import MetricCatalogue
 import Queries
 import QueryDistribution
+import QueryScope
 import SFlow
 import ShardEngine
 import Worker

@@ -5,10 +5,12 @@ import Bytes
 import DatagramBuilding
 import Datagrams
 import ExactStatistics
+import MetricCatalogue
 import Queries
 import QueryDistribution
-import SFlow
+import QueryScope
 import SeededRandom
+import SFlow
 import ShardEngine
 import Testing
 import Worker

@@ -1,6 +1,8 @@
 // The reports of shards while another worker is responsible for reporting.
 
+import AgentRecords
 import Membership
+import MetricCatalogue
 import ShardEngine
 import Testing
 import Wire

@@ -2,11 +2,11 @@
 // structures in the streams, and all values of a metric in one array. It shares nothing with the engine but the types that
 // identify a value's place (agent, data source).
 
+import AgentRecords
 import Bytes
 import DatagramBuilding
-import Queries
+import QueryScope
 import SFlow
-import ShardEngine
 
 struct SlowReference {
     struct Value: Hashable {

@@ -8,6 +8,7 @@ import JSON
 import NetworkTopology
 import Queries
 import QueryDistribution
+import QueryScope
 import SeededRandom
 import SFlow
 import ShardEngine

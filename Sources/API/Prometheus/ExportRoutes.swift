@@ -6,10 +6,11 @@ internal import Daemon
 internal import Definitions
 internal import FlowLanguage
 package import HTTPRouter
+internal import MetricCatalogue
 internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 package import RestAPI
-internal import ShardEngine
 internal import TrafficQueries
 
 package enum ExportRoutes {

@@ -1,5 +1,6 @@
 // Fabric problems for Prometheus.
 
+internal import AgentRecords
 internal import Bytes
 internal import FabricHealth
 package import HTTPRouter

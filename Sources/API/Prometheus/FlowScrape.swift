@@ -6,8 +6,8 @@ internal import HTTPRouter
 internal import JSON
 internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 internal import RestAPI
-internal import ShardEngine
 
 struct FlowScrape {
     /// The metric's name in the output.

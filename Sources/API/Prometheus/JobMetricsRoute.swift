@@ -2,9 +2,9 @@
 
 internal import FabricHealth
 internal import GPUJobs
-package import HTTPRouter
+package import GPUMonitoring
 internal import History
-package import Monitors
+package import HTTPRouter
 internal import Queries
 
 package enum JobMetricsRoute {

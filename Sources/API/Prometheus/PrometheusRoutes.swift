@@ -10,8 +10,8 @@ internal import Membership
 internal import NIOCore
 internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 package import RestAPI
-internal import ShardEngine
 internal import Transport
 
 package enum PrometheusRoutes {

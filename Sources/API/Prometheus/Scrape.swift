@@ -1,8 +1,10 @@
 // The answer to a scrape, created piece by piece.
 
+internal import MetricCatalogue
 internal import NIOCore
 internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 internal import RestAPI
 internal import ShardEngine
 

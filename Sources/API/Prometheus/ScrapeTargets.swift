@@ -4,6 +4,7 @@ internal import HTTPRouter
 internal import JSON
 internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 internal import RestAPI
 internal import ShardEngine
 internal import Transport

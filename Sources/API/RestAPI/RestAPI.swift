@@ -9,12 +9,14 @@ package enum RestAPI {
             + TableRoutes.routes(context) + FlowRoutes.routes(context) + EventRoutes.routes(context)
     }
 
+    package static let topologyGroup = "Topology"
+
     /// Path parameters that many routes share.
-    static let agents = Route.Parameter(
+    package static let agents = Route.Parameter(
         "agents",
         "ALL, or agents by address, host name or node name, separated by `;` or `,`. TOPOLOGY selects the agents in the topology, "
             + "CORE their link interfaces and EDGE their other interfaces; without a topology these select nothing.", example: "ALL")
-    static let metrics = Route.Parameter(
+    package static let metrics = Route.Parameter(
         "metrics",
         "Metrics separated by `,`. Prefix a data source to select only its metric, as in `4.ifinoctets`.", example: "ifinoctets,ifoutoctets"
     )

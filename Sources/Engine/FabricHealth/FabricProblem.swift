@@ -1,5 +1,6 @@
 // The finding of a check that fails: what is wrong, where, when, and the evidence.
 
+package import AgentRecords
 internal import Bytes
 package import JSON
 

@@ -1,10 +1,10 @@
 // The state of each link: status, load and silent loss at its ends.
 
+package import AgentRecords
 package import Bytes
 package import JSON
 internal import Labels
 package import NetworkModel
-internal import ShardEngine
 
 package struct LinkDetails: Sendable {
     package struct End: Sendable {

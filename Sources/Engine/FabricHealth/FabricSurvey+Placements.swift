@@ -1,8 +1,8 @@
 // The tier and the pod of each switch, as far as its links show them.
 
+internal import AgentRecords
 package import Bytes
 internal import NetworkModel
-internal import ShardEngine
 
 package struct SwitchPlacement: Equatable, Sendable {
     package enum Tier: String, Sendable { case leaf, spine, superspine }

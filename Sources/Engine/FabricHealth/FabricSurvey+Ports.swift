@@ -1,10 +1,10 @@
 // What the survey knows about single ports.
 
+package import AgentRecords
 package import Bytes
 package import JSON
 internal import Labels
 package import NetworkModel
-internal import ShardEngine
 
 extension FabricSurvey {
     package func isServer(_ agent: IPAddress) -> Bool {

@@ -1,8 +1,8 @@
 // Recognizes the servers that their shards take for switches. An agent that samples nothing and has no CPU record, or
 // many ports, could be either. The samples of the switch that it is cabled to decide.
 
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 
 extension FabricSurvey {
     /// The supposed switches that originate the traffic of another switch's port.

@@ -1,8 +1,8 @@
 // The load and the failed links of each switch, for the map.
 
+internal import AgentRecords
 package import Bytes
 internal import NetworkModel
-internal import ShardEngine
 
 package struct SwitchState: Sendable {
     package let agent: IPAddress

@@ -1,10 +1,10 @@
 // Discovered links as a topology document.
 
+internal import AgentRecords
 internal import Bytes
 package import JSON
 package import NetworkModel
 internal import NetworkTopology
-internal import ShardEngine
 
 extension FabricSurvey {
     /// The format of `/topology/json`, with the evidence for each link.

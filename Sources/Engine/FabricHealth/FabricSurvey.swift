@@ -3,11 +3,12 @@
 //
 // A port takes about 140 bytes here, and up to 500 in its worker, mostly for the packet counts that reveal silent loss.
 
+internal import AgentRecords
 package import Bytes
-// Reports consist of the model's types, so whoever reads one needs their members too.
 @_exported public import NetworkModel
 package import NetworkTopology
-internal import ShardEngine
+
+// Reports consist of the model's types, so whoever reads one needs their members too.
 
 /// Reads like a dictionary.
 struct Lookup<Key, Value> {

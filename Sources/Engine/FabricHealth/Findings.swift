@@ -1,8 +1,8 @@
 // What checks return, and which of their findings affect a port. Verdicts, the port page and the suspects of GPU jobs
 // all select their findings here.
 
+package import AgentRecords
 internal import Bytes
-package import NetworkModel
 
 /// The result of checking one object for one interval.
 package enum CheckResult: Equatable, Sendable {

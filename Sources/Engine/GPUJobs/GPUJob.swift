@@ -1,8 +1,9 @@
 // A group of NICs that exchange RDMA, with what their samples show.
 
+package import AgentRecords
 internal import Bytes
 package import FabricHealth
-internal import NetworkModel
+internal import HostLocation
 package import Workloads
 
 /// What the analysis needs beside the samples.

@@ -3,7 +3,8 @@
 
 internal import Bytes
 internal import FabricHealth
-package import History
+internal import History
+package import RDMAScans
 
 package struct JobAnalysis: Sendable {
     /// That of the rates, and that of all samples. The earlier ones contribute to membership and baselines.

@@ -4,9 +4,11 @@
 // job's step. Workers sum each job's samples in short time bins, and that series shows when the job was active, its
 // step, and how long it may pause before it counts as silent. Times are in nanoseconds unless they are bins.
 
+internal import AgentRecords
 internal import Bytes
 internal import FabricHealth
 internal import History
+internal import RDMAScans
 
 struct JobMeasurement {
     private let scan: RDMAScan

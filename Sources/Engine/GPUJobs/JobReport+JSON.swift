@@ -1,9 +1,11 @@
 // Jobs as the API returns them.
 
+package import AgentRecords
 internal import Bytes
 package import FabricHealth
 internal import History
 package import JSON
+internal import RDMAScans
 
 /// PFC frames per second.
 package typealias PauseRates = [SwitchPort: (sent: Double?, received: Double?)]

@@ -1,6 +1,7 @@
 // Gives jobs their status. It remembers what outlasts the window of samples: the baseline of a slowed job, and jobs
 // that are silent.
 
+internal import AgentRecords
 internal import Bytes
 internal import FabricHealth
 internal import History

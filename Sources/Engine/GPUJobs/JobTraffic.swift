@@ -1,8 +1,10 @@
 // The rates of one job in the requested interval.
 
+internal import AgentRecords
 internal import Bytes
 internal import FabricHealth
 internal import History
+internal import RDMAScans
 
 package struct JobTraffic: Sendable {
     private(set) var totals = TrafficTotals()

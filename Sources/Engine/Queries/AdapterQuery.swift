@@ -1,6 +1,7 @@
 // The query for the names of hosts and the MAC addresses of their network adapters.
 
 package import Bytes
+internal import QueryScope
 package import ShardEngine
 package import Wire
 

@@ -1,6 +1,7 @@
 // The totals of all agents, and the statistics of only those that may have a problem.
 
 internal import Bytes
+internal import QueryScope
 internal import SFlow
 package import ShardEngine
 package import Wire

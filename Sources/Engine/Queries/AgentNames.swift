@@ -3,6 +3,7 @@
 
 internal import Bytes
 package import NetworkTopology
+package import QueryScope
 internal import ShardEngine
 
 package struct AgentNames: Sendable {

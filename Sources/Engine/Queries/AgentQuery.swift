@@ -1,6 +1,7 @@
 // The query for agents and their statistics (`/agents`).
 
 package import Bytes
+package import QueryScope
 package import ShardEngine
 
 /// One agent as `/agents/json` shows it.

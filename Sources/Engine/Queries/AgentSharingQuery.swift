@@ -1,6 +1,7 @@
 // The query for agent addresses that several devices share (`/agents`).
 
 package import Bytes
+package import QueryScope
 package import ShardEngine
 package import Wire
 

@@ -2,7 +2,6 @@
 
 internal import Bytes
 internal import SFlow
-internal import ShardEngine
 package import Wire
 
 extension DataSourceSummary: WireCodable {

@@ -1,6 +1,7 @@
 // The query for the flow sampling of data sources (`/datasources`).
 
 package import Bytes
+package import QueryScope
 package import SFlow
 package import ShardEngine
 

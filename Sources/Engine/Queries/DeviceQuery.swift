@@ -1,6 +1,8 @@
 // The query for all ports of some agents: those that have reported a change, or whose counters are compared next.
 
+internal import AgentRecords
 package import Bytes
+internal import QueryScope
 package import ShardEngine
 package import Wire
 

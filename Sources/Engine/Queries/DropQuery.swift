@@ -1,5 +1,6 @@
 // The query for what workers have dropped to save memory (`/analyzer`).
 
+package import QueryScope
 package import ShardEngine
 package import Wire
 

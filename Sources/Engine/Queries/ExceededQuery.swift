@@ -1,6 +1,7 @@
 // The query for thresholds whose value is above the level now. Unlike `TriggeredQuery`, it leaves out those that wait
 // for their timeout.
 
+internal import QueryScope
 package import ShardEngine
 package import Wire
 

@@ -1,5 +1,6 @@
 // The query for what agents have observed about their ports and neighbors.
 
+package import AgentRecords
 internal import Bytes
 package import ShardEngine
 package import Wire

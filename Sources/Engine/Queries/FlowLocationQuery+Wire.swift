@@ -1,6 +1,5 @@
 // The query for a flow's locations, and its answers, in messages between nodes.
 
-internal import ShardEngine
 package import Wire
 
 extension FlowLocationQuery: WireCodable {

@@ -1,6 +1,7 @@
 // The query for the locations of a flow (`/flowlocations`).
 
 internal import Bytes
+package import QueryScope
 package import ShardEngine
 
 /// A data source that has the flow.

@@ -1,6 +1,7 @@
 // The query for hosts, and its answers, in messages between nodes.
 
 internal import Bytes
+internal import QueryScope
 internal import ShardEngine
 package import Wire
 

@@ -1,7 +1,9 @@
 // The query for the locations of hosts: the ports behind which they are (`/hosts`).
 
 package import Bytes
+internal import MetricCatalogue
 internal import NetworkTopology
+package import QueryScope
 package import ShardEngine
 
 /// Selects the hosts to find.

@@ -1,5 +1,6 @@
 // The query for the first hosts that match a search, and the number of all that do.
 
+package import AgentRecords
 internal import Bytes
 package import ShardEngine
 package import Wire

@@ -1,7 +1,9 @@
 // The interfaces of agents with all their names, against which the port names of a topology are checked.
 
+internal import AgentRecords
 package import Bytes
 package import NetworkTopology
+package import QueryScope
 package import ShardEngine
 package import Wire
 

@@ -1,6 +1,9 @@
 // The query for whether a selection of ports has both a LAG and its members, whose counters have the same packets.
 
+internal import AgentRecords
 package import Bytes
+internal import MetricCatalogue
+package import QueryScope
 internal import SFlow
 package import ShardEngine
 package import Wire

@@ -1,7 +1,9 @@
 // Pages of lists that are ordered by agent. Workers count the matches of each agent, so that the coordinator has to
 // request only the agents of one page.
 
+package import AgentRecords
 package import Bytes
+package import QueryScope
 package import ShardEngine
 package import Wire
 

@@ -2,6 +2,8 @@
 
 internal import Bytes
 package import ExactStatistics
+package import MetricCatalogue
+package import QueryScope
 package import ShardEngine
 
 /// The answer for one term of a metric query.

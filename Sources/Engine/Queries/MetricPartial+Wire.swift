@@ -1,20 +1,7 @@
 // Partial results of metric queries in messages from hosts to the coordinator.
 
-internal import Bytes
 internal import ExactStatistics
-internal import ShardEngine
 package import Wire
-
-extension Place: WireCodable {
-    package func encode(into writer: inout WireWriter) {
-        writer.write(agent)
-        writer.write(source)
-    }
-
-    package init(from reader: inout WireReader) throws(WireError) {
-        self.init(agent: try reader.value(), source: try reader.value())
-    }
-}
 
 extension PlacedReading: WireCodable {
     package func encode(into writer: inout WireWriter) {

@@ -1,26 +1,11 @@
 // The partial result of some shards for one metric, and the merging of two such results.
 
-package import Bytes
+internal import AgentRecords
+internal import Bytes
 package import ExactStatistics
+package import MetricCatalogue
+package import QueryScope
 package import ShardEngine
-
-/// The data source of a value. The order, by agent and then by data source, decides between equal values.
-package struct Place: Hashable, Comparable, Sendable {
-    package let agent: IPAddress
-    package let source: SourceName
-
-    /// The data source of values that belong to the whole fabric.
-    package static let fabric = Place(agent: IPAddress(v4: 0), source: .wholeAgent)
-
-    package init(agent: IPAddress, source: SourceName) {
-        self.agent = agent
-        self.source = source
-    }
-
-    package static func < (a: Place, b: Place) -> Bool {
-        a.agent != b.agent ? a.agent < b.agent : a.source < b.source
-    }
-}
 
 package struct PlacedReading: Hashable, Sendable {
     package let place: Place

@@ -3,6 +3,8 @@
 
 internal import Bytes
 package import ExactStatistics
+internal import MetricCatalogue
+package import QueryScope
 package import ShardEngine
 
 package struct MetricQuery: Hashable, Sendable {

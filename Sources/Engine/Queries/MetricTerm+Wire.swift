@@ -1,6 +1,6 @@
 // Terms of metric queries in messages between nodes. The receiver checks the same limits as the parser of the query's text.
 
-internal import ShardEngine
+internal import QueryScope
 package import Wire
 
 extension Statistic: WireCodable {}

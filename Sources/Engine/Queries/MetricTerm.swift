@@ -1,6 +1,8 @@
 // One metric of a query in its text form: `[statistic:][data source.]name`.
 
-package import ShardEngine
+package import AgentRecords
+package import MetricCatalogue
+package import QueryScope
 internal import SFlow
 
 /// The statistic over a metric's values at the selected data sources.

@@ -1,6 +1,8 @@
 // Which agents there are, and which of their interfaces lack a name: what decides when an agent is polled by SNMP.
 
+package import AgentRecords
 package import Bytes
+package import QueryScope
 package import ShardEngine
 package import Wire
 

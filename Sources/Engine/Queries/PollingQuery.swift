@@ -1,6 +1,7 @@
 // The query for the counter samples of data sources (`/datasource`).
 
 package import Bytes
+package import QueryScope
 package import SFlow
 package import ShardEngine
 package import Wire

@@ -1,5 +1,6 @@
 // The query for the ports of some agents that have sampled other frames than the leader knows.
 
+package import AgentRecords
 package import Bytes
 package import ShardEngine
 package import Wire

@@ -1,7 +1,7 @@
 // The query for ports, and its answers, in messages between nodes.
 
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 package import Wire
 
 extension PortSummary: WireCodable {

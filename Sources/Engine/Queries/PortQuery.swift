@@ -1,8 +1,11 @@
 // The query that matches the agents' interfaces with the ports of the topology. The coordinator combines the two ends
 // of a link: they belong to different agents, which may be on different shards.
 
+package import AgentRecords
 package import Bytes
+internal import MetricCatalogue
 internal import NetworkTopology
+package import QueryScope
 internal import SFlow
 package import ShardEngine
 

@@ -1,5 +1,6 @@
 // The query for the packet counts of single ports: the far ends of the links whose counters are compared next.
 
+internal import AgentRecords
 package import Bytes
 package import ShardEngine
 package import Wire

@@ -1,6 +1,9 @@
 // The shards' side of a row query: pages of rows in the query's order.
 
+internal import AgentRecords
 internal import Bytes
+internal import MetricCatalogue
+internal import QueryScope
 package import ShardEngine
 
 /// The position of one executor's shards in a row query. Unsorted rows are read agent by agent when they are requested, so only

@@ -1,6 +1,7 @@
 // Parses the row filter in the query string of a metric query.
 
-package import ShardEngine
+package import MetricCatalogue
+package import QueryScope
 
 extension RowFilter {
     /// Groups `name=pattern` pairs: patterns with the same name are alternatives, and all names must match.

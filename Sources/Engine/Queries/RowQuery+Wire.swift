@@ -1,7 +1,6 @@
 // Row queries and rows in messages between nodes.
 
 internal import Bytes
-internal import ShardEngine
 package import Wire
 
 extension TableColumn: WireCodable {

@@ -1,7 +1,10 @@
 // Queries that return rows instead of summaries: tables, dumps, and the text for Prometheus. Rows come in sorted pages, so that
 // nobody ever holds all of them: shards store their position, and merging takes the next row from whichever shard is first.
 
+package import AgentRecords
 internal import Bytes
+package import MetricCatalogue
+package import QueryScope
 package import ShardEngine
 
 package struct RowQuery: Hashable, Sendable {

@@ -2,6 +2,7 @@
 // distinguish them.
 
 package import ExactStatistics
+package import QueryScope
 package import ShardEngine
 
 package protocol ShardHost: Sendable {
@@ -42,22 +43,6 @@ package struct HostSet: Sendable {
         self.shardCount = shardCount
         self.epoch = epoch
     }
-}
-
-/// Thrown when a host does not answer; the other hosts' answers are still used.
-package struct HostUnavailable: Error, Hashable, Sendable, CustomStringConvertible {
-    package let host: String
-    package let why: String
-    /// The epoch of the host's map, if it refused because the query used an older one.
-    package let newerEpoch: UInt64?
-
-    package init(host: String, why: String, newerEpoch: UInt64? = nil) {
-        self.host = host
-        self.why = why
-        self.newerEpoch = newerEpoch
-    }
-
-    package var description: String { "\(host): \(why)" }
 }
 
 /// A host's result for a metric query. It keeps the values as long as it exists, so that quartiles are computed from the same

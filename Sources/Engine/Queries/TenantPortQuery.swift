@@ -1,7 +1,9 @@
 // What tenant filters need to know about ports and cannot read from a single datagram: their names, and which are ends
 // of links.
 
+internal import AgentRecords
 package import Bytes
+internal import QueryScope
 package import ShardEngine
 package import Wire
 

@@ -1,6 +1,7 @@
 // The query for thresholds that are exceeded at the moment (`/triggered`).
 
 internal import Bytes
+package import QueryScope
 package import ShardEngine
 package import Wire
 

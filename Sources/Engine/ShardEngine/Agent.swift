@@ -1,8 +1,10 @@
 // All state of one agent. Agents share nothing, neither tables nor quotas, so an agent's state depends only on its own
 // datagrams and their order, and any distribution of agents over shards gives the same answers.
 
+package import AgentRecords
 package import Bytes
 internal import FloodSampling
+internal import MetricCatalogue
 
 package final class Agent {
     package let address: IPAddress

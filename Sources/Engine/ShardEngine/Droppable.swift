@@ -1,6 +1,7 @@
 // What shards drop when the process is short of memory, the least useful state first.
 
 internal import Bytes
+package import QueryScope
 
 /// Kinds of state to drop, in this order.
 package enum Droppable: CaseIterable, Sendable {

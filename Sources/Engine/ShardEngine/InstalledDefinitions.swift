@@ -2,6 +2,7 @@
 // thousands of definitions, so the effects of a change are computed once for all of them.
 
 internal import FlowLanguage
+internal import MetricCatalogue
 
 /// The active flow definitions and thresholds. Immutable.
 final class InstalledDefinitions: Sendable {

@@ -8,12 +8,3 @@ extension Instant: WireCodable {
 
     package init(from reader: inout WireReader) throws(WireError) { self.init(nanoseconds: try reader.time()) }
 }
-
-extension WireReader {
-    /// Unit: nanoseconds since the Unix epoch; not negative.
-    package mutating func time() throws(WireError) -> Int64 {
-        let time = try signed()
-        guard time >= 0 else { throw fault(.badValue) }
-        return time
-    }
-}

@@ -1,10 +1,13 @@
 // One shard: a set of agents with all their state. Datagrams and times go in, answers come out; no clock, no I/O, no locks.
 // Only the shard's executor uses it.
 
+package import AgentRecords
 package import Bytes
 package import FloodSampling
 internal import FlowLanguage
+package import MetricCatalogue
 package import NetworkTopology
+package import QueryScope
 internal import SFlow
 
 package final class Shard {

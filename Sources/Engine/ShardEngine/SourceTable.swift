@@ -1,6 +1,7 @@
 // An agent's data sources, found by name. Every agent has such a table, mostly with some fifty sources. A dictionary would need
 // a tenth of the memory of their counters.
 
+internal import AgentRecords
 internal import Bytes
 
 /// Open addressing with linear probing (Knuth, The Art of Computer Programming, volume 3, section 6.4, algorithm L). Names are

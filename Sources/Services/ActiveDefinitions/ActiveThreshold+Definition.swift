@@ -1,6 +1,8 @@
 // Converts the user's threshold definitions for use by a shard.
 
 package import Definitions
+package import MetricCatalogue
+internal import QueryScope
 package import ShardEngine
 
 extension ActiveThreshold {

@@ -2,6 +2,7 @@
 
 package import Bytes
 package import Definitions
+package import MetricCatalogue
 package import ShardEngine
 internal import Synchronization
 

@@ -13,8 +13,8 @@ package import Clocks
 internal import DataFiles
 package import Definitions
 package import FlowLanguage
+package import MetricCatalogue
 internal import NetworkTopology
-package import ShardEngine
 internal import Supervision
 internal import Synchronization
 

@@ -1,13 +1,14 @@
 // What a notification says beyond its conditions: units, names of switches, ports and hosts, and the largest flows.
 
-internal import FabricHealth
 internal import Alerts
 internal import Bytes
 internal import Definitions
+internal import FabricHealth
 internal import FlowLanguage
 internal import History
 internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 internal import ShardEngine
 internal import TrafficQueries
 

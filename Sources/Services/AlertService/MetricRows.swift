@@ -2,8 +2,10 @@
 
 internal import Alerts
 internal import Bytes
+internal import MetricCatalogue
 internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 internal import ShardEngine
 
 struct MetricRows {

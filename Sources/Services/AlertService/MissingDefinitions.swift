@@ -5,9 +5,9 @@ internal import Bytes
 internal import Definitions
 internal import FabricHealth
 internal import FlowLanguage
+internal import MetricCatalogue
 internal import NetworkTopology
 internal import Protection
-internal import Queries
 internal import QueryDistribution
 internal import ShardEngine
 

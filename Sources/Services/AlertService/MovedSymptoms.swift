@@ -1,5 +1,6 @@
 // An open incident stays with its switch and its port when their address or ifIndex changes.
 
+internal import AgentRecords
 internal import Alerts
 internal import Bytes
 internal import FabricHealth

@@ -1,5 +1,6 @@
 // Fabric problems as the conditions of one rule for each kind.
 
+internal import AgentRecords
 internal import Alerts
 internal import Bytes
 internal import Definitions

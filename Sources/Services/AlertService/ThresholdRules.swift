@@ -1,17 +1,18 @@
 // The conditions of thresholds that have destinations. The shards' triggered states say what is exceeded; events add
 // the values, and the crossings that began and ended between two polls.
 
-internal import TrafficQueries
+internal import AgentRecords
 internal import Alerts
 internal import Bytes
 internal import Definitions
 internal import EventLogs
 internal import FabricHealth
 internal import Labels
-internal import Monitors
 internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 internal import ShardEngine
+internal import TrafficQueries
 
 struct ThresholdRules: Sendable {
     let queries: QueryCoordinator

@@ -2,6 +2,7 @@
 // the map and the definitions that it writes to the store, answer queries with them, and forward everything else to it.
 
 package import ActiveDefinitions
+package import AgentRecords
 internal import Bytes
 internal import Clocks
 package import ClusterRPC

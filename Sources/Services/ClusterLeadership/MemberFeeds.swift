@@ -1,10 +1,10 @@
 // What the leader distributes besides shard maps and the workers' definitions. Members of released versions do not get
 // it.
 
+internal import AgentRecords
 internal import Bytes
 internal import Membership
 internal import Queries
-internal import ShardEngine
 internal import Wire
 
 struct MemberFeeds {

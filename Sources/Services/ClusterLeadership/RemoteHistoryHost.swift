@@ -3,7 +3,8 @@
 
 internal import ClusterRPC
 internal import History
-internal import Queries
+internal import HistoryMessages
+internal import QueryScope
 internal import Supervision
 internal import Synchronization
 internal import Transport

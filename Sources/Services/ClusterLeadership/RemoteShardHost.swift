@@ -6,6 +6,7 @@ internal import ExactStatistics
 internal import Membership
 internal import NIOCore
 internal import Queries
+internal import QueryScope
 internal import ShardEngine
 internal import Synchronization
 internal import Transport

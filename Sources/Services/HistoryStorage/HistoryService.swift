@@ -1,6 +1,7 @@
 // Runs the history of one process: the threads that compact, maintain and persist it, and those of scans. None of them
 // is an executor.
 
+internal import RDMAScans
 package import Clocks
 internal import Datagrams
 package import History
@@ -69,7 +70,7 @@ package final class HistoryService: Sendable {
         // Compaction takes about half of the time that a datagram costs.
         func pool(_ name: String) -> ThreadPool { ThreadPool(named: name, threadCount: configuration.executors / 2) }
         let store = HistoryStore(
-            bytesMax: configuration.memoryMax, rdmaBytesMax: configuration.rdmaMemoryMax,
+            bytesMax: configuration.memoryMax, readerCache: RetainedWindows(bytesMax: configuration.rdmaMemoryMax),
             writers: configuration.executors, threads: pool("weir-compaction")
         ) { [compactions] in
             compactions.add((), isDeferrable: false)

@@ -1,11 +1,13 @@
 // What the graph contributes to the counting rules.
 
+internal import AgentCoverage
 internal import Bytes
+internal import CountingAnalysis
 internal import FabricHealth
 internal import History
 internal import NetworkModel
-internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 
 extension CountingMonitor {
     nonisolated func knownPorts(in scope: CountingScope, during window: Range<Int64>) async -> KnownPorts {

@@ -2,17 +2,21 @@
 // stores them when they change. Those of the last minutes, of a part of the network, and of times without stored rules
 // are inferred when a query needs them, and shared between queries.
 
+internal import AgentCoverage
 package import Bytes
 internal import Clocks
+internal import CountingAnalysis
+package import CountingScans
 internal import Definitions
 internal import FabricHealth
-package import History
+internal import History
 internal import JSON
 package import Logging
-package import NetworkModel
+internal import NetworkModel
 internal import NetworkTopology
-package import Queries
+package import PacketCounting
 package import QueryDistribution
+package import QueryScope
 package import RecordStorage
 internal import ShardEngine
 package import Supervision

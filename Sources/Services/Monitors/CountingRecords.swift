@@ -5,6 +5,7 @@ internal import Bytes
 internal import ClusterStore
 internal import JSON
 internal import NetworkModel
+internal import PacketCounting
 internal import Wire
 
 extension CountingPeriod {

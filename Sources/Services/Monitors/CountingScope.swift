@@ -1,7 +1,7 @@
 // The ports among which each packet counts once.
 
-package import Queries
-package import ShardEngine
+package import AgentRecords
+package import QueryScope
 
 package struct CountingScope: Equatable, Sendable {
     let agents: AgentSelector

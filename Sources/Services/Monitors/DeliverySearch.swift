@@ -1,11 +1,13 @@
 // Locates hosts by the packets that they receive, for those that send too little to be sampled.
 
+internal import AgentRecords
 internal import Bytes
 internal import FabricHealth
 internal import FlowLanguage
 internal import History
-internal import NetworkModel
-internal import Queries
+internal import HostLocation
+internal import PacketCounting
+internal import QueryScope
 
 struct DeliverySearch {
     private struct Delivery {

@@ -1,5 +1,6 @@
 // Reads the ports of agents from the shards, in pages that bound the size of a response and a shard's time for it.
 
+internal import AgentRecords
 internal import Bytes
 internal import FabricHealth
 internal import Queries

@@ -3,8 +3,8 @@
 internal import Bytes
 package import EventLogs
 package import History
-internal import Queries
 package import QueryDistribution
+internal import QueryScope
 internal import ShardEngine
 package import Supervision
 internal import Synchronization

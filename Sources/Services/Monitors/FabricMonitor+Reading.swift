@@ -1,9 +1,11 @@
 // What one poll reads from the shards: all ports, or those of the agents that have changed or whose turn it is.
 
+internal import AgentRecords
 package import Bytes
 internal import FabricHealth
 internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 internal import ShardEngine
 
 extension FabricMonitor {

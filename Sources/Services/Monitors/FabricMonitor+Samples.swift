@@ -1,13 +1,13 @@
 // Reads packet samples where the counters raise a question: what fills a port, where a switch's missing traffic should
 // have gone, and whether a port had a burst.
 
+internal import AgentRecords
 internal import Bytes
 internal import FabricHealth
 internal import FlowLanguage
 internal import History
-internal import Queries
 internal import QueryDistribution
-internal import ShardEngine
+internal import QueryScope
 package import Supervision
 
 extension FabricMonitor {

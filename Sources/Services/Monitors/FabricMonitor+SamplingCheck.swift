@@ -1,12 +1,13 @@
 // Compares the packet samples of each port with its counters, which reveals wrong sampling rates.
 
+internal import AgentRecords
 internal import Bytes
 internal import Clocks
 internal import FabricHealth
 internal import History
-package import Queries
 internal import QueryDistribution
-internal import ShardEngine
+package import QueryScope
+internal import SamplingScans
 package import Supervision
 internal import Synchronization
 

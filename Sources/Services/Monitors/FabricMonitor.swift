@@ -4,16 +4,19 @@
 // Each poll has the faulty ports and a revision of each agent. The ports of agents that have changed are read at once.
 // Comparing the counters of all ports is a survey, which a large fabric spreads over many polls.
 
+internal import AgentCoverage
 package import Bytes
 internal import Clocks
 internal import Definitions
 package import FabricHealth
 internal import History
 package import Logging
+package import NetworkModel
 internal import NetworkTopology
-internal import Queries
 package import QueryDistribution
+internal import QueryScope
 package import RecordStorage
+internal import SamplingScans
 internal import ShardEngine
 package import Supervision
 internal import Synchronization
@@ -40,7 +43,7 @@ package actor FabricMonitor: PersistentService {
     private var overload = OverloadPause()
     private let isDurable: Bool
     /// The agents that export the two directions of PFC frames reversed.
-    let pfcReversed: PrefixSet
+    package nonisolated let pfcReversed: PrefixSet
     private let evaluations = SharedComputation<Evaluation>()
     var tracker: FabricTracker
     /// The shards that contributed to the last evaluation.
@@ -265,7 +268,7 @@ package actor FabricMonitor: PersistentService {
             abs(now - last.now - (begin - last.elapsed).nanoseconds) > FabricMonitor.delayMax.nanoseconds
     }
 
-    func note(_ findings: JobFindings) { tracker.note(findings) }
+    package func note(_ findings: JobFindings) { tracker.note(findings) }
 
     // MARK: Drops
 

@@ -1,9 +1,9 @@
 // Reads all rows of a query whose number grows with the agents, such as one for each port.
 
-internal import NetworkModel
+internal import AgentRecords
 internal import Bytes
 internal import History
-internal import Queries
+internal import QueryScope
 
 extension HistoryCoordinator {
     /// With a row for each of 64 ports, the rows of this many switches fit into one result.

@@ -4,10 +4,11 @@
 internal import Bytes
 internal import Clocks
 package import FabricHealth
-package import History
-package import NetworkModel
-internal import Queries
+internal import History
+package import HostLocation
+package import HostScans
 package import QueryDistribution
+internal import QueryScope
 internal import ShardEngine
 package import Supervision
 package import Workloads
@@ -160,7 +161,7 @@ package actor HostMonitor {
 
     // MARK: Following the history
 
-    func refresh() async throws { try await refreshes.run(true) { try await self.update() } }
+    package func refresh() async throws { try await refreshes.run(true) { try await self.update() } }
 
     private func update() async throws {
         let end = min(max(0, queries.now.nanoseconds), historyTimeMax - 1) + 1

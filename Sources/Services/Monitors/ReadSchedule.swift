@@ -1,9 +1,9 @@
 // Decides whose ports a poll reads in a fabric that is too large to read at once. Counters change all the time without
 // being news, so the agents take turns at having them compared.
 
+internal import AgentRecords
 internal import Bytes
 internal import FabricHealth
-internal import ShardEngine
 
 struct ReadSchedule {
     /// In polls since the start; 0 for never.

@@ -1,14 +1,13 @@
 // Reads the bursts of output ports from the history.
 
+package import AgentRecords
 internal import Bytes
 package import FabricHealth
 internal import FlowLanguage
 package import History
-package import NetworkModel
-internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 internal import SFlow
-internal import ShardEngine
 
 package struct RecordedBursts {
     let history: HistoryCoordinator

@@ -1,10 +1,12 @@
 // Reads the counters at both ends of links from the history.
 
+internal import AgentRecords
 internal import Bytes
 package import FabricHealth
 package import History
 internal import NetworkModel
 internal import Queries
+internal import QueryScope
 
 package enum RecordedLoss {
     /// The points of all ports, metrics and slots must fit into one query.

@@ -1,12 +1,12 @@
 // What samples and drop notifications add to the discard counters: why and when the packets were dropped.
 
+internal import AgentRecords
 internal import Bytes
 internal import FabricHealth
 internal import FlowLanguage
 internal import History
-internal import Queries
 internal import QueryDistribution
-internal import ShardEngine
+internal import QueryScope
 
 struct ReportedDrops {
     let history: HistoryCoordinator

@@ -1,5 +1,6 @@
 // The former addresses and ifIndexes of switches on a coordinator that does not lead, and so has no inventory.
 
+internal import AgentCoverage
 internal import Bytes
 internal import Clocks
 internal import FabricHealth

@@ -2,6 +2,7 @@
 // their owners, so a new leader has them without NetBox.
 
 package import ActiveDefinitions
+internal import AgentRecords
 internal import Bytes
 internal import Clocks
 internal import Definitions
@@ -11,7 +12,6 @@ internal import Labels
 package import Monitors
 internal import NetworkModel
 internal import NetworkTopology
-internal import ShardEngine
 package import Supervision
 
 package actor NetBoxSource {

@@ -1,9 +1,10 @@
 // Attacks as threshold events, for `/events/json` and its long polls.
 
+internal import AgentRecords
 internal import Bytes
 internal import Packets
 internal import Protection
-internal import Queries
+internal import QueryScope
 internal import ShardEngine
 
 extension Detector.Event {

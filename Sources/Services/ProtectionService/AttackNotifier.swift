@@ -7,7 +7,7 @@ internal import Definitions
 package import Notifications
 internal import Packets
 internal import Protection
-internal import Queries
+internal import QueryScope
 internal import Synchronization
 
 package final class AttackNotifier: Sendable {

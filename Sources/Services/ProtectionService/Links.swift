@@ -1,8 +1,10 @@
 // The utilization of the links through which attacks arrive, from the interface counters.
 
+internal import MetricCatalogue
 internal import Protection
 internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 internal import ShardEngine
 
 struct Links {

@@ -3,6 +3,7 @@
 // In a cluster only the leader does this; its successor continues from the definitions and the event log.
 
 internal import ActiveDefinitions
+internal import AgentRecords
 internal import Alerts
 internal import Bytes
 package import Clocks
@@ -14,6 +15,7 @@ internal import Packets
 package import Protection
 internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 internal import SFlow
 internal import ShardEngine
 package import Supervision

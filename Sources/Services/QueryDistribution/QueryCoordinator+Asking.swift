@@ -2,6 +2,7 @@
 
 internal import Clocks
 internal import Queries
+internal import QueryScope
 
 extension QueryCoordinator {
     /// Number of attempts for a query. It is repeated with the remaining hosts if one disappears between its rounds.

@@ -4,7 +4,9 @@
 internal import Bytes
 internal import Definitions
 internal import FlowLanguage
+internal import MetricCatalogue
 internal import Queries
+internal import QueryScope
 package import ShardEngine
 
 extension QueryCoordinator {

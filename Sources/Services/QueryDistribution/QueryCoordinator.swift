@@ -1,11 +1,14 @@
 // Asks all shard hosts and merges their answers: the only path for queries, whether the hosts are threads of this process or
 // workers on other machines.
 
+internal import FlowLanguage
 package import Clocks
 package import Definitions
 internal import ExactStatistics
 package import History
+package import MetricCatalogue
 package import Queries
+internal import QueryScope
 package import ShardEngine
 
 package struct QueryCoordinator: Sendable {
@@ -149,5 +152,5 @@ package struct ActiveFlows: Sendable {
     package var isTruncated: Bool
     fileprivate let keySeparator: String
 
-    package func keyText(_ flow: ActiveFlowAnswer) -> String { ActiveFlow.keyText(flow.key, separator: keySeparator) }
+    package func keyText(_ flow: ActiveFlowAnswer) -> String { PackedKey.text(flow.key, separator: keySeparator) }
 }

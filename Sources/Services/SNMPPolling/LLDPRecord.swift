@@ -1,10 +1,10 @@
 // What the polls of one agent have shown about LLDP. A poll that fails, or reads only a part, leaves the rest in place
 // for a while.
 
+internal import AgentRecords
 internal import Bytes
 internal import FabricHealth
 internal import SNMP
-internal import ShardEngine
 
 struct LLDPRecord {
     private struct Entry {

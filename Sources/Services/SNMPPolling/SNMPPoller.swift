@@ -1,6 +1,7 @@
 // Polls agents for their names, in a single server or on the leading coordinator. It learns of agents by a query, so
 // ingest never waits for it. Each poll blocks a thread of its own.
 
+package import AgentRecords
 package import Bytes
 package import Clocks
 internal import Datagrams
@@ -9,8 +10,9 @@ package import Labels
 package import Logging
 internal import Queries
 package import QueryDistribution
+internal import QueryScope
+internal import ShardEngine
 package import SNMP
-package import ShardEngine
 package import Supervision
 
 package actor SNMPPoller {

@@ -6,9 +6,10 @@ internal import Bytes
 internal import Definitions
 package import History
 package import Labels
+internal import MetricCatalogue
 internal import Monitors
 package import Queries
-internal import ShardEngine
+internal import QueryScope
 
 extension TrafficService {
     package func countingLAGsOnce(_ query: MetricQuery, selectedBy selector: LabelSelector) -> MetricQuery {

@@ -1,6 +1,7 @@
 // Activates definitions in all shards of the process. Datagrams queued before the call are counted with the old definitions;
 // when it returns, all later ones are counted with the new.
 
+package import AgentRecords
 package import BGP
 internal import Bytes
 package import Labels

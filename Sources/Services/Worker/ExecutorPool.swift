@@ -1,10 +1,11 @@
 // All executors of a process: distributes shards and batches over them, and runs queries on them.
 
+package import AgentRecords
 internal import Bytes
 package import Datagrams
-internal import History
 package import HistoryStorage
 package import Membership
+package import MetricCatalogue
 package import Queries
 package import ShardEngine
 package import Workloads

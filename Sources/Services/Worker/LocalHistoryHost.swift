@@ -1,6 +1,7 @@
 // The history of this process as a host for queries. It supplies what scans need of the live state: the agents' names,
 // the topology, the routes and the flow environment.
 
+internal import AgentRecords
 package import BGP
 internal import Bytes
 package import FlowLanguage
@@ -8,7 +9,7 @@ package import History
 package import HistoryStorage
 internal import Labels
 package import NetworkTopology
-internal import Queries
+internal import QueryScope
 internal import ShardEngine
 internal import Supervision
 internal import Synchronization

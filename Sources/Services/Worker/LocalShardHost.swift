@@ -4,6 +4,7 @@ internal import Bytes
 internal import ExactStatistics
 internal import Membership
 package import Queries
+package import QueryScope
 package import ShardEngine
 private import Synchronization
 

@@ -1,11 +1,13 @@
 // Keeps the process below its memory limit: close to it, the shards drop what is least useful, step by step, until
 // there is room again. Far from it, nothing here has any effect.
 
+internal import AgentRecords
 internal import Datagrams
 internal import History
 internal import HistoryStorage
 package import Logging
-package import ShardEngine
+package import QueryScope
+internal import ShardEngine
 package import Supervision
 internal import Synchronization
 

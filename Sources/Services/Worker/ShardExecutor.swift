@@ -6,6 +6,7 @@ internal import Bytes
 package import Datagrams
 package import History
 package import Membership
+internal import QueryScope
 package import ShardEngine
 
 package final class ShardExecutor: Sendable {

@@ -4,8 +4,9 @@
 internal import Bytes
 internal import Clocks
 internal import History
+internal import HostLocation
+internal import HostScans
 package import Monitors
-internal import NetworkModel
 package import QueryDistribution
 internal import ShardEngine
 package import Supervision

@@ -1,1 +1,1 @@
-../../../Sources/API/RestAPI/History/TimeText.swift
+../../../Sources/API/RestAPI/Shared/TimeText.swift

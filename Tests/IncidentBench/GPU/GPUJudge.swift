@@ -1,6 +1,7 @@
 // Compares the problems and pages of a GPU scenario with the simulator's ground truth. It uses no logic of the
 // detector.
 
+import AgentRecords
 import Bytes
 import FabricHealth
 import Simulator

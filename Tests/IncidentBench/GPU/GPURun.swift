@@ -1,5 +1,6 @@
 // Runs one GPU scenario, and records what Weir reports beside the simulator's ground truth.
 
+import AgentRecords
 import Bytes
 import FabricHealth
 import JSON

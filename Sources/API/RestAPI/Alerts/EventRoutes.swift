@@ -1,16 +1,18 @@
 // Routes for threshold events and records of logged flows. Both are long polls: the client sends the last number that it has
 // seen, and the answer comes when there is something newer, or is empty after the timeout.
 
+internal import AgentRecords
 internal import Bytes
 internal import Definitions
 internal import EventLogs
 internal import HTTPRouter
 internal import JSON
 internal import Labels
-internal import Monitors
+internal import MetricCatalogue
 internal import NetworkModel
 internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 internal import SFlow
 internal import ShardEngine
 internal import TrafficQueries

@@ -1,15 +1,18 @@
 // Routes for flows: the largest ones, their locations, and the available keys.
 
+internal import AgentRecords
 internal import Bytes
 internal import Definitions
 internal import FlowLanguage
-internal import HTTPRouter
 internal import History
+internal import HTTPRouter
 internal import JSON
+internal import MetricCatalogue
 internal import NetworkModel
 internal import NetworkTopology
 internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 internal import ShardEngine
 internal import TrafficQueries
 internal import Transport

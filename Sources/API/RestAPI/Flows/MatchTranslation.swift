@@ -2,15 +2,15 @@
 
 internal import Bytes
 internal import Definitions
+internal import HostLocation
 package import HTTPRouter
 internal import JSON
 internal import Monitors
-internal import NIOCore
-internal import NetworkModel
 internal import NetworkTopology
+internal import NIOCore
 internal import Transport
-internal import WorkloadService
 internal import Workloads
+internal import WorkloadService
 
 extension Route.Parameter {
     /// A route that lists it only needs to read `filter`.

@@ -1,9 +1,9 @@
 // How routes report what a result may lack or repeat.
 
 package import HTTPRouter
-internal import JSON
-package import Queries
-internal import TrafficQueries
+package import JSON
+package import QueryScope
+package import TrafficQueries
 package import Transport
 
 extension RouteRequest {
@@ -13,13 +13,13 @@ extension RouteRequest {
         return response.stating(uncertainty)
     }
 
-    func warn(about caveats: [Caveat]) {
+    package func warn(about caveats: [Caveat]) {
         for caveat in caveats { warnings.add(caveat.text) }
     }
 }
 
 extension HTTPResponse {
-    func stating(_ uncertainty: CountingUncertainty?) -> HTTPResponse {
+    package func stating(_ uncertainty: CountingUncertainty?) -> HTTPResponse {
         var response = self
         if let uncertainty { response.headers.add("weir-unknown-share", "\(uncertainty.unknownShare)") }
         return response
@@ -27,7 +27,7 @@ extension HTTPResponse {
 }
 
 extension JSONWriter {
-    mutating func member(range: ClosedRange<Double>?) {
+    package mutating func member(range: ClosedRange<Double>?) {
         if let range {
             member("range", points: [range.lowerBound, range.upperBound.isFinite ? range.upperBound : nil])
         }

@@ -1,15 +1,16 @@
 // Resolves the label selector of a request, and warns about labels that nothing has.
 
-internal import ShardEngine
-internal import QueryDistribution
-internal import Bytes
-internal import Definitions
+package import AgentRecords
+package import Bytes
+package import Definitions
 internal import FlowLanguage
 package import HTTPRouter
 package import Labels
-internal import Monitors
-internal import NetworkModel
-package import Queries
+package import Monitors
+package import NetworkModel
+internal import QueryDistribution
+package import QueryScope
+internal import ShardEngine
 internal import Transport
 
 extension RouteRequest {
@@ -67,7 +68,7 @@ extension APIContext {
     }
 
     /// The page of a list, with the selector.
-    func page(of request: RouteRequest, size: Int? = nil) async throws -> ListPage {
+    package func page(of request: RouteRequest, size: Int? = nil) async throws -> ListPage {
         var page = try request.page(size: size)
         page.scope = try await labelScope(of: request)
         return page
@@ -76,14 +77,14 @@ extension APIContext {
 
 extension LabelScope {
     /// Whether any end of a problem is selected. One without a location concerns all.
-    func contains(anyOf ends: [NetworkLocation?]) -> Bool {
+    package func contains(anyOf ends: [NetworkLocation?]) -> Bool {
         let located = ends.compactMap { end in end?.agent.map { (agent: $0, port: end?.ifIndex) } }
         return located.isEmpty || located.contains { contains($0.agent, port: $0.port) }
     }
 }
 
 extension LabelTable {
-    func warnings(aboutLabels names: [String]) -> [String] {
+    package func warnings(aboutLabels names: [String]) -> [String] {
         guard !names.isEmpty else { return [] }
         let all = devices.values
         let unknown = Set(names).filter { name in
@@ -93,7 +94,7 @@ extension LabelTable {
         return unknown.ordered().map { "nothing has the label '\($0)'; see /labels/json" }
     }
 
-    func warnings(about definition: Definition) -> [String] {
+    package func warnings(about definition: Definition) -> [String] {
         if let flow = definition.value as? FlowDefinition { return warnings(aboutLabels: flow.labelNames) }
         var found: [String] = []
         if LabelScope(definition.labelSelector, in: self).ports?.isEmpty == true {
@@ -109,9 +110,9 @@ extension LabelTable {
 
 extension LabelMonitor {
     /// The parameter `from` of a change of rules, and the rules before it.
-    typealias Correction = (start: Int64, earlier: PersistentDictionary<String, LabelRule>)
+    package typealias Correction = (start: Int64, earlier: PersistentDictionary<String, LabelRule>)
 
-    nonisolated func correction(of request: RouteRequest) throws -> Correction? {
+    package nonisolated func correction(of request: RouteRequest) throws -> Correction? {
         let now = queries.now.nanoseconds / 1_000_000 + 1
         guard let start = try request.time("from", now: now) else { return nil }
         guard start <= now else { throw HTTPProblem.badRequest("from: a change of a rule cannot begin in the future") }
@@ -123,7 +124,7 @@ extension LabelMonitor {
     }
 
     /// Waits for a change of the rules to take effect, and reports on those that the request has defined.
-    nonisolated func applyRules(named names: [String], _ correction: Correction?, for request: RouteRequest)
+    package nonisolated func applyRules(named names: [String], _ correction: Correction?, for request: RouteRequest)
         async throws
     {
         await applyRules()

@@ -1,22 +1,22 @@
 // Gives requests about the past the labels, links and hosts of their time.
 
 internal import Bytes
-internal import Facts
-internal import HTTPRouter
+package import Facts
 internal import History
-internal import Labels
-internal import Monitors
-internal import Queries
+package import HTTPRouter
+package import Labels
+package import Monitors
+package import QueryScope
 
 extension Route.Parameter {
-    static let labelTime = Route.Parameter(
+    package static let labelTime = Route.Parameter(
         "labels", "`dated` (default) uses the labels, links and hosts of each time, and `current` those of today.",
         example: "current")
 }
 
 extension Route {
     /// Makes the keys of its queries read the dated facts.
-    func joiningFacts(_ context: APIContext) -> Route {
+    package func joiningFacts(_ context: APIContext) -> Route {
         var route = self
         route.handler = { [handler] request in
             guard try !request.usesCurrentLabels else { return try await handler(request) }
@@ -49,7 +49,7 @@ extension RouteRequest {
 }
 
 extension APIContext {
-    func past(of request: RouteRequest, during interval: Range<Int64>) async throws -> LabelMonitor.Past {
+    package func past(of request: RouteRequest, during interval: Range<Int64>) async throws -> LabelMonitor.Past {
         guard try !request.usesCurrentLabels, let labels else { return .current }
         let past = await labels.past(during: interval)
         if let warning = past.warning { request.warnings.add(warning) }
@@ -58,7 +58,7 @@ extension APIContext {
 
     /// Selects each port for the times at which its labels matched.
     /// - Parameter refine: removes ports from the selection.
-    func restrict(
+    package func restrict(
         _ agents: AgentSelector, toLabelsOf request: RouteRequest, during interval: Range<Int64>,
         refine: (DatedPorts, PastNetwork) -> DatedPorts = { ports, _ in ports }
     ) async throws -> AgentSelector {
@@ -70,7 +70,7 @@ extension APIContext {
         return agents.restricted(to: PortRestriction(ports, moves: network.moves))
     }
 
-    func ports(of request: RouteRequest, in network: PastNetwork) async throws -> DatedPorts {
+    package func ports(of request: RouteRequest, in network: PastNetwork) async throws -> DatedPorts {
         let selector = try request.labelSelector()
         let ports = network.ports(matching: selector)
         try warn(about: selector, isEmpty: ports.ports.isEmpty, in: await labelTable(for: request), request)

@@ -1,14 +1,14 @@
 // Routes that show the labels. The rules are definitions (`DefinitionRoutes`).
 
 internal import Bytes
-internal import Definitions
+package import Definitions
 package import HTTPRouter
-internal import JSON
+package import JSON
 package import Labels
 internal import NetworkModel
 internal import NetworkTopology
-internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 
 package enum LabelRoutes {
     package static func routes(_ context: APIContext) -> [Route] { [values(context), devices(context)] }
@@ -23,7 +23,7 @@ package enum LabelRoutes {
                 Route.Parameter("name", "Only this label; may be repeated.", example: "tier"),
                 Route.Parameter("limit", "Maximum number of values per label (default 1000).", example: "10"), .label,
             ] + Route.Parameter.paging(searching: "a value", limit: nil),
-            answer: FabricRoutes.object, problems: [400: "invalid parameter", 503: "the labels are not loaded yet"]
+            answer: .object, problems: [400: "invalid parameter", 503: "the labels are not loaded yet"]
         ) { request in
             let page = try request.page(size: request.count("limit", default: 1_000, max: 1_000_000))
             let names = request.values("name").filter { !$0.isEmpty }
@@ -45,7 +45,7 @@ package enum LabelRoutes {
             queryParameters: [
                 Route.Parameter("ports", "true adds the ports by ifIndex, without inherited labels.", example: "true")
             ] + Route.Parameter.paging(searching: "the address or name of a device"),
-            answer: FabricRoutes.object, problems: [400: "invalid parameter", 503: "the labels are not loaded yet"]
+            answer: .object, problems: [400: "invalid parameter", 503: "the labels are not loaded yet"]
         ) { request in
             let includesPorts = try request.isSet("ports")
             let page = try request.page()
@@ -117,7 +117,7 @@ extension LabelSet {
 }
 
 extension RuleOutcome {
-    var json: JSONValue {
+    package var json: JSONValue {
         .members([
             "switches": .count(counts.switches), "ports": .count(counts.ports), "prefixes": .count(counts.prefixes),
             "unknownSwitches": unknownSwitches > 0 ? .count(unknownSwitches) : nil,

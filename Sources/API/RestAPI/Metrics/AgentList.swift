@@ -82,7 +82,7 @@ enum AgentList {
         Route(
             .get, "/agents/totals/json", needs: .read, group: "Agents", summary: "Get the totals of all agents",
             details: "Weir extension. The numbers of `agents` and `dataSources`, and of received and lost datagrams.",
-            answer: FabricRoutes.object
+            answer: .object
         ) { _ in
             let totals = try await context.queries.census(AgentCensusQuery(listing: nil), at: context.queries.now)
                 .totals

@@ -3,9 +3,9 @@
 internal import Bytes
 internal import HTTPRouter
 internal import JSON
-internal import NetworkModel
 internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 internal import SFlow
 internal import ShardEngine
 

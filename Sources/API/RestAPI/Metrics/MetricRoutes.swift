@@ -1,16 +1,19 @@
 // Routes for metric names, all metrics of one agent, and statistics over many data sources.
 
+internal import AgentRecords
 internal import Bytes
 internal import ExactStatistics
 internal import HTTPRouter
-internal import JSON
+package import JSON
+internal import MetricCatalogue
 internal import NIOCore
-internal import Queries
+package import Queries
 internal import QueryDistribution
-internal import ShardEngine
+internal import QueryScope
+package import ShardEngine
 internal import TrafficQueries
 
-enum MetricRoutes {
+package enum MetricRoutes {
     static func routes(_ context: APIContext) -> [Route] { [names(context), agent(context), statistics(context)] }
 
     private static func names(_ context: APIContext) -> Route {
@@ -85,7 +88,7 @@ enum MetricRoutes {
         }
     }
 
-    static func write(_ answer: MetricAnswer, _ instant: Instant, _ json: inout JSONWriter) {
+    package static func write(_ answer: MetricAnswer, _ instant: Instant, _ json: inout JSONWriter) {
         json.object { json in
             if let place = answer.place {
                 json.member("agent", place.place.agent.description)

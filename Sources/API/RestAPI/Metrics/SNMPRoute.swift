@@ -1,5 +1,6 @@
 // The state of SNMP polling, which explains why a port has no name.
 
+internal import AgentRecords
 internal import Bytes
 package import HTTPRouter
 internal import JSON
@@ -9,7 +10,6 @@ internal import Queries
 internal import QueryDistribution
 internal import SNMP
 package import SNMPPolling
-internal import ShardEngine
 internal import Transport
 
 package enum SNMPRoute {

@@ -1,11 +1,13 @@
 // Routes that return rows: tables with selected columns, and complete dumps.
 
+internal import AgentRecords
 internal import Bytes
 internal import HTTPRouter
 internal import JSON
 internal import NIOCore
 internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 internal import ShardEngine
 internal import Transport
 

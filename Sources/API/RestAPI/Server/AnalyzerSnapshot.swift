@@ -9,6 +9,7 @@ package import Ingest
 internal import JSON
 internal import Membership
 package import Queries
+package import QueryScope
 internal import SFlow
 package import ShardEngine
 internal import Supervision

@@ -24,7 +24,7 @@ extension Route {
 
 extension APISchemas {
     /// Bytes that a client must not encode or decode as JSON.
-    static let file = #"{"type":"string","format":"binary"}"#
+    package static let file = #"{"type":"string","format":"binary"}"#
 
     /// Gives `items` to each array that lacks them. JSON Schema allows their absence, but generators do not.
     static func completed(_ schema: String) -> String {

@@ -4,8 +4,9 @@
 internal import Bytes
 internal import Definitions
 package import HTTPRouter
+internal import MetricCatalogue
 package import Queries
-package import ShardEngine
+package import QueryScope
 
 extension APIContext {
     /// Number of names checked per request.

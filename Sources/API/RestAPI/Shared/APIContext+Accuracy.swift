@@ -1,23 +1,26 @@
 // Adds warnings to results that follow their query exactly, but probably not its intent. The texts have no numbers,
 // because each different one is logged.
 
-internal import BGP
+internal import AgentRecords
+package import BGP
 internal import BGPSpeaker
 internal import Bytes
 internal import Definitions
 internal import FabricHealth
 package import FlowLanguage
+package import History
 package import HTTPRouter
-internal import History
 internal import Membership
+internal import MetricCatalogue
 internal import Monitors
 internal import NetworkTopology
 package import Queries
 internal import QueryDistribution
+internal import QueryScope
 internal import ShardEngine
 internal import TrafficQueries
-internal import WorkloadService
 internal import Workloads
+internal import WorkloadService
 
 enum AccuracyCheck: Hashable {
     case lagOverlap(LAGOverlapQuery)
@@ -82,7 +85,7 @@ extension APIContext {
         if isShared == true { request.warnings.add(Self.sharedHostWarning) }
     }
 
-    func warnAboutAccuracy(of query: HistoryFlowsQuery, in request: RouteRequest) async {
+    package func warnAboutAccuracy(of query: HistoryFlowsQuery, in request: RouteRequest) async {
         let addsEdgePorts = query.mode == .edge || query.mode == .sum && query.agents.base == .edge
         if addsEdgePorts { await warnIfTopologyIsPartial(in: request) }
         await warnAboutStaleRoutes(for: query.definition, in: request)
@@ -95,13 +98,13 @@ extension APIContext {
     }
 
     /// By the LAGs that exist now.
-    func warnAboutAccuracy(of query: HistoryMetricsQuery, in request: RouteRequest) async {
+    package func warnAboutAccuracy(of query: HistoryMetricsQuery, in request: RouteRequest) async {
         guard query.terms.contains(where: { $0.aggregation == .sum && $0.ifIndex == nil }) else { return }
         let overlap = LAGOverlapQuery(agents: query.agents, filter: query.filter.attributes, ports: query.filter.list)
         await warnAboutLAGs(overlap, in: request)
     }
 
-    func warnAboutAccuracy(of query: UsageQuery, in request: RouteRequest) async {
+    package func warnAboutAccuracy(of query: UsageQuery, in request: RouteRequest) async {
         guard query.isSum, query.facts == nil else { return }
         let overlap = LAGOverlapQuery(agents: query.agents, filter: query.filter.attributes, ports: query.filter.list)
         await warnAboutLAGs(overlap, in: request)
@@ -148,7 +151,7 @@ extension APIContext {
 }
 
 extension RouteRequest {
-    func warnIfStale(neighbor: String, _ status: NeighborStatus?) {
+    package func warnIfStale(neighbor: String, _ status: NeighborStatus?) {
         guard let status, !status.isUp else { return }
         warnings.add("the BGP session with \(neighbor) is down, so its routes may be stale or missing")
     }

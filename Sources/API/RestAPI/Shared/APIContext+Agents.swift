@@ -2,8 +2,9 @@
 
 internal import Definitions
 package import HTTPRouter
-package import Queries
+internal import Queries
 internal import QueryDistribution
+package import QueryScope
 
 extension APIContext {
     /// The agents that `{agents}` in the path and the label selector select.

@@ -2,14 +2,15 @@
 
 internal import Bytes
 internal import Labels
-internal import NetworkModel
-internal import Queries
+package import NetworkModel
+package import Queries
 internal import QueryDistribution
-internal import ShardEngine
+package import QueryScope
 
 extension APIContext {
     /// - Returns: those of one page, and the number on all pages.
-    func items<List: AgentListQuery>(of list: List.Type, at agents: AgentSelector, _ page: ListPage) async throws
+    package func items<List: AgentListQuery>(of list: List.Type, at agents: AgentSelector, _ page: ListPage)
+        async throws
         -> (items: ArraySlice<List.Item>, count: Int)
     {
         let instant = queries.now

@@ -1,16 +1,16 @@
 // Divides a list with a row for each port among several requests. Unlike an offset, a part has the same agents in each
 // request, however the rows change meanwhile.
 
-internal import HTTPRouter
-internal import Queries
+package import HTTPRouter
+package import QueryScope
 
 extension Route.Parameter {
-    static let part = Route.Parameter(
+    package static let part = Route.Parameter(
         "part", "Only this partition of the agents: `3/8` is the third of eight.", example: "1/1")
 }
 
 extension APIContext {
-    func restrict(_ agents: AgentSelector, toPart text: String?) async throws -> AgentSelector {
+    package func restrict(_ agents: AgentSelector, toPart text: String?) async throws -> AgentSelector {
         guard let text else { return agents }
         guard let part = AgentPart(text) else {
             throw HTTPProblem.badRequest(

@@ -1,7 +1,7 @@
 // Runs the checks behind warnings, so that they take a bounded share of the CPU time and hardly delay a response.
 
 internal import Clocks
-internal import Queries
+internal import QueryScope
 internal import Supervision
 
 actor CachedChecks<Key: Hashable & Sendable, Value: Sendable> {

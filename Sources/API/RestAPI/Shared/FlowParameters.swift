@@ -3,6 +3,7 @@
 
 package import HTTPRouter
 package import Queries
+package import QueryScope
 
 extension RouteRequest {
     /// The agents that `{agents}` in the path selects.

@@ -1,12 +1,12 @@
 // The JSON that a request brings.
 
-internal import HTTPRouter
-internal import JSON
+package import HTTPRouter
+package import JSON
 internal import NIOCore
 internal import Transport
 
 extension RouteRequest {
-    func json(bytesMax: Int) throws -> JSONValue {
+    package func json(bytesMax: Int) throws -> JSONValue {
         let text = http.body.getBytes(at: http.body.readerIndex, length: http.body.readableBytes) ?? []
         guard !text.isEmpty else { throw HTTPProblem.badRequest("the request body is empty: expected JSON") }
         guard text.count <= bytesMax else { throw HTTPProblem(413, "the request body exceeds \(bytesMax) bytes") }

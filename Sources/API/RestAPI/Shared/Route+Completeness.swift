@@ -1,7 +1,7 @@
 // Reports in response headers how many shards contributed to a result, so that a partial result never looks complete.
 
 package import HTTPRouter
-internal import Queries
+internal import QueryScope
 internal import Transport
 
 extension Route {

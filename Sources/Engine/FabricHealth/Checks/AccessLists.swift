@@ -1,9 +1,8 @@
 // Which input discards are intended. The reasons come from the history, whose queries are late or fail under load. That
 // makes a reason unknown; it does not make the discards a fault.
 
+package import AgentRecords
 internal import Bytes
-package import NetworkModel
-internal import ShardEngine
 
 struct AccessLists: Sendable {
     private struct Filter {

@@ -2,8 +2,9 @@
 // agree, but it sends less than it receives. Access lists do that too, so samples must also have been forwarded to a
 // port that does not send them.
 
+internal import AgentCoverage
+internal import AgentRecords
 package import Bytes
-internal import ShardEngine
 
 package struct BlackHoles: Sendable {
     /// A switch's ingress samples by their output port. Unit: bits per second, as of all rates here.

@@ -1,9 +1,9 @@
 // Selects the check of an object. A report lists the results that are failing; an incident ends only when the same check
 // is healthy, because the absence of a problem proves nothing: the agent, a shard or Weir itself may be away.
 
+internal import AgentRecords
 package import Bytes
 internal import NetworkTopology
-internal import ShardEngine
 
 /// The check of one object for one kind of problem, from `since` until the time of a report.
 package struct Check: Sendable {

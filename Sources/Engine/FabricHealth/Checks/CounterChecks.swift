@@ -1,7 +1,7 @@
 // Checks the counters of a port for an interval: the latest polls, or recorded ones. Both apply the shards' limits.
 
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 
 extension FabricReport {
     /// The number of polls that prove a port healthy although its rates are missing or near a limit.

@@ -1,5 +1,6 @@
 // Reports the parts of a switch that have stopped while the rest is heard: a sub-agent, or packet sampling.
 
+internal import AgentCoverage
 internal import Bytes
 internal import NetworkModel
 

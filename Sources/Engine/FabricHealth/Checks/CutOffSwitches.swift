@@ -1,8 +1,9 @@
 // Finds switches that a wrong VLAN or bridge configuration has cut off while their links stay up. Their hosts soon give
 // up, and the link then looks idle, so the evidence is what happened when its traffic ended.
 
+internal import AgentCoverage
+internal import AgentRecords
 package import Bytes
-internal import ShardEngine
 
 package struct CutOffSwitches: Sendable {
     /// The numbers of samples that an input port has received.

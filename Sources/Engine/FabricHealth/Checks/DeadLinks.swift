@@ -1,8 +1,9 @@
 // Finds links that have a carrier but deliver nothing. Spanning tree or routing soon moves the traffic elsewhere, which
 // leaves too few packets to measure a loss; but their own frames do not arrive either.
 
+internal import AgentCoverage
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 
 struct DeadLinks: Sendable {
     /// By agent and ifIndex: the first and the latest poll at which a port received nothing.

@@ -1,7 +1,7 @@
 // What the loss of a port, a link or several switches means for the traffic.
 
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 
 struct Impact {
     /// How many of some cables still work, and their utilization.

@@ -1,7 +1,8 @@
 // Reports links that are down or flapping, and recognizes the problems that they cause.
 
+internal import AgentCoverage
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 
 struct LinkProblems {
     /// A cable that has failed or has only just recovered.

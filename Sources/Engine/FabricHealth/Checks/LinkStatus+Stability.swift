@@ -1,7 +1,7 @@
 // Checks a cable: whether it has failed, or has stayed up. Also decides whether a port is gone.
 
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 
 extension LinkStatus {
     /// A flapping link must be stable for this long.

@@ -1,9 +1,10 @@
 // Decides whether a cable is down. Its ends are polled at different times, and one end alone cannot tell a cut from a
 // shutdown or a reboot at the other, so a verdict waits for both unless one is conclusive.
 
+internal import AgentCoverage
+internal import AgentRecords
 internal import Bytes
 internal import NetworkTopology
-internal import ShardEngine
 
 struct LinkStatus {
     struct Port {

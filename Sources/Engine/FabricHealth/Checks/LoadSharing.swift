@@ -4,9 +4,9 @@
 // one neighbor. Nor does it export the state of spanning trees and bonds, so their standby links are recognized by
 // being idle.
 
+internal import AgentRecords
 internal import Bytes
 package import JSON
-internal import ShardEngine
 
 package struct LoadSharingGroup: Sendable {
     package struct Member: Sendable {

@@ -1,9 +1,9 @@
 // Measures the loss of a link from the packet counts at its two ends.
 
+internal import AgentRecords
 internal import Bytes
 internal import JSON
 internal import NetworkTopology
-internal import ShardEngine
 
 extension [LossWindow] {
     /// The shortest window that shows loss, unless a shorter one suggests that it has ended. That takes less than

@@ -1,8 +1,8 @@
 // Differences between the discovered links and the configured ones.
 
+internal import AgentRecords
 internal import Bytes
 internal import NetworkTopology
-internal import ShardEngine
 
 /// A discovered link that the configured topology does not have.
 struct TopologyDifference: Sendable {

@@ -1,8 +1,8 @@
 // Checks the faults that agents' ports have now, using the links of the last survey.
 
+package import AgentRecords
 package import Bytes
-package import NetworkModel
-internal import ShardEngine
+internal import NetworkModel
 
 struct PortProblems {
     private let report: FabricReport

@@ -2,8 +2,8 @@
 // counts. The windows and the rule are those of the live check.
 
 internal import Bytes
-package import NetworkModel
-internal import ShardEngine
+internal import NetworkModel
+package import AgentRecords
 
 /// One direction of a link, and what its recorded counters show.
 package struct RecordedLink: Sendable {

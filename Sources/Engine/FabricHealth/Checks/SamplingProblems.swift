@@ -1,8 +1,8 @@
 // Reports the ports whose samples disagree with their counters. The network may be fine, but its flows are measured
 // wrongly.
 
+internal import AgentRecords
 package import Bytes
-internal import ShardEngine
 
 struct SamplingProblems: Sendable {
     private struct Port: Hashable {

@@ -1,8 +1,9 @@
 // The rule for silent loss: when it is a problem, how severe, and when it is over. Its evidence is a difference between
 // the packet counts of a link's ends, a dead link, a black hole, or a switch that is cut off.
 
+internal import AgentCoverage
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 
 /// An observation that a port loses traffic which no counter accounts for.
 struct LossEvidence: Sendable {

@@ -1,7 +1,7 @@
 // What the analysis of GPU jobs needs to know about hosts and ports.
 
+package import AgentRecords
 package import Bytes
-internal import ShardEngine
 
 extension FabricSurvey {
     /// Whether its status and errors are known.

@@ -1,8 +1,8 @@
 // Follows PFC pauses to where they start. They travel against the traffic: a switch that is paused at an egress port
 // pauses the neighbors that send to it.
 
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 
 struct PauseOrigins {
     private let report: FabricReport

@@ -1,8 +1,8 @@
 // Finds NICs that are cabled to another rail's leaf. In a rail-optimized fabric, all NICs of a leaf have the same
 // position in their hosts, so the majority defines the leaf's rail. Other fabrics have no such majority.
 
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 
 struct RailCabling: Sendable {
     private struct Cable {

@@ -1,6 +1,7 @@
 // Whether Weir itself can hear the network. Its own outage is one problem, whatever the number of switches that it
 // hides.
 
+internal import AgentCoverage
 internal import Bytes
 internal import JSON
 

@@ -1,10 +1,11 @@
 // Combines the responses of shards with the stored inventory and Weir's own health into reports.
 
+package import AgentCoverage
+package import AgentRecords
 package import Bytes
 package import JSON
 package import NetworkModel
 package import NetworkTopology
-package import ShardEngine
 
 /// Unit: nanoseconds, as of all times in this module.
 let second: Int64 = 1_000_000_000

@@ -1,8 +1,8 @@
 // What earlier polls have shown about ports. Shards have only the latest ones, but the impact of a fault depends on
 // whether it lasts, and on what the port carried before. None of this is stored.
 
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 
 /// One kind of fault at one port, across its interruptions.
 struct FaultEpisode: Hashable, Sendable {

@@ -1,7 +1,8 @@
 // What incidents need to know about a problem beyond its location.
 
+internal import AgentCoverage
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 
 extension FabricReport {
     /// Names the LAG of a problem's port, alike at both ends. Open vSwitch and static bonds report none, so all cables

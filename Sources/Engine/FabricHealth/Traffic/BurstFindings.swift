@@ -1,8 +1,8 @@
 // What a burst means, for verdicts, incidents and the suspects of GPU jobs alike; and the bursts of the last minutes.
 
+package import AgentRecords
 internal import Bytes
 package import NetworkModel
-internal import ShardEngine
 
 /// - `senders`: the number of input ports that took part.
 package typealias PortBurst = (burst: Burst, period: Range<Int64>, senders: Int)

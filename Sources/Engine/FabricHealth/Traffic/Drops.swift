@@ -1,5 +1,6 @@
 // Dropped packets by reason, port and flow.
 
+internal import AgentRecords
 package import Bytes
 package import JSON
 package import NetworkModel

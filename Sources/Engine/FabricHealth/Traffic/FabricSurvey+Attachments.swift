@@ -1,9 +1,10 @@
 // What the directory of hosts needs to know about devices and ports.
 
+package import AgentRecords
 package import Bytes
+package import HostLocation
 package import JSON
-package import NetworkModel
-internal import ShardEngine
+internal import NetworkModel
 
 extension FabricSurvey {
     package var hostAgents: [HostAgent] {

@@ -6,9 +6,10 @@
 // A Linux router reports the input and the output port in separate samples. If the traffic has several of each, a
 // branch has only one of them.
 
-package import NetworkModel
+package import AgentRecords
 internal import Bytes
 package import JSON
+internal import NetworkModel
 
 package struct FlowPath: Sendable {
     private struct Ports: Hashable, Comparable {

@@ -1,8 +1,8 @@
 // Relates full ports to the traffic that fills them. One transfer can fill every link of its path, and is one fault.
 
+package import AgentRecords
 internal import Bytes
-package import NetworkModel
-internal import ShardEngine
+internal import NetworkModel
 
 package struct Overloads: Sendable {
     /// One direction of a port, during one overload.

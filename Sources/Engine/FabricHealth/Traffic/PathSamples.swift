@@ -1,7 +1,7 @@
 // The samples from which a path is built. An agent that captures packets at each interface reports only the input port
 // of a received packet and only the output port of a sent one; these halves are joined here.
 
-internal import NetworkModel
+internal import AgentRecords
 package import Bytes
 internal import Packets
 

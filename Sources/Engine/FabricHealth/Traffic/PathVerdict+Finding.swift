@@ -1,5 +1,6 @@
 // One fault at one location, with its time and its cause.
 
+internal import AgentRecords
 internal import Bytes
 package import JSON
 internal import NetworkModel

@@ -1,7 +1,7 @@
 // Checks the links of a verdict for silent loss, so that the result does not depend on an incident.
 
 internal import Bytes
-internal import ShardEngine
+internal import AgentRecords
 
 extension PathVerdict {
     static let unmeasuredLoss: String = "Silent loss cannot be measured on the link to"

@@ -1,10 +1,11 @@
 // Whether the network harms the traffic on a path: its own drops, the counters of its ports, and the faults that are
 // known there. Whatever could not be checked is listed, because a path without findings is not always a healthy one.
 
+package import AgentRecords
 package import Bytes
+package import HostLocation
 package import JSON
-package import NetworkModel
-internal import ShardEngine
+internal import NetworkModel
 
 package struct PathVerdict: Sendable {
     package enum Status: String, Sendable { case ok, unknown, problem }

@@ -164,3 +164,10 @@ extension FixedBytes {
         return kept
     }
 }
+
+extension PackedKey {
+    package static func text(_ key: [UInt8], separator: String) -> String {
+        // Any bytes are valid values.
+        text(unsafe key.span.bytes, separator: separator)
+    }
+}

@@ -1,9 +1,10 @@
 // Finds uplinks that large flows share during their bursts while a parallel one is free. Counters average such bursts
 // away.
 
+internal import AgentRecords
 internal import Bytes
 internal import FabricHealth
-internal import History
+internal import RDMAScans
 
 struct HashCollisions {
     /// Whether the average NIC of a job has enough samples for this check.

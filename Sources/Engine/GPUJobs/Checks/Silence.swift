@@ -4,6 +4,7 @@
 // Unless a fault persists, a stalled job without a workload counts as ended once its GPUs are idle, or after a long
 // time without GPU counters.
 
+internal import AgentRecords
 internal import Bytes
 internal import FabricHealth
 internal import History

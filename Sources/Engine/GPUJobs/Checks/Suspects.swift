@@ -1,5 +1,6 @@
 // Relates the problems of the network to the paths of jobs.
 
+internal import AgentRecords
 internal import Bytes
 internal import FabricHealth
 

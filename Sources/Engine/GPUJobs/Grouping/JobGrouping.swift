@@ -2,7 +2,7 @@
 // divided into runs, each with its own connections, and the runs that exchange data are one job.
 
 internal import Bytes
-internal import History
+internal import RDMAScans
 
 struct JobGrouping {
     struct Job {

@@ -1,7 +1,7 @@
 // The workload of each NIC over time.
 
 internal import Bytes
-internal import History
+internal import RDMAScans
 
 struct Owners {
     private(set) var workloads = Numbering<String>()

@@ -3,7 +3,7 @@
 // differs in one of these.
 
 internal import Bytes
-internal import History
+internal import RDMAScans
 
 struct StorageNodes {
     private struct Node {

@@ -1,10 +1,11 @@
 // The part of the directory of hosts that GPU jobs need, and the last hour of GPU counters, which the history does not
 // store.
 
+internal import AgentRecords
 package import Bytes
 package import FabricHealth
-package import History
-package import NetworkModel
+package import HostLocation
+package import RDMAScans
 
 package struct GPUReading: Sendable {
     package let time: Int64

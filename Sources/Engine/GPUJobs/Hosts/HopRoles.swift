@@ -4,9 +4,11 @@
 // Both are chosen for a NIC and not for a connection. A connection with a single sample would otherwise count wherever
 // it was seen. The network model says where a NIC's packets enter.
 
+internal import AgentRecords
 internal import Bytes
 internal import FabricHealth
-internal import History
+internal import HostLocation
+internal import RDMAScans
 
 struct HopRoles {
     /// By source.

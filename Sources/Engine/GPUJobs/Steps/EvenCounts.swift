@@ -1,7 +1,7 @@
 // A job's sample counts as if all times had the same downsampling. The latest minute may be much finer than the others,
 // which would turn steady storage traffic into a checkpoint, and retransmissions into data.
 
-internal import History
+internal import RDMAScans
 
 struct EvenCounts {
     /// By bin: within the job, and with storage and other jobs.

@@ -41,7 +41,7 @@ extension ArchiveListRequest {
 }
 
 /// In a message, ``AnyHistoryRequest/archivePrefix`` precedes the number of such a request.
-protocol AddressedToArchive {}
+package protocol AddressedToArchive {}
 
 /// Any request, to an archive instead of the host's own history.
 struct ArchiveRequest<Request: HistoryRequest>: HistoryRequest, AddressedToArchive {
@@ -86,5 +86,5 @@ extension ArchiveRequest {
 }
 
 extension HistoryRequest {
-    static var archiveRequestType: any HistoryRequest.Type { ArchiveRequest<Self>.self }
+    package static var archiveRequestType: any HistoryRequest.Type { ArchiveRequest<Self>.self }
 }

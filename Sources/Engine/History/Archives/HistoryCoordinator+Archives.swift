@@ -2,7 +2,7 @@
 // so it does not matter how many archives and replicas have it.
 
 internal import Bytes
-internal import Queries
+internal import QueryScope
 internal import Synchronization
 
 extension HistoryCoordinator {
@@ -110,8 +110,8 @@ private actor Member {
     }
 }
 
-final class ArchiveHost: HistoryHost {
-    let version: ArchiveVersion
+package final class ArchiveHost: HistoryHost {
+    package let version: ArchiveVersion
     private let reader: Member
     private let lastFailure = Mutex<String?>(nil)
 
@@ -123,7 +123,7 @@ final class ArchiveHost: HistoryHost {
     /// Why the archive, or a part of it, cannot be read.
     var failure: String? { lastFailure.withLock { $0 } }
 
-    func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
+    package func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
         let response = try await reader.respond(to: ArchiveRequest(version: version, request: request))
         lastFailure.withLock { $0 = response.failure ?? $0 }
         guard let value = response.value else {

@@ -1,6 +1,6 @@
 // Whether the hosts can write their history to disk and to the bucket.
 
-internal import Queries
+internal import QueryScope
 internal import Synchronization
 internal import Wire
 

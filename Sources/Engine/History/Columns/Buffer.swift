@@ -4,12 +4,12 @@
 internal import CPrefetch
 
 @safe
-struct Buffer: ~Copyable {
+package struct Buffer: ~Copyable {
     private var base = UnsafeMutableRawPointer.allocate(byteCount: 0, alignment: 16)
     private var capacity = 0
     private(set) var count = 0
 
-    init() {}
+    package init() {}
 
     deinit { unsafe base.deallocate() }
 
@@ -79,7 +79,7 @@ struct Buffer: ~Copyable {
     mutating func removeAll(from offset: Int = 0) { count = max(0, min(count, offset)) }
 
     @inline(__always)
-    func withBytes<Result>(_ body: (RawSpan) throws -> Result) rethrows -> Result {
+    package func withBytes<Result>(_ body: (RawSpan) throws -> Result) rethrows -> Result {
         let bytes = unsafe UnsafeRawBufferPointer(start: base, count: count)
         return try body(unsafe RawSpan(_unsafeBytes: bytes))
     }

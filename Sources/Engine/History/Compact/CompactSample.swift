@@ -1,8 +1,8 @@
 // A sample without its header and records. Its flags are stored in parts, and the entire row in the frames of 0.4.
 
-internal import SFlow
+package import SFlow
 
-struct CompactSample: BitwiseCopyable {
+package struct CompactSample: BitwiseCopyable {
     struct Flags: OptionSet, BitwiseCopyable {
         let rawValue: UInt16
 
@@ -32,7 +32,7 @@ struct CompactSample: BitwiseCopyable {
     /// The reason of a notification. Of a flow sample, the sample pool if there are drops: DDoS detection corrects for
     /// them with it.
     var poolOrReason: UInt32 = 0
-    var input: UInt32 = 0, output: UInt32 = 0, frameLength: UInt32 = 0, stripped: UInt32 = 0
+    package var input: UInt32 = 0, output: UInt32 = 0, frameLength: UInt32 = 0, stripped: UInt32 = 0
     var packetSequence: UInt32 = 0
     /// The number of its other records in their dictionary.
     var records: UInt32 = 0
@@ -48,12 +48,14 @@ struct CompactSample: BitwiseCopyable {
     var needsRecords: Bool { !isCommon && !flags.contains(.description) }
 
     /// - Parameter dropped: whether the definition is for drop notifications.
-    func isRead(dropped: Bool) -> Bool { flags.contains(.notification) == dropped && !flags.contains(.description) }
+    package func isRead(dropped: Bool) -> Bool {
+        flags.contains(.notification) == dropped && !flags.contains(.description)
+    }
 
     /// The number of packets that it represents.
     var scale: UInt32 { flags.contains(.isACLTriggered) ? 1 : max(1, samplingRate) }
 
-    var flowSample: FlowSample {
+    package var flowSample: FlowSample {
         @inline(__always) get {
             var sample = FlowSample(
                 sequenceNumber: 0, dataSource: dataSource, samplingRate: samplingRate, samplePool: poolOrReason,

@@ -3,14 +3,14 @@
 
 internal import Bytes
 
-struct CompactEntry: BitwiseCopyable {
-    var entry: Entry
+package struct CompactEntry: BitwiseCopyable {
+    package var entry: Entry
     /// The entry's samples or port points, by their numbers in the frame.
     var firstItem = 0, itemCount = 0
     /// The fields of a datagram's header.
-    var subAgent: UInt32 = 0, sequenceNumber: UInt32 = 0, uptime: UInt32 = 0
+    package var subAgent: UInt32 = 0, sequenceNumber: UInt32 = 0, uptime: UInt32 = 0
 
-    var items: Range<Int> { firstItem..<firstItem + itemCount }
+    package var items: Range<Int> { firstItem..<firstItem + itemCount }
 
     fileprivate static let origin = CompactEntry(entry: Entry(arrival: 0, agent: IPAddress(v4: 0)))
 

@@ -3,7 +3,7 @@
 internal import Bytes
 internal import SFlow
 
-struct EntryFilter {
+package struct EntryFilter {
     /// In stored time.
     var interval: Range<Int64>
     /// Is subtracted from the arrivals of the selected entries; see ``Timeline``.

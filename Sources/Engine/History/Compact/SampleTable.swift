@@ -1,20 +1,25 @@
 // Compact samples as rows. They are restored as sFlow, so that the same decoder and the same keys read compact and
 // original datagrams.
 
+internal import AgentRecords
 internal import Bytes
 internal import FlowLanguage
-internal import SFlow
-internal import ShardEngine
+package import SFlow
 internal import Vectors
 
 /// What a reader needs of samples besides their rows. It may get more.
-struct RowNeeds {
-    var headers = true
+package struct RowNeeds {
+    package var headers = true
     /// Records are left out unless a sample has one of these, or depends on its records; nil to read them in any case.
-    var records: FlowLayoutSet?
+    package var records: FlowLayoutSet?
+
+    package init(headers: Bool = true, records: FlowLayoutSet? = nil) {
+        self.headers = headers
+        self.records = records
+    }
 }
 
-final class SampleTable {
+package final class SampleTable {
     var headers = HeaderBlock()
     /// nil if the headers were not read.
     var headerOfSample: Vector?
@@ -25,7 +30,7 @@ final class SampleTable {
     private static let datagramBytesMax = 256 << 10
 
     @inline(__always)
-    subscript(index: Int) -> CompactSample { rows[index] }
+    package subscript(index: Int) -> CompactSample { rows[index] }
 
     /// - Parameter records: nil if they were not read; the samples then have none.
     func setRows(_ samples: [CompactSample], records: ByteDictionary?) throws {

@@ -2,7 +2,7 @@
 // but its download slot.
 
 internal import FlowLanguage
-internal import Queries
+internal import QueryScope
 internal import Wire
 
 package actor SampleExport {

@@ -1,9 +1,9 @@
 // The requests with which the leader replicates its facts, and learns those of times without a leader.
 
+internal import AgentCoverage
+internal import AgentRecords
 internal import Bytes
 package import Labels
-internal import NetworkModel
-internal import ShardEngine
 package import Wire
 
 struct FactPagesRequest: HistoryRequest {

@@ -3,7 +3,7 @@
 package import Bytes
 internal import FlowLanguage
 package import Labels
-internal import Queries
+internal import QueryScope
 
 /// The facts that the keys and the selector of a query read.
 package struct FactNeeds: Sendable {

@@ -2,10 +2,10 @@
 // data source, the agent, the direction, or nothing. A hash table with open addressing, which allocates nothing per
 // cell.
 
+internal import AgentRecords
 internal import Bytes
-internal import Queries
+internal import QueryScope
 internal import SFlow
-internal import ShardEngine
 internal import Wire
 
 struct CellOrigin: Equatable, Sendable, BitwiseCopyable {

@@ -2,7 +2,6 @@
 // the first scan had too many keys, the query is repeated for partitions of them.
 
 internal import FlowLanguage
-internal import ShardEngine
 
 struct FlowCounts {
     /// The steps of each of the largest flows, and then those of the rest.

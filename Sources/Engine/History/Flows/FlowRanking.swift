@@ -2,8 +2,7 @@
 
 internal import Bytes
 internal import FlowLanguage
-internal import Queries
-internal import ShardEngine
+internal import QueryScope
 
 struct FlowRanking {
     struct Row {

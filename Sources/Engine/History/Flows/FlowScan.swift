@@ -1,13 +1,13 @@
 // The two scans of a flow query in one process. The first finds the largest flows. The second counts those again step
 // by step, which needs little memory however many keys there are.
 
+internal import AgentRecords
 internal import Bytes
 internal import FlowLanguage
 internal import Labels
-internal import NetworkModel
-internal import Queries
+internal import PacketCounting
+internal import QueryScope
 internal import SFlow
-internal import ShardEngine
 internal import Wire
 internal import Workloads
 

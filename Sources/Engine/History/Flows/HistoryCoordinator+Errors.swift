@@ -1,7 +1,7 @@
 // The sampling error of live rates. The live tables do not count samples, but the history has the most recent ones.
 
 package import FlowLanguage
-package import Queries
+package import QueryScope
 
 extension HistoryCoordinator {
     /// The relative half-width of the 95 % confidence interval of each flow's smoothed rate; nil where it is not known.

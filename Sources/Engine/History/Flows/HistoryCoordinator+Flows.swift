@@ -1,10 +1,10 @@
 // Runs a flow query on all hosts.
 
+internal import AgentCoverage
 internal import Bytes
 internal import FlowLanguage
-internal import NetworkModel
-internal import Queries
-internal import ShardEngine
+internal import PacketCounting
+internal import QueryScope
 
 extension HistoryCoordinator {
     /// - Throws: `QueryError` for an invalid query, and ``HistoryError``.
@@ -156,7 +156,7 @@ struct FlowQueryRun {
             let place = mode == .avg ? nil : ranking.cells.index.place(row.cell)
             var flow = measured(series, divisor: mode == .avg ? Double(row.cellCount) : 1, at: place?.agent)
             flow.packedKey = Array(ranking.cells.index.key(row.cell))
-            flow.key = ActiveFlow.keyText(flow.packedKey, separator: query.definition.fs)
+            flow.key = PackedKey.text(flow.packedKey, separator: query.definition.fs)
             flow.place = place
             flow.range = flowMargins?[series].range(around: flow.total, resolution: margins.resolution)
             if flow.samples > 0 { result.flows.append(flow) }

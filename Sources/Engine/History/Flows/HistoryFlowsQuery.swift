@@ -5,11 +5,12 @@
 // samples, whereas rates and points that combine agents leave out the times at which a shard is missing, unless there
 // are no others.
 
+package import AgentCoverage
+package import AgentRecords
 package import Bytes
 package import FlowLanguage
-package import NetworkModel
-package import Queries
-package import ShardEngine
+package import PacketCounting
+package import QueryScope
 
 package struct HistoryFlowsQuery: Sendable {
     /// How a flow's totals at several data sources are combined; see `ActiveFlowsQuery.Mode`.

@@ -2,7 +2,7 @@
 
 internal import Vectors
 
-final class SamplePart {
+package final class SamplePart {
     private(set) var sampleCount = 0, headerCount = 0
     private(set) var kinds: [SampleKind] = [], shapes: [HeaderShape] = []
     private let sections: [SectionReader]

@@ -2,10 +2,10 @@
 // hash, so a partition reads little of the others.
 
 internal import Bytes
-internal import Queries
-internal import Wire
+internal import QueryScope
+package import Wire
 
-struct AgentPartition: Sendable {
+package struct AgentPartition: Sendable {
     let hashes: ClosedRange<UInt64>
 
     static let all = AgentPartition(hashes: 0...UInt64.max)
@@ -47,12 +47,12 @@ struct AgentPartition: Sendable {
 }
 
 extension AgentPartition: WireCodable {
-    func encode(into writer: inout WireWriter) {
+    package func encode(into writer: inout WireWriter) {
         writer.write(hashes.lowerBound)
         writer.write(hashes.upperBound)
     }
 
-    init(from reader: inout WireReader) throws(WireError) {
+    package init(from reader: inout WireReader) throws(WireError) {
         let first: UInt64 = try reader.value()
         let last: UInt64 = try reader.value()
         guard first <= last else { throw reader.fault(.badValue) }

@@ -1,6 +1,6 @@
 // A scan of the ports that a filter selects. Earlier releases refuse it, instead of ignoring the filter.
 
-internal import Queries
+internal import QueryScope
 internal import Wire
 
 struct FilteredPortsRequest: HistoryRequest {

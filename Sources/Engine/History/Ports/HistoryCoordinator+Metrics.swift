@@ -1,10 +1,9 @@
 // Runs a query for port counters on all hosts: one scan for the aggregates and the ranking of ports, and one for their
 // series.
 
+internal import AgentCoverage
 internal import Bytes
-internal import NetworkModel
-internal import Queries
-internal import ShardEngine
+internal import QueryScope
 
 extension HistoryCoordinator {
     /// - Throws: `QueryError` for an invalid query, and ``HistoryError``.

@@ -1,7 +1,7 @@
 // Computes each layer of port counters from the one before: the mean and the maximum of every port over a longer step.
 
+internal import AgentCoverage
 internal import Bytes
-internal import NetworkModel
 internal import Synchronization
 
 extension HistoryMaintenance {

@@ -1,9 +1,9 @@
 // A query for the port counters of a past interval, and its result.
 
+package import AgentCoverage
+internal import AgentRecords
 package import Bytes
-package import NetworkModel
-package import Queries
-internal import ShardEngine
+package import QueryScope
 
 package struct HistoryMetricsQuery: Sendable {
     package enum Aggregation: String, CaseIterable, Sendable { case max, min, sum, avg }

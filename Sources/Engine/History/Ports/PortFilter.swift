@@ -1,8 +1,9 @@
 // Selects among the ports of a query's agents.
 
+internal import AgentRecords
 package import Bytes
-internal import Queries
-package import ShardEngine
+internal import MetricCatalogue
+package import QueryScope
 package import Wire
 
 package struct PortFilter: Equatable, Sendable {

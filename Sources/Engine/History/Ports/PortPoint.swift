@@ -7,17 +7,17 @@
 // A list of values is a word with two bits per metric (absent, 0, 1, or other), followed by the other values as 32-bit
 // floats. Errors, discards and statuses therefore usually take no space.
 
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 
-struct PortPoint {
-    typealias Values = SIMD16<Float>
+package struct PortPoint {
+    package typealias Values = SIMD16<Float>
 
-    let ifIndex: UInt32
+    package let ifIndex: UInt32
     /// Not empty.
-    var interval: Range<Int64>
+    package var interval: Range<Int64>
     /// In the order of `PortReading.metrics`; NaN if absent.
-    var means: Values, maxima: Values
+    package var means: Values, maxima: Values
 
     static let metricCount = 12
     static let millisecond: Int64 = 1_000_000

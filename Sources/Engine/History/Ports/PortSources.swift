@@ -2,7 +2,7 @@
 // port's selected history. The history of a shard that has moved, or of a switch with a new address, is spread
 // over several hosts.
 
-internal import NetworkModel
+internal import AgentCoverage
 
 struct PortSources: Sendable {
     typealias Part = (host: any HistoryHost, selection: Selection)

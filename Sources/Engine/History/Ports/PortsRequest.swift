@@ -1,18 +1,21 @@
 // The scan of port counters in one process: the totals of each port, and series of single ports or of all together.
 
-internal import Bytes
-internal import NetworkModel
-internal import Queries
+package import Bytes
+internal import QueryScope
 internal import SFlow
-internal import ShardEngine
 internal import Vectors
-internal import Wire
+package import Wire
 
-struct PortID: Hashable, Comparable, Sendable, BitwiseCopyable {
-    let agent: IPAddress
-    let ifIndex: UInt32
+package struct PortID: Hashable, Comparable, Sendable, BitwiseCopyable {
+    package let agent: IPAddress
+    package let ifIndex: UInt32
 
-    static func < (a: PortID, b: PortID) -> Bool { (a.agent, a.ifIndex) < (b.agent, b.ifIndex) }
+    package init(agent: IPAddress, ifIndex: UInt32) {
+        self.agent = agent
+        self.ifIndex = ifIndex
+    }
+
+    package static func < (a: PortID, b: PortID) -> Bool { (a.agent, a.ifIndex) < (b.agent, b.ifIndex) }
 }
 
 /// A metric of all selected ports, or of those with one ifIndex.
@@ -147,12 +150,12 @@ extension Steps {
 // MARK: Messages
 
 extension PortID: WireCodable {
-    func encode(into writer: inout WireWriter) {
+    package func encode(into writer: inout WireWriter) {
         writer.write(agent)
         writer.write(ifIndex)
     }
 
-    init(from reader: inout WireReader) throws(WireError) {
+    package init(from reader: inout WireReader) throws(WireError) {
         self.init(agent: try reader.value(), ifIndex: try reader.value())
     }
 }

@@ -1,24 +1,23 @@
 // Selects the polls and rollups that a scan of port counters reads, and finds the ports to which they belong now.
 
-internal import Bytes
-internal import NetworkModel
-internal import Queries
+internal import AgentCoverage
+internal import AgentRecords
+package import Bytes
 internal import SFlow
-internal import ShardEngine
 internal import Vectors
 
 /// The selected polls or rollups of one frame or block.
-struct SelectedPolls {
+package struct SelectedPolls {
     let columns: PollColumns
-    let tier: Int
+    package let tier: Int
     private(set) var rows = Vector()
     /// The ports, with their current addresses and ifIndexes.
-    private(set) var ports: [PortID] = []
+    package private(set) var ports: [PortID] = []
     /// The selected part of each row's time.
     private(set) var intervals: [Range<Int64>] = []
 
     /// One selected poll. It has the ifIndex of its time.
-    func point(_ index: Int) -> PortPoint { columns.point(Int(rows[index]), during: intervals[index]) }
+    package func point(_ index: Int) -> PortPoint { columns.point(Int(rows[index]), during: intervals[index]) }
 
     /// - Parameter times: to which the polls are clamped.
     @inline(__always)
@@ -38,15 +37,26 @@ struct SelectedPolls {
 }
 
 /// The ports of a selection that a scan reads.
-struct PortScope {
+package struct PortScope {
     /// nil for all.
-    var agents: Set<IPAddress>?
+    package var agents: Set<IPAddress>?
     var partition = AgentPartition.all
     var filter = PortFilter.none
     /// Positions in `PortReading.metrics`.
-    var metrics: Set<Int>
+    package var metrics: Set<Int>
     /// Polls must overlap it.
     var interval = Int64.min..<Int64.max
+
+    package init(
+        agents: Set<IPAddress>? = nil, partition: AgentPartition = AgentPartition.all,
+        filter: PortFilter = PortFilter.none, metrics: Set<Int>, interval: Range<Int64> = Int64.min..<Int64.max
+    ) {
+        self.agents = agents
+        self.partition = partition
+        self.filter = filter
+        self.metrics = metrics
+        self.interval = interval
+    }
 }
 
 extension ScannedAgent {
@@ -71,7 +81,7 @@ extension ScannedAgent {
 extension ScanContext {
     /// Calls `body` with some of the selected polls or rollups at a time.
     /// - Returns: the times that could not be read.
-    func scanPorts(
+    package func scanPorts(
         _ selection: Selection, in bounds: Range<Int64>, _ scope: PortScope, until isDone: () -> Bool = { false },
         _ body: (SelectedPolls) -> Void
     ) -> Intervals {

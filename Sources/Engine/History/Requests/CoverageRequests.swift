@@ -1,16 +1,16 @@
 // Reads the coverage that hosts have recorded: what a result lacks, and which sub-agents fail now.
 
+package import AgentCoverage
+internal import AgentRecords
 package import Bytes
-package import NetworkModel
 internal import NetworkTopology
-internal import Queries
-internal import ShardEngine
+internal import QueryScope
 internal import Synchronization
 internal import Wire
 
 extension ScanPlan {
     /// What the selected agents did not deliver at the times that the plan reads.
-    func agentCoverage(_ steps: Steps) async throws -> CoverageSummary {
+    package func agentCoverage(_ steps: Steps) async throws -> CoverageSummary {
         let responses = try await collect { CoverageRequest(selection: $0, steps: steps) }
         var summary = responses.reduce(into: CoverageSummary()) { $0.merge($1) }
         if responses.count < parts.count { summary.isPartial = true }

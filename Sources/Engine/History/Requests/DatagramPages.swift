@@ -2,7 +2,7 @@
 // is a short scan of its own, so a slow reader retains no blocks.
 
 package import Bytes
-package import Queries
+package import QueryScope
 internal import SFlow
 internal import Wire
 

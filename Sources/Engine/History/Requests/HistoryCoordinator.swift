@@ -1,10 +1,10 @@
 // Queries the history of all hosts and merges the results: the only path for such queries, in one process and in a
 // cluster.
 
-internal import FlowLanguage
+package import AgentCoverage
 package import Bytes
-package import NetworkModel
-internal import Queries
+internal import FlowLanguage
+internal import QueryScope
 internal import Synchronization
 
 /// Each class has its own slots, so that neither slow downloads nor dashboards keep the detectors from running.
@@ -15,7 +15,7 @@ package enum QueryClass: CaseIterable, Sendable {
 }
 
 package final class HistoryCoordinator: Sendable {
-    let hosts: @Sendable () -> [any HistoryHost]
+    package let hosts: @Sendable () -> [any HistoryHost]
     private let now: @Sendable () -> Int64
     private let running = Mutex<[QueryClass: Int]>([:])
     private let sources = Mutex(Sources())
@@ -116,7 +116,7 @@ package final class HistoryCoordinator: Sendable {
         deinit { coordinator.running.withLock { $0[queryClass]? -= 1 } }
     }
 
-    func admitted<Result>(_ body: () async throws -> Result) async throws -> Result {
+    package func admitted<Result>(_ body: () async throws -> Result) async throws -> Result {
         let admission = try admit()
         defer { extendLifetime(admission) }
         for _ in 1..<HistoryCoordinator.attemptsMax {
@@ -125,7 +125,9 @@ package final class HistoryCoordinator: Sendable {
         return try await body()
     }
 
-    func plan(_ request: SurveyRequest, isExact: Bool, costMax: Int = ScanPlan.costMax, past: Range<Int64>? = nil)
+    package func plan(
+        _ request: SurveyRequest, isExact: Bool, costMax: Int = ScanPlan.costMax, past: Range<Int64>? = nil
+    )
         async throws -> ScanPlan
     {
         // Read the time first, so that all scans of the query see the same datagrams.

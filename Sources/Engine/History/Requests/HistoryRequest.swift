@@ -1,7 +1,7 @@
 // Requests from a coordinator to a process that records history: its own process, or a worker behind a connection.
 
 internal import Bytes
-package import Queries
+package import QueryScope
 internal import Synchronization
 package import Wire
 
@@ -78,47 +78,6 @@ extension HistoryError: CustomStringConvertible {
     }
 }
 
-/// A request of any type, as a message.
-package struct AnyHistoryRequest: WireCodable, Sendable {
-    package let request: any HistoryRequest
-
-    /// No request has this number.
-    private static let archivePrefix: UInt8 = 90
-    /// Release 0.4 also used the number 200, and treats its refusal as unknown activity.
-    private static let types: [any HistoryRequest.Type] = [
-        ArchiveListRequest.self, StorageRequest.self, FactPagesRequest.self, ReportedDevicesRequest.self,
-        ResumptionsRequest.self, LastCountersRequest.self, StoreGapsRequest.self, NamesakesRequest.self,
-        CoverageRequest.self, SubAgentStatusRequest.self, RetireSubAgentRequest.self, FilteredPortsRequest.self,
-        HostObservationsRequest.self, PrimaryAddressesRequest.self,
-        PortDigestRequest.self, UsageRowsRequest.self, UsageTalliesRequest.self, UsageSumRequest.self,
-        SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self,
-        PinRequest.self, CellsRequest.self, SampleRowsRequest.self,
-        CountingEvidenceRequest.self, SamplingRequest.self, RestoredDatagramsRequest.self, PayloadTiersRequest.self,
-        RDMARequest.self, InferenceRequest.self, LoadWindowRequest.self,
-        PassRequest<AddressPass>.self, PassRequest<EntryPass>.self, PassRequest<PeerPass>.self,
-        PassRequest<ActivityPass>.self, PassRequest<MemberPass>.self, PassRequest<SeriesPass>.self,
-        PassRequest<TrafficPass>.self, PassRequest<CollisionPass>.self,
-    ]
-
-    package init(_ request: any HistoryRequest) { self.request = request }
-
-    package func encode(into writer: inout WireWriter) {
-        if request is any AddressedToArchive { writer.write(byte: AnyHistoryRequest.archivePrefix) }
-        writer.write(byte: type(of: request).number)
-        request.encode(into: &writer)
-    }
-
-    package init(from reader: inout WireReader) throws(WireError) {
-        var number = try reader.byte()
-        let isForArchive = number == AnyHistoryRequest.archivePrefix
-        if isForArchive { number = try reader.byte() }
-        guard let type = AnyHistoryRequest.types.first(where: { $0.number == number }) else {
-            throw reader.fault(.badValue)
-        }
-        request = try (isForArchive ? type.archiveRequestType : type).init(from: &reader)
-    }
-}
-
 /// A worker's message in return.
 package enum HistoryReply<Response: WireCodable & Sendable>: WireCodable, Sendable {
     /// A response with the CPU time of its scan; nil from earlier releases.
@@ -151,18 +110,18 @@ protocol ScanResponse {
 }
 
 /// The response to a scan.
-struct Scanned<Result: WireCodable & Sendable>: ScanResponse, WireCodable, Sendable {
-    var report: ScanReport
-    let result: Result
+package struct Scanned<Result: WireCodable & Sendable>: ScanResponse, WireCodable, Sendable {
+    package var report: ScanReport
+    package let result: Result
 
-    init(report: ScanReport, result: Result) { (self.report, self.result) = (report, result) }
+    package init(report: ScanReport, result: Result) { (self.report, self.result) = (report, result) }
 
-    func encode(into writer: inout WireWriter) {
+    package func encode(into writer: inout WireWriter) {
         writer.write(report)
         writer.write(result)
     }
 
-    init(from reader: inout WireReader) throws(WireError) {
+    package init(from reader: inout WireReader) throws(WireError) {
         report = try reader.value()
         result = try reader.value()
     }

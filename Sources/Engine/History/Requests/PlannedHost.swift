@@ -2,7 +2,7 @@
 
 internal import Synchronization
 
-final class PlannedHost: HistoryHost {
+package final class PlannedHost: HistoryHost {
     private let host: any HistoryHost
     let selection: Selection
     private let damage = Mutex(Intervals())
@@ -13,10 +13,10 @@ final class PlannedHost: HistoryHost {
     }
 
     var unreadable: Intervals { damage.withLock { $0 } }
-    var archive: ArchiveHost? { host as? ArchiveHost }
+    package var archive: ArchiveHost? { host as? ArchiveHost }
     var gapCause: GapCause? { archive?.failure.map { GapCause(times: unreadable, reason: $0) } }
 
-    func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
+    package func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
         let response = try await host.respond(to: request)
         guard var scanned = response as? any ScanResponse, !scanned.report.unreadable.isEmpty else { return response }
         // A scan also passes over the times between the selected ones, which other hosts read.

@@ -1,10 +1,10 @@
 // Decides from which host each shard is read at each time, and at which level. What no host holds is a gap, and so
 // is an outage of the collector.
 
-internal import Labels
+internal import AgentCoverage
 internal import Bytes
-internal import NetworkModel
-internal import Queries
+internal import Labels
+internal import QueryScope
 
 /// An interval for which datagrams of the selected agents are missing.
 package struct HistoryGap: Hashable, Sendable {
@@ -22,10 +22,10 @@ struct GapCause: Sendable {
 }
 
 /// What is known about the interval of a query.
-struct Coverage {
-    let gaps: [HistoryGap]
+package struct Coverage {
+    package let gaps: [HistoryGap]
     /// The time for which anything was recorded.
-    let seconds: Double
+    package let seconds: Double
     /// The same for each step, and whether it overlaps a gap.
     let steps: [(seconds: Double, hasGap: Bool)]
 
@@ -38,12 +38,12 @@ struct Coverage {
     }
 }
 
-struct ScanPlan: Sendable {
-    typealias Part = (host: PlannedHost, selection: Selection)
+package struct ScanPlan: Sendable {
+    package typealias Part = (host: PlannedHost, selection: Selection)
 
-    private(set) var parts: [Part] = []
+    package private(set) var parts: [Part] = []
     /// The times that any host holds of any needed shard.
-    private(set) var held = Intervals()
+    package private(set) var held = Intervals()
     /// For each needed shard, the times that no host holds.
     private var missing: [Int: Intervals] = [:]
     /// The times at which shards are left out because scans could not read them, and the number of such scans.
@@ -61,11 +61,11 @@ struct ScanPlan: Sendable {
     private let identities: IdentityHistory
     private let facts: PastFacts?
     /// The work of the level that is read, and of each finer one.
-    private(set) var plannedCost = 0.0
+    package private(set) var plannedCost = 0.0
     private var finerCosts: [Double] = []
 
     /// The work of one scan, as a number of bytes in memory. A query should take less than a second.
-    static let costMax = 96 << 20
+    package static let costMax = 96 << 20
     /// Passing over a sample costs a small part of evaluating it.
     static let selectiveCostMax = 32 * costMax
     /// For other filters, which are evaluated for every sample.
@@ -168,7 +168,7 @@ struct ScanPlan: Sendable {
     var canBeRefined: Bool { !finerCosts.isEmpty }
 
     /// The plan that reads up to so many levels more finely; nil if that costs too much or reads no more.
-    func refined(by levels: Int, costMax: Int) -> ScanPlan? {
+    package func refined(by levels: Int, costMax: Int) -> ScanPlan? {
         let affordable = finerCosts.indices.suffix(levels).first { finerCosts[$0] <= Double(costMax) }
         guard let level = affordable else { return nil }
         var plan = self
@@ -179,7 +179,7 @@ struct ScanPlan: Sendable {
     }
 
     /// The plan for only those datagrams that arrived at these times.
-    func restricted(to times: Intervals) -> ScanPlan {
+    package func restricted(to times: Intervals) -> ScanPlan {
         var plan = self
         for index in parts.indices {
             plan.parts[index].selection.times = parts[index].selection.times.map { $0.intersection(times) }
@@ -237,7 +237,7 @@ struct ScanPlan: Sendable {
     }
 
     /// Sends a request to each host, and merges the results as they arrive.
-    func scan<Request: HistoryRequest, Result>(
+    package func scan<Request: HistoryRequest, Result>(
         _ request: (Selection) -> Request, merge: (Result) throws -> Void
     ) async throws -> ScanReport where Request.Response == Scanned<Result> {
         try await withThrowingTaskGroup(of: Scanned<Result>.self) { group in
@@ -256,14 +256,14 @@ struct ScanPlan: Sendable {
 
     /// The gaps in order of time.
     /// - Parameter unreadable: counts as a gap of all shards.
-    func gaps(in interval: Range<Int64>, unreadable: Intervals = Intervals()) -> [HistoryGap] {
+    package func gaps(in interval: Range<Int64>, unreadable: Intervals = Intervals()) -> [HistoryGap] {
         var incomplete = outages
         incomplete.formUnion(unreadable)
         return gaps(in: interval, ofAllShards: incomplete)
     }
 
     /// The same without the outages: the times for which the history cannot be read.
-    func unrecorded(in interval: Range<Int64>, unreadable: Intervals) -> [HistoryGap] {
+    package func unrecorded(in interval: Range<Int64>, unreadable: Intervals) -> [HistoryGap] {
         gaps(in: interval, ofAllShards: unreadable)
     }
 
@@ -291,7 +291,7 @@ struct ScanPlan: Sendable {
     }
 
     /// Also reports the shards that are missing while others are not, for the response's header.
-    func coverage(_ steps: Steps, unreadable: Intervals) -> Coverage {
+    package func coverage(_ steps: Steps, unreadable: Intervals) -> Coverage {
         let gaps = gaps(in: steps.interval, unreadable: unreadable)
         let partial = gaps.filter { held.overlaps($0.interval) || excluded.overlaps($0.interval) }
         let all = partial.reduce(into: Intervals()) { $0.insert($1.interval) }

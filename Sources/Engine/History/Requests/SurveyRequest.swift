@@ -1,20 +1,19 @@
 // The first request of every query: what a host holds, and how much work reading it would be.
 
+package import AgentCoverage
 internal import Bytes
-internal import NetworkModel
-internal import Queries
-internal import ShardEngine
-internal import Wire
+package import QueryScope
+package import Wire
 
-struct SurveyRequest: HistoryRequest {
-    enum Reading: UInt8, Sendable, WireCodable { case status, datagrams, ports, usage }
+package struct SurveyRequest: HistoryRequest {
+    package enum Reading: UInt8, Sendable, WireCodable { case status, datagrams, ports, usage }
 
-    let agents: AgentSelector
-    let interval: Range<Int64>
-    let reading: Reading
-    var needsNames = false
+    package let agents: AgentSelector
+    package let interval: Range<Int64>
+    package let reading: Reading
+    package var needsNames = false
     /// nil if the query reads no summaries.
-    var summaries: SummaryNeeds?
+    package var summaries: SummaryNeeds?
     /// The costs include the former addresses of listed agents.
     var moves = IdentityHistory()
 
@@ -22,18 +21,35 @@ struct SurveyRequest: HistoryRequest {
     var needsPayload = false
     var facts = FactNeeds()
 
-    static let number: UInt8 = 0
-    static let needsMemory = false
+    package init(
+        agents: AgentSelector, interval: Range<Int64>, reading: Reading, needsNames: Bool = false,
+        summaries: SummaryNeeds? = nil, moves: IdentityHistory = IdentityHistory(), needsPayload: Bool = false,
+        facts: FactNeeds = FactNeeds()
+    ) {
+        self.agents = agents
+        self.interval = interval
+        self.reading = reading
+        self.needsNames = needsNames
+        self.summaries = summaries
+        self.moves = moves
+        self.needsPayload = needsPayload
+        self.facts = facts
+    }
 
-    var contentVersion: Int { max(reading == .usage ? UsageRowsRequest.protocolVersion : 0, agents.protocolVersion) }
+    package static let number: UInt8 = 0
+    package static let needsMemory = false
 
-    var namedAgents: AgentSelector? {
+    package var contentVersion: Int {
+        max(reading == .usage ? UsageRowsRequest.protocolVersion : 0, agents.protocolVersion)
+    }
+
+    package var namedAgents: AgentSelector? {
         let needsNames = self.needsNames || agents.restriction.attributes != .none
         if case .listed(_, let names) = agents.base { return needsNames || !names.isEmpty ? agents.base : nil }
         return needsNames || agents.base != .all ? .all : nil
     }
 
-    func respond(_ context: ScanContext) -> Survey {
+    package func respond(_ context: ScanContext) -> Survey {
         let seen = context.store.seen
         let snapshot = HistorySnapshot(context.store)
         let listed = context.addresses(agents)
@@ -128,7 +144,7 @@ extension HistorySnapshot {
 
 typealias Surveys = [(host: any HistoryHost, survey: Survey)]
 
-struct Survey: Sendable {
+package struct Survey: Sendable {
     let shardCount: Int
     /// The addresses of listed agents, including those that only the host knows by name.
     let agents: [IPAddress]
@@ -157,7 +173,7 @@ struct Survey: Sendable {
 }
 
 extension SurveyRequest {
-    func encode(into writer: inout WireWriter) {
+    package func encode(into writer: inout WireWriter) {
         writer.write(agents)
         writer.write(interval: interval)
         writer.write(reading)
@@ -166,7 +182,7 @@ extension SurveyRequest {
         writer.write(summaries, tag: .summaryNeeds)
     }
 
-    init(from reader: inout WireReader) throws(WireError) {
+    package init(from reader: inout WireReader) throws(WireError) {
         self.init(
             agents: try reader.value(), interval: try reader.interval(), reading: try reader.value(),
             needsNames: try reader.value())
@@ -176,7 +192,7 @@ extension SurveyRequest {
 }
 
 extension Survey: WireCodable {
-    func encode(into writer: inout WireWriter) {
+    package func encode(into writer: inout WireWriter) {
         writer.write(shardCount)
         writer.write(agents)
         writer.write(ownershipIntervals)
@@ -189,7 +205,7 @@ extension Survey: WireCodable {
         writer.write(archivedElsewhere, tag: .archivedElsewhere)
     }
 
-    init(from reader: inout WireReader) throws(WireError) {
+    package init(from reader: inout WireReader) throws(WireError) {
         self.init(
             shardCount: try reader.integer(in: 1...RecordedIntervals.shardsMax), agents: try reader.value(),
             ownershipIntervals: try reader.value(),

@@ -4,14 +4,14 @@ internal import Bytes
 internal import SFlow
 internal import Vectors
 
-struct ScannedDatagram {
-    let entry: Entry
-    let agent: ScannedAgent
+package struct ScannedDatagram {
+    package let entry: Entry
+    package let agent: ScannedAgent
     /// The number of datagrams that it represents.
-    let weight: Int
+    package let weight: Int
 }
 
-final class DatagramScan {
+package final class DatagramScan {
     /// Ends the scan early.
     var isAbandoned: () -> Bool = { false }
     private let context: ScanContext
@@ -24,7 +24,7 @@ final class DatagramScan {
     private var hasSeenDownsampling = false
     private var report = ScanReport()
 
-    init(_ selection: Selection, _ context: ScanContext, for use: DatagramUse) {
+    package init(_ selection: Selection, _ context: ScanContext, for use: DatagramUse) {
         let bounds = selection.bounds ?? 0..<0
         self.context = context
         listed = context.recordedAddresses(selection)
@@ -43,7 +43,9 @@ final class DatagramScan {
     }
 
     /// Calls `body` with each datagram and its payload; see ``RecordedDatagram``. Can be called once.
-    func run(samples: HistorySnapshot.SampleConsumer? = nil, _ body: (ScannedDatagram, RawSpan) -> Void) -> ScanReport {
+    package func run(samples: HistorySnapshot.SampleConsumer? = nil, _ body: (ScannedDatagram, RawSpan) -> Void)
+        -> ScanReport
+    {
         let damaged = snapshot.read(
             parts + pinnedParts, agents: listed, isCancelled: { context.isCancelled() || isAbandoned() },
             samples: samples
@@ -68,7 +70,7 @@ final class DatagramScan {
     }
 
     /// nil if the entry does not count.
-    func select(_ entry: Entry, of part: HistorySnapshot.Part) -> ScannedDatagram? {
+    package func select(_ entry: Entry, of part: HistorySnapshot.Part) -> ScannedDatagram? {
         guard let agent = agents[entry.agent], let weight = weight(of: entry, agent, part) else { return nil }
         return ScannedDatagram(entry: entry, agent: agent.at(entry.arrival), weight: weight)
     }

@@ -1,14 +1,14 @@
 // A sum in fixed point, with 32 bits after the point. It does not depend on the order of its terms, so a cluster gets
 // the result of a single process. `ExactSum` would be too large for a table of flows.
 
-internal import Wire
+package import Wire
 
-struct FixedSum: Sendable, BitwiseCopyable {
+package struct FixedSum: Sendable, BitwiseCopyable {
     // Two words instead of an Int128, whose alignment would pad the tables.
     private var high: Int64 = 0, low: UInt64 = 0
 
     /// Limit for a term; only malicious samples have larger ones.
-    static let termMax = 9e18
+    package static let termMax = 9e18
 
     init() {}
 
@@ -50,16 +50,15 @@ struct FixedSum: Sendable, BitwiseCopyable {
         guard let whole = Int64(exactly: fixed >> 32) else { return Double(high) * 0x1p32 + Double(low) * 0x1p-32 }
         return Double(whole) + Double(low & 0xFFFF_FFFF) * 0x1p-32
     }
-
 }
 
 extension FixedSum: WireCodable {
-    func encode(into writer: inout WireWriter) {
+    package func encode(into writer: inout WireWriter) {
         writer.write(high)
         writer.write(low.byteSwapped)
     }
 
-    init(from reader: inout WireReader) throws(WireError) {
+    package init(from reader: inout WireReader) throws(WireError) {
         high = try reader.signed()
         low = try reader.unsigned().byteSwapped
     }

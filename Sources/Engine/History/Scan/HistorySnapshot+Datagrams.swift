@@ -3,7 +3,7 @@
 internal import Bytes
 
 /// What a scan does with datagrams.
-enum DatagramUse {
+package enum DatagramUse {
     /// The scan needs the original form.
     case payload
     /// The scan decodes single datagrams. Those that are still in memory need not be restored.
@@ -57,7 +57,7 @@ extension HistorySnapshot {
         }
     }
 
-    struct AgentPins {
+    package struct AgentPins {
         var times = Intervals(), levels = PinLevels()
     }
 

@@ -5,9 +5,9 @@ internal import Bytes
 internal import SFlow
 internal import Synchronization
 
-final class HistorySnapshot {
+package final class HistorySnapshot {
     /// The entries of a layer in an interval.
-    struct Part {
+    package struct Part {
         let layer: Int
         var interval: Range<Int64>
         /// For datagrams: the level at which the interval is read. For port counters: the tier.
@@ -17,11 +17,20 @@ final class HistorySnapshot {
     }
 
     /// Takes compact datagrams as they are, which saves restoring them.
-    struct SampleConsumer {
-        let needs: RowNeeds
+    package struct SampleConsumer {
+        package let needs: RowNeeds
         let rows: (SampleTable, [CompactEntry], Part) -> Void
         /// If it is set, `rows` gets only the frames of earlier releases.
         var columns: ((SamplePart, EntryFilter, Part) throws -> Void)?
+
+        package init(
+            needs: RowNeeds, rows: @escaping (SampleTable, [CompactEntry], Part) -> Void,
+            columns: ((SamplePart, EntryFilter, Part) throws -> Void)? = nil
+        ) {
+            self.needs = needs
+            self.rows = rows
+            self.columns = columns
+        }
     }
 
     /// A part within one span of the timeline, with its stored times on disk and in memory.
@@ -45,7 +54,7 @@ final class HistorySnapshot {
     /// - Parameters:
     ///   - inStoredTime: whether to use stored times instead of the clock's.
     ///   - prefersParts: whether to read the newest samples from open parts, as far as there are any.
-    init(_ store: HistoryStore, inStoredTime: Bool = false, prefersParts: Bool = false) {
+    package init(_ store: HistoryStore, inStoredTime: Bool = false, prefersParts: Bool = false) {
         let state = store.state.withLock { $0 }
         let timeline = inStoredTime ? Timeline() : state.metadata.timeline
         metadata = state.metadata

@@ -1,22 +1,22 @@
 // The dependencies of a scan.
 
+internal import AgentCoverage
+package import AgentRecords
 package import BGP
-internal import Bytes
+package import Bytes
 package import FlowLanguage
 package import Labels
-internal import NetworkModel
 package import NetworkTopology
-internal import Queries
-package import ShardEngine
+package import QueryScope
 package import Workloads
 
 /// Groups, maps, the topology and routes are those of the time of the query. `Selection.facts` has what differed.
 package struct ScanContext: Sendable {
-    let store: HistoryStore
+    package let store: HistoryStore
     /// The store of this process, whose memory budget also applies to the scan of an archive.
-    private(set) var ownStore: HistoryStore
-    let environment: FlowEnvironment
-    let topology: Topology
+    package private(set) var ownStore: HistoryStore
+    package let environment: FlowEnvironment
+    package let topology: Topology
     let routes: AgentRoutes?
     let deviceNames: DeviceDirectory
     let workloads: WorkloadTable, hasLoadedWorkloads: Bool
@@ -25,7 +25,7 @@ package struct ScanContext: Sendable {
     let profiles: [IPAddress: AgentProfile]
     let numberings: [IPAddress: [FormerNumbering]]
     let parallelism: ScanParallelism
-    let isCancelled: @Sendable () -> Bool
+    package let isCancelled: @Sendable () -> Bool
 
     package init(
         store: HistoryStore, environment: FlowEnvironment, topology: Topology, routes: AgentRoutes?,
@@ -59,7 +59,7 @@ package struct ScanContext: Sendable {
     }
 
     /// The agents that a selector lists; nil if it does not list them.
-    func addresses(_ selector: AgentSelector) -> Set<IPAddress>? {
+    package func addresses(_ selector: AgentSelector) -> Set<IPAddress>? {
         if let ports = selector.restriction.ports {
             return self.addresses(selector.base)?.intersection(ports.keys) ?? Set(ports.keys)
         }

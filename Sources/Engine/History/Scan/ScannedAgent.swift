@@ -1,26 +1,26 @@
 // An agent during a scan: which of its entries and ports are selected, and its names.
 
-internal import Vectors
-internal import Bytes
+package import AgentCoverage
+package import AgentRecords
+package import Bytes
 internal import FlowLanguage
 internal import Labels
-internal import NetworkModel
 internal import NetworkTopology
-internal import Queries
-internal import SFlow
-internal import ShardEngine
+package import QueryScope
+package import SFlow
+internal import Vectors
 
-final class ScannedAgent {
+package final class ScannedAgent {
     /// The address in its entries, and the one that the switch has now.
-    let address: IPAddress, currentAddress: IPAddress
+    package let address: IPAddress, currentAddress: IPAddress
     /// Distinguishes it from the other agents of the scan, and from itself with other names.
     fileprivate(set) var number: UInt32 = 0
     /// Whether the scan includes the counters of that switch.
     fileprivate(set) var isInScope = true
-    let times: Intervals, pins: Intervals
+    package let times: Intervals, pins: Intervals
     private let pinLevels: PinLevels
     let profile: AgentProfile?
-    let naming: AgentNaming
+    package let naming: AgentNaming
     /// Whether any of its datagrams has counted.
     var isSeen = false
     private lazy var linksOfLAGs = naming.links(ofLAGs: profile?.lags ?? []) { profile?.interfaceNames[$0] }
@@ -29,9 +29,9 @@ final class ScannedAgent {
     private var filteredPorts: Set<UInt32>?
     /// The ports that the query's restriction lists, and those that have its attributes; nil for all.
     private let listedPorts: PortSet?, matchingPorts: Set<UInt32>?
-    let isRestricted: Bool
+    package let isRestricted: Bool
     /// nil if its ifIndexes are the current ones.
-    let renumbering: PortRenumbering?
+    package let renumbering: PortRenumbering?
     /// The agent at earlier times, oldest first; nil where its entries need no translation.
     fileprivate var former: [(until: Int64, agent: ScannedAgent?)] = []
     fileprivate var numberings: [FormerNumbering] = []
@@ -81,7 +81,7 @@ final class ScannedAgent {
 
     /// The agent with the names, labels and links that its ifIndexes had at a time.
     @inline(__always)
-    func at(_ time: Int64) -> ScannedAgent {
+    package func at(_ time: Int64) -> ScannedAgent {
         let named = former.isEmpty ? self : former.first { time < $0.until }?.agent ?? self
         return factChanges.isEmpty ? named : named.period(at: time)
     }
@@ -146,7 +146,7 @@ final class ScannedAgent {
     }
 
     /// Whether a data source passes the restriction of the query's agents.
-    func admits(_ source: DataSource) -> Bool {
+    package func admits(_ source: DataSource) -> Bool {
         let ifIndex = source.isInterface ? source.index : 0
         guard labeledPorts?.contains(ifIndex) != false else { return false }
         return listedPorts?.contains(currentIfIndex(ifIndex)) != false && matchingPorts?.contains(ifIndex) != false
@@ -176,13 +176,13 @@ final class ScannedAgent {
 
     var node: String? { pastLinks[0] ?? naming.node }
 
-    func link(_ ifIndex: UInt32) -> String? {
+    package func link(_ ifIndex: UInt32) -> String? {
         if ifIndex > 0, let past = pastLinks[ifIndex] { return past }
         return naming.link(ifIndex, reported: profile?.interfaceNames[ifIndex], linksOfLAGs: linksOfLAGs)
     }
 
     /// nil if the agent is not in the topology or the data source is not an interface.
-    func portClass(_ source: DataSource) -> PortClass? {
+    package func portClass(_ source: DataSource) -> PortClass? {
         guard node != nil, source.isInterface else { return nil }
         if let known = classes[source.index] { return known }
         let found: PortClass = link(source.index) == nil ? .edge : .core
@@ -193,11 +193,11 @@ final class ScannedAgent {
 
 extension AgentSelector {
     /// The class of the ports that it selects; nil for all data sources.
-    var portClass: PortClass? { base == .edge ? .edge : base == .core ? .core : nil }
+    package var portClass: PortClass? { base == .edge ? .edge : base == .core ? .core : nil }
 }
 
 /// A cache of the agents that a scan has seen.
-struct ScannedAgents {
+package struct ScannedAgents {
     private let context: ScanContext
     private let selection: Selection
     private let pins: [IPAddress: HistorySnapshot.AgentPins]
@@ -214,7 +214,7 @@ struct ScannedAgents {
     /// Forged agent addresses must not fill the memory.
     private static let countMax = 32_768
 
-    init(
+    package init(
         _ context: ScanContext, _ selection: Selection, pins: [IPAddress: HistorySnapshot.AgentPins] = [:],
         partition: AgentPartition = .all
     ) {
@@ -243,7 +243,7 @@ struct ScannedAgents {
     }
 
     /// nil if the agent is not selected. A list of agents is not checked here: scans read only their entries.
-    subscript(address: IPAddress) -> ScannedAgent? {
+    package subscript(address: IPAddress) -> ScannedAgent? {
         mutating get {
             if let last, last.address == address { return last }
             if let known = agents[address] {

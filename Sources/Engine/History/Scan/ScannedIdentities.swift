@@ -1,10 +1,10 @@
 // Joins what the leader knows about the former addresses and ifIndexes of switches with the names that this host has
 // recorded.
 
-internal import Bytes
-internal import NetworkModel
-internal import Queries
-internal import ShardEngine
+internal import AgentCoverage
+internal import AgentRecords
+package import Bytes
+internal import QueryScope
 internal import Synchronization
 
 /// The switch that had an address at some time.
@@ -116,7 +116,7 @@ final class ScannedIdentities {
 
 extension ScanContext {
     /// The addresses under which the listed agents of a selection have data; nil if it does not list them.
-    func recordedAddresses(_ selection: Selection) -> Set<IPAddress>? {
+    package func recordedAddresses(_ selection: Selection) -> Set<IPAddress>? {
         addresses(selection.agents).map(selection.identities.recordedAddresses)
     }
 }

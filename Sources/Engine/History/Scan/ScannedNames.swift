@@ -1,10 +1,10 @@
 // Supplies the names of recorded agents to flow keys.
 
+internal import AgentCoverage
+internal import AgentRecords
 internal import Bytes
 internal import FlowLanguage
-internal import NetworkModel
 internal import NetworkTopology
-internal import ShardEngine
 
 /// The names for the datagram that is being evaluated. Unchecked Sendable, and safe: only the scan's thread uses it.
 final class ScannedNames: TopologyNames, HostDirectory, @unchecked Sendable {

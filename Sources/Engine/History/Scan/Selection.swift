@@ -1,22 +1,22 @@
 // The part of the history that one process has to read for a query.
 
+package import AgentCoverage
+package import Bytes
 internal import Labels
-internal import Bytes
-internal import NetworkModel
-internal import Queries
-internal import Wire
+package import QueryScope
+package import Wire
 
-struct Selection: Sendable {
-    let agents: AgentSelector
+package struct Selection: Sendable {
+    package let agents: AgentSelector
     /// By shard.
-    var times: [Intervals]
+    package var times: [Intervals]
     /// The finest level of datagrams, or tier of port counters, that is read.
-    var level = 0
+    package var level = 0
     /// The times at which summaries are read instead of samples.
-    var summaries = SummaryTimes()
+    package var summaries = SummaryTimes()
     /// The shards with switches of which other hosts may read other times.
-    var sharedShards: [Int] = []
-    var identities = IdentityHistory()
+    package var sharedShards: [Int] = []
+    package var identities = IdentityHistory()
     /// nil if the current labels, links and hosts apply.
     var facts: PastFacts?
     /// Limits port counters to the switches whose current address is in these shards; nil for all.
@@ -28,23 +28,23 @@ struct Selection: Sendable {
         identities.uses.filter(\.hasMoved).flatMap { [shard(of: $0.address), shard(of: $0.currentAddress)] }
     }
 
-    var bounds: Range<Int64>? {
+    package var bounds: Range<Int64>? {
         times.reduce(into: Intervals()) { all, one in one.bounds.map { all.insert($0) } }.bounds
     }
 
-    func clamped(to interval: Range<Int64>) -> Selection {
+    package func clamped(to interval: Range<Int64>) -> Selection {
         var clamped = self
         clamped.times = times.map { $0.clamped(to: interval) }
         return clamped
     }
 
-    func shard(of agent: IPAddress) -> Int { Selection.shard(of: agent, count: times.count) }
+    package func shard(of agent: IPAddress) -> Int { Selection.shard(of: agent, count: times.count) }
 
-    static func shard(of agent: IPAddress, count: Int) -> Int { Int(agent.stableHash % UInt64(count)) }
+    package static func shard(of agent: IPAddress, count: Int) -> Int { Int(agent.stableHash % UInt64(count)) }
 }
 
 extension Selection: WireCodable {
-    func encode(into writer: inout WireWriter) {
+    package func encode(into writer: inout WireWriter) {
         writer.write(agents)
         writer.write(times)
         writer.write(level)
@@ -55,7 +55,7 @@ extension Selection: WireCodable {
         writer.write(facts, tag: .pastFacts)
     }
 
-    init(from reader: inout WireReader) throws(WireError) {
+    package init(from reader: inout WireReader) throws(WireError) {
         self.init(
             agents: try reader.value(), times: try reader.value(),
             level: try reader.integer(in: 0...Layer.ranks.upperBound - 1))
@@ -69,20 +69,20 @@ extension Selection: WireCodable {
 }
 
 /// What a scan reports beside its result.
-struct ScanReport: Sendable, WireCodable {
+package struct ScanReport: Sendable, WireCodable {
     /// The coarsest downsampling of datagrams, or the longest step of port counters.
-    var coarsest = 0
+    package var coarsest = 0
     /// Times that were selected, but are damaged or have been deleted.
-    var unreadable = Intervals()
+    package var unreadable = Intervals()
     /// Whether there were more keys or ports than a scan can count.
-    var isTruncated = false
-    var summaries = SummaryReport()
+    package var isTruncated = false
+    package var summaries = SummaryReport()
     /// The number of compact datagrams that were evaluated in columns, minus that of the others.
     var columnarSurplus = 0
 
-    init() {}
+    package init() {}
 
-    mutating func merge(_ other: ScanReport) {
+    package mutating func merge(_ other: ScanReport) {
         coarsest = max(coarsest, other.coarsest)
         unreadable.formUnion(other.unreadable)
         isTruncated = isTruncated || other.isTruncated
@@ -90,7 +90,7 @@ struct ScanReport: Sendable, WireCodable {
         columnarSurplus &+= other.columnarSurplus
     }
 
-    func encode(into writer: inout WireWriter) {
+    package func encode(into writer: inout WireWriter) {
         writer.write(coarsest)
         writer.write(unreadable)
         writer.write(isTruncated)
@@ -98,7 +98,7 @@ struct ScanReport: Sendable, WireCodable {
         writer.write(columnarSurplus == 0 ? nil : columnarSurplus, tag: .columnarSurplus)
     }
 
-    init(from reader: inout WireReader) throws(WireError) {
+    package init(from reader: inout WireReader) throws(WireError) {
         coarsest = try reader.value()
         unreadable = try reader.value()
         isTruncated = try reader.value()

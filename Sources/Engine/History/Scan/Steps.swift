@@ -1,9 +1,9 @@
 // The division of a query's interval into the steps of its series.
 
-internal import Queries
-internal import Wire
+package import QueryScope
+package import Wire
 
-struct Steps: Sendable {
+package struct Steps: Sendable {
     let interval: Range<Int64>
     /// The last step may be shorter.
     let length: Int64
@@ -32,7 +32,7 @@ struct Steps: Sendable {
 
 extension Steps {
     /// - Parameter step: nil for a single one.
-    init(_ interval: Range<Int64>, step: Int64?) throws(QueryError) {
+    package init(_ interval: Range<Int64>, step: Int64?) throws(QueryError) {
         guard !interval.isEmpty, interval.lowerBound >= 0, interval.upperBound <= historyTimeMax else {
             throw QueryError("invalid interval: from must be before to, and both between the years 1970 and 2115")
         }
@@ -57,12 +57,12 @@ extension Steps {
 }
 
 extension Steps: WireCodable {
-    func encode(into writer: inout WireWriter) {
+    package func encode(into writer: inout WireWriter) {
         writer.write(interval: interval)
         writer.write(length)
     }
 
-    init(from reader: inout WireReader) throws(WireError) {
+    package init(from reader: inout WireReader) throws(WireError) {
         guard let steps = try? Steps(try reader.interval(), step: try reader.signed()) else {
             throw reader.fault(.badValue)
         }

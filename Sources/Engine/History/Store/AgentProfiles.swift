@@ -1,8 +1,8 @@
 // The last known names of the agents in the history, and those that their ifIndexes had before.
 
+internal import AgentCoverage
+internal import AgentRecords
 internal import Bytes
-internal import NetworkModel
-internal import ShardEngine
 package import Wire
 
 package struct AgentProfiles: Sendable {

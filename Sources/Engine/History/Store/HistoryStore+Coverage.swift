@@ -1,9 +1,9 @@
 // The coverage of the recorded agents, in stored time. Executors only queue their reports, so that they never wait for
 // a query that reads it.
 
+internal import AgentCoverage
+internal import AgentRecords
 internal import Bytes
-internal import NetworkModel
-internal import ShardEngine
 internal import Synchronization
 package import Wire
 

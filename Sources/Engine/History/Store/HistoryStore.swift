@@ -2,9 +2,9 @@
 // recorders, the scans and the maintenance thread; the lock is never held while entries are read or written. Times are
 // stored times; see `Timeline`.
 
+internal import AgentCoverage
+package import AgentRecords
 package import Bytes
-internal import NetworkModel
-package import ShardEngine
 internal import Synchronization
 
 package final class HistoryStore: Sendable {
@@ -17,8 +17,8 @@ package final class HistoryStore: Sendable {
     let openPartLock = Mutex(())
     let state = Mutex(State())
     let retainedTotals = RetainedTotals()
-    /// The cached windows of RDMA samples. Their memory comes on top of `bytesMax`.
-    let rdmaWindows: RetainedWindows
+    /// Its memory comes on top of `bytesMax`.
+    package let readerCache: (any ReaderCache)?
     let coverage = Mutex(CoverageLog())
     let queuedReports = Mutex<[(subAgentID: SubAgentID, report: SubAgentReport)]>([])
     let requestCompaction: (@Sendable () -> Void)?
@@ -65,11 +65,11 @@ package final class HistoryStore: Sendable {
     ///   - threads: share each compaction if one cannot keep up.
     ///   - requestCompaction: wakes a thread that calls ``compactIfFull()``. If nil, the executors do that.
     package init(
-        bytesMax: Int, rdmaBytesMax: Int = 64 << 20, writers: Int, threads: any ParallelWork = SerialWork(),
+        bytesMax: Int, readerCache: (any ReaderCache)? = nil, writers: Int, threads: any ParallelWork = SerialWork(),
         requestCompaction: (@Sendable () -> Void)? = nil
     ) {
         (self.bytesMax, self.requestCompaction) = (bytesMax, requestCompaction)
-        rdmaWindows = RetainedWindows(bytesMax: rdmaBytesMax)
+        self.readerCache = readerCache
         encoder = Mutex(ParallelEncoder(threads))
         stagingBytes = min(bytesMax / 12, max(2, threads.threadCount) * ChunkEncoder.frameBytesMax / 2)
         progress = (0..<writers).map { _ in Progress() }

@@ -27,7 +27,7 @@ package struct Intervals: Hashable, Sendable {
 
     package func contains(_ time: Int64) -> Bool { range(containing: time) != nil }
 
-    func range(containing time: Int64) -> Range<Int64>? {
+    package func range(containing time: Int64) -> Range<Int64>? {
         let index = firstIndex(endingAfter: time)
         return index < ranges.count && ranges[index].lowerBound <= time ? ranges[index] : nil
     }
@@ -136,7 +136,7 @@ extension WireReader {
         return from..<to
     }
 
-    mutating func integer(in range: ClosedRange<Int>) throws(WireError) -> Int {
+    package mutating func integer(in range: ClosedRange<Int>) throws(WireError) -> Int {
         let value: Int = try integer()
         guard range.contains(value) else { throw fault(.badValue) }
         return value
@@ -147,4 +147,4 @@ extension WireReader {
 /// 2116.
 package let historyTimeMax: Int64 = 1 << 62
 
-let second: Int64 = 1_000_000_000
+package let second: Int64 = 1_000_000_000

@@ -24,7 +24,7 @@ enum DatagramForm: CaseIterable {
 }
 
 package enum Layer {
-    static let ranks = 0..<10
+    package static let ranks = 0..<10
     /// Port counters: each poll, and the rollups of ``portSteps``.
     package static let ports = 11..<14
     /// By ``SummaryTier``.
@@ -63,7 +63,7 @@ package enum Layer {
     }
 
     /// The number of datagrams that one represents at a level.
-    static func oneIn(level: Int, exemptLevels: Int) -> Int { 1 << (2 * max(0, level - exemptLevels)) }
+    package static func oneIn(level: Int, exemptLevels: Int) -> Int { 1 << (2 * max(0, level - exemptLevels)) }
 
     /// Compact datagrams are not evicted while they take less than this percentage of the evictable bytes.
     static let compactShare = 36

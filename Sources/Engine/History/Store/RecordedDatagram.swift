@@ -5,11 +5,11 @@
 //     24  for each inferred sample, five words: class and index of its data source, sequence number, sampling rate, 1
 //         for egress the datagram
 
+internal import AgentRecords
 internal import Bytes
-internal import SFlow
-internal import ShardEngine
+package import SFlow
 
-enum RecordedDatagram {
+package enum RecordedDatagram {
     private static let fixedBytes = 24, inferredBytes = 20
 
     static func prefixBytes(inferredCount: Int) -> Int { fixedBytes + inferredCount * inferredBytes }
@@ -29,7 +29,7 @@ enum RecordedDatagram {
     }
 
     /// The position of the datagram in the payload; empty if the payload is malformed.
-    static func datagram(in payload: RawSpan) -> Range<Int> {
+    package static func datagram(in payload: RawSpan) -> Range<Int> {
         let start = (try? payload.uint32(at: 20)).map { prefixBytes(inferredCount: Int($0)) } ?? .max
         return min(start, payload.byteCount)..<payload.byteCount
     }
@@ -56,19 +56,21 @@ enum RecordedDatagram {
 }
 
 /// Completes the flow samples of a recorded datagram with what the shard inferred about them.
-struct InferredSamples {
+package struct InferredSamples {
     private var samples: [FlowSample] = []
     private var next = 0
 
-    var isEmpty: Bool { samples.isEmpty }
+    package init() {}
 
-    mutating func read(_ payload: RawSpan) {
+    package var isEmpty: Bool { samples.isEmpty }
+
+    package mutating func read(_ payload: RawSpan) {
         RecordedDatagram.readInferred(in: payload, into: &samples)
         next = 0
     }
 
     /// Must be called for each flow sample, in order.
-    mutating func completed(_ sample: FlowSample) -> FlowSample {
+    package mutating func completed(_ sample: FlowSample) -> FlowSample {
         guard next < samples.count, samples[next].dataSource == sample.dataSource,
             samples[next].sequenceNumber == sample.sequenceNumber,
             sample.samplingRate == 0 || sample.omitsDataSource
@@ -83,5 +85,5 @@ struct InferredSamples {
 
 extension FlowSample {
     /// The data source under which its flows are counted.
-    var portOrDataSource: DataSource { port.map { DataSource(classNumber: 0, index: $0) } ?? dataSource }
+    package var portOrDataSource: DataSource { port.map { DataSource(classNumber: 0, index: $0) } ?? dataSource }
 }

@@ -1,10 +1,10 @@
 // Appends entries to the history. Each executor has its own recorder and its own open blocks, so it takes the store's
 // lock only when a block is full.
 
+internal import AgentCoverage
+package import AgentRecords
 package import Bytes
-internal import NetworkModel
 internal import SFlow
-package import ShardEngine
 
 package final class Recorder: DatagramRecorder {
     package let store: HistoryStore

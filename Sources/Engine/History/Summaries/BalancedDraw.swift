@@ -8,14 +8,14 @@
 internal import Bytes
 
 /// Reproducible, so that the same samples give the same summary.
-struct UniformNumbers {
+package struct UniformNumbers {
     let seed: UInt64
     private var count: UInt64 = 0
 
-    init(seed: UInt64) { self.seed = seed }
+    package init(seed: UInt64) { self.seed = seed }
 
     /// A random number from 0 to below 1.
-    mutating func next() -> Double {
+    package mutating func next() -> Double {
         count += 1
         return Double(IPAddress(v6High: seed, low: count).stableHash >> 11) * 0x1p-53
     }

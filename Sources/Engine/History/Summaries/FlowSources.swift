@@ -1,8 +1,8 @@
 // The coordinator's side of summaries: what a query needs of them, what it has read, and what it may have missed.
 
+internal import AgentCoverage
 internal import FlowLanguage
-internal import NetworkModel
-internal import Queries
+internal import QueryScope
 
 /// What the result of a flow query is based on.
 package struct FlowSources: Sendable {

@@ -2,11 +2,11 @@
 // survey, so that all scans of the query read the same.
 
 internal import Bytes
-internal import Wire
+package import Wire
 
 /// What a query that can read summaries requires of them.
-struct SummaryNeeds: Sendable {
-    enum Purpose: UInt8, Sendable, WireCodable {
+package struct SummaryNeeds: Sendable {
+    package enum Purpose: UInt8, Sendable, WireCodable {
         case overview
         /// A small part of the traffic, for which it pays to read more.
         case subset
@@ -19,13 +19,24 @@ struct SummaryNeeds: Sendable {
         case evidence
     }
 
-    let purpose: Purpose
+    package let purpose: Purpose
     /// The coarsest tier that suits its step; nil if that is shorter than an hour.
     var tierMax: SummaryTier? = .daily
     /// The number of hosts, which share the query's budget for samples.
     var hostCount = 1
     var damaged = SummaryTimes()
     var damagedSamples = Intervals()
+
+    package init(
+        purpose: Purpose, tierMax: SummaryTier? = .daily, hostCount: Int = 1, damaged: SummaryTimes = SummaryTimes(),
+        damagedSamples: Intervals = Intervals()
+    ) {
+        self.purpose = purpose
+        self.tierMax = tierMax
+        self.hostCount = hostCount
+        self.damaged = damaged
+        self.damagedSamples = damagedSamples
+    }
 
     /// - Returns: whether another source may have these times intact.
     mutating func avoid(_ unreadable: Intervals, of plan: ScanPlan) -> Bool {
@@ -38,7 +49,7 @@ struct SummaryNeeds: Sendable {
 }
 
 extension SummaryNeeds: WireCodable {
-    func encode(into writer: inout WireWriter) {
+    package func encode(into writer: inout WireWriter) {
         writer.write(purpose)
         writer.write(tierMax)
         writer.write(hostCount)
@@ -46,7 +57,7 @@ extension SummaryNeeds: WireCodable {
         writer.write(damagedSamples)
     }
 
-    init(from reader: inout WireReader) throws(WireError) {
+    package init(from reader: inout WireReader) throws(WireError) {
         self.init(purpose: try reader.value(), tierMax: try reader.value(SummaryTier?.self))
         hostCount = try reader.integer(in: 1...Int.max)
         damaged = try reader.value()

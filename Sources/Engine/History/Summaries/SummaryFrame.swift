@@ -5,7 +5,7 @@
 //
 // Rows are sorted by agent and sample, so most of their columns are constant or have long runs.
 
-internal import Bytes
+package import Bytes
 
 /// The order and the sizes of the fields are part of the format on disk.
 private struct StoredRow: BitwiseCopyable {
@@ -110,10 +110,10 @@ extension SummaryTable {
 }
 
 /// Reads one frame after the other. Times are stored times.
-final class SummaryFrame {
-    private(set) var period: Range<Int64> = 0..<0
+package final class SummaryFrame {
+    package private(set) var period: Range<Int64> = 0..<0
     /// See ``SummaryTable``.
-    private(set) var threshold = 0.0
+    package private(set) var threshold = 0.0
     private(set) var oneIn = 1
 
     private let reader = ColumnReader()
@@ -135,11 +135,11 @@ final class SummaryFrame {
     }
 
     /// Lets `body` read the rows, which can then be read again.
-    func peek(_ body: () throws -> Void) rethrows { try reader.peek(body) }
+    package func peek(_ body: () throws -> Void) rethrows { try reader.peek(body) }
 
     /// Can be called once for each frame.
     @inline(always)
-    func forEachRow(_ body: (SummaryRow, _ sample: RawSpan, _ agent: IPAddress) -> Void) throws {
+    package func forEachRow(_ body: (SummaryRow, _ sample: RawSpan, _ agent: IPAddress) -> Void) throws {
         let period = period
         let sliceLength = StoredRow.sliceLength(of: period)
         func time(ofSlice slice: UInt32) -> Int64 {
@@ -178,7 +178,7 @@ extension HistorySnapshot {
 
     /// Calls `body` with each summary that overlaps these times, and with the stored times for which it is to be read.
     /// - Returns: the times that could not be read.
-    func readSummaries(
+    package func readSummaries(
         _ tier: SummaryTier, at times: Intervals, isCancelled: () -> Bool,
         _ body: (SummaryFrame, _ stored: Range<Int64>, _ offset: Int64) throws -> Void
     ) -> Intervals {

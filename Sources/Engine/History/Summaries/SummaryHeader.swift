@@ -3,10 +3,10 @@
 
 internal import Bytes
 internal import FlowLanguage
-internal import Packets
+package import Packets
 internal import SFlow
 
-enum SummaryHeader {
+package enum SummaryHeader {
     /// Offsets in an expanded flow sample whose first record is its header.
     private static let recordCountOffset = 48
     static let recordOffset = 60
@@ -110,7 +110,9 @@ enum SummaryHeader {
     }
 
     /// - Parameter output: is replaced by the reduced sample with this port.
-    static func restore(ephemeralPort port: UInt16, in sample: RawSpan, _ stack: LayerStack, to output: inout Buffer) {
+    package static func restore(
+        ephemeralPort port: UInt16, in sample: RawSpan, _ stack: LayerStack, to output: inout Buffer
+    ) {
         output.removeAll()
         output.append(bytes: sample)
         guard port > 0, let packet = dissect(sample, stack) else { return }

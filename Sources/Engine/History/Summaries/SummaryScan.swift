@@ -6,30 +6,35 @@
 
 internal import Bytes
 internal import FlowLanguage
-internal import NetworkModel
+internal import PacketCounting
 internal import Packets
-internal import Wire
+package import Wire
 internal import Workloads
 
 /// The part of a ``ScanReport`` about summaries.
-struct SummaryReport: Equatable, Sendable {
+package struct SummaryReport: Equatable, Sendable {
     /// The largest ``SummaryTable/threshold``. Unit: bytes.
-    var threshold = 0
+    package var threshold = 0
     var isProrated = false
 
-    mutating func merge(_ other: SummaryReport) {
+    package init(threshold: Int = 0, isProrated: Bool = false) {
+        self.threshold = threshold
+        self.isProrated = isProrated
+    }
+
+    package mutating func merge(_ other: SummaryReport) {
         threshold = max(threshold, other.threshold)
         isProrated = isProrated || other.isProrated
     }
 }
 
 extension SummaryReport: WireCodable {
-    func encode(into writer: inout WireWriter) {
+    package func encode(into writer: inout WireWriter) {
         writer.write(threshold)
         writer.write(isProrated)
     }
 
-    init(from reader: inout WireReader) throws(WireError) {
+    package init(from reader: inout WireReader) throws(WireError) {
         self.init(threshold: try reader.value(), isProrated: try reader.value())
     }
 }
@@ -236,12 +241,12 @@ extension Steps {
 
 extension Selection {
     /// The times at which a tier is read for any shard.
-    func times(of tier: SummaryTier) -> Intervals { summaries[tier].intersection(allTimes) }
+    package func times(of tier: SummaryTier) -> Intervals { summaries[tier].intersection(allTimes) }
 
-    var allTimes: Intervals { times.reduce(into: Intervals()) { $0.formUnion($1) } }
+    package var allTimes: Intervals { times.reduce(into: Intervals()) { $0.formUnion($1) } }
 
     /// The times at which samples are read, as one selection for each interval between the summaries.
-    var betweenSummaries: [Selection] {
+    package var betweenSummaries: [Selection] {
         guard let bounds, !summaries.all.isEmpty else { return [self] }
         return Intervals(bounds).subtracting(summaries.all).ranges.map(clamped).filter { $0.bounds != nil }
     }

@@ -4,31 +4,33 @@ internal import Bytes
 internal import Packets
 
 /// What a row has besides its sample.
-struct SummaryRow: BitwiseCopyable {
-    struct Flags: OptionSet, BitwiseCopyable {
-        let rawValue: UInt8
+package struct SummaryRow: BitwiseCopyable {
+    package struct Flags: OptionSet, BitwiseCopyable {
+        package let rawValue: UInt8
 
-        static var isInferredEgress: Flags { Flags(rawValue: 1) }
+        package init(rawValue: UInt8) { self.rawValue = rawValue }
+
+        package static var isInferredEgress: Flags { Flags(rawValue: 1) }
         /// The sample has no sufficient packet header, and is stored as it is. `frames` is the number of such samples,
         /// and `bytes` only its weight in a draw.
         static var isVerbatim: Flags { Flags(rawValue: 2) }
     }
 
-    var flags: Flags
+    package var flags: Flags
     /// The arrival time of one of the row's samples, drawn by size. Workloads, counting rules and port names are those
     /// of this time.
-    var arrival: Int64
+    package var arrival: Int64
     /// The ephemeral port of the sample that gave `arrival`, or 0. The evidence for counting rules must distinguish
     /// connections.
-    var ephemeralPort: UInt16
-    var bytes: Double
-    var frames: Double
+    package var ephemeralPort: UInt16
+    package var bytes: Double
+    package var frames: Double
     /// The variance of the bytes divided by the bytes, which is the size of one independent sample.
-    var quantum: Double
+    package var quantum: Double
     /// The same without the draws that preserved the total of its source.
     var sourceQuantum: Double
     /// The time from the row's first sample to its last; nil if only `arrival` is known.
-    var active: (from: Int64, to: Int64)?
+    package var active: (from: Int64, to: Int64)?
 
     private var activeOrArrival: (from: Int64, to: Int64) { active ?? (arrival, arrival + 1) }
 

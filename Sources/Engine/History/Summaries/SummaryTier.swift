@@ -1,9 +1,9 @@
 // Summaries are sums of samples over an hour or a day. Each is one chunk of its tier's layer, with its period as the
 // extent. Periods are aligned by the clock, in UTC.
 
-internal import Wire
+package import Wire
 
-enum SummaryTier: UInt8, CaseIterable, Sendable, WireCodable {
+package enum SummaryTier: UInt8, CaseIterable, Sendable, WireCodable {
     case hourly, daily
 
     var layer: Int { Layer.summaries.lowerBound + Int(rawValue) }
@@ -37,7 +37,7 @@ enum SummaryTier: UInt8, CaseIterable, Sendable, WireCodable {
 }
 
 /// A set of times for each tier.
-struct SummaryTimes: Sendable {
+package struct SummaryTimes: Sendable {
     private var hourly = Intervals()
     private var daily = Intervals()
 
@@ -48,7 +48,7 @@ struct SummaryTimes: Sendable {
         set { if tier == .hourly { hourly = newValue } else { daily = newValue } }
     }
 
-    var all: Intervals { hourly.union(daily) }
+    package var all: Intervals { hourly.union(daily) }
 
     var byFinestPeriod: [Int: Intervals] {
         let times = [Int(SummaryTier.hourly.period): hourly, Int(SummaryTier.daily.period): daily.subtracting(hourly)]
@@ -57,12 +57,12 @@ struct SummaryTimes: Sendable {
 }
 
 extension SummaryTimes: WireCodable {
-    func encode(into writer: inout WireWriter) {
+    package func encode(into writer: inout WireWriter) {
         writer.write(hourly)
         writer.write(daily)
     }
 
-    init(from reader: inout WireReader) throws(WireError) {
+    package init(from reader: inout WireReader) throws(WireError) {
         hourly = try reader.value()
         daily = try reader.value()
         guard all.bounds?.upperBound ?? 0 <= historyTimeMax else { throw reader.fault(.badValue) }

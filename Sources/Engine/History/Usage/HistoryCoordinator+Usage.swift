@@ -1,8 +1,8 @@
 // Runs a query for the usage of ports on all hosts. It always reads five-minute rates, whatever that costs.
 
-internal import Labels
 internal import Bytes
-internal import Queries
+internal import Labels
+internal import QueryScope
 
 extension HistoryCoordinator {
     /// - Throws: `QueryError` for an invalid query, and ``HistoryError``.

@@ -1,10 +1,10 @@
 // Computes the five-minute rates of an hour from the finest port counters that are left of it. A poll counts for each
 // slot by the time that they share, so the slots of all ports are aligned, and can be added.
 
-internal import ShardEngine
+internal import AgentCoverage
+internal import AgentRecords
 internal import Bytes
 internal import Vectors
-internal import NetworkModel
 
 struct PortHourBuilder {
     let snapshot: HistorySnapshot

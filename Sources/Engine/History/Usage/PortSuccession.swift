@@ -1,8 +1,8 @@
 // When the ifIndexes of an agent have passed to other ports. An hour of usage is divided only there, so a change of one
 // port costs the others no poll.
 
-internal import NetworkModel
-internal import ShardEngine
+internal import AgentCoverage
+internal import AgentRecords
 
 struct PortSuccession {
     struct Change {

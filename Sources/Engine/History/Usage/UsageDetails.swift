@@ -1,7 +1,7 @@
 // What a row of usage says besides its figures.
 
+internal import AgentRecords
 package import Bytes
-internal import ShardEngine
 package import Wire
 
 /// The reasons why the figures of a row may be wrong.

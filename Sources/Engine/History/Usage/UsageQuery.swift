@@ -2,7 +2,7 @@
 
 package import Bytes
 package import Labels
-package import Queries
+package import QueryScope
 package import Wire
 
 package struct UsageQuery: Sendable {

@@ -1,8 +1,8 @@
 // Stores the hours whose polls have all arrived, including those that an earlier release has recorded. In a large
 // fabric an hour takes several runs, so that pins and writes to disk do not wait for it.
 
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 internal import Synchronization
 
 struct UsageRecorder {

@@ -1,8 +1,8 @@
 // Assigns the pieces of a scan to their sums, in which each byte counts once.
 
+internal import AgentCoverage
 internal import Bytes
 internal import Labels
-internal import NetworkModel
 
 extension UsageScan {
     private typealias Membership = (group: Int, ports: PortSet, changes: PortTimelines<Bool>?)

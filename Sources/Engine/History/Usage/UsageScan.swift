@@ -1,10 +1,9 @@
 // Reads the five-minute rates of the selected ports in one process. Hours that are not in the usage layer, such as the
 // current one, are computed from the port counters in the same way, so a result does not change when they are stored.
 
-internal import Labels
 internal import Bytes
-internal import NetworkModel
-internal import Queries
+internal import Labels
+internal import QueryScope
 internal import Wire
 
 struct UsageScan: Sendable {

@@ -1,7 +1,8 @@
 // Decides at which of a switch's ports without sampling packets may enter the network unseen.
 
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
+internal import CountingAnalysis
 
 struct PartlySampledSwitch {
     private let device: Int

@@ -1,8 +1,9 @@
 // Decides which switches are silent. Silence counts only for time in which Weir could have heard the switch, and ends
 // only with a datagram.
 
+internal import AgentCoverage
+package import AgentRecords
 package import Bytes
-package import ShardEngine
 
 package struct Liveness: Sendable {
     package struct Contact: Sendable {

@@ -1,8 +1,8 @@
 // Matches the configured topology with the ports of the devices that have changed.
 
+internal import AgentRecords
 internal import Bytes
 internal import NetworkTopology
-internal import ShardEngine
 
 struct ConfiguredLinks: Sendable {
     /// The agents that have reported ports of each node. Some may no longer do so.

@@ -1,8 +1,8 @@
 // A link whose ends are matched with agents' ports.
 
+package import AgentRecords
 package import Bytes
 internal import NetworkTopology
-internal import ShardEngine
 
 package struct FabricLink: Sendable {
     package var name: String

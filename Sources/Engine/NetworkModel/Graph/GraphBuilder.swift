@@ -1,8 +1,9 @@
 // Keeps the graph and the stored inventory up to date with what shards report.
 
+internal import AgentCoverage
+package import AgentRecords
 package import Bytes
 package import NetworkTopology
-package import ShardEngine
 
 /// What one poll has read from the shards.
 package struct FabricReading: Sendable {

@@ -1,14 +1,8 @@
 // All devices and their ports at one instant, with the look-ups that the checks share.
 
+internal import AgentCoverage
+package import AgentRecords
 package import Bytes
-package import ShardEngine
-
-/// The unit of all times in the graph.
-enum Nanoseconds {
-    static let millisecond: Int64 = 1_000_000
-    static let second: Int64 = 1_000_000_000
-    static let hour = 3_600 * second
-}
 
 /// A port or a LAG.
 package struct Endpoint: Hashable, Comparable, Sendable {

@@ -1,5 +1,6 @@
 // The JSON values of responses and stored records.
 
+package import AgentRecords
 internal import Bytes
 package import JSON
 
@@ -34,5 +35,14 @@ extension JSONValue {
         var values = [UInt32: JSONValue](minimumCapacity: object?.count ?? 0)
         for member in object?.members ?? [] { if let ifIndex = UInt32(member.name) { values[ifIndex] = member.value } }
         return values
+    }
+}
+
+extension NetworkLocation {
+    package var json: JSONValue {
+        .members([
+            "node": .string(node), "agent": agent.map { .string($0.description) }, "port": port.map(JSONValue.string),
+            "ifindex": ifIndex.map { .string(String($0)) }, "label": label.map(JSONValue.string),
+        ])
     }
 }

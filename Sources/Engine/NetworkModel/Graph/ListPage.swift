@@ -1,7 +1,7 @@
 // The part of a list that a request selects.
 
+package import AgentRecords
 package import Labels
-package import ShardEngine
 
 package struct ListPage: Sendable {
     package let words: SearchWords

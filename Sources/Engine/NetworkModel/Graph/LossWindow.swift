@@ -4,8 +4,9 @@
 // the counts may differ by the traffic of one polling interval. That difference does not accumulate, but loss does: a
 // longer window shows a smaller loss.
 
+internal import AgentCoverage
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 
 /// One direction of a link over one window.
 package struct LossWindow: Sendable {

@@ -1,8 +1,8 @@
 // What each port leads to: as the operator states it, or else as far as links, counters and samples show.
 
+package import AgentRecords
 package import Bytes
 internal import NetworkTopology
-internal import ShardEngine
 
 extension NetworkGraph {
     /// The switch at the other end of a configured or discovered link at a port or its LAG.

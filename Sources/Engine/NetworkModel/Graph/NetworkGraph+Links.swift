@@ -1,8 +1,9 @@
 // Decides the known links at some ports again, and restores those of an earlier time.
 
+internal import AgentCoverage
+internal import AgentRecords
 package import Bytes
 internal import NetworkTopology
-internal import ShardEngine
 
 extension NetworkGraph {
     /// - Returns: those ports and all others whose links depend on them, in ascending order.

@@ -1,8 +1,8 @@
 // The devices of the network, their ports, and the links between them. `GraphBuilder` maintains it.
 
+package import AgentRecords
 package import Bytes
 package import NetworkTopology
-package import ShardEngine
 
 package struct NetworkGraph: Sendable {
     /// When it was last updated. Unit: nanoseconds since the Unix epoch.

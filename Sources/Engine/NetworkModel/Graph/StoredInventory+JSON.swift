@@ -1,5 +1,7 @@
 // The inventory as stored records, one for each switch with its links, and as a response.
 
+internal import AgentCoverage
+internal import AgentRecords
 package import Bytes
 package import JSON
 internal import Labels

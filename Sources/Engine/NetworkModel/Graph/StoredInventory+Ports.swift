@@ -1,6 +1,7 @@
 // What the record of a switch takes over from the polls of its ports.
 
-internal import ShardEngine
+internal import AgentCoverage
+internal import AgentRecords
 
 extension StoredInventory.Switch {
     mutating func describe(_ device: DeviceState, at now: Int64) {

@@ -1,5 +1,7 @@
 // What the inventory stores about a switch and its links.
 
+package import AgentCoverage
+internal import AgentRecords
 internal import Bytes
 
 extension StoredInventory {

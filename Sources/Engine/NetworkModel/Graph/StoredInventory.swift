@@ -1,9 +1,10 @@
 // The switches and links that Weir has seen. Shards forget an agent minutes after its last datagram, and everything
 // when they restart; this remains until it is retired, so that a dead switch or a cut cable does not simply disappear.
 
+internal import AgentCoverage
+internal import AgentRecords
 package import Bytes
 internal import NetworkTopology
-internal import ShardEngine
 
 package struct StoredInventory: Sendable {
     package private(set) var switches: [IPAddress: Switch] = [:]

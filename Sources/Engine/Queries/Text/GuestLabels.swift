@@ -1,6 +1,6 @@
 // Labels of virtual machines and containers in scrapes.
 
-internal import ShardEngine
+internal import MetricCatalogue
 
 /// Labels derived from a guest's name. The name itself becomes a label only if it has no stable parts: a container's
 /// name includes an identifier, and would create a new series at each restart.

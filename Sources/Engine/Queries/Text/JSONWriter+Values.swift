@@ -1,6 +1,7 @@
 // Values of metrics and flows in JSON answers.
 
 package import JSON
+package import MetricCatalogue
 package import ShardEngine
 
 extension JSONWriter {

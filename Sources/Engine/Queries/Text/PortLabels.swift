@@ -1,6 +1,7 @@
 // A scrape lists all ports once per metric, with the same labels each time. They are formatted once, and agents with
 // equal ports share the text.
 
+internal import AgentRecords
 internal import Bytes
 internal import SFlow
 internal import ShardEngine

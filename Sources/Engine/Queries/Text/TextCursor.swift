@@ -1,6 +1,7 @@
 // The shards' side of a text query: pages of text in the query's order.
 
 internal import Bytes
+internal import QueryScope
 package import ShardEngine
 
 /// The position of one executor's shards in a text query.

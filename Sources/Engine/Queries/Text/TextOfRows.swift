@@ -1,6 +1,7 @@
 // The same text, made of rows: workers of the first protocol versions send these.
 
 internal import Bytes
+internal import QueryScope
 package import ShardEngine
 
 package struct TextOfRows: Sendable {

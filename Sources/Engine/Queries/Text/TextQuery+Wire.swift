@@ -1,7 +1,6 @@
 // Text queries and their answers in messages between nodes.
 
-internal import Bytes
-internal import ShardEngine
+internal import QueryScope
 package import Wire
 
 extension MetricFamily: WireCodable {
@@ -47,20 +46,6 @@ extension TextQuery: WireCodable {
             self.init(agents: agents, part: part, filter: filter, form: .objects(of: metrics, indent: indent))
         default: throw reader.fault(.badValue)
         }
-    }
-}
-
-extension AgentPart: WireCodable {
-    package func encode(into writer: inout WireWriter) {
-        writer.write(unsigned: UInt64(number))
-        writer.write(unsigned: UInt64(count))
-    }
-
-    package init(from reader: inout WireReader) throws(WireError) {
-        guard let part = AgentPart(try reader.quantity(), of: try reader.quantity()) else {
-            throw reader.fault(.badValue)
-        }
-        self = part
     }
 }
 

@@ -2,7 +2,8 @@
 // the values writes their text, so that merging the answers is only copying.
 
 package import Bytes
-package import ShardEngine
+internal import MetricCatalogue
+package import QueryScope
 
 package struct TextQuery: Hashable, Sendable {
     package enum Form: Hashable, Sendable {

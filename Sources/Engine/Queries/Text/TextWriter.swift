@@ -1,6 +1,9 @@
 // Writes the text of agents: the same bytes from an agent's tables and from rows, which older workers send instead.
 
+internal import AgentRecords
 internal import JSON
+internal import MetricCatalogue
+internal import QueryScope
 internal import SFlow
 internal import ShardEngine
 

@@ -1,7 +1,6 @@
 // Flow queries and their answers in messages between nodes.
 
 internal import Bytes
-internal import ShardEngine
 package import Wire
 
 extension ActiveFlowsQuery.Mode: WireCodable {}

@@ -1,7 +1,9 @@
 // The query for the largest flows over many data sources (`/activeflows`).
 
+internal import AgentRecords
 internal import Bytes
 internal import ExactStatistics
+package import QueryScope
 internal import ShardEngine
 
 package struct ActiveFlowsQuery: Hashable, Sendable {

@@ -2,7 +2,9 @@
 // data source (`LargestFlows` is for those that need only the largest). A million ports have five million records, so
 // an executor only copies them, in the order of its tables, and `GroupedFlows` combines them on another thread.
 
+internal import AgentRecords
 internal import Bytes
+internal import QueryScope
 package import ShardEngine
 
 /// A flow's rate at one data source.

@@ -3,6 +3,7 @@
 // is grouped at a time.
 
 internal import Bytes
+internal import QueryScope
 internal import ShardEngine
 
 /// Sendable: never changed after it has been created.

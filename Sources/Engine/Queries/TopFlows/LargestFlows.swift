@@ -2,6 +2,7 @@
 // the weight of its largest flow, and is skipped when that is below the smallest of the largest flows found so far.
 
 internal import Bytes
+internal import QueryScope
 internal import ShardEngine
 
 /// The largest flows of the agents seen so far, each at the data source where it is largest. The agents must not change

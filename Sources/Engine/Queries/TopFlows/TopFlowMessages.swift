@@ -2,6 +2,7 @@
 // invalid message causes an error, never a trap.
 
 internal import Bytes
+internal import QueryScope
 internal import ShardEngine
 package import Wire
 

@@ -1,5 +1,6 @@
 // Totals over all datagrams of an agent.
 
+internal import AgentRecords
 package import Bytes
 package import SFlow
 

@@ -4,6 +4,8 @@
 // long ago; a duplicate has the same bytes. Anything else is a restart. In doubt a datagram is accepted: counting a
 // duplicate does less harm than ignoring a device.
 
+internal import AgentRecords
+
 /// The properties that distinguish a datagram from others of its sub-agent.
 struct DatagramStamp: Sendable, BitwiseCopyable {
     let number: UInt32

@@ -1,5 +1,6 @@
 // An agent's sample series in a snapshot.
 
+internal import AgentRecords
 internal import Bytes
 internal import SFlow
 internal import Wire

@@ -1,5 +1,6 @@
 // Statistics of shards and agents in messages between nodes.
 
+internal import AgentRecords
 internal import Bytes
 internal import SFlow
 package import Wire

@@ -1,5 +1,6 @@
 // Counts of the datagrams and samples that a shard received, and of what it did with them.
 
+internal import AgentRecords
 package import SFlow
 
 /// The statistics of a shard: datagrams = accepted + duplicates + agentsRefused + Σ refused.

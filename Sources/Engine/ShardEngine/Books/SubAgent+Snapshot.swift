@@ -1,5 +1,6 @@
 // An agent's sub-agents in a snapshot. The first form has only one device for each, with its sequence numbers.
 
+internal import AgentRecords
 internal import Bytes
 internal import Wire
 

@@ -3,6 +3,7 @@
 // too (several uplinks, address translation). So the sequence numbers decide: only a datagram that does not fit any
 // stream of its sub-agent starts a new one.
 
+internal import AgentRecords
 package import Bytes
 internal import SFlow
 

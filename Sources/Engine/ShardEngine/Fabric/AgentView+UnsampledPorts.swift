@@ -1,5 +1,7 @@
 // The ports at which sampling is disabled: their counters show so many packets that samples would have been due.
 
+internal import AgentRecords
+
 extension AgentView {
     /// A port that samples has none of so many once in 160,000 times.
     private static let dueSamplesMin: Float = 12

@@ -1,7 +1,9 @@
 // Checks each counter record of a port for faults. Rates come from the metric tables, which have already validated
 // them.
 
+internal import AgentRecords
 internal import Bytes
+internal import MetricCatalogue
 internal import SFlow
 
 extension FabricInspection {

@@ -1,5 +1,6 @@
 // Checks the lanes of a port's optical module for low power.
 
+internal import AgentRecords
 internal import Bytes
 
 extension FabricInspection {

@@ -1,5 +1,6 @@
 // Learns a port's neighbor from sampled frames: the MAC addresses of ordinary traffic, LLDP and LACP.
 
+internal import AgentRecords
 internal import Bytes
 internal import Packets
 internal import SFlow

@@ -1,6 +1,7 @@
 // A second look at a datagram, for topology discovery and port health. It covers every counter sample, but only the few
 // packet samples that `InspectionSchedule` selects, so its cost does not grow with the sampling rate.
 
+internal import AgentRecords
 internal import Bytes
 internal import SFlow
 

@@ -40,11 +40,6 @@ package final class ActiveFlow: Sendable {
     /// The separator between the components of a key's text.
     package var keySeparator: String { compiled.definition.fs }
 
-    /// The text of a packed key of any definition with this separator. The key may come from another node.
-    package static func keyText(_ key: [UInt8], separator: String) -> String {
-        PackedKey.text(unsafe key.span.bytes, separator: separator)
-    }
-
     /// Whether values counted for the other definition remain valid for this one.
     func continues(_ other: ActiveFlow) -> Bool {
         self === other || name == other.name && compiled.definition == other.compiled.definition

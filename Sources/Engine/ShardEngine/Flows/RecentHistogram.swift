@@ -1,6 +1,7 @@
 // The distribution of a live flow's values over the same windows as its extremes: that of its last sample, and the one
 // before.
 
+internal import FlowLanguage
 internal import Wire
 
 struct RecentHistogram: Sendable {

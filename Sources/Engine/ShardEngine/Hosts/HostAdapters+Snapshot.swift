@@ -1,5 +1,6 @@
 // Network adaptors in a snapshot, sorted by address.
 
+internal import AgentRecords
 internal import Bytes
 internal import Wire
 

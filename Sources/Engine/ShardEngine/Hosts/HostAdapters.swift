@@ -1,6 +1,7 @@
 // Maps MAC addresses to the data source that has the adaptor: the machine itself, or a guest on it, as host_adapters records
 // say. The key function `host:` uses this to answer from that data source's host_descr.
 
+internal import AgentRecords
 internal import Bytes
 internal import SFlow
 

@@ -1,5 +1,6 @@
 // Hosts at edge ports in a snapshot, sorted.
 
+internal import AgentRecords
 internal import Bytes
 internal import FlowLanguage
 internal import SFlow

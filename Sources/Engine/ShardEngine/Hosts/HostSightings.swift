@@ -1,5 +1,6 @@
 // The hosts that an agent has seen at its edge ports: source addresses of packets received where no link of the topology ends.
 
+internal import AgentRecords
 internal import Bytes
 internal import FlowLanguage
 

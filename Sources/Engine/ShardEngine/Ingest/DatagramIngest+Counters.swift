@@ -1,7 +1,9 @@
 // The counter samples of a datagram, and metrics and flows with names of the sender's own.
 
+internal import AgentRecords
 internal import Bytes
 internal import FlowLanguage
+internal import MetricCatalogue
 internal import SFlow
 
 extension DatagramIngest {

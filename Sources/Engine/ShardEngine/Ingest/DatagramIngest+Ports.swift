@@ -1,6 +1,8 @@
 // Finds the port and the direction of flow samples whose data source is neither their input nor their output interface.
 
+internal import AgentRecords
 internal import Bytes
+internal import MetricCatalogue
 internal import SFlow
 
 extension DatagramIngest {

@@ -1,5 +1,6 @@
 // Processes one datagram: the decoder makes a call for each part in wire order, and each call updates the agent.
 
+internal import AgentRecords
 internal import Bytes
 internal import FloodSampling
 internal import FlowLanguage

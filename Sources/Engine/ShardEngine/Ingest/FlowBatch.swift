@@ -8,8 +8,10 @@
 // also depend on the agent's other state. If any are in use, a batch therefore has at most one datagram of an agent,
 // and ends before the agent's next one.
 
+internal import AgentRecords
 internal import Bytes
 internal import FlowLanguage
+internal import QueryScope
 internal import SFlow
 internal import Workloads
 

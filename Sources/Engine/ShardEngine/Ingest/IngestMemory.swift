@@ -1,8 +1,10 @@
 // Working memory for processing datagrams.
 
+package import AgentRecords
 package import BGP
 internal import FlowLanguage
 package import Labels
+internal import MetricCatalogue
 package import Workloads
 
 /// Buffers that the shards of one executor share, since they process one datagram at a time; allocated once and reused.

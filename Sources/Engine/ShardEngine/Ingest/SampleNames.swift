@@ -2,8 +2,10 @@
 // what the sample's own agent has reported about its names and hosts. Nothing comes from other agents, so the answer does not
 // depend on which agents share a shard.
 
+internal import AgentRecords
 internal import Bytes
 internal import FlowLanguage
+internal import MetricCatalogue
 internal import NetworkTopology
 internal import SFlow
 

@@ -1,6 +1,7 @@
 // Entry point for datagrams: first the sequence numbers of the agent and the sub-agent, which decide whether the
 // samples count, then the samples.
 
+internal import AgentRecords
 package import Bytes
 internal import SFlow
 

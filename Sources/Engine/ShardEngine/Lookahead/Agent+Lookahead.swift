@@ -1,5 +1,6 @@
 // Prefetching of an agent's parts.
 
+internal import AgentRecords
 internal import Bytes
 
 extension Agent {

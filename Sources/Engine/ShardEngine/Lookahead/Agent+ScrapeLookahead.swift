@@ -2,6 +2,7 @@
 // each time.
 
 internal import Bytes
+package import MetricCatalogue
 
 extension [Agent] {
     /// Beyond this number of data sources, the processor's own prefetching takes over.

@@ -1,6 +1,7 @@
 // Prefetching of the agents that a query reads.
 
 internal import Bytes
+package import MetricCatalogue
 
 /// The parts of an agent that a query reads.
 package struct AgentParts: Sendable {

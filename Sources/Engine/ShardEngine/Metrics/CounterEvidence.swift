@@ -2,6 +2,8 @@
 // switches report far less than they carry, others a wrong unit, or 0. But octets arrive in frames, and frames consist
 // of octets. When they disagree, either may be the broken one, so a counter that keeps its pace is believed regardless.
 
+internal import MetricCatalogue
+
 /// What the previous counters of the record have done, in the order of its fields: octets come before the frames of the
 /// same direction.
 struct CounterEvidence {

@@ -6,6 +6,7 @@
 // value before a leap is kept until it is clear which reading was wrong; until then the old rate stays.
 
 internal import Bytes
+internal import MetricCatalogue
 
 /// The result of comparing two readings of a counter.
 enum CounterStep {

@@ -1,5 +1,6 @@
 // Custom metrics in a snapshot, sorted by name.
 
+internal import AgentRecords
 internal import Wire
 
 extension CustomMetrics {

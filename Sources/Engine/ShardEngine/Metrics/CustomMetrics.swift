@@ -1,6 +1,8 @@
 // Custom metrics: values that software on a host names itself and sends in samples of format 4300:1002. Names come from the
 // network, so their number and length are limited.
 
+internal import AgentRecords
+internal import MetricCatalogue
 internal import SFlow
 
 /// The custom metrics of one named data source.

@@ -1,6 +1,8 @@
 // Resting counters in a snapshot: one piece per agent, sorted by structure and data source.
 
+internal import AgentRecords
 internal import Bytes
+internal import MetricCatalogue
 internal import Wire
 
 extension RestingCounters {

@@ -2,6 +2,7 @@
 // would never have a rate if its second report could not be compared with the first. The values wait here for that
 // report, invisible to queries; the agent itself may be removed meanwhile.
 
+internal import AgentRecords
 internal import Bytes
 
 struct RestingCounters: Sendable {

@@ -1,5 +1,6 @@
 // The state of a row beside its values. Every port has one per counter structure, so it is packed into 24 bytes.
 
+internal import AgentRecords
 internal import Wire
 
 extension StructureTable {

@@ -1,7 +1,9 @@
 // Rows of a counter structure in a snapshot, by data source. Numbers are preceded by a bit mask of those present;
 // counters of an interrupted series are useless and left out.
 
+internal import AgentRecords
 internal import Bytes
+internal import MetricCatalogue
 internal import Wire
 
 extension StructureTable {

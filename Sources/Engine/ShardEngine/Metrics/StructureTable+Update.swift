@@ -1,6 +1,7 @@
 // Stores a record in its row: gauges as received, counters as rates, texts if they have changed, and then the formulas.
 
 internal import Bytes
+internal import MetricCatalogue
 internal import SFlow
 
 /// The time of a record, for computing rates.

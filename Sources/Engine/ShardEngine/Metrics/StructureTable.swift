@@ -2,7 +2,9 @@
 // that arrive together are stored together and share a time stamp, and a query that reads one metric of all ports accesses
 // memory in order.
 
+internal import AgentRecords
 internal import Bytes
+package import MetricCatalogue
 
 package struct StructureTable: Sendable {
     /// Which structure, and which instance of it (0 for structures without instances).
@@ -137,4 +139,8 @@ package struct StructureTable: Sendable {
         counterWords.reserveRows(capacity)
         texts.reserveCapacity(capacity * textCount)
     }
+}
+
+extension Catalogue.ColumnReference {
+    var table: StructureTable.Key { StructureTable.Key(structure: structure, instance: instance) }
 }

@@ -1,7 +1,9 @@
 // The history requests the profiles of all agents periodically, and for each query that uses names. They rarely change,
 // so one is built only when a digest of its inputs has changed.
 
+package import AgentRecords
 internal import Bytes
+internal import MetricCatalogue
 
 struct CachedProfile {
     let digest: UInt64?
@@ -69,5 +71,70 @@ extension AgentView {
                 digest.add(text: text)
             }
         }
+    }
+}
+
+extension AgentProfile {
+    /// `AgentView.profileDigest` must cover all that this reads.
+    init(_ view: AgentView) {
+        self.init()
+        hostName = view.hostName
+        var names: [String?] = []
+        var entries: [(key: UInt32, value: String)] = []
+        view.readInterfaceNames(into: &names)
+        view.removeSuperseded(from: &names)
+        for source in names.isEmpty ? [] : view.agent.sortedSources {
+            if let name = names[source], let ifIndex = view.ifIndex(ofSource: source) {
+                entries.append((ifIndex, name))
+            }
+        }
+        interfaceNames = InterfaceNames(ordered: entries)
+        interfacesByType = view.interfacesByType
+        lags = view.lags.ordered { $0.lexicographicallyPrecedes($1) }
+        var attributes: [Int: [String: String]] = [:]
+        for (name, metric) in SampleNames.hostAttributes {
+            view.forEachReading(of: metric) { source, reading in
+                if case .text(let text) = reading.value { attributes[source, default: [:]][name] = text }
+            }
+        }
+        machine = view.agent.source(named: .machine).flatMap { attributes[$0] } ?? [:]
+        let owners = view.agent.adapters.owners
+        let now = view.agent.lastArrival
+        owners.forEach(at: now, lifetime: view.expiry.maximum) { mac, _ in
+            hosts[mac.bits] = owners.value(of: mac, at: now, lifetime: view.expiry.maximum).flatMap { attributes[$0] }
+        }
+    }
+}
+
+extension AgentView {
+    fileprivate var interfacesByType: [String: [UInt32]] {
+        var found: [String: [UInt32]] = [:]
+        // Most ports have the type of the previous one, which saves hashing it.
+        var run: (type: String, ifIndexes: [UInt32]) = ("", [])
+        func endRun() {
+            if !run.ifIndexes.isEmpty { found[run.type, default: []] += run.ifIndexes }
+        }
+        forEachReading(of: .interfaceType) { source, reading in
+            guard case .text(let type) = reading.value, let ifIndex = ifIndex(ofSource: source) else { return }
+            if type != run.type {
+                endRun()
+                run = (type, [])
+            }
+            run.ifIndexes.append(ifIndex)
+        }
+        endRun()
+        return found.mapValues { $0.ordered() }
+    }
+
+    /// A name that has moved to another ifIndex also remains at the former one, until that expires.
+    fileprivate func removeSuperseded(from names: inout [String?]) {
+        var older: [Int] = []
+        var newer: [Int] = []
+        forEachReading(of: .interfaceName) { source, reading in
+            if reading.arrival < agent.namesSince { older.append(source) } else { newer.append(source) }
+        }
+        guard !older.isEmpty, !names.isEmpty else { return }
+        let current = Set(newer.map { names[$0] })
+        for source in older where current.contains(names[source]) { names[source] = nil }
     }
 }

@@ -1,6 +1,8 @@
 // When an agent's names have changed. The history gets them at once, because a restart may give their ifIndexes to
 // other ports before it would look again.
 
+internal import AgentRecords
+
 struct NameChanges: Sendable, BitwiseCopyable {
     /// The time from which the current names apply; 0 for the agent's start. Unit: nanoseconds since the Unix epoch.
     private(set) var since: Int64 = 0

@@ -1,42 +1,9 @@
 // Passes accepted datagrams to the history's recorder, together with everything that the shard derived from the agent's
 // state. A scan of the history then needs no state, and agrees with the live tables.
 
-package import Bytes
-package import SFlow
-
-/// Called on the executor's thread only.
-package protocol DatagramRecorder: AnyObject {
-    func record(_ bytes: RawSpan, _ datagram: AcceptedDatagram, inferred: [InferredSample], ports: [PortReading])
-    func record(_ report: SubAgentReport, of agent: IPAddress, subAgent: UInt32)
-    /// - Parameter since: see ``Agent/namesSince``.
-    func record(_ profile: AgentProfile, of agent: IPAddress, since: Int64)
-}
-
-package struct AcceptedDatagram: Sendable, BitwiseCopyable {
-    package let header: DatagramHeader
-    package let udpSource: IPAddress
-    /// Unit: nanoseconds since the Unix epoch.
-    package let arrival: Int64
-    /// Number of datagrams that this one represents because of load shedding.
-    package let weight: UInt8
-    /// Number of downsampling steps that the datagram is exempt from; see ``AgentActivity``.
-    package let exemptLevels: UInt8
-}
-
-/// A flow sample that lacks its sampling rate or its direction, with the values that the shard assumed.
-package struct InferredSample: Sendable, BitwiseCopyable {
-    package let dataSource: DataSource
-    package let sequenceNumber: UInt32
-    package let samplingRate: UInt32
-    package let isEgress: Bool
-
-    package init(dataSource: DataSource, sequenceNumber: UInt32, samplingRate: UInt32, isEgress: Bool) {
-        self.dataSource = dataSource
-        self.sequenceNumber = sequenceNumber
-        self.samplingRate = samplingRate
-        self.isEgress = isEgress
-    }
-}
+internal import AgentRecords
+internal import Bytes
+internal import SFlow
 
 /// Collects these facts while a datagram is processed.
 final class Recording {

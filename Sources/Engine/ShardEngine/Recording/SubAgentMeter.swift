@@ -1,5 +1,6 @@
 // Adds up a sub-agent's datagrams to reports. Like the history, meters are not part of snapshots.
 
+internal import AgentRecords
 internal import Bytes
 internal import SFlow
 

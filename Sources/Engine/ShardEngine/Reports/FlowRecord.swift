@@ -1,5 +1,6 @@
 // Records of logged and exported flows.
 
+package import AgentRecords
 package import Bytes
 package import FlowLanguage
 

@@ -1,5 +1,6 @@
 // The report of an exceeded threshold.
 
+package import AgentRecords
 package import Bytes
 
 /// A threshold was exceeded.

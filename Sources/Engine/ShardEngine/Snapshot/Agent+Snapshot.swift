@@ -1,8 +1,10 @@
 // One agent's piece of a snapshot. Data sources are written in order of appearance and referred to by their index, as in
 // memory; everything else is sorted. No time of an agent is later than its last datagram.
 
+internal import AgentRecords
 internal import Bytes
 internal import FlowLanguage
+internal import MetricCatalogue
 internal import SFlow
 internal import Wire
 

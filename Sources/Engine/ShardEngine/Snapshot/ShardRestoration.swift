@@ -1,5 +1,6 @@
 // Restores a snapshot piece by piece as it arrives.
 
+internal import AgentRecords
 internal import Bytes
 internal import FlowLanguage
 package import Wire

@@ -3,6 +3,7 @@
 
 internal import Bytes
 internal import FlowLanguage
+internal import MetricCatalogue
 internal import Wire
 
 /// A shard's definitions in an order that is the same in every process: by name.
@@ -23,7 +24,7 @@ struct SnapshotDefinitions {
             (shard.thresholds[$0].name, digestsOfThresholds[$0]) < (shard.thresholds[$1].name, digestsOfThresholds[$1])
         }
         digests =
-            [shard.catalogue.snapshotDigest, UInt64(flows.count)] + flows.map { digestsOfFlows[$0] }
+            [Catalogue.snapshotDigest, UInt64(flows.count)] + flows.map { digestsOfFlows[$0] }
             + thresholds.map { digestsOfThresholds[$0] }
         var order = Array(repeating: 0, count: thresholds.count)
         for (index, place) in thresholds.enumerated() { order[place] = index }
@@ -62,6 +63,11 @@ extension ActiveThreshold {
         writer.write(timeout)
         return SnapshotDigest(writer.bytes).value
     }
+}
+
+extension Catalogue {
+    /// Aliases, in which alone catalogues differ, are not a part of it.
+    fileprivate static let snapshotDigest = standard.structures.snapshotDigest
 }
 
 extension [CompiledStructure] {

@@ -16,32 +16,11 @@ extension WireReader {
         return value
     }
 
-    /// A finite number that is not negative.
-    mutating func amount() throws(WireError) -> Double {
-        let value = try finiteNumber()
-        guard value.sign == .plus else { throw fault(.badValue) }
-        return value
-    }
-
     /// A time or duration of at most `newest`. Unit: nanoseconds.
     mutating func time(until newest: Int64) throws(WireError) -> Int64 {
         let time = try time()
         guard time <= newest else { throw fault(.badValue) }
         return time
-    }
-
-    /// An index into a list of `count` elements.
-    mutating func place(below count: Int) throws(WireError) -> Int {
-        let place = try unsigned()
-        guard place < UInt64(count) else { throw fault(.badValue) }
-        return Int(place)
-    }
-
-    /// The length of a list that may have at most `limit` elements.
-    mutating func count(minimumBytes: Int, limit: Int) throws(WireError) -> Int {
-        let count = try count(minimumBytes: minimumBytes)
-        guard count <= limit else { throw fault(.badValue) }
-        return count
     }
 
     /// A flow's packed key.

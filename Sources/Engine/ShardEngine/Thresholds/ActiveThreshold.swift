@@ -1,5 +1,8 @@
 // An active threshold, prepared for testing the values of a shard.
 
+package import MetricCatalogue
+package import QueryScope
+
 package struct ActiveThreshold: Hashable, Sendable {
     package let name: String
     /// The metric's name as configured.

@@ -1,6 +1,9 @@
 // Tests thresholds: on counters after each counter sample, on flows after each of their samples.
 
+internal import AgentRecords
 internal import FlowLanguage
+internal import MetricCatalogue
+internal import QueryScope
 internal import SFlow
 
 extension Shard {

@@ -1,5 +1,6 @@
 // Threshold states in a snapshot, sorted by threshold, data source and flow. The state of a flow includes the flow's key.
 
+internal import AgentRecords
 internal import Bytes
 internal import FlowLanguage
 internal import Wire

@@ -11,6 +11,8 @@
 // unless another sample arrives. So a state is just that time, and the next sample derives from it what has happened meanwhile.
 // Nothing depends on when states are checked: neither on the machine's clock nor on clean-ups.
 
+internal import AgentRecords
+
 struct ThresholdStates {
     /// Identifies a value that thresholds watch.
     struct Key: Hashable {

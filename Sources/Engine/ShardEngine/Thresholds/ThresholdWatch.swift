@@ -1,6 +1,9 @@
 // An index from metrics to the thresholds that watch them, computed once per set of definitions: a sample finds its thresholds
 // by a subscript, sees immediately when there are none, and reads a value once for all thresholds on it.
 
+internal import MetricCatalogue
+internal import QueryScope
+
 /// A value with the thresholds that watch it.
 struct WatchedValue {
     let metric: String

@@ -1,5 +1,10 @@
 // How often counters of a data source come, and which thresholds are exceeded.
 
+internal import Bytes
+internal import Labels
+internal import MetricCatalogue
+package import QueryScope
+
 /// A threshold that is exceeded, or was within its timeout.
 package struct TriggeredThreshold: Sendable {
     package let threshold: ActiveThreshold
@@ -33,6 +38,24 @@ extension AgentView {
                     flowKey: triggered.flowKey.flatMap { key in flow.map { shard.flows[$0].keyText(key) } },
                     isExceeded: instant.nanoseconds < state.belowFrom)
             }
+        }
+    }
+}
+
+extension RowFilter {
+    package func selects(_ view: AgentView, source: Int) -> Bool {
+        conditions.allSatisfy { condition in
+            var value = view.reading(of: condition.metric, source: source)?.value
+            if value == nil, condition.metric.name == RowFilter.agent { value = .text(view.agent.address.description) }
+            if let label = condition.label {
+                guard let table = view.shard.memory.labels else { return false }
+                value = table.label(label, of: view.agent.address, port: view.ifIndex(ofSource: source)).map {
+                    .text($0)
+                }
+                if value == nil { return condition.patterns.contains(where: \.text.isEmpty) }
+            }
+            guard let value else { return false }
+            return condition.patterns.contains { $0.matches(value) }
         }
     }
 }

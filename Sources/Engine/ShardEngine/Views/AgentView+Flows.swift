@@ -1,5 +1,7 @@
 // Flows in queries: as metrics (a data source's largest flow), and individually.
 
+internal import MetricCatalogue
+
 extension AgentView {
     /// The data sources that have flows of a definition, given by its index in the shard's `flows`.
     package func flowSources(_ flow: Int) -> [Int] { agent.flow(flow)?.sources ?? [] }

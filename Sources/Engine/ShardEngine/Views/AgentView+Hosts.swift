@@ -1,5 +1,6 @@
 // Hosts in queries. A host is listed at ports that are edge ports now, whatever they were when its packets arrived.
 
+internal import AgentRecords
 package import Bytes
 internal import FlowLanguage
 internal import SFlow

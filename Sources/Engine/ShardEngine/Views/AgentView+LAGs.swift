@@ -1,6 +1,8 @@
 // Link aggregation groups. The members and their aggregate are one link, whichever of them the topology names.
 
+internal import AgentRecords
 internal import Bytes
+internal import MetricCatalogue
 
 extension AgentView {
     /// Open vSwitch numbers the LAGs of each bridge separately.

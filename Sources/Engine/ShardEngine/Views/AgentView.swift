@@ -1,6 +1,8 @@
 // An agent as queries see it: values of metrics by name, at one instant.
 
+internal import AgentRecords
 internal import Bytes
+package import MetricCatalogue
 internal import SFlow
 
 extension MetricName {

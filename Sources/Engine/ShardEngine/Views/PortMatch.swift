@@ -1,6 +1,7 @@
 // Caches which of an agent's interfaces are the ports that the topology names differently. Samples need that every
 // second, and it takes an index of all names.
 
+internal import AgentRecords
 internal import NetworkTopology
 
 struct PortMatch {

@@ -1,15 +1,9 @@
 // The place of an agent and its ports in the topology, computed for each query from what is known at its instant.
 
-internal import SFlow
+package import AgentRecords
+internal import MetricCatalogue
 package import NetworkTopology
-
-/// Whether a port faces hosts or other switches.
-package enum PortClass: Hashable, Sendable {
-    /// An interface of an agent in the topology that is not an end of a link.
-    case edge
-    /// An end of a link, or another interface of the same LAG.
-    case core
-}
+internal import SFlow
 
 extension AgentView {
     /// The agent's node; nil when the agent is not in the topology.

@@ -1,11 +1,12 @@
 // Reads from the network model what the dated facts need besides the inputs of labels.
 
+internal import AgentCoverage
+internal import AgentRecords
 internal import Bytes
 internal import Definitions
 internal import FabricHealth
 internal import Facts
 internal import NetworkModel
-internal import ShardEngine
 
 extension FabricReport {
     /// The leader finds new names within this time after their poll; in a large fabric, only at the agent's turn.

@@ -6,8 +6,8 @@ internal import Clocks
 internal import Facts
 internal import History
 package import Logging
-internal import Queries
 package import QueryDistribution
+internal import QueryScope
 internal import ShardEngine
 package import Supervision
 internal import Synchronization

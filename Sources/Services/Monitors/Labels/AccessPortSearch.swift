@@ -3,9 +3,11 @@
 // The port of a host that was seen at only one changes with a new observation, or with the links. While those stay the
 // same, most passes in a large network skip such hosts.
 
+internal import AgentRecords
 internal import Bytes
 internal import FabricHealth
 internal import History
+internal import HostLocation
 internal import Labels
 internal import NetworkModel
 

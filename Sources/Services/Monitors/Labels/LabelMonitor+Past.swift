@@ -1,12 +1,12 @@
 // The labels, links and hosts of a past interval.
 
+internal import AgentCoverage
 internal import Bytes
 internal import Clocks
 internal import Definitions
 package import Facts
 internal import History
 internal import Labels
-internal import NetworkModel
 internal import QueryDistribution
 internal import ShardEngine
 internal import Supervision

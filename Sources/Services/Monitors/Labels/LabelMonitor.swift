@@ -1,17 +1,18 @@
 // Owns the table of labels on a single server or the leading coordinator: updates it, stores it, and passes it to the
 // processes that evaluate flows and thresholds.
 
-internal import Facts
+package import AgentRecords
 internal import Bytes
 package import Clocks
 package import Definitions
 internal import FabricHealth
+internal import Facts
 internal import JSON
 package import Labels
 package import Logging
 package import QueryDistribution
 package import RecordStorage
-package import ShardEngine
+internal import ShardEngine
 package import Supervision
 internal import Synchronization
 

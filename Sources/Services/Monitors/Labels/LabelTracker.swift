@@ -1,13 +1,14 @@
 // Maintains the labels of devices, ports and prefixes. A device is labeled again only when its inputs or the rules have
 // changed. While an input is unknown, as after a restart or when a switch is silent, its previous labels remain.
 
-internal import Facts
+internal import AgentCoverage
+internal import AgentRecords
 internal import Bytes
 internal import Definitions
 internal import FabricHealth
+internal import Facts
 internal import Labels
 internal import NetworkModel
-internal import ShardEngine
 
 struct LabelTracker {
     /// What can be compared without reading a device's ports.

@@ -1,11 +1,10 @@
 // The access ports of the hosts that the directory lacks, because only packets to them were sampled.
 
+internal import Bytes
 internal import Clocks
 internal import FabricHealth
-internal import Bytes
-internal import History
+internal import HostLocation
 internal import Labels
-internal import NetworkModel
 
 struct ReceivingHosts {
     private var found: [IPAddress: (port: HostPort, time: Int64)] = [:]

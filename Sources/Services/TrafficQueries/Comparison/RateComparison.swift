@@ -1,9 +1,9 @@
 // Compares the top flows of two intervals, and selects the changes that neither sampling nor loss explains.
 
+internal import AgentCoverage
 internal import Bytes
 internal import Glibc
 internal import History
-internal import NetworkModel
 
 package struct RateComparison {
     /// The flows of one interval.

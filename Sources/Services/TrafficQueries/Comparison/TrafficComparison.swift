@@ -4,11 +4,11 @@
 // time. If a key is not among the largest of one interval, its rate there is an upper bound (`atLeast`). A port has the
 // larger of its ingress and egress samples, whatever the aggregation mode.
 
+internal import AgentCoverage
 package import Bytes
 internal import FlowLanguage
 package import History
-internal import NetworkModel
-internal import Queries
+internal import QueryScope
 
 package struct TrafficComparison {
     package struct Side {

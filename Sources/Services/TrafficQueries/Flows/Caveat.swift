@@ -1,10 +1,11 @@
 // Why a result of flows may be too low or too high. Every route states the same ones.
 
-internal import FlowLanguage
+package import AgentCoverage
+package import AgentRecords
 package import Bytes
+internal import FlowLanguage
 package import History
-package import NetworkModel
-package import Queries
+package import QueryScope
 
 package enum Caveat: Sendable {
     case lostSamples(share: Double, [CoverageGap])

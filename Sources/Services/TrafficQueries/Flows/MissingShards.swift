@@ -1,7 +1,7 @@
 // The agents of a missing shard may have had any amount of traffic, so a total without them has no upper bound.
 
 internal import History
-internal import NetworkModel
+internal import PacketCounting
 
 extension HistoryFlows {
     /// A gap of all shards is not part of the recorded time, and a brief one is within the resolution of every range.

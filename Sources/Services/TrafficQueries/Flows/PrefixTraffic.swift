@@ -7,6 +7,7 @@ package import FlowLanguage
 internal import History
 internal import Queries
 internal import QueryDistribution
+internal import QueryScope
 internal import ShardEngine
 
 package struct PrefixTraffic {

@@ -1,9 +1,11 @@
 // Says in words why the packets of a port count, or why they do not.
 
+internal import AgentRecords
 internal import Bytes
-package import History
+internal import CountingAnalysis
+package import CountingScans
 package import NetworkModel
-internal import Queries
+internal import QueryScope
 internal import SFlow
 
 extension RoleSurvey.Point {

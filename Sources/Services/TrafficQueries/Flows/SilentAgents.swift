@@ -3,7 +3,7 @@
 
 internal import Bytes
 internal import History
-internal import Queries
+internal import QueryScope
 
 extension TrafficService {
     /// The selected switches that were silent at any time of a query, in order.

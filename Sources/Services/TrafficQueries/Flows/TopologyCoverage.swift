@@ -1,11 +1,15 @@
 // The coverage of a topology: the ports that receive transit traffic should have a link.
 
+internal import AgentRecords
 internal import Bytes
+internal import CountingAnalysis
+package import CountingScans
 package import FabricHealth
-package import History
+internal import History
 package import JSON
 internal import NetworkModel
 internal import Queries
+internal import QueryScope
 internal import SFlow
 internal import ShardEngine
 

@@ -1,13 +1,14 @@
 // The live rates of flows. With `aggMode=dedup` they follow the roles of ports, or come from the history.
 
 internal import Bytes
+internal import CountingScans
 internal import Definitions
 internal import FlowLanguage
 internal import History
 internal import Monitors
-internal import NetworkModel
 package import Queries
 package import QueryDistribution
+internal import QueryScope
 package import ShardEngine
 
 extension TrafficService {

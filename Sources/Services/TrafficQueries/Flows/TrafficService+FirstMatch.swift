@@ -6,8 +6,8 @@ internal import FlowLanguage
 internal import History
 internal import Labels
 internal import Monitors
-internal import NetworkModel
-internal import Queries
+internal import PacketCounting
+internal import QueryScope
 
 extension TrafficService {
     /// A port with so many matching samples has no earlier one that lacks them by chance.

@@ -1,12 +1,14 @@
 // The flows of a past interval: counted by the rules of the model, and with all that makes them incomplete.
 
+internal import AgentCoverage
 internal import Bytes
 internal import FabricHealth
 internal import FlowLanguage
 package import History
 internal import Monitors
 internal import NetworkModel
-package import Queries
+internal import PacketCounting
+package import QueryScope
 
 package struct TrafficResult: Sendable {
     package var result: HistoryFlows

@@ -3,9 +3,8 @@
 internal import Bytes
 package import FabricHealth
 internal import FlowLanguage
+internal import HostLocation
 package import Monitors
-internal import NetworkModel
-internal import Queries
 
 package struct PathEnd: Sendable {
     package let name: String?
@@ -127,5 +126,4 @@ package struct PathCheck {
         default: (forward.status, forward.summary)
         }
     }
-
 }

@@ -6,8 +6,7 @@ package import FabricHealth
 internal import FlowLanguage
 internal import History
 internal import Monitors
-internal import NetworkModel
-internal import Queries
+internal import QueryScope
 
 package struct PortCheck {
     /// The faults of the interval.

@@ -1,10 +1,10 @@
 // Reads the highest polls of ports from the history, and corrects cached counters as the shards do.
 
+internal import AgentRecords
 internal import Bytes
 internal import FabricHealth
 internal import History
-internal import Queries
-internal import ShardEngine
+internal import QueryScope
 
 struct RecordedCounters {
     private typealias Peaks = [PathVerdict.Port: PathVerdict.Peaks]

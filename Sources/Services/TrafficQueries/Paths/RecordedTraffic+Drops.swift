@@ -1,12 +1,13 @@
 // The history queries for dropped packets: notifications, samples that are marked as discarded, and counters.
 
-internal import QueryDistribution
 internal import Bytes
 package import FabricHealth
 internal import FlowLanguage
 internal import History
-package import Queries
-internal import ShardEngine
+internal import MetricCatalogue
+internal import Queries
+internal import QueryDistribution
+package import QueryScope
 
 extension RecordedTraffic {
     private static let dropPortKeys = ports + ["reason", "null:direction:-"]

@@ -1,16 +1,18 @@
 // The history queries of one fabric health request, and how complete their results are.
 
+internal import AgentRecords
 package import Bytes
 package import FabricHealth
 internal import FlowLanguage
 internal import History
+package import HostLocation
+internal import HostScans
 package import JSON
 package import Monitors
-package import NetworkModel
-package import Queries
+internal import NetworkModel
 internal import QueryDistribution
+package import QueryScope
 internal import SFlow
-internal import ShardEngine
 
 package struct RecordedTraffic {
     let history: HistoryCoordinator

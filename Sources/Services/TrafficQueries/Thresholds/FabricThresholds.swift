@@ -9,6 +9,7 @@ package import EventLogs
 internal import FlowLanguage
 package import Queries
 internal import QueryDistribution
+internal import QueryScope
 package import RecordStorage
 package import ShardEngine
 package import Supervision

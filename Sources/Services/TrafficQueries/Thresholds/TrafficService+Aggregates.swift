@@ -7,10 +7,12 @@ internal import FlowLanguage
 internal import Glibc
 internal import History
 internal import Labels
+internal import MetricCatalogue
 internal import Monitors
 internal import NetworkModel
-package import Queries
+internal import Queries
 internal import QueryDistribution
+package import QueryScope
 internal import ShardEngine
 internal import Supervision
 

@@ -7,7 +7,7 @@ internal import ExactStatistics
 internal import Logging
 internal import Membership
 internal import Queries
-internal import ShardEngine
+internal import QueryScope
 internal import Transport
 internal import Wire
 

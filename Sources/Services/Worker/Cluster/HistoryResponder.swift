@@ -2,6 +2,7 @@
 
 internal import ClusterRPC
 internal import History
+internal import HistoryMessages
 internal import Supervision
 internal import Transport
 internal import Wire

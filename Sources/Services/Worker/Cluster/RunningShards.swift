@@ -7,6 +7,7 @@ internal import Datagrams
 internal import History
 internal import HistoryStorage
 internal import Membership
+internal import MetricCatalogue
 internal import ShardEngine
 internal import Synchronization
 internal import Wire

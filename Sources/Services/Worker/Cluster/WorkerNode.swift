@@ -1,12 +1,14 @@
 // A worker of a cluster: executors as in a single process, which receive datagrams from ingest nodes and answer coordinators.
 // The leader assigns its shards.
 
+internal import AgentRecords
 internal import Clocks
 package import ClusterRPC
 internal import History
 package import HistoryStorage
 package import Logging
 package import Membership
+package import MetricCatalogue
 internal import Queries
 package import ShardEngine
 package import Supervision

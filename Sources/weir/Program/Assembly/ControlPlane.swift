@@ -1,7 +1,6 @@
 // Builds the services that watch the fabric and act on it, and lists their jobs. A single server and a coordinator have
 // the same ones.
 
-internal import TrafficQueries
 internal import ActiveDefinitions
 internal import AlertService
 internal import BGPSpeaker
@@ -10,11 +9,14 @@ internal import ClusterLeadership
 internal import Definitions
 internal import EventLogs
 internal import FabricHealth
+internal import GPUMonitoring
 internal import History
+internal import HostLocation
 internal import Ingest
 internal import Labels
 internal import Logging
 internal import Membership
+internal import MetricCatalogue
 internal import Monitors
 internal import NetBox
 internal import NetworkModel
@@ -23,12 +25,13 @@ internal import ProtectionService
 internal import Queries
 internal import QueryDistribution
 internal import RecordStorage
-internal import SNMPPolling
 internal import Settings
 internal import ShardEngine
+internal import SNMPPolling
 internal import Supervision
-internal import WorkloadService
+internal import TrafficQueries
 internal import Workloads
+internal import WorkloadService
 
 struct ControlPlane: Sendable {
     /// What differs between a single server and a coordinator.

@@ -5,10 +5,12 @@ internal import AlertService
 internal import Applications
 internal import Clocks
 internal import ClusterLeadership
+internal import ControlAPI
 internal import Datagrams
+internal import FabricAPI
+internal import HistoryAPI
 internal import HTTPRouter
 internal import Logging
-internal import Monitors
 internal import Notifications
 internal import Prometheus
 internal import ProtectionService

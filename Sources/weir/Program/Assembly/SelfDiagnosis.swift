@@ -11,7 +11,7 @@ internal import Membership
 internal import NIOCore
 internal import Queries
 internal import QueryDistribution
-internal import RestAPI
+internal import QueryScope
 internal import ShardEngine
 internal import Supervision
 internal import Transport

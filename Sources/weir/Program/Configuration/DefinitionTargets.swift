@@ -1,7 +1,7 @@
 // How the definitions in force reach the shards of this process, whether it is a single server or a worker.
 
 internal import ActiveDefinitions
-internal import ShardEngine
+internal import MetricCatalogue
 internal import Worker
 
 extension ExecutorPool {

@@ -1,10 +1,10 @@
 // Decides for each hit whether its data source is selected, and what distinguishes its cell from others with its key.
 
+internal import AgentCoverage
+internal import AgentRecords
 internal import Bytes
-internal import NetworkModel
-internal import Queries
+internal import QueryScope
 internal import SFlow
-internal import ShardEngine
 internal import Vectors
 
 /// What a batch adds to cells. A hit has at most one term.

@@ -2,7 +2,7 @@
 
 internal import Bytes
 internal import FlowLanguage
-internal import NetworkModel
+internal import PacketCounting
 internal import SFlow
 internal import Vectors
 

@@ -2,7 +2,6 @@
 
 internal import Bytes
 internal import FlowLanguage
-internal import NetworkModel
 internal import Vectors
 
 final class FlowCounter {

@@ -2,7 +2,6 @@
 
 internal import Bytes
 internal import FlowLanguage
-internal import ShardEngine
 internal import Vectors
 internal import Wire
 

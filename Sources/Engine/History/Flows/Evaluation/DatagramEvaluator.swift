@@ -1,10 +1,11 @@
 // Evaluates a definition for the samples of recorded datagrams, in batches, with the results that live ingest had or
 // would have had. This is the general path: it reads any sample and any key, and is the reference for `PartEvaluator`.
 
+internal import AgentCoverage
 internal import Bytes
 internal import FlowLanguage
 internal import Labels
-internal import NetworkModel
+internal import PacketCounting
 internal import Packets
 internal import SFlow
 

@@ -1,7 +1,7 @@
 // Gathers the single hits of `DatagramEvaluator` into batches for a counter.
 
 internal import FlowLanguage
-internal import NetworkModel
+internal import PacketCounting
 internal import SFlow
 internal import Vectors
 

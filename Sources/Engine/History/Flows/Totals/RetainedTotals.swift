@@ -55,8 +55,14 @@ final class RetainedTotals: Sendable {
     }
 }
 
+/// What a reader of the history retains between its requests.
+package protocol ReaderCache: Sendable {
+    /// - Returns: whether any memory was released.
+    func release() -> Bool
+}
+
 extension HistoryStore {
     /// For the memory limit. Each call releases what is cheapest to restore.
     /// - Returns: whether any memory was released.
-    package func releaseScanResults() -> Bool { retainedTotals.removeAll() || rdmaWindows.release() }
+    package func releaseScanResults() -> Bool { retainedTotals.removeAll() || readerCache?.release() == true }
 }

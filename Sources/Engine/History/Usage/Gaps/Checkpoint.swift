@@ -1,8 +1,8 @@
 // The octet counters of a port. Polls store only rates, so the history also has one checkpoint per port and hour, and
 // one wherever polls resume. The counters at any other time follow from the rates since then.
 
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 internal import Wire
 
 /// Received and sent.

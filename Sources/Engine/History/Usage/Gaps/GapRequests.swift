@@ -1,8 +1,8 @@
 // The three steps in which the leader fills gaps: a host lists where polls have resumed, all hosts look for the last
 // counters before that, and the first host stores the differences.
 
-internal import ShardEngine
-internal import NetworkModel
+internal import AgentCoverage
+internal import AgentRecords
 internal import Bytes
 internal import Labels
 internal import Synchronization

@@ -1,9 +1,9 @@
 // Fills the gaps between polls. The leader does this, because the counters before a gap may be on another worker, or
 // only in the bucket.
 
-internal import NetworkModel
+internal import AgentCoverage
 internal import Bytes
-internal import Queries
+internal import QueryScope
 
 extension HistoryCoordinator {
     /// Most gaps are short, and a long search reads all checkpoints.

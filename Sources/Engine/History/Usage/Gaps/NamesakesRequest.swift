@@ -1,9 +1,9 @@
 // Finds the agents that have the host name of one whose polls have resumed. One that appeared during the gap may be the
 // same switch under another address, where that traffic is already billed.
 
+internal import AgentRecords
 internal import Bytes
 internal import Labels
-internal import ShardEngine
 internal import Wire
 
 struct NamesakesRequest: HistoryRequest {

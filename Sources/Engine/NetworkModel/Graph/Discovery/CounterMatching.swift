@@ -2,8 +2,8 @@
 // neighbor, and packet counters show which of its ports is the other end: the only one that has sent what this port has
 // received, and the reverse.
 
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 
 /// A port that receives routed packets from another switch.
 struct UnresolvedPort {

@@ -1,8 +1,9 @@
 // What link discovery reads of one device, condensed: whether it has changed, and which other devices it can affect.
 
+internal import AgentCoverage
+internal import AgentRecords
 internal import Bytes
 internal import NetworkTopology
-internal import ShardEngine
 
 struct DeviceEvidence: Sendable {
     struct Change {

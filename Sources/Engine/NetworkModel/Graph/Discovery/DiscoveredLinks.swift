@@ -1,7 +1,8 @@
 // Maintains the proposed links. A port is searched again only if its evidence, or what it has looked up, has changed.
 
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
+internal import PacketCounting
 
 struct DiscoveredLinks: Sendable {
     private enum Outdated {

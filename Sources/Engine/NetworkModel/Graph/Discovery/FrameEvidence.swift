@@ -2,8 +2,9 @@
 // a). So do the ports at which two hosts attach to a bridged network, and the wrong ends of parallel links; the
 // conditions here exclude those.
 
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
+internal import PacketCounting
 
 /// A pair of addresses at a port, with what the port's own device shows about it.
 struct Reception: Equatable, Sendable {

@@ -1,8 +1,8 @@
 // Finds the device and the port that an LLDP neighbor is, by whatever it advertises.
 
+package import AgentRecords
 package import Bytes
 internal import NetworkTopology
-package import ShardEngine
 
 /// What an agent reports by SNMP rather than in samples.
 package struct PolledDevice: Sendable {

@@ -1,8 +1,8 @@
 // Finds the links between switches. Every kind of evidence proposes links; a proposal that is ambiguous, or that
 // contradicts more reliable evidence, is dropped. A missing link is better than a false one.
 
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 
 /// Maps keys to values, except keys that were given different values.
 struct UniqueIndex<Key: Hashable, Value: Equatable> {

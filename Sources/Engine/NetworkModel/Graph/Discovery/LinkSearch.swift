@@ -1,8 +1,9 @@
 // The links that the ports of one device propose. Other devices are found only through the index, and each look-up is
 // recorded, so the search has to be repeated only when this device or the result of a look-up changes.
 
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
+internal import PacketCounting
 
 struct LinkProposal: Sendable {
     /// The port that has the evidence, and the one that it points to.
@@ -145,17 +146,6 @@ struct LinkSearch {
             }
         }
         return found.value
-    }
-}
-
-extension [UInt32] {
-    private static var linearSearchMax: Int { 16 }
-
-    /// For an array in ascending order.
-    func includes(_ value: UInt32) -> Bool {
-        guard count > Self.linearSearchMax else { return contains(value) }
-        let index = lowerBound(of: UInt64(value)) { UInt64($0) }
-        return index < count && self[index] == value
     }
 }
 

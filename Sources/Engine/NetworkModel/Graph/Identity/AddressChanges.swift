@@ -1,17 +1,9 @@
 // Recognizes a switch under a new agent address. The new agent must have begun when the old one had ended, two of their
 // attributes must agree, and neither may have a second such match.
 
+package import AgentCoverage
+package import AgentRecords
 package import Bytes
-package import ShardEngine
-
-package struct FormerAddress: Equatable, Sendable {
-    package let address: IPAddress
-    /// Unit: nanoseconds since the Unix epoch.
-    let since: Int64, until: Int64
-    /// From when another agent may have had the address.
-    var reused: Int64?
-
-}
 
 extension StoredInventory {
     static let newAddressReason = "the switch reports under a new address"

@@ -1,8 +1,9 @@
 // A switch may take the address of another before that one is missed, as when DHCP leases are swapped. The first sign
 // is a new host name. That alone is a rename or a replacement, and the past stays with the address.
 
+internal import AgentCoverage
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 
 struct AddressTakeover: Equatable, Sendable {
     /// Unit: nanoseconds since the Unix epoch.

@@ -1,7 +1,7 @@
 // The attributes by which a switch is recognized under another address.
 
+internal import AgentRecords
 internal import Bytes
-internal import ShardEngine
 
 struct Fingerprint: Equatable, Sendable {
     /// The MAC addresses at a port with one neighbor.

@@ -1,5 +1,6 @@
 // The parts of a stored switch that identify it. A damaged one is left out, since the rest is useful without it.
 
+package import AgentCoverage
 internal import Bytes
 package import JSON
 

@@ -2,17 +2,10 @@
 // counters have restarted. Ports are polled one by one and may take each other's ifIndexes, so all move together, once
 // each has been found. Until then, the state of those concerned is unknown.
 
+internal import AgentCoverage
+package import AgentRecords
 internal import Bytes
 package import NetworkTopology
-package import ShardEngine
-
-/// A change of a switch's ifIndexes.
-struct Renumbering: Equatable, Sendable {
-    /// The period from the first to the last poll that showed the change. Unit: nanoseconds since the Unix epoch.
-    let period: ClosedRange<Int64>
-    /// The new ifIndex for each old one.
-    let moves: [UInt32: UInt32]
-}
 
 /// A change of port names that not all polls have shown yet.
 struct UnsettledPorts: Sendable {

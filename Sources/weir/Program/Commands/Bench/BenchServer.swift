@@ -1,19 +1,20 @@
 // Everything of a server but its sockets, with the tables of a capture.
 
+internal import AgentRecords
 internal import Benchmarks
 internal import Clocks
 internal import EventLogs
 internal import Glibc
-internal import HTTPRouter
 internal import History
+internal import HistoryAPI
 internal import HistoryStorage
+internal import HTTPRouter
 internal import Ingest
 internal import Logging
+internal import MetricCatalogue
 internal import Prometheus
-internal import Queries
 internal import QueryDistribution
 internal import RestAPI
-internal import ShardEngine
 internal import Transport
 internal import Worker
 

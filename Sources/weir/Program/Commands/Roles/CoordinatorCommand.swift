@@ -1,6 +1,7 @@
 // `weir coordinator`: answers queries with the data of all workers of a cluster, and assigns shards to workers while it leads.
 
 internal import ActiveDefinitions
+internal import AgentRecords
 internal import Applications
 internal import BGPSpeaker
 internal import Clocks
@@ -18,12 +19,12 @@ internal import Ingest
 internal import Labels
 internal import Logging
 internal import Membership
+internal import MetricCatalogue
 internal import Monitors
 internal import Prometheus
 internal import RecordStorage
 internal import RestAPI
 internal import Settings
-internal import ShardEngine
 internal import Simulator
 internal import Supervision
 internal import Synchronization

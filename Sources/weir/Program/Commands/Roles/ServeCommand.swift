@@ -2,6 +2,7 @@
 // waits, and stops them from the outside in.
 
 internal import ActiveDefinitions
+internal import AgentRecords
 internal import AlertService
 internal import BGPSpeaker
 internal import Bytes
@@ -13,10 +14,12 @@ internal import Definitions
 internal import EventLogs
 internal import FlowExport
 internal import FlowLanguage
+internal import GPUMonitoring
 internal import History
 internal import HistoryStorage
 internal import Ingest
 internal import Logging
+internal import MetricCatalogue
 internal import Monitors
 internal import NetworkTopology
 internal import RecordStorage

@@ -10,8 +10,8 @@ internal import Glibc
 internal import HistoryStorage
 internal import Logging
 internal import Membership
+internal import MetricCatalogue
 internal import Settings
-internal import ShardEngine
 internal import Supervision
 internal import Synchronization
 internal import Transport
@@ -78,7 +78,6 @@ struct WorkerCommand {
         logger.notice("Stopped")
         if let error = reason.error { throw error }
     }
-
 }
 
 /// The definitions of a worker: one service for its only executor pool.

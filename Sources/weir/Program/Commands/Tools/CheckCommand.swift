@@ -8,8 +8,8 @@ internal import Capture
 internal import ClusterStore
 internal import DataFiles
 internal import Logging
+internal import MetricCatalogue
 internal import Settings
-internal import ShardEngine
 internal import Transport
 
 struct CheckCommand {

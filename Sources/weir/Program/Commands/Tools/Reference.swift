@@ -2,8 +2,8 @@
 // uses.
 
 internal import FlowLanguage
+internal import MetricCatalogue
 internal import Settings
-internal import ShardEngine
 
 extension ReferenceTopic {
     var markdown: String {

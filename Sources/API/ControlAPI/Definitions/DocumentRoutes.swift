@@ -1,0 +1,124 @@
+// Routes for all definitions as one document, which `weir definitions` uses.
+
+internal import ActiveDefinitions
+internal import DataFiles
+internal import Definitions
+internal import HTTPRouter
+internal import JSON
+internal import NetworkModel
+internal import NIOCore
+internal import QueryScope
+internal import RestAPI
+internal import Transport
+
+struct DocumentRoutes: Sendable {
+    let service: DefinitionService
+    let configuration: DefinitionRoutes.Configuration
+
+    private static let group = "Definitions"
+    private static let schema = #"{"type":"object","example":{"flows":{"pairs":{"keys":"ipsource","value":"bytes"}}}}"#
+    private static let prune = Route.Parameter(
+        "prune", "true also deletes the named definitions that the document lacks.", example: "false")
+
+    var routes: [Route] {
+        let export = Route(
+            .get, "/definitions/json", needs: .read, group: Self.group, summary: "Export the definitions",
+            details: "Without secrets, and without what scripts and DDoS mitigation have created.",
+            answer: .object
+        ) { _ in
+            let document = await service.declared.document
+            return .json(indent: 0) { $0.value(document) }
+        }
+        let diff = Route(
+            .post, "/definitions/diff/json", needs: .read, group: Self.group,
+            summary: "Compare a document with the definitions",
+            details:
+                "Takes JSON or YAML, and changes nothing. Each of the `changes` has its `previous` and new `value`.",
+            queryParameters: [Self.prune], requestSchema: Self.schema, answer: .object,
+            problems: [400: "invalid document"]
+        ) { try await respond(to: $0, applies: false) }
+        // The handler checks the role for each change.
+        let permission = Permission.write(orProtectIf: "any of its changes needs it") { _ in false }
+        let apply = Route(
+            .put, "/definitions/json", needs: permission, group: Self.group, summary: "Apply a document of definitions",
+            details: "Takes JSON or YAML, and makes all of its `changes` or none. Omitted secrets are retained.",
+            queryParameters: [Self.prune], requestSchema: Self.schema, answer: .object,
+            problems: [400: "invalid document", 403: "changes are not allowed", 507: "insufficient storage"]
+        ) { try await respond(to: $0, applies: true) }
+        return [export, diff, apply]
+    }
+
+    private func respond(to request: RouteRequest, applies: Bool) async throws -> HTTPResponse {
+        let text = try await text(of: request)
+        let prunes = try request.isSet(Self.prune.name)
+        // Definitions can be applied before any worker has joined.
+        let seen = await Completeness.$current.withValue(nil) {
+            await configuration.seen(true).union(configuration.seen(false))
+        }
+        let makePlan = { @Sendable (declared: DeclaredDefinitions) throws -> DefinitionPlan in
+            do {
+                let plan = try declared.plan(applying: text, prunes: prunes)
+                try authorize(plan.withSecrets + (applies ? plan.changed : []), in: plan.old, for: request.caller)
+                try check(plan, seen: seen, request)
+                return plan
+            } catch let error as DefinitionError {
+                throw HTTPProblem.badRequest(text.describe(error))
+            }
+        }
+        guard applies else { return response(try makePlan(await service.declared)) }
+        guard request.caller.script == nil else { throw HTTPProblem(403, "scripts change definitions one by one") }
+        let plan = try await refusingInvalidChanges { try await service.apply(plan: makePlan) }
+        audit(plan, request)
+        let rules = plan.changed.filter { $0.kind == .label }.map(\.name)
+        if !rules.isEmpty { try await configuration.labels?.applyRules(named: rules, nil, for: request) }
+        return response(plan)
+    }
+
+    private func text(of request: RouteRequest) async throws -> DefinitionText {
+        let bytes = Array(buffer: request.http.body)
+        let text = try await refusingInvalidChanges {
+            try await onFileThread { try DefinitionText(bytes, sizeMax: .max, valuesMax: RelaxedJSON.valuesMax) }
+        }
+        // With `prune`, an ignored section would be deleted.
+        if let duplicate = text.duplicates.first {
+            throw HTTPProblem.badRequest(String(duplicate.prefix { $0 != ";" }))
+        }
+        return text
+    }
+
+    private func authorize(_ ids: [DefinitionID], in set: DefinitionSet, for caller: Caller) throws {
+        guard let denied = ids.first(where: { !caller.has($0.roleToChange(in: set)) }) else { return }
+        let role = denied.roleToChange(in: set).rawValue
+        throw HTTPProblem(403, "\(denied.title): changing it, or comparing its secrets, needs the role \(role)")
+    }
+
+    /// Names are looked up in the new set, so the order of the document does not matter.
+    private func check(_ plan: DefinitionPlan, seen: Set<String>, _ request: RouteRequest) throws {
+        for (id, definition, ofSyntax) in plan.parsed {
+            let warnings = ofSyntax + configuration.warnings(about: definition, in: plan.new)
+            if let refusal = warnings.refusal(knowing: seen) { throw id.locating(refusal) }
+            for warning in warnings where warning.missing.map(seen.contains) != true {
+                request.warnings.add("\(id.locating(warning.error))")
+            }
+        }
+    }
+
+    private func audit(_ plan: DefinitionPlan, _ request: RouteRequest) {
+        for id in plan.changed {
+            request.auditedParts.add(
+                id.kind.path + (id.kind.isOnlyOne ? "" : "/" + id.name) + "/json",
+                needing: id.roleToChange(in: plan.old),
+                previous: plan.old.audited(id.kind, name: id.name), current: plan.new.audited(id.kind, name: id.name))
+        }
+    }
+
+    private func response(_ plan: DefinitionPlan) -> HTTPResponse {
+        let changes = plan.changed.map { id in
+            JSONValue.members([
+                "kind": .string(id.kind.name), "name": id.kind.isOnlyOne ? nil : .string(id.name),
+                "previous": plan.old.exported(id), "value": plan.new.exported(id),
+            ])
+        }
+        return .json(indent: 0) { $0.value(.members(["changes": .array(changes)])) }
+    }
+}

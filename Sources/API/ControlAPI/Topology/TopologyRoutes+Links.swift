@@ -1,0 +1,152 @@
+// Routes for links: their interfaces and status, and metrics at both ends.
+
+internal import ActiveDefinitions
+internal import AgentRecords
+internal import Definitions
+internal import HTTPRouter
+internal import JSON
+internal import NetworkModel
+internal import NetworkTopology
+internal import Queries
+internal import QueryDistribution
+internal import QueryScope
+internal import RestAPI
+internal import SFlow
+internal import ShardEngine
+
+extension TopologyQuestions {
+    var links: Route {
+        Route(
+            .get, "/topology/links/json", needs: .read, group: Self.group, summary: "List all links",
+            details: Self.own + "An object keyed by name. " + linkDetails,
+            queryParameters: Route.Parameter.paging(searching: "the names of a link and its nodes"),
+            answer: .json(schema: #"{"type":"object","additionalProperties":\#(APISchemas.topologyLink)}"#)
+        ) { request in
+            let page = try request.page()
+            let topology = await definitions.current.topology
+            let links = topology.links.filter { page.matches([$0.name, $0.end1.node, $0.end2.node]) }
+            let listed = page.part(of: links)
+            let areFew = listed.count < min(topology.links.count, QueryLimits.agentsMax / 2)
+            let agents = areFew ? topology.selector(ofNodes: listed.flatMap { [$0.end1.node, $0.end2.node] }) : .topology
+            let ends = try await linkEnds(of: agents, topology, at: context.queries.now)
+            return .json(indent: context.indent) { json in
+                json.object { json in
+                    for link in listed { json.member(link.name) { write(link, ends, &$0) } }
+                }
+            }.counting(links.count)
+        }
+    }
+
+    var link: Route {
+        Route(
+            .get, "/topology/link/{link}/json", needs: .read, group: Self.group, summary: "Get a link",
+            details: Self.own + linkDetails, pathParameters: [Self.linkName],
+            answer: .json(schema: APISchemas.topologyLink), problems: [404: "link not found"]
+        ) { request in
+            let (link, ends) = try await find(request, at: context.queries.now)
+            return .json(indent: context.indent) { write(link, ends, &$0) }
+        }
+    }
+
+    private static let linkName = Route.Parameter("link", "Name in the topology.", example: "leaf1-spine1")
+
+    private var linkDetails: String {
+        "`agent1` and `ifindex1`, `agent2` and `ifindex2` identify the interfaces at the two ends, if known. `status` is `up` if "
+            + "both ends are up, `down` if one is not, and `unmonitored` if one reports no status."
+    }
+
+    private func find(_ request: RouteRequest, at instant: Instant) async throws -> (Topology.Link, LinkEnds) {
+        let topology = await definitions.current.topology
+        guard let link = topology.link(named: request.parameter("link")) else {
+            throw HTTPProblem.notFound("link not found; see /topology/links/json")
+        }
+        let selector = topology.selector(ofNodes: [link.end1.node, link.end2.node])
+        return (link, try await linkEnds(of: selector, topology, at: instant))
+    }
+
+    private static let nodesPerBatch = 500
+
+    /// In batches, because the ports of a large fabric do not fit into a coordinator's memory.
+    func linkCountsByStatus(_ topology: Topology, _ agents: NodeAgents, at instant: Instant) async throws -> [String: Int] {
+        var isUp = [(end1: Bool?, end2: Bool?)](repeating: (nil, nil), count: topology.links.count)
+        var linksOfNode: [String: [Int]] = [:]
+        for (index, link) in topology.links.enumerated() {
+            for end in [link.end1, link.end2] { linksOfNode[end.node, default: []].append(index) }
+        }
+        let nodes = Array(linksOfNode.keys)
+        for start in stride(from: 0, to: nodes.count, by: Self.nodesPerBatch) {
+            let batch = nodes[start...].prefix(Self.nodesPerBatch)
+            let selector = topology.selector(ofNodes: Array(batch))
+            let ends = LinkEnds(try await context.queries.gather(PortQuery(agents: selector), at: instant), agents)
+            for node in batch {
+                for index in linksOfNode[node] ?? [] {
+                    let link = topology.links[index]
+                    if link.end1.node == node { isUp[index].end1 = ends.port(at: link.end1)?.isUp }
+                    if link.end2.node == node { isUp[index].end2 = ends.port(at: link.end2)?.isUp }
+                }
+            }
+        }
+        return isUp.reduce(into: [:]) { $0[LinkEnds.status(isUp1: $1.end1, isUp2: $1.end2), default: 0] += 1 }
+    }
+
+    private func linkEnds(of selector: AgentSelector, _ topology: Topology, at instant: Instant) async throws -> LinkEnds {
+        let agents = NodeAgents(try await context.queries.gather(AgentQuery(agents: selector), at: instant), topology)
+        return LinkEnds(try await context.queries.gather(PortQuery(agents: selector), at: instant), agents)
+    }
+
+    var linkMetrics: Route {
+        Route(
+            .get, "/topology/link/{link}/{metrics}/json", needs: .read, group: Self.group, summary: "Get metrics at both ends of a link",
+            details: Self.own + """
+                One object per metric for the first end, then one per metric for the second, in the format of `/metric`. The objects of \
+                an unmonitored end have no `agent` and no `metricValue`. If an end is a LAG, flows are summed over its members.
+                """,
+            pathParameters: [Self.linkName, RestAPI.metrics],
+            queryParameters: [Route.Parameter("node", "List the end at this node first.", example: "leaf1")],
+            answer: .json(schema: APISchemas.metricArray),
+            problems: [400: "invalid metrics, or the link is not connected to the node", 404: "link not found"]
+        ) { request in
+            let terms = try understanding { try MetricTerm.list(request.parameter("metrics"), in: context.names) }
+            let instant = context.queries.now
+            let (link, ports) = try await find(request, at: instant)
+            var ends = [link.end1, link.end2]
+            if let node = request.values("node").last {
+                guard ends.contains(where: { $0.node == node }) else {
+                    throw HTTPProblem.badRequest("the link is not connected to node '\(node)'")
+                }
+                if ends[0].node != node { ends.reverse() }
+            }
+            var answers: [MetricAnswer] = []
+            for end in ends {
+                let port = ports.port(at: end)
+                answers += try await metrics(terms, at: port, restOfLAG: port.map { ports.restOfLAG(at: $0, link) } ?? [], instant)
+            }
+            return .json(indent: context.indent) { json in
+                json.array { json in
+                    for answer in answers { json.element { MetricRoutes.write(answer, instant, &$0) } }
+                }
+            }
+        }
+    }
+
+    private func metrics(
+        _ terms: [MetricTerm], at port: PortSummary?, restOfLAG: [PortSummary], _ instant: Instant
+    ) async throws -> [MetricAnswer] {
+        guard let port else { return terms.map { MetricAnswer($0, MetricPartial(needs: []), quartiles: nil) } }
+        func query(_ terms: [MetricTerm]) async throws -> [MetricAnswer] {
+            try await context.queries.metrics(
+                MetricQuery(agents: .listed(addresses: [port.agent], names: []), terms: terms, filter: .none), at: instant)
+        }
+        var answers = try await query(terms.map { $0.at(port.source) })
+        // Agents sample either at the aggregate or at its members, whichever the topology names.
+        for (index, term) in terms.enumerated() where !restOfLAG.isEmpty && answers[index].value == nil && term.reference.source == nil {
+            let parts = try await query(restOfLAG.prefix(QueryLimits.metricsMax).map { term.maximum(at: $0.source) })
+            answers[index] = MetricAnswer(term, sumOfFlows: parts, at: Place(agent: port.agent, source: port.source))
+        }
+        return answers
+    }
+}
+
+extension PortSummary {
+    fileprivate var source: SourceName { .numbered(DataSource(classNumber: 0, index: ifIndex)) }
+}

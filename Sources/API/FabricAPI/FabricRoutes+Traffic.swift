@@ -1,0 +1,183 @@
+// Routes that add flows to fabric health. They query the recorded samples, so they need no flow definitions and cost
+// nothing until they are requested.
+
+internal import Bytes
+internal import FabricHealth
+internal import FlowLanguage
+internal import History
+internal import HostLocation
+internal import HTTPRouter
+internal import JSON
+internal import Monitors
+internal import NetworkModel
+internal import QueryDistribution
+internal import QueryScope
+internal import RestAPI
+internal import SFlow
+internal import TrafficQueries
+
+extension FabricRoutes {
+    private static let selection = [
+        Route.Parameter("source", "Source IP address or prefix.", example: "10.1.1.1"),
+        Route.Parameter("destination", "Destination IP address or prefix.", example: "10.1.0.0/16"),
+        Route.Parameter("filter", "A filter as in flow definitions.", example: "ipprotocol=tcp"),
+        Route.Parameter.match,
+    ]
+
+    private static let dropRowsMax = 10_000
+
+    static let maxBranches = Route.Parameter(
+        "maxBranches", "Only the largest branches of a path; `history.truncated` is true if there are more.",
+        example: "100")
+
+    static func interval(seconds: Int) -> [Route.Parameter] {
+        [
+            Route.Parameter(
+                "from", "Start, as in `/history`; by default \(seconds) seconds before `to`.", example: "-2m"),
+            Route.Parameter("to", "End; by default now.", example: "-1s"),
+        ]
+    }
+
+    var ecmp: Route {
+        Route(
+            .get, "/fabric/ecmp/json", needs: .read, group: FabricRoutes.group,
+            summary: "Get the load of ECMP groups and LAGs",
+            details:
+                "Weir extension. Imbalanced groups first, then those with members down, then by the rate of the "
+                + "busiest member. The first ten imbalanced groups list the large `flows` on that member in the last "
+                + "30 seconds, which requires the history. `members` are the `membersUp` of `membersTotal`; the "
+                + "others are `down`. Standby links are not members.",
+            queryParameters: [
+                Route.Parameter("node", "Only the groups of this node or agent address.", example: "leaf1"),
+                Route.Parameter("maxGroups", "Maximum number of groups (default 100).", example: "10"),
+            ] + Route.Parameter.paging(searching: "the name or address of a switch", limit: nil) + [.label],
+            answer: .object, problems: [400: "invalid parameter"]
+        ) { request in
+            let limit = try request.count("maxGroups", default: 100, max: 100_000)
+            let node = request.text("node")
+            let survey = await monitor.current().survey
+            let found = survey.groups(of: node, try await context.page(of: request, size: limit))
+            var traffic = await RecordedTraffic(
+                context.traffic, try request.interval(now: context.queries.now, default: 30))
+            var groups: [JSONValue] = []
+            for group in found.listed {
+                let namesFlows = group.problem != nil && groups.count < 10
+                groups.append(group.json(flows: namesFlows ? try await traffic.largeFlows(on: group.busiest) : nil))
+            }
+            return response(
+                .members([
+                    "history": traffic.status, "count": .count(found.count),
+                    "imbalancedCount": .count(found.imbalanced),
+                    "groups": .array(groups),
+                ]))
+        }.convertingHistoryErrors
+    }
+
+    var drops: Route {
+        Route(
+            .get, "/fabric/drops/json", needs: .read, group: FabricRoutes.group,
+            summary: "Get dropped packets by reason, port and flow",
+            details:
+                "Weir extension. Reasons and flows come from drop notifications and from samples of discarded "
+                + "packets, which requires the history. They are ranked by `packetsPerSecond`, an estimate. The "
+                + "ports' discard counters are means of the same interval, or those of the latest poll without the "
+                + "history, and are omitted with a filter. Each drop is in the `packetsPerSecond` of one port only. "
+                + "`sampledPacketsPerSecond` counts only the packet samples that are marked as discarded. "
+                + "`portCount` and `flowCount` are the numbers on all pages, or null if only the largest were read.",
+            queryParameters: FabricRoutes.selection + FabricRoutes.interval(seconds: 60) + [
+                Route.Parameter("agent", "Only the drops of this agent address.", example: "10.0.1.1"),
+                Route.Parameter("maxRows", "Maximum number of ports, and of flows (default 100).", example: "10"),
+                .label, .labelTime,
+            ] + Route.Parameter.paging(searching: "the location, the reason or a flow's fields", limit: nil),
+            answer: .object, problems: [400: "invalid parameter"]
+        ) { request in
+            let page = try request.page(size: request.count("maxRows", default: 100, max: Self.dropRowsMax))
+            let filter = try await request.trafficFilter(context)
+            let listed = try request.agentAddresses()
+            let named: AgentSelector = listed.isEmpty ? .all : .listed(addresses: listed, names: [])
+            let interval = try request.interval(now: context.queries.now, default: 60)
+            let agents = try await context.restrict(named, toLabelsOf: request, during: interval)
+            var traffic = await RecordedTraffic(context.traffic, interval)
+            // All pages must rank the same ports.
+            let isPaged = page.hasSearch || request.text("offset") != nil
+            let neededRows = isPaged ? Self.dropRowsMax : page.positions.count
+            traffic.discardingPortsMax = max(neededRows, traffic.discardingPortsMax)
+            var counters: [DiscardRates]? = []
+            if filter == nil {
+                counters = try await traffic.discardRates(of: agents, count: traffic.discardingPortsMax)
+            }
+            if counters == nil, request.text("to") == nil {
+                counters = try await context.traffic.latestDiscardRates(of: agents, count: traffic.discardingPortsMax)
+            }
+            let drops = try await traffic.drops(filter: filter, agents: agents, counters: counters ?? [])
+            let others = try await traffic.dropsAtOtherPorts(than: drops, filter: filter, agents: agents)
+            let inventory = await monitor.current().survey.inventory
+            let ports = drops.portsJSON(inventory, counters: counters ?? [], seconds: traffic.seconds, page)
+            let flows = drops.flowsJSON(inventory, page)
+            let lacksPorts = !others.isEmpty || counters?.mayLackPorts(limit: traffic.discardingPortsMax) == true
+            let lacksFlows = traffic.isDisabled || (drops + others).contains { $0.flow == .unknown }
+            return response(
+                .members([
+                    "history": traffic.status, "reasons": (drops + others).reasonsJSON,
+                    "ports": ports.rows, "portCount": lacksPorts ? .null : .count(ports.count),
+                    "flows": flows.rows, "flowCount": lacksFlows ? .null : .count(flows.count),
+                ]))
+        }.convertingHistoryErrors
+    }
+
+    var path: Route {
+        Route(
+            .get, "/fabric/path/json", needs: .read, group: FabricRoutes.group,
+            summary: "Trace traffic through the fabric",
+            details:
+                "Weir extension. The switches that sampled the selected traffic, in order, with its rate and drops "
+                + "at each. Switches on different ECMP branches have the same `hop`. Requires `source`, `destination` "
+                + "or `filter`, and the history.",
+            queryParameters: FabricRoutes.selection + FabricRoutes.interval(seconds: 30) + [FabricRoutes.maxBranches],
+            answer: .object,
+            problems: [400: "invalid parameter"]
+        ) { request in
+            guard let filter = try await request.trafficFilter(context) else {
+                throw HTTPProblem.badRequest("missing parameter: add source=…, destination=… or filter=…")
+            }
+            var traffic = await RecordedTraffic(
+                context.traffic, try request.interval(now: context.queries.now, default: 30))
+            traffic.branchesMax = try request.branchesMax()
+            let hosts = ["source", "destination"].compactMap { request.text($0).flatMap { IPAddress($0) } }
+            let ends = await context.hostDirectory?.read { table in hosts.flatMap(table.observations.agents) } ?? []
+            let report = await monitor.current()
+            let path = try await traffic.path(filter: filter, ends: ends, request.survey(of: report, context))
+            let hops = path.json(problems: request.text("to") == nil ? report.problems : [])
+            return response(.members(["history": traffic.status, "hops": hops]))
+        }.convertingHistoryErrors
+    }
+}
+
+extension RouteRequest {
+    /// `source`, `destination` and `filter` as one filter; nil without any.
+    fileprivate func trafficFilter(_ context: APIContext) async throws -> String? {
+        // Rejects misspelled keys, which would otherwise match nothing.
+        if text("filter") != nil { _ = try await RequestedFlow.definition(self, context) }
+        var terms = try PacketEnd.allCases.compactMap { end -> String? in
+            let name = end.rawValue
+            guard let text = text(name) else { return nil }
+            let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
+            guard IPAddress(String(parts[0])) != nil, parts.count == 1 || UInt8(parts[1]) != nil else {
+                throw HTTPProblem.badRequest("\(name)=\(text): expected an IP address or a prefix")
+            }
+            return end.condition([text])
+        }
+        if let given = text("filter") {
+            let filter = await context.traffic.pathFilter(
+                given, from: [text("source")].compactMap(\.self), to: [text("destination")].compactMap(\.self))
+            terms.append(terms.isEmpty ? filter : "(\(filter))")
+        }
+        return terms.isEmpty ? nil : terms.joined(separator: "&")
+    }
+}
+
+extension RouteRequest {
+    func branchesMax() throws -> Int? {
+        text("maxBranches") == nil ? nil : try count("maxBranches", default: 0, max: HistoryFlowsQuery.countMax - 1)
+    }
+}

@@ -1,0 +1,245 @@
+// Routes for hosts: their switch ports, their names, and the verdict on the network between two hosts.
+
+internal import Alerts
+internal import AlertService
+internal import Bytes
+internal import Definitions
+internal import FabricHealth
+internal import HostLocation
+package import HTTPRouter
+internal import JSON
+package import Monitors
+internal import NetworkModel
+internal import Queries
+internal import QueryDistribution
+internal import QueryScope
+package import RestAPI
+internal import ShardEngine
+internal import TrafficQueries
+internal import Transport
+
+package struct HostRoutes: Sendable {
+    private let context: APIContext
+    private let monitor: FabricMonitor
+    private let hosts: HostNames
+
+    private static let addressesMax = 500, matchesMax = 1_000, locationsMax = 100
+
+    package static func routes(_ context: APIContext, _ monitor: FabricMonitor, _ hosts: HostNames) -> [Route] {
+        let routes = HostRoutes(context: context, monitor: monitor, hosts: hosts)
+        return [routes.location.convertingHistoryErrors, routes.names, routes.verdict.convertingHistoryErrors]
+    }
+
+    private var location: Route {
+        Route(
+            .get, "/fabric/host/json", needs: .read, group: FabricRoutes.group,
+            summary: "Find the switch port of a host",
+            details:
+                "Weir extension. `attached` is false if the host's packets were only sampled behind a router or "
+                + "another switch. Without the history, only hosts at the edge ports of a configured topology are "
+                + "found.",
+            queryParameters: [
+                Route.Parameter("address", "A MAC, IPv4 or IPv6 address.", example: "10.1.1.1", isRequired: true),
+                Route.Parameter(
+                    "tunnels", "Whether to list the tunnel endpoints and VNIs of an IP address.", example: "true"),
+            ]
+                + FabricRoutes.interval(seconds: 300),
+            answer: .object, problems: [400: "the address is missing or invalid"]
+        ) { request in
+            guard let text = request.text("address") else {
+                throw HTTPProblem.badRequest("missing parameter address: add ?address=…")
+            }
+            let address = try understanding { try HostAddress(text) }
+            let host: ObservationFilter =
+                switch address {
+                case .ip(let ip): .address(ip)
+                case .mac(let mac): .macs([mac])
+                }
+            await hosts.directory.catchUp()
+            let survey = try await request.survey(of: await monitor.current(), context)
+            var traffic = await RecordedTraffic(
+                context.traffic, try request.interval(now: context.queries.now, default: 300))
+            var found = try await traffic.locations(of: host, in: hosts.directory, survey)
+            if found.isEmpty, request.text("to") == nil {
+                found = survey.locator(of: host).nearest(try await edgeObservations(of: address))
+            }
+            var tunnels: [JSONValue]?
+            if case .ip(let ip) = address, try request.isSet("tunnels") {
+                tunnels = try await traffic.overlays(of: ip, at: Set(found.map(\.port.agent))).map {
+                    .members(["endpoint": .string($0.endpoint), "vni": $0.vni.map(JSONValue.count)])
+                }
+            }
+            let body = JSONValue.members([
+                "history": traffic.status, "locations": await json(found, survey),
+                "tunnels": tunnels.map(JSONValue.array),
+            ])
+            return .json(indent: context.indent) { $0.value(body) }
+        }
+    }
+
+    /// One for each port, MAC address and VLAN.
+    private func json(_ attachments: [HostAttachment], _ survey: FabricSurvey) async -> JSONValue {
+        var listed: Set<HostObservation.Key> = []
+        let distinct = attachments.filter {
+            var key = HostObservation.Key(mac: $0.observation.key.mac, agent: $0.port.agent, source: $0.port.ifIndex)
+            key.vlan = $0.observation.key.vlan
+            return listed.insert(key).inserted
+        }
+        return await hosts.directory.read { table in
+            let locations = distinct.prefix(HostRoutes.locationsMax).map { attachment in
+                let key = attachment.observation.key
+                let host = attachment.isBehindRouter ? key.address.flatMap { table[$0] } : table[key.mac]
+                return survey.json(attachment, name: host?.name)
+            }
+            return JSONValue.array(locations)
+        }
+    }
+
+    /// The shards have these without the history, for sFlow-RT's topology functions.
+    private func edgeObservations(of address: HostAddress) async throws -> [HostObservation] {
+        let query = HostQuery(agents: .topology, address: address, hostsMax: HostRoutes.locationsMax)
+        return try await context.queries.gather(query, at: context.queries.now).latestPerPort.map { found in
+            var key = HostObservation.Key(mac: found.host.mac, agent: found.agent, source: found.host.ifIndex)
+            key.vlan = found.host.vlan
+            key.address = found.host.ipv4 ?? found.host.ipv6
+            if case .ip(let ip) = address { key.address = ip }
+            return HostObservation(key, at: found.host.arrival)
+        }
+    }
+
+    private var names: Route {
+        Route(
+            .get, "/fabric/names/json", needs: .read, group: FabricRoutes.group,
+            summary: "Get the names and addresses of hosts",
+            details:
+                "Weir extension. `hosts` has a member for each known address, and for the best "
+                + "matches of `search`, of which there are `count`. Addresses with the same `id` are one host. Names "
+                + "come from agents, LLDP, and reverse DNS if `--dns-servers` is set.",
+            queryParameters: [
+                Route.Parameter(
+                    "address",
+                    "Up to \(HostRoutes.addressesMax) IP or MAC addresses, separated by `,`; may be repeated.",
+                    example: "10.1.1.1"),
+                Route.Parameter("search", "A part of a name.", example: "host1"),
+                Route.Parameter("offset", "Number of matches to skip.", example: "0"),
+                Route.Parameter("limit", "Maximum number of matches (default 20).", example: "10"),
+            ],
+            answer: .object, problems: [400: "invalid parameter"]
+        ) { request in
+            let texts = request.values("address").flatMap { $0.split(separator: ",") }.map(String.init)
+            guard texts.count <= HostRoutes.addressesMax else {
+                throw HTTPProblem.badRequest("address: at most \(HostRoutes.addressesMax) are allowed")
+            }
+            let addresses = try understanding { try texts.map { try HostAddress($0) } }
+            await hosts.directory.catchUp()
+            var found = JSONObject()
+            for case (let text, let host?) in zip(texts, await hosts.hosts(with: addresses)) {
+                found.set(text, host.json)
+            }
+            let page = try request.page(size: request.count("limit", default: 20, max: HostRoutes.matchesMax))
+            var matches: [KnownHost]?
+            if let text = request.text("search") { matches = await hosts.search(text) }
+            for host in page.part(of: matches ?? []) { found.set(host.addresses[0].description, host.json) }
+            let body = JSONValue.members([
+                "reverseDNS": .bool(hosts.usesDNS), "complete": .bool(await hosts.directory.isComplete),
+                "hosts": .object(found), "count": matches.map { .count($0.count) },
+            ])
+            return .json(indent: context.indent) { $0.value(body) }
+        }
+    }
+
+    private var verdict: Route {
+        Route(
+            .get, "/fabric/verdict/json", needs: .read, group: FabricRoutes.group,
+            summary: "Check the network between two hosts",
+            details:
+                "Weir extension. `status` is `ok`, `problem` or `unknown`. The directions `forward` and `reverse` "
+                + "have their `hops`, their `findings` with the `flows` that fill a congested port, and what is "
+                + "`unchecked`. Requires the history.",
+            queryParameters: [
+                Route.Parameter("source", "Host name, prefix, or IP addresses separated by `,`.", example: "10.1.1.1"),
+                Route.Parameter(
+                    "destination", "Host name, prefix, or IP addresses separated by `,`.", example: "10.1.2.1"),
+                Route.Parameter(
+                    "filter", "A filter as in flow definitions. Its addresses and ports are swapped for `reverse`.",
+                    example: "ipprotocol=tcp"),
+                Route.Parameter.match, FabricRoutes.maxBranches,
+            ] + FabricRoutes.interval(seconds: 60),
+            answer: .object, problems: [400: "invalid parameter", 404: "unknown host name"]
+        ) { request in
+            await hosts.directory.catchUp()
+            let source = try await pathEnd("source", request)
+            let destination = try await pathEnd("destination", request)
+            let filter = request.text("filter")
+            guard filter != nil || !(source.addresses + destination.addresses).isEmpty else {
+                throw HTTPProblem.badRequest("missing parameter: add source=…, destination=… or filter=…")
+            }
+            if filter != nil { _ = try await RequestedFlow.definition(request, context) }
+            let report = await monitor.current()
+            let ports = try await request.portCheck(report, request.survey(of: report, context), context)
+            let problems = ports.problems
+            var check = await PathCheck(ports, hosts.directory)
+            check.traffic.branchesMax = try request.branchesMax()
+            let (forward, reverse) = try await check.run(from: source, to: destination, filter: filter)
+            let (status, summary) = check.conclusion(forward.verdict, reverse.verdict)
+            let body = JSONValue.members([
+                "status": .string(status.rawValue), "summary": .string(summary),
+                "source": source.json, "destination": destination.json, "history": check.traffic.status,
+                "forward": forward.json(problems: problems), "reverse": reverse.json(problems: problems),
+            ])
+            return .json(indent: context.indent) { $0.value(body) }
+        }
+    }
+
+    private func pathEnd(_ parameter: String, _ request: RouteRequest) async throws -> PathEnd {
+        guard let text = request.text(parameter) else { return PathEnd() }
+        let items = text.split(separator: ",", maxSplits: HostRoutes.addressesMax - 1, omittingEmptySubsequences: false)
+        let addresses = items.compactMap { IPAddress(String($0)) }
+        if addresses.count == items.count {
+            let names = Set(await hosts.hosts(with: addresses.map(HostAddress.ip)).map { $0?.name })
+            return PathEnd(
+                name: names.count == 1 ? names[names.startIndex] : nil, addresses: addresses.map(\.description))
+        }
+        let parts = text.split(separator: "/", omittingEmptySubsequences: false)
+        if parts.count == 2, let address = IPAddress(String(parts[0])), let length = UInt8(parts[1]) {
+            return PathEnd(addresses: ["\(address)/\(length)"])
+        }
+        let found = await hosts.hosts(named: text)
+        guard !found.isEmpty else {
+            throw HTTPProblem.notFound("unknown host '\(text)': use its IP address, or a name from /fabric/names/json")
+        }
+        // An agent that has changed its address is listed twice.
+        if found.count > 1 {
+            request.warnings.add("\(found.count) hosts have the name of the \(parameter), and all of them are included")
+        }
+        return PathEnd(
+            name: found[0].name,
+            addresses: found.flatMap(\.addresses).prefix(HostRoutes.addressesMax).map(\.description))
+    }
+}
+
+extension PathEnd {
+    fileprivate var json: JSONValue {
+        .members(["name": name.map(JSONValue.string), "addresses": .array(addresses.map(JSONValue.string))])
+    }
+}
+
+extension PathCheck.Outcome {
+    fileprivate func json(problems: [FabricProblem]) -> JSONValue {
+        .members([
+            "status": .string(verdict.status.rawValue), "summary": .string(verdict.summary), "filter": .string(filter),
+            "findings": verdict.findingsJSON, "unchecked": .array(verdict.unchecked.map(JSONValue.string)),
+            "hops": path.json(problems: problems),
+        ])
+    }
+}
+
+extension RouteRequest {
+    func portCheck(_ report: FabricReport, _ survey: FabricSurvey, _ context: APIContext) async throws -> PortCheck {
+        let interval = try interval(now: context.queries.now, default: 60)
+        var check = PortCheck(context.traffic, survey, in: interval)
+        check.problems = report.problems.filter { $0.start < interval.upperBound }
+        check.known = await context.alerts?.incidents(in: interval) ?? check.known
+        return check
+    }
+}

@@ -1,0 +1,96 @@
+// Routes for GPU jobs.
+
+internal import AgentRecords
+internal import Bytes
+internal import GPUJobs
+package import GPUMonitoring
+package import HTTPRouter
+internal import JSON
+internal import Labels
+internal import NetworkModel
+internal import QueryDistribution
+package import RestAPI
+internal import ShardEngine
+internal import Transport
+
+package enum JobRoutes {
+    private static let group = "GPU jobs"
+    private static let interval = [
+        Route.Parameter(
+            "from", "Start, as in `/history`; by default five minutes, and at most an hour, before `to`.",
+            example: "-2m"),
+        Route.Parameter("to", "End; by default now.", example: "-1s"),
+        Route.Parameter("exact", "true reads all retained samples of a past interval.", example: "true"),
+    ]
+    private static let brief = Route.Parameter("brief", "true omits `addresses` and `hosts`.", example: "true")
+    private static let selection =
+        [
+            Route.Parameter("ranked", "true lists stalled and slowed jobs first.", example: "true"),
+            brief, .label,
+        ] + Route.Parameter.paging(searching: "the ID, the status, a host or an address of a job")
+
+    package static func routes(_ context: APIContext, _ monitor: GPUJobMonitor) -> [Route] {
+        let list = Route(
+            .get, "/jobs/json", needs: .read, group: group, summary: "List the GPU jobs",
+            details:
+                "Weir extension. The workloads and inferred groups of NICs that exchange RDMA, with their rate, "
+                + "training step, ECN marks and `status`: `running`, `slowed`, `stalled`, `ended`, or `unknown` while "
+                + "evidence is missing. `count` and `statuses` count the jobs on all pages.",
+            queryParameters: interval + selection, answer: .object, problems: Route.historyProblems
+        ) { request in
+            // An IPv6 address has many spellings.
+            let search = request.text("search").map { IPAddress($0)?.description ?? $0 }
+            var selection = JobSelection(page: ListPage(search: search ?? "", positions: try request.page().positions))
+            selection.preferredText = search
+            selection.isRanked = try request.isSet("ranked")
+            selection.isBrief = try request.isSet("brief")
+            let scope = try await context.labelScope(of: request)
+            if !scope.isEverything { selection.includesPort = { scope.contains($0.agent, port: $0.ifIndex) } }
+            let json = try await report(request, context, monitor).json(selection)
+            return .json(indent: context.indent) { $0.value(json) }
+        }
+        let one = Route(
+            .get, "/job/{id}/json", needs: .read, group: group, summary: "Get a GPU job",
+            details:
+                """
+                Weir extension. Adds to the members of `/jobs/json` the job's `series`, `steps`, `servers`, `nics` \
+                and `ports`. The last three are paged, and `portCounts` counts the ports on all pages.
+                """,
+            pathParameters: [Route.Parameter("id", "The job's ID.", example: "rdma-10.1.0.1")],
+            queryParameters: interval + [
+                Route.Parameter("ranked", "true lists ports with problems, then with pauses, first.", example: "true"),
+                brief,
+            ] + Route.Parameter.paging(searching: "the names and addresses of a server, NIC or port"),
+            answer: .object,
+            problems: Route.historyProblems.merging([404: "no such job, or the history is disabled"]) { $1 }
+        ) { request in
+            let id = request.parameter("id")
+            var selection = JobSelection(page: try request.page())
+            selection.isRanked = try request.isSet("ranked")
+            selection.isBrief = try request.isSet("brief")
+            let report = try await report(request, context, monitor)
+            guard let job = report.jobs.first(where: { $0.id == id }) else {
+                throw HTTPProblem.notFound("no job '\(id)' in this interval")
+            }
+            let pauses = report.isCurrent ? try await monitor.pauses(of: [job], in: report) : [:]
+            let json = report.json(of: job, pauses: pauses, selection)
+            return .json(indent: context.indent) { $0.value(json) }
+        }
+        return [list, one]
+    }
+
+    private static func report(_ request: RouteRequest, _ context: APIContext, _ monitor: GPUJobMonitor) async throws
+        -> JobReport
+    {
+        let now = context.queries.now
+        let wanted = try request.interval(now: now, default: 300)
+        let end = min(wanted.upperBound, now.nanoseconds + 1_000_000)
+        let start = max(wanted.lowerBound, end - GPUJobMonitor.lengthMax)
+        guard start <= now.nanoseconds else { throw HTTPProblem.badRequest("the interval is in the future") }
+        if start > wanted.lowerBound { request.warnings.add("only the last hour of the interval was analyzed") }
+        let isExact = try request.isSet("exact")
+        let report = try await readingHistory { try await monitor.report(for: start..<end, isExact: isExact) }
+        if let warning = report.warning { request.warnings.add(warning) }
+        return report
+    }
+}

@@ -1,0 +1,90 @@
+// The route that shows whether Weir is set up correctly: where it listens, what it rejects, and how far its numbers can
+// be trusted.
+
+internal import Bytes
+internal import ClusterLeadership
+internal import FabricHealth
+package import HTTPRouter
+internal import Ingest
+package import JSON
+package import Membership
+package import Monitors
+internal import NetworkModel
+internal import QueryDistribution
+package import RestAPI
+internal import TrafficQueries
+internal import Transport
+
+package enum SetupRoute {
+    /// - Parameters:
+    ///   - isDemo: whether a single server simulates its network.
+    ///   - external: where agents reach the listeners through address translation.
+    ///   - listener: the socket of a single server.
+    ///   - diagnose: returns the members `findings` and `agents`.
+    package static func route(
+        _ context: APIContext, _ monitor: FabricMonitor, isDemo: Bool, external: (address: String?, port: Int?),
+        listener: @escaping @Sendable () -> SFlowListener?,
+        diagnose: @escaping @Sendable () async -> (findings: JSONValue, agents: JSONValue?)
+    ) -> Route {
+        Route(
+            .get, "/setup/json", needs: .read, group: FabricRoutes.group, summary: "Check the set-up",
+            details:
+                "Weir extension. The `listeners` for sFlow, the devices that the allow lists have `rejected`, the "
+                + "`findings` of `weir doctor`, the coverage of the `topology`, and the ports whose `sampling` agrees "
+                + "with their counters.",
+            answer: .object
+        ) { _ in
+            let diagnosis = await diagnose()
+            let report = await monitor.current()
+            let ingest = context.ingest()
+            let roles = try? await context.counting?.roles()
+            let nodes = context.cluster?.snapshot?.members.filter { $0.join.role == .ingest && $0.state != .gone } ?? []
+            let listeners =
+                listener().map { [json($0, node: nil)] }
+                ?? nodes.filter { $0.admission?.isReplay != true }.map { json($0.listener, node: $0.join.name) }
+            let isSimulated = isDemo || nodes.contains { $0.join.isDemo }
+            let isReplay = context.cluster == nil || !nodes.isEmpty
+            let rejected = ingest.admission.rejections.ordered { $0.datagrams > $1.datagrams }.map { one in
+                JSONValue.members([
+                    "source": .string(one.source), "agent": .string(one.agent), "reason": .string(one.reason.rawValue),
+                    "datagrams": .number(Double(one.datagrams)),
+                ])
+            }
+            let datagrams = JSONValue.members([
+                "received": .number(Double(ingest.datagramsReceived)),
+                "rejected": .number(Double(ingest.admission.rejected)),
+                "droppedByKernel": .number(Double(ingest.droppedByKernel)),
+            ])
+            let topology = JSONValue.members([
+                "links": report.survey.coverage,
+                "configured": roles.map { TopologyCoverage(configured: $0, report.survey).json },
+                "discovered": roles.map { TopologyCoverage(discovered: $0, report.survey).json },
+            ])
+            let sampling = JSONValue.members([
+                "ports": .count(report.survey.portCount), "agreeing": .count(report.comparedPorts.agreeing),
+                "mismatched": .count(report.comparedPorts.mismatched),
+                "problems": .array(report.problems.filter(\.kind.isOfSampling).prefix(100).map(\.json)),
+            ])
+            let source = !listeners.isEmpty ? "udp" : isSimulated ? "demo" : isReplay ? "replay" : "none"
+            let isTranslated = external.address != nil || external.port != nil
+            let target = JSONValue.members([
+                "address": external.address.map(JSONValue.string), "port": external.port.map { .count($0) },
+            ])
+            let body = JSONValue.members([
+                "source": .string(source), "listeners": .array(listeners), "datagrams": datagrams,
+                "allowList": .bool(!listeners.isEmpty && !ingest.admission.isOpen), "rejected": .array(rejected),
+                "external": isTranslated ? target : nil, "agents": diagnosis.agents,
+                "findings": diagnosis.findings, "topology": topology, "sampling": sampling,
+            ])
+            return .json(indent: context.indent) { $0.value(body) }
+        }
+    }
+
+    /// - Parameter listener: nil for an ingest node of an earlier release.
+    private static func json(_ listener: SFlowListener?, node: String?) -> JSONValue {
+        .members([
+            "node": node.map(JSONValue.string), "port": listener.map { .count($0.port) },
+            "addresses": .array((listener?.addresses ?? []).map { .string($0.description) }),
+        ])
+    }
+}

@@ -1,0 +1,170 @@
+// Routes for the port counters of the past.
+
+internal import AgentRecords
+internal import Bytes
+internal import Facts
+internal import History
+internal import HTTPRouter
+internal import JSON
+internal import Labels
+internal import MetricCatalogue
+internal import Monitors
+internal import QueryDistribution
+internal import RestAPI
+internal import Timestamps
+internal import TrafficQueries
+internal import Transport
+
+extension HistoryRoutes {
+    static func metrics(_ context: APIContext) -> [Route] {
+        let names = Route.Parameter(
+            "metrics",
+            "Metrics separated by `,`: \(PortReading.metrics.joined(separator: ", ")). Prefix an ifIndex for "
+                + "one port, as in `4.ifinoctets`, or `max:`, `min:`, `sum:` or `avg:` for one series over all ports.",
+            example: "sum:ifinoctets,ifinutilization")
+        let parameters =
+            [
+                Route.Parameter("n", "Number of ports per metric (default 100).", example: "10"),
+                Route.Parameter(
+                    "sort", "Ports with the largest `mean` (default), largest `max` or smallest `min` first.",
+                    example: "max"),
+            ] + PortParameters.all + interval + [step, exact, .layout]
+        let json = Route(
+            .get, "/history/metric/{agents}/{metrics}/json", needs: .read, group: group,
+            summary: "Get the port counters of a past interval",
+            details: """
+                Each of the `series` has its `mean` and `max` over the interval, and `points` with the mean of each \
+                step (null in gaps). A \
+                port's series also has `maxPoints`, the largest poll of each step. A status is 1 for up and 0 for \
+                down. `resolution` is the \
+                coarsest step that was read, in milliseconds; 0 for single polls. Points before `prometheusUntil` \
+                come from Prometheus.
+                """,
+            pathParameters: [RestAPI.agents, names], queryParameters: parameters, takesFilters: true,
+            answer: .json(schema: #"{"type":"object"}"#),
+            problems: Route.historyProblems
+        ) { request in
+            if try request.wantsRows { return try await metricTable(request, context, parameters, as: .json) }
+            let (query, result) = try await metrics(request, context, parameters)
+            request.warnAboutUnreadData(in: result.gaps)
+            return .json(indent: context.indent) { json in json.object { $0.members(of: result, query) } }
+        }
+        let csv = Route(
+            .get, "/history/metric/{agents}/{metrics}/csv", needs: .read, group: group,
+            summary: "Get the port counters of a past interval as CSV",
+            details: "One row per series and step.", pathParameters: [RestAPI.agents, names],
+            queryParameters: parameters, takesFilters: true,
+            answer: .text(example: "time,metricName,agent,dataSource,ifname,value,max"), problems: Route.historyProblems
+        ) { try await metricTable($0, context, parameters, as: .csv) }
+        return [json, csv]
+    }
+
+    private static func selectingByLabels(
+        _ unlabeled: HistoryMetricsQuery, _ request: RouteRequest, _ context: APIContext
+    ) async throws -> HistoryMetricsQuery {
+        var query = unlabeled
+        var isDated = false
+        query.agents = try await context.restrict(query.agents, toLabelsOf: request, during: query.interval) {
+            ports, network in
+            isDated = true
+            return unlabeled.isSumOfAllPorts
+                ? ports.withoutLAGsOfMembers(network.lagRoles(of: ports.ports.keys)) : ports
+        }
+        return isDated ? query : context.traffic.countingLAGsOnce(query, selectedBy: try request.labelSelector())
+    }
+
+    private static func metrics(
+        _ request: RouteRequest, _ context: APIContext, _ parameters: [Route.Parameter]
+    ) async throws -> (HistoryMetricsQuery, HistoryMetrics) {
+        try await readingHistory {
+            let terms = try request.parameter("metrics").split(separator: ",").map { text in
+                try HistoryMetricsQuery.Term(String(text)) { MetricName($0, in: context.names).name }
+            }
+            let interval = try request.interval(now: context.queries.now)
+            var query = HistoryMetricsQuery(
+                terms, agents: try await namedAgents(of: request, context), interval: interval, step: 0)
+            (query.count, query.isExact) = (try request.count ?? query.count, try request.isSet("exact"))
+            if let text = request.text("sort") {
+                guard let ranking = HistoryMetricsQuery.Ranking(rawValue: text) else {
+                    throw HTTPProblem.badRequest("sort=\(text): expected mean, max or min")
+                }
+                query.ranking = ranking
+            }
+            query.step = try request.step(
+                for: interval, seriesCount: min(max(0, query.count), HistoryMetricsQuery.countMax) * terms.count)
+            query.filter = try await PortParameters(request: request, context: context, known: parameters).filter(
+                of: query.agents)
+            query = try await selectingByLabels(query, request, context)
+            var result = try await context.queries.history.metrics(query)
+            if terms.contains(where: { $0.aggregation != nil }), let cause = result.agentGaps.text() {
+                request.warnings.add("aggregations may lack some ports: \(cause)")
+            }
+            if let step = request.text("step"), result.resolution > query.step {
+                let remedy = query.isExact ? "" : "exact=true reads the finest data that is retained, and "
+                request.warnings.add(
+                    """
+                    step=\(step) is finer than the data: some points are means of \
+                    \(result.resolution / 60_000_000_000) minutes; \(remedy)/history/usage has five-minute rates
+                    """)
+            }
+            await context.warnAboutAccuracy(of: query, in: request)
+            // The series in Prometheus cannot be filtered in the same way.
+            guard query.filter == .none else { return (query, result) }
+            await context.prometheusHistory?.complete(
+                &result, query, context.queries.history, warnings: request.warnings)
+            return (query, result)
+        }
+    }
+
+    private static func metricTable(
+        _ request: RouteRequest, _ context: APIContext, _ parameters: [Route.Parameter], as format: TableFormat
+    ) async throws -> HTTPResponse {
+        let wantsRows = try request.wantsRows
+        let (query, result) = try await metrics(request, context, parameters)
+        request.warn(gaps: result.gaps, isTruncated: result.isTruncated)
+        let subject = ["metricName", "agent", "dataSource", "ifname"] + (wantsRows ? ["switch"] : [])
+        let devices = wantsRows ? await context.labels?.current()?.table.devices : nil
+        let labels: [[String?]] = result.series.map { series in
+            [
+                query.terms[series.term].text, series.port?.agent.description, series.port?.ifIndex.description,
+                series.interfaceName, series.port.flatMap { devices?[$0.agent]?.name },
+            ]
+        }
+        let times = stride(from: query.interval.lowerBound, to: query.interval.upperBound, by: Int(query.step)).map {
+            Timestamp.text($0)
+        }
+        var table = TableWriter(format, columns: ["time"] + subject + ["value", "max"])
+        TableWriter.forEachRow(series: labels.count, steps: times.count, isByTime: wantsRows) { index, step in
+            let series = result.series[index]
+            table.cell(times[step])
+            for text in labels[index].prefix(subject.count) { table.cell(text) }
+            table.cell(series.points[step])
+            table.cell(series.maxima.isEmpty ? nil : series.maxima[step])
+        }
+        return try table.response()
+    }
+}
+
+extension JSONWriter {
+    fileprivate mutating func members(of result: HistoryMetrics, _ query: HistoryMetricsQuery) {
+        members(interval: query.interval)
+        member("step", query.step / 1_000_000)
+        member("resolution", result.resolution / 1_000_000)
+        member("series", objects: result.series) { json, series in
+            json.member("metricName", query.terms[series.term].text)
+            if let port = series.port {
+                json.member("agent", port.agent.description)
+                json.member("dataSource", "\(port.ifIndex)")
+            }
+            if let name = series.interfaceName { json.member("ifname", name) }
+            json.member("mean", orNull: series.mean)
+            json.member("max", orNull: series.maximum)
+            json.member("points", points: series.points)
+            if series.port != nil { json.member("maxPoints", points: series.maxima) }
+        }
+        member("truncated", result.isTruncated)
+        if let until = result.externalUntil { member("prometheusUntil", until / 1_000_000) }
+        member(gaps: result.gaps)
+        member(agentGaps: result.agentGaps)
+    }
+}

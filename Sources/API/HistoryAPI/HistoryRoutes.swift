@@ -1,0 +1,144 @@
+// Routes for the history, and what they share.
+
+internal import Bytes
+internal import History
+package import HTTPRouter
+internal import JSON
+internal import QueryDistribution
+internal import QueryScope
+package import RestAPI
+
+package enum HistoryRoutes {
+    package static func routes(_ context: APIContext) -> [Route] {
+        let queries = flows(context) + samples(context) + metrics(context) + UsageRoutes.routes(context)
+        return [status(context), capture(context), trial(context)] + queries.map { $0.joiningFacts(context) }
+    }
+
+    static let group = "History"
+    static let interval = [
+        Route.Parameter(
+            "from", "Start: epoch milliseconds, RFC 3339, or relative to now (default: 15 minutes before `to`).",
+            example: "-15m"),
+        Route.Parameter("to", "End, exclusive (default: now).", example: "now"),
+    ]
+    static let step = Route.Parameter(
+        "step", "Length of a point: milliseconds, or with a unit (default: at most 120 points).", example: "10s")
+    static let exact = Route.Parameter(
+        "exact", "true reads all retained data, however long that takes.", example: "false")
+
+    private static func status(_ context: APIContext) -> Route {
+        Route(
+            .get, "/history/json", needs: .read, group: group, summary: "Get the reach and size of the history",
+            details: """
+                Times are epoch milliseconds; `from` and `to` are null while nothing has been recorded. `tiers` are \
+                the intervals in which \
+                the busiest agent's datagrams are retained one in `oneIn`, `payloadTiers` the same for datagrams with \
+                their payload, `summaryTiers` those of hourly and daily summaries, and \
+                `portTiers` those of port counters, with a `step` of 0 for single polls; all newest first. `pins` are \
+                retained at full resolution because of events and incidents.
+                """,
+            answer: .json(schema: #"{"type":"object"}"#), problems: [404: "the history is disabled"]
+        ) { _ in
+            let status = try await readingHistory { try await context.queries.history.status() }
+            return .json(indent: context.indent) { json in json.object { $0.members(of: status) } }
+        }
+    }
+
+    /// Names are resolved by the live agents, and also passed on: the history knows those that are gone.
+    static func namedAgents(of request: RouteRequest, _ context: APIContext) async throws -> AgentSelector {
+        let selector = try request.agents
+        guard case .listed(_, let names) = selector,
+            case .listed(let addresses, _) = try await context.resolve(selector),
+            addresses.count + names.count <= QueryLimits.agentsMax
+        else { return selector }
+        return .listed(addresses: addresses, names: names)
+    }
+}
+
+extension RouteRequest {
+
+    /// The parameter `n`.
+    var count: Int? {
+        get throws {
+            try text("n").map { text in
+                guard let count = Int(text) else { throw HTTPProblem.badRequest("n=\(text): expected an integer") }
+                return count
+            }
+        }
+    }
+
+    /// Stored data that was not read deserves a warning in every format.
+    func warnAboutUnreadData(in gaps: [HistoryGap]) {
+        if let reason = gaps.compactMap(\.reason).last { warnings.add("a part of the history was not read: \(reason)") }
+    }
+
+    /// For formats that cannot say it themselves.
+    func warn(gaps: [HistoryGap], oneIn: Int = 1, isTruncated: Bool = false) {
+        if let last = gaps.last {
+            warnings.add(
+                """
+                the history has gaps in this interval: \
+                \(gaps.count > 1 ? "\(gaps.count), the last one " : "")\(last.text)
+                """
+            )
+        }
+        warnAboutUnreadData(in: gaps)
+        if oneIn > 1 { warnings.add("the result is based on downsampled datagrams, down to 1 in \(oneIn)") }
+        if isTruncated {
+            warnings.add("there were too many keys or ports to rank them all; use a filter or a shorter interval")
+        }
+    }
+}
+
+extension HistoryGap {
+    var text: String {
+        TimeText.text(interval) + (shardCount < neededCount ? " (\(shardCount) of \(neededCount) shards)" : "")
+    }
+}
+
+extension JSONWriter {
+
+    mutating func member(gaps: [HistoryGap]) {
+        member("gaps", objects: gaps) { json, gap in
+            json.members(interval: gap.interval)
+            json.member("missingShards", gap.shardCount)
+            json.member("shards", gap.neededCount)
+            if let reason = gap.reason { json.member("reason", reason) }
+        }
+    }
+
+    fileprivate mutating func members(of status: HistoryStatus) {
+        if let interval = status.interval {
+            members(interval: interval)
+        } else {
+            for name in ["from", "to"] { member(name) { $0.null() } }
+        }
+        member("bytes", status.bytes)
+        member("bytesMax", status.bytesMax)
+        if status.diskBytesMax > 0 {
+            member("diskBytes", status.diskBytes)
+            member("diskBytesMax", status.diskBytesMax)
+        }
+        if let error = status.diskErrors.first { member("diskError", error) }
+        if status.archivedBytes > 0 { member("archivedBytes", status.archivedBytes) }
+        if let error = status.bucketError { member("bucketError", error) }
+        if status.isBucketShared { member("bucketWarning", "another installation uploads to the same bucket URL") }
+        member("tiers", spans: status.tiers) { $0.member("oneIn", $1) }
+        member("payloadTiers", spans: status.payloadTiers) { $0.member("oneIn", $1) }
+        member("portTiers", spans: status.portTiers) { $0.member("step", $1 / 1_000_000) }
+        member("summaryTiers", spans: status.summaryTiers) { $0.member("step", $1 / 1_000_000) }
+        member("pins", spans: status.pins) { $0.member("agent", $1.description) }
+        member(gaps: status.gaps)
+    }
+
+    private mutating func member<Key: Comparable>(
+        _ name: String, spans: [Key: Intervals], _ label: (inout JSONWriter, Key) -> Void
+    ) {
+        let all = spans.flatMap { key, times in times.ranges.map { (key: key, interval: $0) } }
+        member(name, objects: all.ordered { ($1.interval.lowerBound, $0.key) < ($0.interval.lowerBound, $1.key) }) {
+            json, span in
+            label(&json, span.key)
+            json.members(interval: span.interval)
+        }
+    }
+}

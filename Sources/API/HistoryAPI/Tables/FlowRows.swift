@@ -1,0 +1,106 @@
+// The result of a flow query with one row per time and flow. Grafana needs the rows in order of time.
+
+internal import AgentRecords
+internal import Bytes
+internal import FlowLanguage
+internal import History
+internal import HostLocation
+internal import Labels
+internal import Monitors
+internal import QueryScope
+internal import RestAPI
+internal import Timestamps
+
+struct FlowRows {
+    private struct Series {
+        let flow: HistoryFlow
+        var components: [PackedKey.Component?]
+        var names: [String?]
+        var title = "other"
+        var isOther = true
+    }
+
+    private let keys: [String]
+    /// The positions of the keys whose values are hosts or switches.
+    private let namedKeys: [Int]
+    private let listsPorts: Bool
+    private let times: [Int64]
+    private var series: [Series] = []
+
+    private static let figures = ["series", "other", "rate", "total"], portColumns = ["agent", "dataSource"]
+    private static let hostKeys = ["", "ip", "ip6"].flatMap { [$0 + "source", $0 + "destination"] } + ["hostaddress"]
+
+    init(_ result: HistoryFlows, _ query: HistoryFlowsQuery, _ context: APIContext) async {
+        let interval = query.interval
+        listsPorts = query.mode == .ports
+        let fixed = ["time"] + Self.figures + (listsPorts ? Self.portColumns : [])
+        let keys = ShortKey.columns(of: query.definition.keys, besides: fixed)
+        self.keys = keys
+        namedKeys = keys.indices.filter { index in
+            keys[index] == "agent" || Self.hostKeys.contains(String(keys[index].prefix { $0 != "." && $0 != ":" }))
+        }
+        times = Array(
+            stride(from: interval.lowerBound, to: interval.upperBound, by: result.step.map(Int.init) ?? interval.count))
+        let names = await context.names(of: Set(result.flows.flatMap(\.components).compactMap(\.address)))
+        series = result.flows.map { makeSeries($0, names) }
+        if let other = result.other, !result.isTotalUnknown {
+            series.append(Series(flow: other, components: keys.map { _ in nil }, names: keys.map { _ in nil }))
+        }
+    }
+
+    private func makeSeries(_ flow: HistoryFlow, _ known: [IPAddress: String]) -> Series {
+        let present = flow.components
+        let components = keys.indices.map { present.dropFirst($0).first }
+        let names = components.map { $0?.address.flatMap { known[$0] } }
+        // The address stays in the title, because a host can have several.
+        var parts = zip(present, names).map { value, name in name.map { "\($0) (\(value))" } ?? "\(value)" }
+        if listsPorts, let place = flow.place { parts.append("\(place.agent)/\(place.source)") }
+        let title = parts.isEmpty ? "total" : parts.joined(separator: ", ")
+        return Series(flow: flow, components: components, names: names, title: title, isOther: false)
+    }
+
+    func table(as format: TableFormat) -> TableWriter {
+        let described = keys + namedKeys.map { keys[$0] + "_name" } + (listsPorts ? Self.portColumns : [])
+        var table = TableWriter(format, columns: ["time"] + described + Self.figures)
+        for (step, time) in times.map({ Timestamp.text($0) }).enumerated() {
+            for one in series where step < one.flow.points.count {
+                let isRate = !one.flow.stepTotals.isEmpty
+                table.cell(time)
+                for component in one.components { table.cell(key: component) }
+                for index in namedKeys { table.cell(one.names[index]) }
+                if listsPorts {
+                    table.cell(one.flow.place?.agent.description)
+                    table.cell(one.flow.place?.source.description)
+                }
+                table.cell(one.title)
+                table.cell(one.isOther)
+                table.cell(isRate ? one.flow.points[step] : nil)
+                table.cell(isRate ? one.flow.total(ofStep: step) : one.flow.points[step])
+            }
+        }
+        return table
+    }
+}
+
+extension HistoryFlow {
+    /// Samples always count, but their absence is no zero where the rate is unknown.
+    fileprivate func total(ofStep step: Int) -> Double? {
+        points[step] == nil && stepTotals[step] == 0 ? nil : stepTotals[step]
+    }
+}
+
+extension PackedKey.Component {
+    fileprivate var address: IPAddress? { if case .address(let address) = self { address } else { nil } }
+}
+
+extension APIContext {
+    /// The current names of hosts and switches.
+    fileprivate func names(of addresses: Set<IPAddress>) async -> [IPAddress: String] {
+        guard let hostDirectory, !addresses.isEmpty else { return [:] }
+        let devices = labels?.latest?.table.devices
+        await hostDirectory.catchUp()
+        return await hostDirectory.read { hosts in
+            addresses.reduce(into: [:]) { $0[$1] = hosts[$1]?.name ?? devices?[$1]?.name }
+        }
+    }
+}

@@ -1,0 +1,206 @@
+// The rows of a usage query with their names and warnings, as JSON and as CSV.
+
+internal import Bytes
+internal import Facts
+internal import History
+internal import JSON
+internal import Monitors
+internal import RestAPI
+internal import Timestamps
+
+struct UsageReport {
+    struct Row {
+        let usage: UsageRow
+        /// The value of the label, or the name of the switch.
+        let name: String?
+        var warnings: [String]
+
+        var portName: String? { usage.details.portName ?? usage.interfaceName }
+    }
+
+    let query: UsageQuery
+    let result: PortUsage
+    private(set) var rows: [Row]
+    private(set) var omitsRows: Bool
+    private let label: String?
+
+    /// The polls of the last seconds are always missing.
+    static let completeCoverage = 0.98
+    /// A row warns about less, because it may become a bill: about the accuracy of volumes.
+    private static let billableCoverage = 0.999
+    /// With less, the true 95th percentile may be above all known rates.
+    private static let percentileCoverage = 0.95
+    private static let figures: [UsageQuery.Ranking] = [.bytes, .mean, .p95, .peak, .utilization, .growth]
+    private static let warningTexts: [(UsageWarnings, String)] = [
+        (.impossibleRate, "a counter jumped by more than its port can carry, and that poll is left out"),
+        (
+            .unknownLAGMembers,
+            "an agent does not report the members of a LAG, so they are inferred from their traffic"
+        ),
+        (.beyondSpeed, "a port has counted more than twice its speed, so either its speed or its counter is wrong"),
+        (.silentDevice, "a switch with some of these ports has no counters in the interval"),
+    ]
+
+    /// - Parameter count: the number of rows.
+    init(_ result: PortUsage, _ selection: UsageSelection, count: Int, currentName: (IPAddress) -> String?) {
+        self.result = result
+        omitsRows = result.omitsRows
+        query = selection.query
+        label = selection.label
+        let agents = Set(result.rows.compactMap { $0.details.address ?? $0.agent })
+        let switchNames = Dictionary(
+            uniqueKeysWithValues: agents.map { ($0, selection.past.network?.name(of: $0) ?? currentName($0)) }
+        ).compactMapValues(\.self)
+        let common = [selection.past.warning].compactMap(\.self)
+        rows = result.rows.enumerated().map { index, row in
+            let name =
+                selection.label == nil
+                ? (row.details.address ?? row.agent).map { switchNames[$0] ?? $0.description } : selection.values[index]
+            // A port of a breakdown counts only for some of the time.
+            let coverage = selection.query.listsPeriods ? [] : Self.warnings(about: row.total)
+            let found = Self.texts(of: row.details.warnings)
+            return Row(usage: row, name: name, warnings: found + coverage + common)
+        }
+        if label != nil { rankGroups(count: count) }
+    }
+
+    static func texts(of warnings: UsageWarnings) -> [String] {
+        warningTexts.filter { warnings.contains($0.0) }.map(\.1)
+    }
+
+    private static func warnings(about figures: UsageFigures) -> [String] {
+        func text(_ subject: String, _ share: Double) -> String {
+            "the \(subject) covers only \((1_000 * share).rounded(.down) / 10) % of the time"
+        }
+        if figures.volumeCoverage < billableCoverage { return [text("volume", figures.volumeCoverage)] }
+        return figures.coverage < percentileCoverage ? [text("percentile", figures.coverage)] : []
+    }
+
+    private mutating func rankGroups(count: Int) {
+        // The ports of such a group did not exist in the interval, or are not among the selected ones.
+        rows.removeAll { [query] in
+            query.facts != nil && $0.usage.total.volumeCoverage == 0 && $0.usage.details.warnings.isEmpty
+        }
+        let spellings = Dictionary(grouping: rows.indices) { rows[$0].name?.lowercased() }
+        for index in spellings.values.filter({ $0.count > 1 }).joined() {
+            rows[index].warnings.append("another value of the label differs only in case")
+        }
+        let ranking = query.ranking
+        func rank(_ row: Row) -> Double {
+            max(row.usage.total.input[ranking] ?? -.infinity, row.usage.total.output[ranking] ?? -.infinity)
+        }
+        omitsRows = rows.count > count
+        rows = Array(rows.ordered { (rank($1), $0.name ?? "") < (rank($0), $1.name ?? "") }.prefix(count))
+    }
+
+    private var steps: [Range<Int64>] {
+        let interval = query.interval
+        guard let step = query.step, step < interval.count else { return [interval] }
+        return stride(from: interval.lowerBound, to: interval.upperBound, by: Int(step)).map {
+            $0..<min($0 + step, interval.upperBound)
+        }
+    }
+
+    // MARK: Tables
+
+    /// Scripts may count columns, so new ones go to the end.
+    static func columns(label: String? = nil, listsPeriods: Bool = false) -> [String] {
+        let figures = ["in", "out"].flatMap { direction in Self.figures.map { "\(direction).\($0.rawValue)" } }
+        var columns = ["from", "to"] + (label.map { [$0, "ports"] } ?? ["agent", "dataSource", "ifname"])
+        columns += figures + ["coverage", "volumeCoverage", "warnings"]
+        if label == nil { columns.append("switch") }
+        return listsPeriods ? columns + ["periods"] : columns
+    }
+
+    var fileName: String {
+        let days = [query.interval.lowerBound, query.interval.upperBound - 1].map {
+            Timestamp.text($0).prefix { $0 != "T" }
+        }
+        return "usage-\(label ?? (query.isSum ? "sum" : "ports"))-\(days[0])-to-\(days[1]).csv"
+    }
+
+    func table(as format: TableFormat, isByTime: Bool) -> TableWriter {
+        var columns = Self.columns(label: label, listsPeriods: query.listsPeriods)
+        if isByTime { columns[0] = "time" }
+        var table = TableWriter(format, columns: columns)
+        let times = steps.map(Self.bounds)
+        let notes = rows.map(notes)
+        let figures = rows.map { query.step == nil ? [$0.usage.total] : Array($0.usage.steps) }
+        TableWriter.forEachRow(series: rows.count, steps: times.count, isByTime: isByTime) { index, step in
+            guard let figures = figures[index].dropFirst(step).first else { return }
+            for text in times[step] { table.cell(text) }
+            writeSubject(of: rows[index], to: &table)
+            for figure in Self.figures { table.cell(figures.input[figure]) }
+            for figure in Self.figures { table.cell(figures.output[figure]) }
+            table.cell(figures.coverage)
+            table.cell(figures.volumeCoverage)
+            for text in notes[index] { table.cell(text) }
+        }
+        return table
+    }
+
+    private func writeSubject(of row: Row, to table: inout TableWriter) {
+        if label == nil {
+            for text in [row.usage.agent?.description, row.usage.ifIndex?.description, row.portName] {
+                table.cell(text)
+            }
+        } else {
+            table.cell(row.name)
+            table.cell(row.usage.portCount.map(Double.init))
+        }
+    }
+
+    private func notes(about row: Row) -> [String?] {
+        let periods = row.usage.details.periods.ranges.map { Self.bounds(of: $0).joined(separator: "/") }
+        var notes: [String?] = [row.warnings.joined(separator: "; ")]
+        if label == nil { notes.append(row.name) }
+        if query.listsPeriods { notes.append(periods.joined(separator: " ")) }
+        return notes
+    }
+
+    private static func bounds(of interval: Range<Int64>) -> [String] {
+        [Timestamp.text(interval.lowerBound), Timestamp.text(interval.upperBound)]
+    }
+
+    // MARK: JSON
+
+    func write(to json: inout JSONWriter) {
+        json.members(interval: query.interval)
+        json.member("rows", objects: rows) { write($1, to: &$0) }
+        json.member("truncated", result.isTruncated)
+        json.member(gaps: result.gaps)
+    }
+
+    private func write(_ row: Row, to json: inout JSONWriter) {
+        let usage = row.usage
+        if let label { json.member("labels") { $0.object { $0.member(label, row.name ?? "") } } }
+        if let agent = usage.agent { json.member("agent", agent.description) }
+        if label == nil, let name = row.name { json.member("switch", name) }
+        if let ifIndex = usage.ifIndex { json.member("dataSource", "\(ifIndex)") }
+        if let name = row.portName { json.member("ifname", name) }
+        if let count = usage.portCount { json.member("ports", count) }
+        write(usage.total, to: &json)
+        json.member("warnings") { $0.value(.array(row.warnings.map(JSONValue.string))) }
+        if query.listsPeriods {
+            json.member("periods", objects: usage.details.periods.ranges) { $0.members(interval: $1) }
+        }
+        guard let step = query.step else { return }
+        if let time = usage.forecast(in: query.interval, step: step) { json.member("reaches80", time / 1_000_000) }
+        json.member("steps", objects: zip(steps, usage.steps)) { json, step in
+            json.members(interval: step.0)
+            write(step.1, to: &json)
+        }
+    }
+
+    private func write(_ figures: UsageFigures, to json: inout JSONWriter) {
+        for (name, direction) in [("in", figures.input), ("out", figures.output)] {
+            json.member(name) { json in
+                json.object { json in
+                    for figure in Self.figures { json.member(figure.rawValue, orNull: direction[figure]) }
+                }
+            }
+        }
+        json.member("coverage", figures.coverage)
+        json.member("volumeCoverage", figures.volumeCoverage)
+    }
+}

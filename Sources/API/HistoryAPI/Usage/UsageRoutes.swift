@@ -1,0 +1,138 @@
+// Routes for the volume, the 95th percentile and the growth of ports.
+
+internal import Bytes
+internal import History
+internal import HTTPRouter
+internal import JSON
+internal import Labels
+internal import Monitors
+internal import QueryDistribution
+internal import RestAPI
+internal import Transport
+
+enum UsageRoutes {
+    private static let parameters =
+        [
+            Route.Parameter("n", "Number of ports (default 100, and 10,000 with `part`).", example: "10"),
+            Route.Parameter(
+                "sort",
+                "Ports with the largest `p95` (default), `mean`, `peak`, `bytes`, `utilization` or `growth` first.",
+                example: "utilization"),
+            Route.Parameter(
+                "sum", "true adds the rates of all selected ports before taking the percentile.", example: "false"),
+            Route.Parameter("step", "Adds the figures of each step, a multiple of 5m.", example: "1d"),
+            Route.Parameter(
+                "breakdown", "true lists the ports of a sum as they count in it, each with its `periods`.",
+                example: "false"),
+            UsageSelection.groupBy, .part, .layout,
+        ] + PortParameters.all + HistoryRoutes.interval
+
+    static func routes(_ context: APIContext) -> [Route] {
+        let json = Route(
+            .get, "/history/usage/{agents}/json", needs: .read, group: HistoryRoutes.group,
+            summary: "Get the volume and the 95th percentile of ports",
+            details: """
+                `in` and `out` of each of the `rows` have `bytes`, and the `mean`, `p95` and `peak` of the five-minute \
+                rates in bit/s. `utilization` is `p95` in percent of the speed, and `growth` the mean of the second \
+                half of the interval minus that of the first. `coverage` is the share of the interval for which \
+                rates are known, and `volumeCoverage` that for which the volume is. Unknown figures are null, and \
+                `warnings` say why a row may be wrong. With daily steps that show a trend, `reaches80` is the time at \
+                which `utilization` will be 80 %.
+                """,
+            pathParameters: [RestAPI.agents], queryParameters: parameters, takesFilters: true,
+            answer: .json(schema: #"{"type":"object"}"#), problems: Route.historyProblems
+        ) { request in
+            let report = try await readingHistory { try await self.report(request, context) }
+            if try request.wantsRows { return try table(report, as: .json, request) }
+            request.warnAboutUnreadData(in: report.result.gaps)
+            return .json(indent: context.indent) { json in json.object { report.write(to: &$0) } }
+        }
+        let csv = Route(
+            .get, "/history/usage/{agents}/csv", needs: .read, group: HistoryRoutes.group,
+            summary: "Get the volume and the 95th percentile of ports as CSV",
+            details: "One row per port, or with `step` per port and step.", pathParameters: [RestAPI.agents],
+            queryParameters: parameters, takesFilters: true,
+            answer: .text(example: UsageReport.columns().joined(separator: ",")),
+            problems: Route.historyProblems
+        ) { request in
+            let report = try await readingHistory { try await self.report(request, context) }
+            var response = try table(report, as: .csv, request)
+            response.headers["content-disposition"] = "attachment; filename=\"\(report.fileName)\""
+            return response
+        }
+        return [json, csv]
+    }
+
+    private static func table(_ report: UsageReport, as format: TableFormat, _ request: RouteRequest) throws
+        -> HTTPResponse
+    {
+        request.warn(gaps: report.result.gaps, isTruncated: report.result.isTruncated)
+        return try report.table(as: format, isByTime: request.wantsRows).response()
+    }
+
+    private static func report(_ request: RouteRequest, _ context: APIContext) async throws -> UsageReport {
+        let unlabeled = try await query(request, context)
+        let selection = try await UsageSelection(unlabeled, request, context)
+        let result = try await context.queries.history.usage(selection.query)
+        let table = context.labels?.latest?.table
+        let report = UsageReport(result, selection, count: unlabeled.count) { table?.devices[$0]?.name }
+        await context.warnAboutAccuracy(of: selection.query, in: request)
+        warn(about: report, in: request)
+        if try request.count == nil, report.omitsRows, unlabeled.count < UsageQuery.countMax {
+            request.warnings.add(
+                "only the first \(unlabeled.count) rows are listed by default; raise n to see any others")
+        }
+        return report
+    }
+
+    private static func query(_ request: RouteRequest, _ context: APIContext) async throws -> UsageQuery {
+        let interval = try request.interval(now: context.queries.now)
+        var query = UsageQuery(agents: try await HistoryRoutes.namedAgents(of: request, context), interval: interval)
+        query.isSum = try request.isSet("sum")
+        query.listsPeriods = try request.isSet("breakdown")
+        let hasSums = query.isSum || request.text(UsageSelection.groupBy.name) != nil
+        if query.listsPeriods, hasSums {
+            throw HTTPProblem.badRequest(
+                "breakdown cannot be combined with sum or groupBy; select one value of the label")
+        }
+        if let part = request.text(Route.Parameter.part.name) {
+            guard !hasSums else {
+                throw HTTPProblem.badRequest("part cannot be combined with sum or groupBy, whose sums need all agents")
+            }
+            query.agents = try await context.restrict(query.agents, toPart: part)
+            query.count = UsageQuery.countMax
+        }
+        query.count = try request.count ?? query.count
+        if request.text("step") != nil { query.step = try request.step(for: interval, seriesCount: 1) }
+        if let text = request.text("sort") {
+            guard let ranking = UsageQuery.Ranking(rawValue: text) else {
+                throw HTTPProblem.badRequest("sort=\(text): expected p95, mean, peak, bytes, utilization or growth")
+            }
+            query.ranking = ranking
+        }
+        query.filter = try await PortParameters(request: request, context: context, known: parameters, isStrict: true)
+            .filter(of: query.agents)
+        return query
+    }
+
+    private static func warn(about report: UsageReport, in request: RouteRequest) {
+        let query = report.query
+        let rows = report.rows.map(\.usage)
+        if rows.contains(where: { $0.total.volumeCoverage > 0 && $0.total.input.p95 == nil }) {
+            request.warnings.add("p95 and peak are null where the history has too few five-minute rates")
+        }
+        if query.groups == nil, rows.count == UsageQuery.countMax {
+            request.warnings.add("only \(UsageQuery.countMax) ports are listed; request all in parts, as with part=1/8")
+        }
+        let found = query.groups == nil ? rows.first?.portCount : nil
+        if let found, let listed = query.filter.list?.values.joined().count, found < listed {
+            request.warnings.add("the sum has only \(found) of the \(listed) listed ports")
+        }
+        let coverage = rows.filter { $0.portCount != nil }.map(\.total.volumeCoverage).min() ?? 1
+        if coverage < UsageReport.completeCoverage {
+            request.warnings.add(
+                "the sum may be too low: the counters of its ports cover \(Int(100 * coverage)) % of the interval")
+        }
+        for text in UsageReport.texts(of: UsageWarnings(rows.map(\.details.warnings))) { request.warnings.add(text) }
+    }
+}

@@ -1,0 +1,50 @@
+// Converts the errors of history queries to responses.
+
+internal import History
+package import HTTPRouter
+internal import QueryScope
+internal import Transport
+
+extension Route {
+    package static let historyProblems = [
+        400: "invalid parameter", 404: "the history is disabled", 429: "too many concurrent history queries",
+    ]
+}
+
+/// Runs a query of the history, and converts its errors to responses.
+package func readingHistory<Result>(_ body: () async throws -> Result) async throws -> Result {
+    do {
+        return try await body()
+    } catch let error as QueryError {
+        throw HTTPProblem.badRequest(error.message)
+    } catch HistoryError.disabled {
+        throw HTTPProblem.notFound(
+            "the history is disabled: start the server or the workers without --history-memory 0")
+    } catch HistoryError.busy {
+        throw HTTPProblem(
+            429,
+            """
+            too many concurrent history queries (the limit is \(HistoryCoordinator.queriesMax)), or too little \
+            memory; try again
+            """,
+            headers: ["retry-after": "1"])
+    } catch HistoryError.workloadsNotLoaded {
+        throw HTTPProblem(503, "a node has not loaded the workloads yet; try again", headers: ["retry-after": "1"])
+    } catch HistoryError.labelsNotLoaded {
+        throw HTTPProblem(503, "a node has not loaded the labels yet; try again", headers: ["retry-after": "1"])
+    } catch HistoryError.unsupported {
+        throw HTTPProblem(
+            503, "a worker runs an earlier release, which does not support this query; upgrade all workers")
+    } catch let error as HostUnavailable {
+        throw HTTPProblem(503, "a worker failed during the query (\(error)); try again")
+    }
+}
+
+extension Route {
+    /// For a handler that runs many queries.
+    package var convertingHistoryErrors: Route {
+        var route = self
+        route.handler = { [handler] request in try await readingHistory { try await handler(request) } }
+        return route
+    }
+}

@@ -1,0 +1,211 @@
+// Derives the counting rules from the graph and, for the ports that it does not decide, from the evidence. A source
+// with enough samples is judged on its own. The others are judged together, by port and traffic class, because the port
+// at which one of them happened to be sampled means nothing.
+
+internal import Bytes
+package import PacketCounting
+
+extension CountingRules {
+    package init(inferredFrom evidence: CountingEvidence, _ known: KnownPorts) {
+        guard !evidence.isOverLimit else {
+            self = .unknown
+            return
+        }
+        let inference = CountingInference(evidence, known)
+        self = RuleCompiler(inference).rules
+        widenUncertaintyIfSparse(evidence)
+    }
+}
+
+struct CountingInference {
+    let traffic: SampledTraffic
+    private(set) var traits: PortTraits
+    /// By observation.
+    private(set) var verdicts: [CountingVerdict]
+    private(set) var isFrequent: [Bool]
+    private let outbound: OutboundTraffic
+    let translation: AddressTranslation
+    private let recurrence: [FlowRecurrence]
+    /// By port class.
+    private var portClassRecurrence: [FlowRecurrence]
+
+    /// Frequent sources with this share of a port class stand for its rare ones.
+    private static let representativeShare = 0.3
+
+    init(_ evidence: CountingEvidence, _ known: KnownPorts) {
+        traffic = SampledTraffic(evidence, isSubset: known.isSubset)
+        traits = PortTraits(traffic, evidence, known)
+        verdicts = Array(repeating: .repeated, count: traffic.observations.count)
+        isFrequent = Array(repeating: false, count: traffic.observations.count)
+        outbound = OutboundTraffic(traffic)
+        translation = AddressTranslation(traffic, traits, outbound)
+        outbound.markOutputs(in: &traits, translation)
+        traits.orderPaths()
+        recurrence = FlowRecurrence.all(in: traffic, order: traits.order)
+        portClassRecurrence = Array(repeating: FlowRecurrence(), count: traffic.portClasses.count)
+        // Nothing recurs at the first observation of a source.
+        for source in traffic.sources {
+            for index in traits.order[source].dropFirst() {
+                portClassRecurrence[traffic.observations[index].portClass] += recurrence[index]
+            }
+        }
+
+        judgeFrequentSources()
+        judgeRareSources()
+        applyGraph()
+        checkConservation(isNearInterruption: evidence.isNearInterruption)
+        for (index, share) in translation.repeatedShares where verdicts[index].isCounted {
+            verdicts[index] = verdicts[index].uncertain(byAtLeast: share)
+        }
+        applyGraph()
+        assert(
+            traffic.sources.allSatisfy { traits.order[$0].ordered() == Array($0) }, "BUG: a path lacks an observation")
+    }
+
+    private mutating func applyGraph() {
+        for (index, observation) in traffic.observations.enumerated() {
+            if let decided = traits[observation.port].graphVerdict { verdicts[index] = decided }
+        }
+    }
+
+    private func hop(_ index: Int) -> PathHop {
+        let observation = traffic.observations[index]
+        let own = recurrence[index]
+        return PathHop(
+            port: observation.port, position: observation.position, volume: observation.volume,
+            flows: own.isConclusive ? own : portClassRecurrence[observation.portClass],
+            sharesSourceMAC: own.sharesSourceMAC,
+            sharesMACPair: own.sharesMACPair)
+    }
+
+    private func origin(of portClass: Int) -> TrafficClass.Origin { traffic.portClasses[portClass].trafficClass.origin }
+
+    // MARK: Frequent sources
+
+    private mutating func judgeFrequentSources() {
+        var judge = PathJudge(traffic, traits, hasTranslation: translation.exits != nil)
+        let coarsestEdge = traits.ports.lazy.filter { !$0.isInner }.map(\.volume.scale).max() ?? 1
+        for source in traffic.sources {
+            let path = traits.order[source]
+            guard isEntryKnown(path, coarsestEdge: coarsestEdge) else { continue }
+            for (index, verdict) in zip(path, judge.verdicts(for: path.map(hop))) {
+                verdicts[index] = verdict
+                isFrequent[index] = true
+            }
+        }
+    }
+
+    /// Whether a port before the first observation would have sampled the source too.
+    /// - Parameter coarsestEdge: the largest sampling rate of a port at which it might enter.
+    private func isEntryKnown(_ path: ArraySlice<Int>, coarsestEdge: Double) -> Bool {
+        let first = traffic.observations[path[path.startIndex]]
+        guard traffic.packet(of: first).hasHeader, !traits[first.port].isTransit else { return false }
+        let isAttached = first.position.routersPassed <= 1 && !traits[first.port].isInner
+        var volume = first.volume
+        for index in path.dropFirst() where traffic.observations[index].position == first.position {
+            if !first.position.isInitial, !recurrence[index].sharesMACPair {
+                volume += traffic.observations[index].volume
+            }
+        }
+        let isNearby = first.position.routersPassed <= PathJudge.nearbyRoutersMax
+        for index in path where isNearby && traffic.observations[index].volume.packets > volume.packets {
+            volume = traffic.observations[index].volume
+        }
+        guard volume.samples >= SampledTraffic.conclusiveSamples else { return false }
+        return isAttached || volume.packets >= Double(SampledTraffic.conclusiveSamples) * coarsestEdge
+    }
+
+    // MARK: Rare sources
+
+    private mutating func judgeRareSources() {
+        var frequent = Array(repeating: VerdictMix(), count: traffic.portClasses.count)
+        for (index, observation) in traffic.observations.enumerated() where isFrequent[index] {
+            frequent[observation.portClass].add(verdicts[index], packets: observation.volume.packets)
+        }
+        let hosts = RareHosts(traffic, traits, isFrequent: isFrequent)
+        let routingHosts = RoutingHosts(traffic, traits, isFrequent: isFrequent)
+        let isRemote = traffic.portClasses.indices.map(hosts.comesFromElsewhere)
+        let nearby = pooledVerdicts { isRemote[traffic.observations[$0].portClass] && outbound.isFromSite[$0] }
+        let distant = pooledVerdicts { isRemote[traffic.observations[$0].portClass] && !outbound.isFromSite[$0] }
+        for (index, observation) in traffic.observations.enumerated() where !isFrequent[index] {
+            let portClass = observation.portClass
+            var own: CountingVerdict { hosts.verdict(of: portClass, flows: portClassRecurrence[portClass]) }
+            if let entering = routingHosts.verdict(of: observation) {
+                verdicts[index] = entering
+            } else if frequent[portClass].packets < Self.representativeShare
+                * traffic.portClasses[portClass].volume.packets
+            {
+                verdicts[index] = (outbound.isFromSite[index] ? nearby : distant)[portClass] ?? own
+            } else if !frequent[portClass].verdict.isCounted, hosts.hasOwnHosts(portClass) {
+                verdicts[index] = own.uncertain(byAtLeast: 1)
+            } else {
+                verdicts[index] = frequent[portClass].verdict
+            }
+        }
+    }
+
+    /// By port class. Treats some rare sources as one.
+    private func pooledVerdicts(where isIncluded: (_ observation: Int) -> Bool) -> [Int: CountingVerdict] {
+        var hops: [Int: PathHop] = [:]
+        var frames: [Int: Set<UInt64>] = [:]
+        for (index, observation) in traffic.observations.enumerated() where !isFrequent[index] {
+            guard isIncluded(index) else { continue }
+            frames[observation.portClass, default: []].insert(traffic.packet(of: observation).macPair)
+            var all = hops[observation.portClass] ?? hop(index)
+            if hops[observation.portClass] != nil { all.volume += observation.volume }
+            if observation.position.depth < all.position.depth { all.position = observation.position }
+            all.flows = portClassRecurrence[observation.portClass]
+            hops[observation.portClass] = all
+        }
+        func key(_ portClass: Int, _ hop: PathHop) -> (Int, Int, Int, Int) {
+            (traits[hop.port].isInner ? 1 : 0, hop.position.depth, traits.ranks[hop.port], portClass)
+        }
+        var path = hops.ordered { key($0.key, $0.value) < key($1.key, $1.value) }
+        var earlierFrames: Set<UInt64> = []
+        for index in path.indices {
+            let own = frames[path[index].key] ?? []
+            path[index].value.sharesMACPair = own.contains(where: earlierFrames.contains)
+            path[index].value.sharesSourceMAC = path[index].value.sharesMACPair
+            earlierFrames.formUnion(own)
+        }
+        var judge = PathJudge(traffic, traits, hasTranslation: translation.exits != nil)
+        let verdicts = judge.verdicts(for: path.map(\.value))
+        return Dictionary(uniqueKeysWithValues: zip(path.map(\.key), verdicts))
+    }
+
+    // MARK: Entries without sampling
+
+    /// Where the same flows come from a known sender, unequal amounts show inexact sampling and not another entry.
+    private func mayHaveUnsampledEntry(_ index: Int) -> Bool {
+        let port = traffic.observations[index].port
+        guard !verdicts[index].isCounted, traffic.sampling(at: port) != .egress else { return false }
+        return traits[port].neighbor == nil || !recurrence[index].isMatched
+    }
+
+    /// A larger group of sources shows a smaller excess, but does not locate it.
+    private mutating func checkConservation(isNearInterruption: Bool) {
+        var conservation = Conservation(traffic, traits, outbound, verdicts)
+        conservation.isNearInterruption = isNearInterruption
+        var byEntryAgent: [Int: [Range<Int>]] = [:]
+        var local: [Int] = []
+        var remote: [Int] = []
+        for source in traffic.sources {
+            let first = traffic.observations[traits.order[source.lowerBound]]
+            if origin(of: first.portClass) == .remote { remote += source } else { local += source }
+            if isFrequent[source.lowerBound] { byEntryAgent[traffic.agent(of: first), default: []].append(source) }
+        }
+        for sources in byEntryAgent.values {
+            let observations = sources.flatMap { $0 }
+            let unexplained = observations.filter(mayHaveUnsampledEntry).map { traffic.observations[$0].volume.packets }
+            let excess = min(conservation.excess(ofSources: sources, verdicts), unexplained.reduce(0, +))
+            conservation.check(observations, excess: excess, &verdicts)
+        }
+        // Distant sources are compared together, by their destinations, which a NAT changes.
+        if translation.exits == nil {
+            let distant = traffic.observations.indices.filter { !outbound.isFromSite[$0] }
+            let excess = conservation.excess(ofSources: [distant], verdicts)
+            if excess > 0 { conservation.check(distant, excess: excess, &verdicts) }
+        }
+        for group in [local, remote] { conservation.check(group, &verdicts) }
+    }
+}

@@ -1,0 +1,115 @@
+// The evidence for counting rules on its way from all hosts to the one that evaluates it. The coordinator between them
+// reads only a header of each part.
+
+package import Bytes
+internal import CountingAnalysis
+package import History
+internal import Wire
+
+package struct CollectedEvidence: Sendable {
+    private(set) var parts: [EvidencePart] = []
+    var slots = TimeSlots(covering: 0..<0)
+    /// See `CoverageSummary.lostShare`.
+    var lostShare = 0.0
+    var hasDrawnRows = false
+    var isDownsampled = false
+    /// Set if some shards are missing all the time.
+    package var gap: HistoryGap?
+
+    /// The number of observations. One that was made before and after its shard moved counts twice.
+    package var count: Int { parts.reduce(0) { $0 + $1.count } }
+    package var start: Int64 { slots.interval.lowerBound }
+    package var hasReleasedWorkers: Bool { parts.contains(where: \.isFromReleasedWorker) }
+    /// The agents whose samples have AS numbers.
+    package var bgpAgents: Set<IPAddress> { Set(parts.flatMap(\.bgpAgents)) }
+    var isOverLimit: Bool { count > CountingEvidence.observationsMax }
+
+    mutating func add(_ part: EvidencePart) { if !isOverLimit { parts.append(part) } }
+
+    func merged() throws(HistoryError) -> CountingEvidence {
+        var evidence = CountingEvidence()
+        for part in parts {
+            guard let decoded = try? part.evidence() else { throw .invalidResponse }
+            evidence.merge(decoded)
+        }
+        evidence.hasDrawnRows = hasDrawnRows
+        evidence.isDownsampled = isDownsampled
+        return evidence
+    }
+
+    /// Encodes the evidence without the gap and the input ports, which only the coordinator needs.
+    func encode(into writer: inout WireWriter) {
+        var parts = parts
+        for index in parts.indices { parts[index].inputPorts = [:] }
+        writer.write(parts)
+        writer.write(interval: slots.interval)
+        writer.write(number: lostShare)
+        writer.write(hasDrawnRows)
+        writer.write(flag: isDownsampled, tag: .evidenceIsDownsampled)
+    }
+}
+
+extension CollectedEvidence {
+    init(from reader: inout WireReader) throws(WireError) {
+        parts = try reader.value()
+        slots = TimeSlots(covering: try reader.interval().clamped(to: 0..<historyTimeMax))
+        lostShare = try reader.finiteNumber()
+        hasDrawnRows = try reader.value()
+        isDownsampled = try reader.flag(tag: .evidenceIsDownsampled)
+    }
+}
+
+/// The evidence of one host.
+struct EvidencePart: Sendable {
+    private enum Body {
+        case decoded(CountingEvidence)
+        case encoded(EncodedMessage)
+    }
+
+    let count: Int
+    let bgpAgents: [IPAddress]
+    fileprivate(set) var inputPorts: [IPAddress: [UInt32]]
+    private(set) var isFromReleasedWorker = false
+    private let body: Body
+
+    init(_ evidence: CountingEvidence) {
+        count = evidence.count
+        bgpAgents = evidence.bgpAgents.ordered()
+        inputPorts = evidence.inputPorts
+        isFromReleasedWorker = evidence.hasReleasedWorkers
+        body = .decoded(evidence)
+    }
+
+    fileprivate func evidence() throws(WireError) -> CountingEvidence {
+        switch body {
+        case .decoded(let evidence): evidence
+        case .encoded(let message): try message.decode(CountingEvidence.self)
+        }
+    }
+}
+
+// Release 0.3 sends and expects the evidence without a header.
+extension EvidencePart: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        if writer.format == .positional, case .decoded(let evidence) = body { return writer.write(evidence) }
+        writer.write(quantities: count)
+        writer.write(bgpAgents)
+        writer.write(inputPorts)
+        switch body {
+        case .decoded(let evidence):
+            writer.write(EncodedMessage(evidence, isFromReleasedWorker ? .positional : .tagged))
+        case .encoded(let message): writer.write(message)
+        }
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        guard reader.format == .tagged else {
+            self = EvidencePart(try reader.value())
+            return
+        }
+        count = try reader.quantity()
+        bgpAgents = try reader.value()
+        inputPorts = try reader.value()
+        body = .encoded(try reader.value())
+    }
+}
