@@ -89,10 +89,21 @@ HARD_SEEDS = {
     "egress samples after decapsulation": [20811],
     "a border router that samples only its provider's port": [10207],
     "a data center with rarely sampled hosts": [1000001, 1000036],
+    "an unsampled MLAG switch that only the first routers show": [188],
+    "rarely sampled servers with agents": [1000042],
+    "containers that resemble a NAT": [1000057],
+    "an unsampled leaf with rarely sampled hosts": [1000034],
 }
 
 
-@pytest.mark.parametrize(("first", "count"), [(0, 40), *((seed, 1) for seeds in HARD_SEEDS.values() for seed in seeds)])
+@pytest.mark.parametrize(
+    ("first", "count"),
+    [
+        (0, 40),
+        *((seed, 1) for seeds in HARD_SEEDS.values() for seed in seeds),
+        *(pytest.param(first, 20, marks=pytest.mark.exhaustive) for first in (1000000, 1000020, 1000040)),
+    ],
+)
 def test_random_networks(first, count):
     judge = pathlib.Path(__file__).parents[2] / "Networks" / "judge.py"
     result = subprocess.run(

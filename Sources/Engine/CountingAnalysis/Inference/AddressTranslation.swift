@@ -33,7 +33,7 @@ struct AddressTranslation {
             }
             var ports = level.sent.filter { 2 * $1.last > $1.all.packets }
             // Hosts behind a switch without sampling may be on the same level, and share the way of the earlier ones.
-            let exclusive = level.sent.filter { $0.value.last > 0 && arriving(at: $0.key).samples == 0 }
+            let exclusive = level.sent.filter { arriving(at: $0.key).samples == 0 }
             let exclusivePackets = exclusive.values.reduce(0) { $0 + $1.all.packets }
             if 2 * exclusivePackets > min(before.packets, level.entering.packets) { ports = exclusive }
             let untranslated = ports.keys.reduce(into: Volume()) { $0 += arriving(at: $1) }
@@ -64,10 +64,11 @@ struct AddressTranslation {
         for source in traffic.sources {
             let path = traits.order[source].filter { outbound.volumes[$0].samples > 0 }
             let first = traffic.observations[traits.order[source.lowerBound]]
-            let isLocal = traffic.portClasses[first.portClass].trafficClass.origin == .local
+            let network = traffic.packet(of: first).sourceNetwork
+            let isContainer = traits.containerNetworks.contains(network)
+            let isLocal = isContainer || traffic.portClasses[first.portClass].trafficClass.origin == .local
             let isMissedHost = isLocal && first.volume.samples < SampledTraffic.conclusiveSamples
-            let isGuest =
-                traits[first.port].hasTunnelEndpoint || guestNetworks.contains(traffic.packet(of: first).sourceNetwork)
+            let isGuest = isContainer || traits[first.port].hasTunnelEndpoint || guestNetworks.contains(network)
             let isRoutedByHypervisor = first.position.routersPassed == 1 && isGuest
             let routers = isMissedHost || isRoutedByHypervisor ? 0 : first.position.routersPassed
             guard routers < levels.count, let start = path.first.map({ traffic.observations[$0] }) else { continue }

@@ -23,8 +23,10 @@ struct Conservation {
 
     init(_ traffic: SampledTraffic, _ traits: PortTraits, _ outbound: OutboundTraffic, _ verdicts: [CountingVerdict]) {
         self.outbound = outbound
-        isAtRouter = traffic.rows.map {
-            !$0.packet.position.isInitial && traits.segments.busiestObserver(of: $0.packet) == traffic.agent(of: $0)
+        isAtRouter = traffic.rows.map { row in
+            let agent = traffic.agent(of: row)
+            if row.packet.position.isInitial { return traits.segments.router(with: row.packet.destinationMAC) == agent }
+            return traits.segments.busiestObserver(of: row.packet) == agent
         }
         self.traffic = traffic
         self.traits = traits
@@ -60,8 +62,7 @@ struct Conservation {
             // Switches replicate multicast packets.
             for number in traffic.observations[index].rows where !traffic.rows[number].packet.isMulticast {
                 let row = traffic.rows[number]
-                // Most destinations outside the site have one sample, so they are taken together.
-                let destination = outbound.isOutbound[number] ? 0 : row.packet.destination
+                let destination = outbound.destination(ofRow: number)
                 func add(to layer: Passage.Layer) {
                     let new = Passage(destination: destination, layer: layer, volume: row.volume)
                     // Most rows are like the previous one, which has up to three layers.

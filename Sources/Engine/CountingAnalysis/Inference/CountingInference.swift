@@ -31,6 +31,8 @@ struct CountingInference {
 
     /// Frequent sources with this share of a port class stand for its rare ones.
     private static let representativeShare = 0.3
+    /// Packets from an unsampled leaf are first sampled at a spine, a core switch or another leaf.
+    private static let entryTiersMax = 3
 
     init(_ evidence: CountingEvidence, _ known: KnownPorts) {
         traffic = SampledTraffic(evidence, isSubset: known.isSubset)
@@ -53,6 +55,8 @@ struct CountingInference {
         judgeFrequentSources()
         judgeRareSources()
         applyGraph()
+        RareServers(traffic, traits, verdicts, isFrequent: isFrequent).apply(to: &verdicts)
+        countUnsampledEntries()
         checkConservation(isNearInterruption: evidence.isNearInterruption)
         for (index, share) in translation.repeatedShares where verdicts[index].isCounted {
             verdicts[index] = verdicts[index].uncertain(byAtLeast: share)
@@ -122,8 +126,8 @@ struct CountingInference {
         for (index, observation) in traffic.observations.enumerated() where isFrequent[index] {
             frequent[observation.portClass].add(verdicts[index], packets: observation.volume.packets)
         }
-        let hosts = RareHosts(traffic, traits, isFrequent: isFrequent)
         let routingHosts = RoutingHosts(traffic, traits, isFrequent: isFrequent)
+        let hosts = RareHosts(traffic, traits, routingHosts, isFrequent: isFrequent)
         let isRemote = traffic.portClasses.indices.map(hosts.comesFromElsewhere)
         let nearby = pooledVerdicts { isRemote[traffic.observations[$0].portClass] && outbound.isFromSite[$0] }
         let distant = pooledVerdicts { isRemote[traffic.observations[$0].portClass] && !outbound.isFromSite[$0] }
@@ -175,11 +179,26 @@ struct CountingInference {
 
     // MARK: Entries without sampling
 
+    /// Later ports have the new packets too, so the ports are compared again after each tier.
+    private mutating func countUnsampledEntries() {
+        var entries = UnsampledEntries(traffic, traits, outbound, verdicts)
+        for _ in 0..<Self.entryTiersMax {
+            let earliest = entries.earliestObservations
+            guard !earliest.isEmpty else { break }
+            for index in earliest { verdicts[index] = .probablyFirst }
+            entries = UnsampledEntries(traffic, traits, outbound, verdicts)
+        }
+        for index in entries.uncounted where mayHaveUnsampledEntry(index) {
+            let share = entries.newShare(at: traffic.observations[index].port)
+            verdicts[index] = verdicts[index].uncertain(byAtLeast: share)
+        }
+    }
+
     /// Where the same flows come from a known sender, unequal amounts show inexact sampling and not another entry.
     private func mayHaveUnsampledEntry(_ index: Int) -> Bool {
         let port = traffic.observations[index].port
         guard !verdicts[index].isCounted, traffic.sampling(at: port) != .egress else { return false }
-        return traits[port].neighbor == nil || !recurrence[index].isMatched
+        return !traits[port].hasSampledUpstream || !recurrence[index].isMatched
     }
 
     /// A larger group of sources shows a smaller excess, but does not locate it.

@@ -36,6 +36,9 @@ struct OutboundTraffic {
         }
     }
 
+    /// The destination of a row's conversation. Most outside the site have one sample, so they are taken together.
+    func destination(ofRow row: Int) -> UInt32 { isOutbound[row] ? 0 : traffic.rows[row].packet.destination }
+
     func rows(of observations: [Int]) -> [SampledTraffic.Row] {
         observations.flatMap { traffic.observations[$0].rows }.filter { isOutbound[$0] }.map { traffic.rows[$0] }
     }

@@ -120,7 +120,7 @@ struct PathJudge {
     /// A link from the host's switch would have other sources too.
     private func mayBeOtherTenant(_ hop: PathHop, _ entry: PathHop) -> Bool {
         let port = traits[hop.port]
-        guard port.isInner, port.sourceCount == 1, port.neighbor == nil, !hop.flows.isMatched else { return false }
+        guard port.isInner, port.sourceCount == 1, !port.hasSampledUpstream, !hop.flows.isMatched else { return false }
         return entry.position.isInitial && hop.position.routersPassed == 1 && traits.hostPortCounts[agent(entry)] > 1
             && hop.volume.samples >= SampledTraffic.conclusiveSamples
     }
@@ -133,6 +133,7 @@ struct PathJudge {
     }
 
     private func isFedByEarlierHop(_ hop: PathHop) -> Bool {
+        if traits[hop.port].repeatsOutput { return true }
         // A router sends what it has received.
         let sender = traffic.sampling(at: hop.port) == .egress ? agent(hop) : traits[hop.port].neighbor
         return sender.map(earlierAgents.contains) ?? false

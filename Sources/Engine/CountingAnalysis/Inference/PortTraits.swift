@@ -18,6 +18,8 @@ struct PortTraits {
         var outputs: UInt64 = 0
         /// The agent that sends to it.
         var neighbor: Int?
+        /// Whether the port is one of the ``RepeatedOutputs``.
+        var repeatsOutput = false
         var statedKind: PortKind?
         /// Whether it is one of the ``TransitPorts``.
         var isTransit = false
@@ -33,16 +35,19 @@ struct PortTraits {
         var hasNoSampledUpstream = false
         /// Whether it receives tunnels that no router has forwarded, as from a hypervisor.
         var hasTunnelEndpoint = false
+        /// Whether sources of the `containerNetworks` enter at the port.
+        var hasContainers = false
         /// Whether it is an interface of a server, where paths end.
         var isReceiver = false
 
+        var hasSampledUpstream: Bool { neighbor != nil || repeatsOutput }
         var isStatedEdge: Bool { statedKind?.isEdge == true }
         /// nil for a port that is left to the inference.
         var graphVerdict: CountingVerdict? {
             if isStatedEdge { return .first }
             return isTransit || statedKind == .fabric ? .repeated : nil
         }
-        var isInner: Bool { graphVerdict.map { !$0.isCounted } ?? (neighbor != nil || isTrunk || facesSampling) }
+        var isInner: Bool { graphVerdict.map { !$0.isCounted } ?? (hasSampledUpstream || isTrunk || facesSampling) }
         /// A host has a few addresses and initial TTLs.
         var hasOneHost: Bool { macCount == 1 && sourceCount <= 4 }
         /// Whether the port has as few sources as the port of a hypervisor. Ports with more sources are ordered by
@@ -64,10 +69,14 @@ struct PortTraits {
     private(set) var order: [Int] = []
     /// By agent: the number of its ports that lead to hosts.
     private(set) var hostPortCounts: [Int] = []
+    /// The networks whose sources first appear after one router, at too many ports for a gateway.
+    private(set) var containerNetworks: Set<UInt32> = []
     /// Whether all agents are in a configured topology.
     let isConfigured: Bool
 
     private static let smallPortSourcesMax = 8
+    /// A redundant pair of routers or firewalls, each with a LAG of eight ports.
+    private static let gatewayPortsMax = 16
     /// A port receives this many times as many sources as each of the ports whose trunk it is.
     private static let trunkFactor = 1.5
     /// Addresses that two hosts use can make a little traffic look repeated.
@@ -86,11 +95,12 @@ struct PortTraits {
         findUnsampledPorts()
         addLinks(evidence, known)
         mlagPorts = MLAGPeerPorts(traffic, ports: ports)
-        addSampledLinks()
+        findRepeatedOutputs()
         addRoutersByMAC()
         findTrunksBetweenRouters()
         rank()
         compareWithFirstPorts()
+        findContainers()
     }
 
     /// Call it when the traits of all ports are known.
@@ -188,7 +198,7 @@ struct PortTraits {
             else { continue }
             fromRouters[port] += observation.volume.packets
             if 2 * fromRouters[port] > self[port].volume.packets { ports[port].facesSampling = true }
-            if self[port].macCount == 1, self[port].neighbor == nil { ports[port].neighbor = router }
+            if self[port].macCount == 1, !self[port].hasSampledUpstream { ports[port].neighbor = router }
         }
     }
 
@@ -205,10 +215,10 @@ struct PortTraits {
         return isFirst
     }
 
-    private mutating func addSampledLinks() {
-        let links = SampledLinks(traffic, self)
-        for (port, neighbor) in links.neighbors where ports[port].neighbor == nil { ports[port].neighbor = neighbor }
-        for port in links.portsWithoutSampledUpstream { ports[port].hasNoSampledUpstream = true }
+    private mutating func findRepeatedOutputs() {
+        let outputs = RepeatedOutputs(traffic, self)
+        for port in outputs.ports { ports[port].repeatsOutput = true }
+        for port in outputs.portsWithoutSampledUpstream { ports[port].hasNoSampledUpstream = true }
     }
 
     /// As at an internet exchange, where the sources are distant but the routers' MAC addresses recur.
@@ -237,7 +247,7 @@ struct PortTraits {
             let port = ports[index]
             let isServer = traffic.ports[index].ingressPort.sampling == .egress
             let drawbacks = [
-                !port.isStatedEdge, port.neighbor != nil, port.isTrunk, port.isInner, port.isReceiver, !port.isExit,
+                !port.isStatedEdge, port.hasSampledUpstream, port.isTrunk, port.isInner, port.isReceiver, !port.isExit,
                 isServer,
                 !port.hasOwnHosts,
             ]
@@ -313,9 +323,23 @@ struct PortTraits {
         }
     }
 
+    private mutating func findContainers() {
+        var entryPorts: [UInt32: Set<Int>] = [:]
+        for source in traffic.sources {
+            let first = traffic.observations[order[source.lowerBound]]
+            guard first.position.routersPassed == 1, !self[first.port].isInner else { continue }
+            entryPorts[traffic.packet(of: first).sourceNetwork, default: []].insert(first.port)
+        }
+        for (network, entries) in entryPorts where entries.count > Self.gatewayPortsMax {
+            containerNetworks.insert(network)
+            for port in entries { ports[port].hasContainers = true }
+        }
+    }
+
     /// Some switches report the TTL after routing, and a hypervisor routes for its guests.
     func isNextToHost(_ port: Int, _ position: PathPosition) -> Bool {
-        position.routersPassed <= (self[port].hasOneHost || self[port].hasTunnelEndpoint ? 1 : 0)
+        let mayBeRouted = self[port].hasOneHost || self[port].hasTunnelEndpoint || self[port].hasContainers
+        return position.routersPassed <= (mayBeRouted ? 1 : 0)
     }
 
     /// A quiet link between switches can have fewer MAC addresses than a hypervisor's port, but not all of its packets.
@@ -338,17 +362,13 @@ struct PortTraits {
     /// A server's agent has all of its packets. Its switch ports count them instead only if they have all of them too.
     private mutating func preferServer(_ source: Range<Int>) {
         let observations = traffic.observations
-        let own = order[source].filter {
-            observations[$0].position.isInitial && traffic.sampling(at: observations[$0].port) == .egress
-        }
+        let own = order[source].filter { traffic.isAtServer(observations[$0]) }
         guard !own.isEmpty, !self[observations[order[source.lowerBound]].port].isStatedEdge else { return }
-        let others = order[source].filter {
-            !observations[$0].position.isInitial || traffic.sampling(at: observations[$0].port) != .egress
-        }
+        let others = order[source].filter { !traffic.isAtServer(observations[$0]) }
         let attached = others.filter { observations[$0].position.isInitial && !self[observations[$0].port].isInner }
-        func volume(_ indices: [Int]) -> Volume { indices.reduce(into: Volume()) { $0 += observations[$1].volume } }
         let hasOwnPorts = attached.count >= own.count && attached.allSatisfy { self[observations[$0].port].hasOneHost }
-        guard !hasOwnPorts || volume(own).exceeds(volume(attached), deviations: 3) else { return }
+        let hasMore = traffic.volume(of: own).exceeds(traffic.volume(of: attached), deviations: 3)
+        guard !hasOwnPorts || hasMore else { return }
         order.replaceSubrange(source, with: own + others)
     }
 }

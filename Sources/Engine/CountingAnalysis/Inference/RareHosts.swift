@@ -5,7 +5,7 @@ internal import Bytes
 internal import PacketCounting
 
 struct RareHosts {
-    /// Routed sources, and those of them that were also sampled before any router.
+    /// Routed sources, and those of them that were also sampled at the port of their host.
     private struct Recapture {
         var sources = 0.0
         var found = 0.0
@@ -36,7 +36,7 @@ struct RareHosts {
     /// The share of the expected recaptures below which sources are taken to come from elsewhere.
     private static let recapturedShareMin = 0.2
 
-    init(_ traffic: SampledTraffic, _ traits: PortTraits, isFrequent: [Bool]) {
+    init(_ traffic: SampledTraffic, _ traits: PortTraits, _ routingHosts: RoutingHosts, isFrequent: [Bool]) {
         self.traffic = traffic
         self.traits = traits
         byPortClass = Array(repeating: Recapture(), count: traffic.portClasses.count)
@@ -45,7 +45,7 @@ struct RareHosts {
         resamples = Array(repeating: (0, 0), count: traffic.portClasses.count)
         findBridges()
         countResamples(isFrequent: isFrequent)
-        countRecaptures(isFrequent: isFrequent)
+        countRecaptures(routingHosts, isFrequent: isFrequent)
     }
 
     private mutating func findBridges() {
@@ -83,13 +83,14 @@ struct RareHosts {
         return resamples[index].here > resamples[index].earlier
     }
 
-    private mutating func countRecaptures(isFrequent: [Bool]) {
+    private mutating func countRecaptures(_ routingHosts: RoutingHosts, isFrequent: [Bool]) {
         var attached = (sources: 0.0, packets: 0.0)
         var sampledOnce = Volume()
         var routed = (all: 0.0, rare: 0.0, missed: Volume())
         for source in traffic.sources {
             let first = traffic.observations[traits.order[source.lowerBound]]
-            let isFound = first.position.isInitial
+            let isLocal = traffic.portClasses[first.portClass].trafficClass.origin == .local
+            let isFound = first.position.isInitial || isLocal && routingHosts.verdict(of: first) != nil
             if isFound {
                 attached.sources += 1
                 attached.packets += first.volume.packets
@@ -98,7 +99,7 @@ struct RareHosts {
             for observation in traffic.observations[source]
             where traffic.portClasses[observation.portClass].trafficClass.origin == .local {
                 let isRare = !isFrequent[source.lowerBound]
-                guard isFound || isRare else { continue }
+                guard isFound || isRare, routingHosts.verdict(of: observation) == nil else { continue }
                 func count(in recapture: inout Recapture) {
                     recapture.sources += 1
                     if isFound { recapture.found += 1 }
@@ -136,7 +137,7 @@ struct RareHosts {
         guard portClass.trafficClass.origin == .attached else {
             return CountingVerdict(isCounted: false, uncertainty: unexplainedShare)
         }
-        if port.isTrunk || port.neighbor != nil { return .repeated }
+        if port.isTrunk || port.hasSampledUpstream { return .repeated }
         if port.isInner {
             return portClass.volume.packets < Self.incidentalShare * port.volume.packets ? .repeated : .probablyRepeated
         }

@@ -10,20 +10,29 @@ struct RoutingHosts {
     private struct Recapture {
         var sources = 0.0
         var found = 0.0
+        /// The sources at ports that are already known to repeat others.
+        var atInnerPorts = 0.0
 
         var share: Double { found / max(1, sources) }
 
-        mutating func add(isFound: Bool) {
+        mutating func add(isFound: Bool, isInner: Bool) {
             sources += 1
             if isFound { found += 1 }
+            if isInner { atInnerPorts += 1 }
         }
+    }
+
+    /// The observations at possible entries that are judged together. Egress samples of one traffic class may be
+    /// from a hypervisor or from the switch after it, which only their depth tells apart.
+    private struct Group: Hashable {
+        let classNumber: Int
+        let depth: Int
     }
 
     private let traffic: SampledTraffic
     private let traits: PortTraits
     private var inFabric = Recapture()
-    /// By traffic class.
-    private var atCandidates = TrafficClass.all.map { _ in Recapture() }
+    private var atCandidates: [Group: Recapture] = [:]
 
     /// The sources that would have been found if all were repeated.
     private static let dueSourcesMin = 12.0
@@ -37,11 +46,13 @@ struct RoutingHosts {
             let first = traffic.observations[traits.order[source.lowerBound]]
             let hasEntry = mayBeEntry(first)
             for observation in traffic.observations[source] where !observation.position.isInitial {
-                let isFound = hasEntry && first.position > observation.position
+                let port = traits[observation.port]
+                let isFound = hasEntry && precedes(first, observation)
                 if !mayBeEntry(observation) {
-                    inFabric.add(isFound: isFound)
-                } else if traits[observation.port].neighbor == nil {
-                    atCandidates[classNumber(of: observation)].add(isFound: isFound)
+                    inFabric.add(isFound: isFound, isInner: port.isInner)
+                } else if !port.hasSampledUpstream {
+                    atCandidates[group(of: observation), default: Recapture()].add(
+                        isFound: isFound, isInner: port.isInner)
                 }
             }
         }
@@ -52,17 +63,30 @@ struct RoutingHosts {
         guard !observation.position.isInitial, mayBeEntry(observation), !traits[observation.port].isInner else {
             return nil
         }
-        let candidates = atCandidates[classNumber(of: observation)]
-        let due = candidates.sources * inFabric.share
-        guard due >= Self.dueSourcesMin, candidates.found <= Self.repeatedShareMax * due else { return nil }
-        return CountingVerdict(isCounted: true, uncertainty: candidates.found / due)
+        let candidates = atCandidates[group(of: observation)] ?? Recapture()
+        let undecided = candidates.sources - candidates.atInnerPorts
+        guard undecided * inFabric.share >= Self.dueSourcesMin else { return nil }
+        // Inner ports account for most of the repeated sources, and do not count in any case.
+        let repeatedShare = (candidates.found / inFabric.share - candidates.atInnerPorts) / undecided
+        guard repeatedShare <= Self.repeatedShareMax else { return nil }
+        return CountingVerdict(isCounted: true, uncertainty: repeatedShare)
     }
 
     private func mayBeEntry(_ observation: SampledTraffic.SourceObservation) -> Bool {
         !traits[observation.port].isTransit && traffic.mayBeAtFirstSwitch(observation)
     }
 
-    private func classNumber(of observation: SampledTraffic.SourceObservation) -> Int {
-        traffic.portClasses[observation.portClass].trafficClass.number
+    /// A hypervisor bridges some packets of a guest and routes others, so they enter with several TTLs.
+    private func precedes(_ first: SampledTraffic.SourceObservation, _ other: SampledTraffic.SourceObservation) -> Bool
+    {
+        guard first.position > other.position else { return false }
+        guard traits[first.port].hasTunnelEndpoint, !first.position.isInitial else { return true }
+        return other.position.routersPassed > 1 || other.position.tunnelRoutersPassed > 0
+    }
+
+    private func group(of observation: SampledTraffic.SourceObservation) -> Group {
+        Group(
+            classNumber: traffic.portClasses[observation.portClass].trafficClass.number,
+            depth: observation.position.depth)
     }
 }

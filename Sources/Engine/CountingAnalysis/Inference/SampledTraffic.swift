@@ -110,6 +110,8 @@ struct SampledTraffic {
 
     /// A port that should have had this many samples, and has none, does not sample them: with 99.7 %.
     static let conclusiveSamples = 6
+    /// An agent with fewer egress samples may have less than half as many ingress samples by chance.
+    private static let comparableSamplesMin = 12
     /// A packet of a local network is sampled at most this often after its first hop.
     private static let repetitionsMax = 32.0
 
@@ -128,6 +130,13 @@ struct SampledTraffic {
     func output(of row: Row) -> Output { Output(agent: agent(of: row), ifIndex: row.output) }
     func sampling(at port: Int) -> IngressPort.Sampling { ports[port].ingressPort.sampling }
     func packet(of observation: SourceObservation) -> PacketIdentity { rows[observation.rows.lowerBound].packet }
+
+    func volume(of indices: [Int]) -> Volume { indices.reduce(into: Volume()) { $0 += observations[$1].volume } }
+
+    /// Whether a server's agent has sampled the packets as the server sent them.
+    func isAtServer(_ observation: SourceObservation) -> Bool {
+        observation.position.isInitial && sampling(at: observation.port) == .egress
+    }
 
     /// A hypervisor may have routed the packets or added a tunnel, and an egress sample may show one more router.
     func mayBeAtFirstSwitch(_ observation: SourceObservation) -> Bool {
@@ -228,8 +237,9 @@ struct SampledTraffic {
             // Ingress samples may name the members of a LAG, and egress samples the LAG.
             if 10 * alsoOnIngress[index] > 9 * samples[index] { return true }
             // A quiet port may have no ingress sample by chance.
+            guard samples[index] < Self.conclusiveSamples, ingress[port.agent].samples > 0 else { return false }
             let mostlySamplesIngress = 2 * ingress[port.agent].packets > forwarded[port.agent].packets
-            return mostlySamplesIngress && samples[index] < Self.conclusiveSamples
+            return mostlySamplesIngress || forwarded[port.agent].samples < Self.comparableSamplesMin
         }
         halveHairpins()
         rows.removeAll { [repeatsIngress, portClasses] in repeatsIngress[portClasses[$0.portClass].port] }

@@ -1,11 +1,11 @@
-// Finds links near hosts from the samples alone: a port receives the same conversations, in the same amount, as an
-// output of another agent sends. This orders ports that have a packet with the same TTL and MAC addresses, such as
-// those of a hypervisor and its switch.
+// Finds the ports near hosts that receive the same conversations, in the same amount, as an output of another agent
+// sends. This orders ports that have a packet with the same TTL and MAC addresses, such as those of a hypervisor and
+// its switch. A match is not a link: every output on a quiet path has the same packets, so the sender is not reported.
 
 internal import Bytes
 internal import PacketCounting
 
-struct SampledLinks {
+struct RepeatedOutputs {
     private struct Candidate: Hashable {
         let output: SampledTraffic.Output
         let port: Int
@@ -59,18 +59,18 @@ struct SampledLinks {
         }
 
         func exceeds(_ other: Conversations) -> Bool {
-            if total.exceeds(other.total, deviations: SampledLinks.deviations) { return true }
+            if total.exceeds(other.total, deviations: RepeatedOutputs.deviations) { return true }
             let scales = total.scale + other.total.scale
             return volumes.contains { key, own in
                 let theirs = other.volumes[key]?.packets ?? 0
                 let mean = (own.packets * other.total.scale + theirs * total.scale) / scales
-                return own.packets - theirs > SampledLinks.deviations * (mean * scales).squareRoot()
+                return own.packets - theirs > RepeatedOutputs.deviations * (mean * scales).squareRoot()
             }
         }
     }
 
-    /// By port: the agent that sends to it.
-    private(set) var neighbors: [Int: Int] = [:]
+    /// The ports that repeat an output. Ports with a link in the graph are not examined.
+    private(set) var ports: Set<Int> = []
     /// The ports that were compared with all outputs that send their sources, and resemble none.
     private(set) var portsWithoutSampledUpstream: Set<Int> = []
 
@@ -136,7 +136,7 @@ struct SampledLinks {
                 senders[one.port]?.insert(one.output.agent)
                 let samples = directions(one).reduce(0) { $0 + (sent[$1.output]?.total.samples ?? 0) }
                 guard samples >= SampledTraffic.conclusiveSamples else { continue }
-                neighbors[one.port] = min(one.output.agent, neighbors[one.port] ?? .max)
+                ports.insert(one.port)
             }
         }
         for (port, agents) in senders {
@@ -145,7 +145,7 @@ struct SampledLinks {
         removeCycles(traffic, traits, senders: senders)
     }
 
-    /// If two hosts talk only to each other, the port that delivers to one seems to feed the port of the other. A link
+    /// If two hosts talk only to each other, the port that delivers to one seems to feed the port of the other. A match
     /// is real only if a source of its port can have entered elsewhere.
     private mutating func removeCycles(_ traffic: SampledTraffic, _ traits: PortTraits, senders: [Int: Set<Int>]) {
         func feeds(_ sender: SampledTraffic.SourceObservation, _ receiver: SampledTraffic.SourceObservation) -> Bool {
@@ -156,7 +156,7 @@ struct SampledLinks {
             guard !traits.mlagPorts[own.port].contains(other.port) else { return false }
             guard other.position == own.position else { return other.position > own.position }
             if traits[other.port].sourceCount < traits[own.port].sourceCount { return true }
-            guard traits[other.port].isSmall, feeds(other, own) || neighbors[other.port] == nil else { return false }
+            guard traits[other.port].isSmall, feeds(other, own) || !ports.contains(other.port) else { return false }
             let isOneWay = feeds(other, own) && !feeds(own, other)
             let deviations = isOneWay ? Self.oneWayDeviations : Self.deviations
             if other.volume.exceeds(own.volume, deviations: deviations) { return true }
@@ -165,13 +165,13 @@ struct SampledLinks {
             return !feeds(own, other) || other.port < own.port
         }
         var fedPorts: Set<Int> = []
-        for source in traffic.sources where source.count > 1 && !neighbors.isEmpty {
+        for source in traffic.sources where source.count > 1 && !ports.isEmpty {
             let nearby = Self.nearbyObservations(of: source, traffic).filter { !traits[$0.port].isReceiver }
-            for own in nearby where neighbors[own.port] != nil && nearby.contains(where: { mayPrecede($0, own) }) {
+            for own in nearby where ports.contains(own.port) && nearby.contains(where: { mayPrecede($0, own) }) {
                 fedPorts.insert(own.port)
             }
         }
-        neighbors = neighbors.filter { fedPorts.contains($0.key) || traits[$0.key].isReceiver }
+        ports = ports.filter { fedPorts.contains($0) || traits[$0].isReceiver }
     }
 
     private static func nearbyObservations(of source: Range<Int>, _ traffic: SampledTraffic) -> [SampledTraffic
@@ -187,7 +187,7 @@ struct SampledLinks {
         var candidates: Set<Candidate> = []
         for source in traffic.sources where source.count > 1 {
             let nearby = nearbyObservations(of: source, traffic)
-            for observation in nearby where ports[observation.port].isSmall {
+            for observation in nearby where ports[observation.port].isSmall && ports[observation.port].neighbor == nil {
                 guard ports[observation.port].volume.samples >= SampledTraffic.conclusiveSamples else { continue }
                 for earlier in nearby where earlier.position >= observation.position {
                     if ports[earlier.port].isReceiver { continue }
