@@ -216,6 +216,17 @@ private func bounds(_ samples: [Sample]) -> ClosedRange<Double> {
         #expect(timeline.periods.map(\.interval) == [0..<20, 30..<35])
     }
 
+    @Test func transitPortsTakeAboutOneBytePerSwitch() throws {
+        var rules = CountingRules()
+        for number: UInt32 in 0..<10_000 {
+            rules.transitPorts.ifIndexes[IPAddress(v4: 0x0A00_0000 + number)] = [1 + number % 3, 49]
+        }
+        rules.transitPorts.ifIndexes[IPAddress(v4: .max)] = [7]
+        rules.transitPorts.ifIndexes[IPAddress(v6High: 1, low: 1)] = [7]
+        #expect(rules.encoded(.tagged).count < 10_500)
+        #expect(try CountingRules(wireBytes: rules.encoded(.tagged), .tagged) == rules)
+    }
+
     @Test func windowsFillTheTimesBetweenPeriods() {
         var schedule = CountingSchedule(always: CountingRules())
         schedule.periods = [CountingPeriod(10..<20, .countingAll), CountingPeriod(30..<40, .countingAll)]

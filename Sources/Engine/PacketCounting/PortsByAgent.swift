@@ -20,7 +20,7 @@ extension PortsByAgent: WireCodable {
         writer.write(unsigned: UInt64(groups.count))
         for (ports, agents) in groups.ordered(by: { $0.value[0] < $1.value[0] }) {
             writer.write(ports)
-            writer.write(agents)
+            Self.write(agents, into: &writer)
         }
     }
 
@@ -28,8 +28,30 @@ extension PortsByAgent: WireCodable {
         for _ in 0..<(try reader.count(minimumBytes: 2)) {
             let ports: [UInt32] = try reader.value()
             guard !ports.isEmpty, zip(ports, ports.dropFirst()).allSatisfy(<) else { throw reader.fault(.badValue) }
-            for agent in try reader.value([IPAddress].self) { ifIndexes[agent] = ports }
+            for agent in try Self.agents(from: &reader) { ifIndexes[agent] = ports }
         }
+    }
+
+    /// Writes the addresses, or an empty list and the differences between IPv4 addresses. Agents are numbered from a
+    /// few subnets, so most differences take one byte.
+    /// - Parameter agents: in ascending order, and not empty.
+    private static func write(_ agents: [IPAddress], into writer: inout WireWriter) {
+        guard !agents.contains(where: \.isIPv6) else { return writer.write(agents) }
+        let numbers = agents.map { UInt32(truncatingIfNeeded: $0.low) }
+        writer.write([IPAddress]())
+        writer.write(zip(numbers, [0] + numbers).map { $0 - $1 })
+    }
+
+    private static func agents(from reader: inout WireReader) throws(WireError) -> [IPAddress] {
+        var agents: [IPAddress] = try reader.value()
+        guard agents.isEmpty else { return agents }
+        var number: UInt32 = 0
+        for difference in try reader.value([UInt32].self) {
+            guard difference <= .max - number else { throw reader.fault(.badValue) }
+            number += difference
+            agents.append(IPAddress(v4: number))
+        }
+        return agents
     }
 }
 
