@@ -43,7 +43,7 @@ private struct DeviceChecks: Sendable {
     var hasRDMA = false
     /// Whether its frames were read ahead of its names and LAGs.
     var isPartlyRead = false
-    var revision = 0
+    var revision = (ports: 0, neighbors: 0)
     var portsDown: [UInt32] = []
     var shares: UnlinkedShares = (0, 0, 0)
     var groups: [LoadSharingGroup.Rank] = []
@@ -130,8 +130,8 @@ package struct FabricSurvey: Sendable {
     /// Indexed like `groups(of:)`.
     func groupRanks(of device: Int) -> [LoadSharingGroup.Rank] { checks[device].groups }
 
-    /// Changes whenever the ports or links of a device may have changed.
-    package func revision(of device: Int) -> Int { checks[device].revision }
+    /// Numbers that change whenever the ports of a device, or its links and attached hosts, may have changed.
+    package func revision(of device: Int) -> (ports: Int, neighbors: Int) { checks[device].revision }
 
     /// Whether some devices have been read only in part. Their links may lack names and LAGs, so they must not be
     /// adopted yet.
@@ -165,7 +165,10 @@ package struct FabricSurvey: Sendable {
             ?? graph.time
         let touched = changes.reviewed.union(changes.relinked.map(\.device))
         for index in touched { checks[index].portsDown = portsDown(of: index) }
-        for index in touched.union(updated) { checks[index].revision += 1 }
+        let reshaped = changes.reviewed.subtracting(changes.unchanged)
+        for index in reshaped { checks[index].revision.ports += 1 }
+        for index in updated.subtracting(changes.unchanged) { checks[index].revision.neighbors += 1 }
+        for port in changes.relinked { checks[port.device].revision.neighbors += 1 }
         findDifferences(at: changes.decided)
         findLoss(changes)
         findImbalances(changes)

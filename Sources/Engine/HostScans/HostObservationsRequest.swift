@@ -93,7 +93,7 @@ private struct ObservationCollector: FlowSampleVisitor {
     }
 
     mutating func beginFlowSample(_ sample: FlowSample) -> Bool {
-        var sample = inferred.completed(sample)
+        var sample = inferred.isEmpty ? sample : inferred.completed(sample)
         renumbering?.apply(to: &sample)
         self.sample = sample
         frame = 0..<0

@@ -6,7 +6,11 @@ internal import SFlow
 extension CompiledStructure {
     /// Computes the offset of each field; false when the record is malformed.
     package func locateFields(in body: RawSpan, into offsets: inout [Int]) -> Bool {
-        RecordWalker.locateFields(layout, body, into: &offsets)
+        guard isOneString else { return RecordWalker.locateFields(layout, body, into: &offsets) }
+        guard let length = try? body.uint32(at: 0) else { return false }
+        offsets.removeAll(keepingCapacity: true)
+        offsets.append(0)
+        return Int(length) <= body.byteCount - 4
     }
 
     /// The number in a field of the record or of one of its elements; nil when the record is too short.

@@ -28,6 +28,8 @@ package final class CompiledStructure: Sendable {
     let fields: [Field]
     /// Whether field offsets must be computed for each record, because texts or lists precede the fields.
     package let needsLocating: Bool
+    /// Whether the record is one string, as the name of a port is, which comes with most counter samples.
+    let isOneString: Bool
     package let numberSteps: [NumberStep]
     package let textSteps: [TextStep]
     package let formulas: [CompiledFormula]
@@ -103,6 +105,11 @@ package final class CompiledStructure: Sendable {
         self.textCount = textCount
         self.counterWordCount = counterWordCount
         self.speedNumber = speedNumber
+        if case .string? = layout.fields.first?.type {
+            isOneString = layout.fields.count == 1 && layout.alternatives.isEmpty
+        } else {
+            isOneString = false
+        }
         needsLocating = !textSteps.isEmpty || numberSteps.contains { $0.offset == nil }
     }
 }

@@ -23,13 +23,7 @@ package struct PortSeriesQuery: GatheredQuery {
     package func answer(of shards: [Shard], at instant: Instant) -> Answer {
         var answer = Answer(shardCount: shards.count)
         shards.forEachView(of: ports, at: instant) { view, ifIndexes in
-            var device = view.deviceState(allPorts: true)
-            let wanted = Set(ifIndexes)
-            let indices = device.ports.indices.filter { wanted.contains(device.ports[$0].ifIndex) }
-            device.series = indices.map { device.series[$0] }
-            device.ports = indices.map { device.ports[$0] }
-            device.adapters = []
-            answer.devices.append(device)
+            answer.devices.append(view.deviceState(allPorts: true, among: Set(ifIndexes)))
         }
         return answer
     }

@@ -29,7 +29,8 @@ extension HTTPProblem {
     package init(notKept error: StoreError) {
         switch error.reason {
         case .unanswered:
-            // The change may have been stored or not. The next change settles this; until then a new leader may find it.
+            // The change may have been stored or not. The next change settles this; until then a new leader may
+            // find it.
             self.init(
                 500,
                 """

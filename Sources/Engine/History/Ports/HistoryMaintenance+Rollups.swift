@@ -56,18 +56,24 @@ extension HistoryMaintenance {
         let (numberings, timeline) = store.state.withLock { ($0.profiles.numberings, $0.metadata.timeline) }
         let offset = timeline.span(at: part.interval.lowerBound).offset
         var hasFailed = false
+        var next = 0
         rollups.reserveCapacity(countMax)
         let snapshot = HistorySnapshot(store, inStoredTime: true)
         _ = snapshot.readPorts([part], agents: nil, hashRange: hashes, isCancelled: { hasFailed }) { columns, _ in
             columns.forEachPoint { point, agent in
                 let key = NumberedPort(point, of: agent, numberings[agent] ?? [], offset: offset)
-                if let index = indices[key] { return rollups[index].add(point) }
+                // Agents poll their ports in the same order each time.
+                let isNext = rollups.indices.contains(next) && rollups[next].key == key
+                if let index = isNext ? next : indices[key] {
+                    next = index + 1
+                    return rollups[index].add(point)
+                }
                 guard rollups.count < countMax else {
                     hasFailed = mayFail
                     return
                 }
                 indices[key] = rollups.count
-                rollups.append(Rollup(port: key.port, interval: point.interval))
+                rollups.append(Rollup(key: key, interval: point.interval))
                 rollups[rollups.count - 1].add(point)
             }
         }
@@ -75,7 +81,7 @@ extension HistoryMaintenance {
     }
 
     private func write(_ rollups: [Rollup], to layer: Int, arrival: Int64) {
-        for (agent, indices) in Dictionary(grouping: rollups.indices, by: { rollups[$0].port.agent }) {
+        for (agent, indices) in Dictionary(grouping: rollups.indices, by: { rollups[$0].key.port.agent }) {
             // Small entries fill blocks well.
             for start in stride(from: 0, to: indices.count, by: 16) {
                 let points = indices[start...].prefix(16).map { rollups[$0].point }
@@ -112,11 +118,13 @@ private struct NumberedPort: Hashable {
 }
 
 private struct Rollup {
-    let port: PortID
+    let key: NumberedPort
     var interval: Range<Int64>
     var sums = PortPoint.Values.zero, weights = PortPoint.Values.zero, maxima = PortPoint.Values(repeating: -.infinity)
 
-    var point: PortPoint { PortPoint(ifIndex: port.ifIndex, interval: interval, means: sums / weights, maxima: maxima) }
+    var point: PortPoint {
+        PortPoint(ifIndex: key.port.ifIndex, interval: interval, means: sums / weights, maxima: maxima)
+    }
 
     mutating func add(_ point: PortPoint) {
         interval =

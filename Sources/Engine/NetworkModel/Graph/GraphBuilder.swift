@@ -5,43 +5,6 @@ package import AgentRecords
 package import Bytes
 package import NetworkTopology
 
-/// What one poll has read from the shards.
-package struct FabricReading: Sendable {
-    /// All agents in ascending order. Their ports are not used.
-    package let agents: [DeviceState]
-    /// Some of them with all their ports. The counters of those with packet counts are compared.
-    package var devices: [DeviceState] = []
-    /// Others of which only some ports have other frames.
-    package var portChanges: [PortChanges] = []
-    /// The packet counts of the `farPorts` of the compared ones.
-    package var farEnds: [DeviceState] = []
-    package var reported: [PolledDevice] = []
-    /// Whether all shards responded. A missing one may hide what makes a link or an identity ambiguous.
-    package var isComplete = true
-    /// Whether they also returned all ports that were requested.
-    package var hasAllChanges = true
-
-    fileprivate var isConclusive: Bool { isComplete && hasAllChanges }
-
-    package init(agents: [DeviceState]) { self.agents = agents }
-}
-
-/// What an update has touched, for the checks that depend on it.
-package struct GraphChanges {
-    /// The devices whose ports were read, and those of them with packet counts.
-    package var read: Set<Int> = [], compared: Set<Int> = []
-    /// The devices of which only the ports with other frames were read.
-    package var sampled: Set<Int> = []
-    /// The devices all of whose links were decided again.
-    package var reviewed: Set<Int> = []
-    /// The ports whose known link was decided again.
-    package var decided: [Endpoint] = []
-    /// The ports that have gained or lost a link in use, or have another peer.
-    package var relinked: Set<Endpoint> = []
-    /// Whether devices were added or removed, which changes their indices.
-    package var hasShifted = false
-}
-
 package struct GraphBuilder: Sendable {
     /// The state in which the graph has a device.
     private struct Version {
@@ -51,6 +14,8 @@ package struct GraphBuilder: Sendable {
         var isSilent = false
         /// The time of its latest neighbor from SNMP.
         var walked: Int64?
+        /// When all of its links were last decided.
+        var decided: Int64 = 0
     }
 
     private var discovered = DiscoveredLinks()
@@ -62,6 +27,7 @@ package struct GraphBuilder: Sendable {
     private var lastExpiry: Int64 = 0
 
     private static let expiryPeriod = 300 * Nanoseconds.second
+    private static let settlingPolls: Int64 = 3
 
     package init() {}
 
@@ -128,6 +94,7 @@ package struct GraphBuilder: Sendable {
     ) -> GraphChanges {
         graph.time = now
         var changes = GraphChanges()
+        let unchanged = unchangedAgents(in: reading, stored: stored, at: now)
         let reshaped = noteVersions(of: reading.devices, stored: stored)
         applyPortChanges(reading.portChanges, to: &graph, stored: &stored)
         let devices = identify(reading, reshaped: reshaped.devices, graph, stored: &stored, topology: topology)
@@ -143,10 +110,14 @@ package struct GraphBuilder: Sendable {
         }
         let polled = Dictionary(reading.reported.map { ($0.agent, $0) }) { $1 }
         let due =
-            reshaped.devices.map(\.agent) + stored.relinked + agentsChangedUnread(devices, polled, at: now)
+            reshaped.devices.map(\.agent).filter { !unchanged.contains($0) } + stored.relinked
+            + agentsChangedUnread(devices, polled, at: now)
             + takeOverdueAgents(among: devices, reading, at: now)
         stored.relinked = []
         changes.reviewed.formUnion(due.compactMap { graph.inventory.indexOfAgent[$0] })
+        for device in changes.reviewed { versions[devices[device].agent]?.decided = now }
+        changes.unchanged = Set(unchanged.compactMap { graph.inventory.indexOfAgent[$0] }).subtracting(changes.reviewed)
+        changes.reviewed.formUnion(changes.unchanged)
         changes.read = Set(reading.devices.compactMap { graph.inventory.indexOfAgent[$0.agent] })
         changes.sampled = Set(reading.portChanges.compactMap { graph.inventory.indexOfAgent[$0.agent] })
         changes.compared = changes.read.filter { !devices[$0].series.isEmpty }
@@ -170,6 +141,21 @@ package struct GraphBuilder: Sendable {
     }
 
     // MARK: Devices
+
+    /// Deciding their links again would only renew the times of the evidence. That can wait, unless a port has been
+    /// down: its link is not trusted until the evidence is newer.
+    private func unchangedAgents(in reading: FabricReading, stored: StoredInventory, at now: Int64) -> Set<IPAddress> {
+        guard !reading.isSurvey else { return [] }
+        let unchanged = reading.devices.filter { device in
+            guard !device.series.isEmpty, let known = versions[device.agent] else { return false }
+            // A link is stored only once both of its switches are, so young agents are always reviewed.
+            let wasSettled = known.decided - device.firstArrival > Self.settlingPolls * device.pollingInterval
+            guard wasSettled, (0..<Self.expiryPeriod).contains(now - known.decided) else { return false }
+            guard device.revision == known.revision, stored.unsettled[device.agent] == nil else { return false }
+            return !device.ports.contains { $0.counters.hasChanged } && device.outline == known.outline
+        }
+        return Set(unchanged.map(\.agent))
+    }
 
     /// - Returns: the devices that have more news than samples, and whether the NICs of servers have changed.
     private mutating func noteVersions(
@@ -210,8 +196,7 @@ package struct GraphBuilder: Sendable {
         -> [IPAddress]
     {
         var due = reading.isConclusive ? Array(unstored) : []
-        let isSurvey = reading.devices.count == reading.agents.count && !reading.agents.isEmpty
-        if isSurvey || abs(now - lastExpiry) > Self.expiryPeriod {
+        if reading.isSurvey || abs(now - lastExpiry) > Self.expiryPeriod {
             due += Set(devices.map(\.agent)).subtracting(reading.agents.map(\.agent))
             lastExpiry = now
         }
@@ -307,7 +292,7 @@ package struct GraphBuilder: Sendable {
         let discovery = LinkDiscovery(inventory: graph.inventory, stored: stored, now: graph.time, polled: polled)
         let candidates = changes.read.union(changes.reviewed)
         var ports = discovered.update(discovery, candidates: candidates, sampled: changes.sampled, links: graph.known)
-        for device in changes.reviewed.ordered() {
+        for device in changes.reviewed.subtracting(changes.unchanged).ordered() {
             let storedLinks = stored.switches[graph.inventory.devices[device].agent]?.links ?? [:]
             ports += storedLinks.keys.map { Endpoint(device: device, ifIndex: $0) }
             ports += discovered.proposedPorts(of: device) + graph.known.ports(of: device)

@@ -5,9 +5,10 @@ package import Bytes
 internal import MetricCatalogue
 
 extension AgentView {
-    /// - Parameter allPorts: false for only the ports with faults; an agent without any then has only its address and
-    ///   times.
-    package func deviceState(allPorts: Bool) -> DeviceState {
+    /// - Parameters:
+    ///   - allPorts: false for only the ports with faults; an agent without any then has only its address and times.
+    ///   - ifIndexes: omits all other ports, the adapters and the facts.
+    package func deviceState(allPorts: Bool, among ifIndexes: Set<UInt32>? = nil) -> DeviceState {
         var state = DeviceState(
             agent: agent.address, firstArrival: agent.firstArrival, lastArrival: agent.lastArrival,
             pollingInterval: agent.fabric.pollingInterval)
@@ -21,10 +22,10 @@ extension AgentView {
         let table = agent.table(MetricName.speed.columns[0].table)
         var names: [String?] = []
         readInterfaceNames(into: &names)
-        state.ports.reserveCapacity(sources.count)
-        if allPorts { state.series.reserveCapacity(sources.count) }
+        state.ports.reserveCapacity(min(ifIndexes?.count ?? .max, sources.count))
+        if allPorts { state.series.reserveCapacity(state.ports.capacity) }
         for source in sources {
-            guard let ifIndex = ifIndex(ofSource: source) else { continue }
+            guard let ifIndex = ifIndex(ofSource: source), ifIndexes?.contains(ifIndex) != false else { continue }
             var port = PortState(name: names.isEmpty ? nil : names[source], ifIndex: ifIndex)
             var link: String?
             var node: String?
@@ -58,7 +59,7 @@ extension AgentView {
             }
             state.ports.append(port)
         }
-        if allPorts {
+        if allPorts, ifIndexes == nil {
             state.adapters = agent.fabric.adapters
             state.facts = facts(names: names)
         }

@@ -1,8 +1,41 @@
 // How a shard reports that an agent's ports have changed. The revision is a digest of the state, not a counter, so it
-// costs ingest nothing and is the same after the shard has moved.
+// is the same after the shard has moved.
 
 package import AgentRecords
 internal import Bytes
+
+/// The part of a revision for which all ports have to be read.
+struct PortsRevision: Equatable {
+    fileprivate let statuses: UInt32, hosts: UInt32, links: UInt32
+
+    fileprivate init(_ fabric: borrowing FabricObservations) {
+        var (statuses, hosts, links) = (Digest(), Digest(), Digest())
+        for source in fabric.counters.indices where fabric.counters[source].starts != .zero {
+            statuses.add(UInt64(source))
+            statuses.add(time: fabric.counters[source].starts.x)
+            statuses.add(time: fabric.counters[source].starts.y)
+        }
+        for (source, frames) in fabric.frames.enumerated() where frames.samples > 0 {
+            let word = frames.revision &+ UInt64(source) << 32
+            if frames.cannotBeOfLink { hosts.add(word) } else { links.add(word) }
+        }
+        (self.statuses, self.hosts, self.links) = (statuses.folded, hosts.folded, links.folded)
+    }
+}
+
+extension PortCounters {
+    /// Of its status and its series of packet counts.
+    var starts: SIMD2<Int64> { SIMD2(last.statusSince, series.start) }
+}
+
+extension FabricObservations {
+    mutating func changeFrames(ofSource source: Int, _ change: (inout PortFrames) -> Void) {
+        let before = frames[source]
+        change(&frames[source])
+        let after = frames[source]
+        if after.revision != before.revision || after.cannotBeOfLink != before.cannotBeOfLink { portsRevision = nil }
+    }
+}
 
 extension AgentView {
     var revision: DeviceRevision {
@@ -11,19 +44,13 @@ extension AgentView {
         digest.add(UInt64(agent.fabric.forwarding.rawValue))
         digest.add(flag: agent.fabric.pollingInterval > 0)
         digest.add(text: hostName)
-        for source in agent.fabric.counters.indices {
-            digest.add(time: agent.fabric.counters[source].last.statusSince)
-            digest.add(time: agent.fabric.counters[source].series.start)
-        }
-        var hosts = Digest()
-        var links = Digest()
-        for (source, frames) in agent.fabric.frames.enumerated() where frames.samples > 0 {
-            let word = frames.revision &+ UInt64(source) << 32
-            if frames.cannotBeOfLink { hosts.add(word) } else { links.add(word) }
-        }
+        let ports = agent.fabric.portsRevision ?? PortsRevision(agent.fabric)
+        assert(ports == PortsRevision(agent.fabric), "BUG: a port has changed without clearing the cached revision")
+        agent.fabric.portsRevision = ports
+        digest.add(UInt64(ports.statuses))
         for adapter in agent.fabric.adapters { digest.add(adapter.mac.bits) }
         digest.add(neighborsRevision)
-        return DeviceRevision(ports: digest.folded, hosts: hosts.folded, links: links.folded)
+        return DeviceRevision(ports: digest.folded, hosts: ports.hosts, links: ports.links)
     }
 
     /// A sum, because dictionaries have no order.

@@ -72,11 +72,13 @@ extension FabricInspection {
         let status: PortPoll.Status = bits & 2 != 0 ? .up : bits & 1 != 0 ? .down : .disabled
         let uptime = Int64(agent.uptimeMilliseconds) * 1_000_000
         let totals = try totals(body)
+        let starts = agent.fabric.counters[source].starts
         if agent.fabric.counters[source].update(
             status, totals, speed: speed, input: input, output: output, uptime: uptime, at: arrival)
         {
             agent.fabric.faults[source, default: PortFaults()].noteTransition(at: arrival)
         }
+        if agent.fabric.counters[source].starts != starts { agent.fabric.portsRevision = nil }
         func check(_ direction: InterfaceColumns.Direction, errors: PortFault.Kind, discards: PortFault.Kind) {
             let errorRate = number(direction.errors)
             let discardRate = number(direction.discards)

@@ -56,7 +56,7 @@ extension FabricInspection {
         guard isLocal || agent.fabric.pollingInterval > 0 && isPolled(named) else { return own }
         // Its earlier frames were those of other ports.
         if let own, own < agent.fabric.frames.count, agent.fabric.frames[own].samples > 0 {
-            agent.fabric.frames[own] = PortFrames()
+            agent.fabric.changeFrames(ofSource: own) { $0 = PortFrames() }
             agent.inspectionSchedule.settled = PortSet()
             for source in agent.fabric.frames.indices { agent.scheduleInspection(ofSource: source) }
         }
@@ -94,9 +94,11 @@ extension FabricInspection {
             let pair = PortFrames.Pair(remote: source, local: destination)
             agent.fabric.frames.open(port, of: agent.sources.count, with: PortFrames())
             hasNotedNewFrame = !agent.fabric.frames[port].isSettled
-            agent.fabric.frames[port].note(isIngress ? pair : pair.mirrored, traits, at: agent.lastArrival)
-            if isIngress, type == 0x0800 || type == 0x86DD {
-                agent.fabric.frames[port].noteTTL(isInitial: !traits.contains(.decrementedTTL))
+            agent.fabric.changeFrames(ofSource: port) { [arrival = agent.lastArrival] frames in
+                frames.note(isIngress ? pair : pair.mirrored, traits, at: arrival)
+                if isIngress, type == 0x0800 || type == 0x86DD {
+                    frames.noteTTL(isInitial: !traits.contains(.decrementedTTL))
+                }
             }
             agent.scheduleInspection(ofSource: port)
             guard agent.fabric.forwarding == .absent else { return }

@@ -33,6 +33,8 @@ struct FabricObservations {
     var forwarding = Forwarding.unknown
     /// The if_counters records of the latest counter sample. Only pmacct sends several. Not part of snapshots.
     var interfacesInSample: UInt16 = 0
+    /// Cached for the polls of the leader; nil after a change. Not part of snapshots.
+    var portsRevision: PortsRevision?
 
     static let adaptersMax = 1_024
 }

@@ -18,6 +18,7 @@ extension FabricReport {
         observed.identity = liveness.inventory.switches[device.agent]?.past.fact
         guard let state = state(of: device.agent) else { return observed }
         observed.links[0] = state.node
+        observed.lags.reserveCapacity(state.ports.count)
         for port in state.ports where port.counters.polled > 0 || state.sendsOnlySamples {
             observed.lags.updateValue(nil, forKey: port.ifIndex)
             observed.links[port.ifIndex] = port.link

@@ -13,7 +13,7 @@ internal import NetworkModel
 struct LabelTracker {
     /// What can be compared without reading a device's ports.
     private struct Inputs: Equatable {
-        var revision: Int?
+        var portsRevision: Int?, neighborsRevision: Int?
         let names: [String]
         let polled: ObjectIdentifier?
         let placement: SwitchPlacement?
@@ -55,7 +55,7 @@ struct LabelTracker {
     private var hasRecordedDepartures = false
 
     /// Every new neighbor in a sample changes a revision. A large fabric follows those once in so many passes.
-    private static let passesPerRevision = 8
+    private static let passesPerRevision = (ports: 8, neighbors: 32)
     /// Its devices whose inputs are all known take turns, because even comparing them is expensive.
     private static let passesPerTurn: UInt64 = 4
     /// Time in which an agent reports all of its ports. Unit: nanoseconds.
@@ -161,7 +161,9 @@ struct LabelTracker {
         let previous = records[agent]
         if var known = previous {
             let isLarge = report.survey.portCount > DeviceReader.pageSize
-            if isLarge, pass - known.pass < Self.passesPerRevision { known.inputs.revision = inputs.revision }
+            let age = isLarge ? pass - known.pass : .max
+            if age < Self.passesPerRevision.ports { known.inputs.portsRevision = inputs.portsRevision }
+            if age < Self.passesPerRevision.neighbors { known.inputs.neighborsRevision = inputs.neighborsRevision }
             guard inputs != known.inputs else { return }
         }
         var device = LabeledDevice(agent: agent, names: inputs.names)
@@ -202,8 +204,9 @@ struct LabelTracker {
         let wasPolled = state.map { $0.hasPolledAllPorts || $0.lastArrival - $0.firstArrival > Self.settlingTime }
         let hasAllPorts = isReporting && wasPolled == true
         let awaitsName = expectsSNMP && polled == nil && reported.isEmpty
+        let revision = index.map(report.survey.revision)
         return Inputs(
-            revision: index.map(report.survey.revision),
+            portsRevision: revision?.ports, neighborsRevision: revision?.neighbors,
             names: reported.isEmpty ? [stored?.node, stored?.hostName].compactMap(\.self) : reported,
             polled: polled.map(ObjectIdentifier.init), placement: isReporting ? placements.byAgent[agent] : nil,
             hasAllPorts: hasAllPorts, hasLatestPolls: report.liveness.hasLatestPolls(of: agent, at: report.time),
@@ -219,6 +222,7 @@ extension LabeledDevice {
     fileprivate mutating func addPorts(from graph: NetworkGraph, polled: DeviceNames?) {
         if let index = graph.inventory.indexOfAgent[agent] {
             let state = graph.inventory.devices[index]
+            ports.reserveCapacity(state.ports.count)
             if state.isHost { labels[ModelLabel.tier.rawValue] = "host" }
             for port in state.ports { ports[port.ifIndex, default: Port()].names = port.name.map { [$0] } ?? [] }
             for lag in graph.inventory.lagsOfDevice[index] {
