@@ -615,7 +615,8 @@ if isFuzzing {
     let unoptimized =
         excerpts.map(\.key) + [
             "Alerts", "Definitions", "History", "HistoryStorage", "NetworkModel", "NetworkTopology", "Protection", "Queries", "Settings",
-            "TopologyImport", "YAML",
+            "TopologyImport", "YAML", "AgentCoverage", "CountingAnalysis", "CountingScans", "HostLocation", "HostScans", "PacketCounting",
+            "QueryScope", "RDMAScans", "SamplingScans",
         ]
     for target in package.targets where unoptimized.contains(target.name) {
         target.swiftSettings?.append(.unsafeFlags(instrumentation + ["-Onone", "-enable-testing"]))

@@ -1,5 +1,6 @@
-// Release 0.3 has no tagged fields, and packs what it added into values that 0.2 accepts. Only this file knows how,
-// and only encoders and decoders of the positional format call it. Do not add to it: a new member gets a `WireTag`.
+// Release 0.3 has no tagged fields, and packs what it added into values that 0.2 accepts. Only this file and the
+// encoding of `FabricObservations` know how, and only encoders and decoders of the positional format call it.
+// Do not add to it: a new member gets a `WireTag`.
 
 internal import Bytes
 
