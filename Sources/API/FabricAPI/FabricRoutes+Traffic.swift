@@ -102,25 +102,16 @@ extension FabricRoutes {
             let isPaged = page.hasSearch || request.text("offset") != nil
             let neededRows = isPaged ? Self.dropRowsMax : page.positions.count
             traffic.discardingPortsMax = max(neededRows, traffic.discardingPortsMax)
-            var counters: [DiscardRates]? = []
-            if filter == nil {
-                counters = try await traffic.discardRates(of: agents, count: traffic.discardingPortsMax)
-            }
-            if counters == nil, request.text("to") == nil {
-                counters = try await context.traffic.latestDiscardRates(of: agents, count: traffic.discardingPortsMax)
-            }
-            let drops = try await traffic.drops(filter: filter, agents: agents, counters: counters ?? [])
-            let others = try await traffic.dropsAtOtherPorts(than: drops, filter: filter, agents: agents)
+            let found = try await context.traffic.drops(
+                in: &traffic, filter: filter, agents: agents, endsNow: request.text("to") == nil)
             let inventory = await monitor.current().survey.inventory
-            let ports = drops.portsJSON(inventory, counters: counters ?? [], seconds: traffic.seconds, page)
-            let flows = drops.flowsJSON(inventory, page)
-            let lacksPorts = !others.isEmpty || counters?.mayLackPorts(limit: traffic.discardingPortsMax) == true
-            let lacksFlows = traffic.isDisabled || (drops + others).contains { $0.flow == .unknown }
+            let ports = found.drops.portsJSON(inventory, counters: found.counters, seconds: traffic.seconds, page)
+            let flows = found.drops.flowsJSON(inventory, page)
             return response(
                 .members([
-                    "history": traffic.status, "reasons": (drops + others).reasonsJSON,
-                    "ports": ports.rows, "portCount": lacksPorts ? .null : .count(ports.count),
-                    "flows": flows.rows, "flowCount": lacksFlows ? .null : .count(flows.count),
+                    "history": traffic.status, "reasons": (found.drops + found.others).reasonsJSON,
+                    "ports": ports.rows, "portCount": found.lacksPorts ? .null : .count(ports.count),
+                    "flows": flows.rows, "flowCount": found.lacksFlows ? .null : .count(flows.count),
                 ]))
         }.convertingHistoryErrors
     }

@@ -97,7 +97,7 @@ extension HistoryRoutes {
     private static func flows(_ request: RouteRequest, _ context: APIContext, hasPoints: Bool) async throws -> (
         HistoryFlowsQuery, HistoryFlows
     ) {
-        let statistic = RateStatistic(request)
+        let statistic = request.text("value").flatMap(RateStatistic.init)
         var query = try await flowsQuery(
             request, context, hasPoints: hasPoints, value: statistic?.rate, parameters: flowParameters + [.layout])
         if statistic != nil, !query.isStepFixed {
@@ -106,7 +106,7 @@ extension HistoryRoutes {
         }
         var found = try await readingHistory { try await context.traffic.flows(query) }
         request.warn(about: found.caveats)
-        statistic?.apply(to: &found.result, request)
+        request.warn(about: statistic?.apply(to: &found.result) ?? [])
         if statistic != nil, try request.wantsRows { found.result.replaceStepsByTotals() }
         return (query, found.result)
     }

@@ -20,6 +20,8 @@ package enum Caveat: Sendable {
     case proratedSummary
     case omittedFlows(below: Double)
     case nothingFound(below: Double?)
+    case selectedByVolume
+    case flowsWithoutRates
     case onlyRepeats
     case downsampledCounts
     case missingPayload
@@ -53,6 +55,9 @@ package enum Caveat: Sendable {
         case .nothingFound(let bound):
             "nothing was found, but the data is incomplete: the total "
                 + (bound.map { "is below \(Self.integer($0)) with 95 % confidence" } ?? "is unknown")
+        case .selectedByVolume:
+            "flows were selected by their volume, so one with a larger value may be missing; increase n"
+        case .flowsWithoutRates: "flows without the rate of any step are left out; use a shorter step"
         case .onlyRepeats: "samples match only after the port at which their packets count; use aggMode=max"
         case .downsampledCounts: "counts of distinct values may be too low: the samples are downsampled; see oneIn"
         case .missingPayload:

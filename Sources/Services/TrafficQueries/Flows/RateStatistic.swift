@@ -2,13 +2,11 @@
 
 internal import Definitions
 internal import FlowLanguage
-internal import History
-internal import HTTPRouter
-internal import RestAPI
+package import History
 
-struct RateStatistic {
+package struct RateStatistic {
     /// `bps` or `Bps`.
-    let rate: String
+    package let rate: String
     private let function: ValueFunction
 
     /// Five minutes, as in billing. Unit: nanoseconds.
@@ -17,10 +15,8 @@ struct RateStatistic {
     private static let stepsMax = 10_000, pointsMax = 120_000
 
     /// nil for other values.
-    init?(_ request: RouteRequest) {
-        guard let value = request.text("value"), let rate = FlowDefinition.rate(underFunction: value) else {
-            return nil
-        }
+    package init?(value: String) {
+        guard let rate = FlowDefinition.rate(underFunction: value) else { return nil }
         let definition = FlowDefinition(keys: [], value: value)
         guard let flow = try? CompiledFlow(definition, environment: FlowEnvironment(seed: 0)) else { return nil }
         self.rate = rate
@@ -28,17 +24,15 @@ struct RateStatistic {
     }
 
     /// The usual step, or a multiple if that gives too many points.
-    static func step(for query: HistoryFlowsQuery) -> Int64 {
+    package static func step(for query: HistoryFlowsQuery) -> Int64 {
         let count = min(max(1, pointsMax / max(1, query.count)), stepsMax)
         return (Int64((query.interval.count - 1) / count) / usualStep + 1) * usualStep
     }
 
     /// - Parameter result: of the rate.
-    func apply(to result: inout HistoryFlows, _ request: RouteRequest) {
-        if result.other?.total ?? 0 > 0 {
-            request.warnings.add(
-                "flows were selected by their volume, so one with a larger value may be missing; increase n")
-        }
+    package func apply(to result: inout HistoryFlows) -> [Caveat] {
+        var caveats: [Caveat] = []
+        if result.other?.total ?? 0 > 0 { caveats.append(.selectedByVolume) }
         let flows = result.flows.compactMap { flow -> HistoryFlow? in
             guard let value = value(of: flow.points.compactMap(\.self)) else { return nil }
             var flow = flow
@@ -48,12 +42,11 @@ struct RateStatistic {
             flow.range = nil
             return flow
         }
-        if flows.count < result.flows.count {
-            request.warnings.add("flows without the rate of any step are left out; use a shorter step")
-        }
+        if flows.count < result.flows.count { caveats.append(.flowsWithoutRates) }
         result.flows = flows.sorted { $0.total > $1.total }
         result.other = nil
         result.range = nil
+        return caveats
     }
 
     private func value(of rates: [Double]) -> Double? {
@@ -72,7 +65,7 @@ struct RateStatistic {
 
 extension HistoryFlows {
     /// A statistic of the steps has one value for the entire interval.
-    mutating func replaceStepsByTotals() {
+    package mutating func replaceStepsByTotals() {
         step = nil
         for index in flows.indices {
             flows[index].points = [flows[index].total]

@@ -1,0 +1,31 @@
+// The drops of some agents, joined with the discard counters of their ports.
+
+package import FabricHealth
+package import QueryScope
+
+package struct DropSurvey {
+    /// The largest by flow, and the totals of the other ports.
+    package let drops: [Drop], others: [Drop]
+    /// Empty with a filter, which counters cannot apply.
+    package let counters: [DiscardRates]
+    /// Whether there may be more than were read.
+    package let lacksPorts: Bool, lacksFlows: Bool
+}
+
+extension TrafficService {
+    /// - Parameter endsNow: whether the latest polls can stand in for a history without counters.
+    package func drops(in traffic: inout RecordedTraffic, filter: String?, agents: AgentSelector, endsNow: Bool)
+        async throws -> DropSurvey
+    {
+        let portsMax = traffic.discardingPortsMax
+        var counters: [DiscardRates]? = []
+        if filter == nil { counters = try await traffic.discardRates(of: agents, count: portsMax) }
+        if counters == nil, endsNow { counters = try await latestDiscardRates(of: agents, count: portsMax) }
+        let drops = try await traffic.drops(filter: filter, agents: agents, counters: counters ?? [])
+        let others = try await traffic.dropsAtOtherPorts(than: drops, filter: filter, agents: agents)
+        return DropSurvey(
+            drops: drops, others: others, counters: counters ?? [],
+            lacksPorts: !others.isEmpty || counters?.mayLackPorts(limit: portsMax) == true,
+            lacksFlows: traffic.isDisabled || (drops + others).contains { $0.flow == .unknown })
+    }
+}
