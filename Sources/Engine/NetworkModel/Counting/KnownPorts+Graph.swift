@@ -1,4 +1,5 @@
-// Passes what the graph knows about ports to the counting inference.
+// Passes what the graph knows about ports to the counting inference. After a restart, the stored inventory stands
+// in for the agents that have not reported again.
 
 internal import AgentRecords
 package import Bytes
@@ -6,11 +7,13 @@ package import CountingAnalysis
 internal import PacketCounting
 
 extension KnownPorts {
-    package mutating func addLinks(of graph: NetworkGraph, among isSelected: (IPAddress) -> Bool) {
+    package mutating func addLinks(
+        of graph: NetworkGraph, _ stored: StoredInventory, among isSelected: (IPAddress) -> Bool
+    ) {
         let inventory = graph.inventory
         for (index, device) in inventory.devices.enumerated() where isSelected(device.agent) {
             var own: [UInt32: IPAddress] = [:]
-            for ifIndex in inventory.ifIndexes(of: index) {
+            for ifIndex in inventory.ifIndexes(of: index, stored) {
                 if let neighbor = graph.neighbor(of: device.agent, ifIndex) { own[ifIndex] = neighbor }
             }
             if !own.isEmpty { neighbors[device.agent] = own }
@@ -18,20 +21,38 @@ extension KnownPorts {
     }
 
     package mutating func addSamplingSwitches(
-        of graph: NetworkGraph, _ absence: SamplingAbsence, among isSelected: (IPAddress) -> Bool
+        of graph: NetworkGraph, _ stored: StoredInventory, during window: Range<Int64>,
+        among isSelected: (IPAddress) -> Bool
     ) {
+        let absence = stored.samplingAbsence(overlapping: window, isSelected: isSelected)
         for (index, device) in graph.inventory.devices.enumerated()
         where isSelected(device.agent) && !absence.concerns(device.agent) {
-            guard let facts = device.facts, facts.hasPacketSamples, facts.unsampledPorts.isEmpty else { continue }
-            guard device.pollingInterval > 0, !device.ports.isEmpty else { continue }
-            monitoredPorts.ifIndexes[device.agent] = Set(graph.inventory.ifIndexes(of: index)).ordered()
+            guard device.facts?.unsampledPorts.isEmpty ?? true else { continue }
+            let hasCounters = device.pollingInterval > 0 && !device.ports.isEmpty
+            let isSampling = hasCounters && device.facts?.hasPacketSamples == true
+            guard isSampling || stored.remembersSampling(of: device, during: window) else { continue }
+            monitoredPorts.ifIndexes[device.agent] = Set(graph.inventory.ifIndexes(of: index, stored)).ordered()
         }
+    }
+}
+
+extension StoredInventory {
+    /// Whether the record shows sampling at a switch whose shard has too few datagrams to confirm it.
+    fileprivate func remembersSampling(of device: DeviceState, during window: Range<Int64>) -> Bool {
+        guard device.facts == nil || !device.hasPolledAllPorts else { return false }
+        guard let record = switches[device.agent], !record.usedPorts.isEmpty else { return false }
+        guard let beforeFirstSample = record.unsampled, beforeFirstSample.upperBound < .max else { return false }
+        // A switch whose agent has stopped may still forward packets.
+        return !record.isSilent || record.lastSeen >= window.upperBound
     }
 }
 
 extension Inventory {
     /// The ifIndexes of a device's ports and LAGs, because samples may name either.
-    fileprivate func ifIndexes(of device: Int) -> [UInt32] {
-        devices[device].ports.map(\.ifIndex) + lagsOfDevice[device].map(\.ifIndex)
+    fileprivate func ifIndexes(of device: Int, _ stored: StoredInventory) -> [UInt32] {
+        let reported = devices[device].ports.map(\.ifIndex) + lagsOfDevice[device].map(\.ifIndex)
+        let isPartial = reported.isEmpty || !devices[device].hasPolledAllPorts
+        guard isPartial, let record = stored.switches[devices[device].agent] else { return reported }
+        return Array(record.usedPorts.union(record.lagOfMember.values).union(reported))
     }
 }
