@@ -5,6 +5,7 @@ import DataFiles
 import Definitions
 import HTTPRouter
 import JSON
+import RestAPI
 import Testing
 
 @testable import ControlAPI

@@ -1,10 +1,10 @@
 // Percentiles against sorted values, and the properties that a cluster relies on.
 
-import FlowLanguage
 import SeededRandom
 import Testing
 import Wire
 
+@testable import FlowLanguage
 @testable import ShardEngine
 
 private func histogram(_ values: some Sequence<Double>) -> ValueHistogram {
