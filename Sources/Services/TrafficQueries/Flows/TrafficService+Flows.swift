@@ -53,8 +53,8 @@ extension TrafficService {
             var result = try await history.flows(query)
             if result.coverage.isPartial { result.markUnknown(silence(of: query.agents), query) }
             if result.lacksShards { result.removeUpperBounds() }
-            var caveats = await result.caveats(for: query) + missingOutputs(in: query)
-            caveats += samplingCaveats(at: query.agents, before: query.interval.upperBound)
+            var caveats = samplingCaveats(at: query.agents, before: query.interval.upperBound)
+            caveats += await result.caveats(for: query) + missingOutputs(in: query)
             results.append(TrafficResult(result: result, caveats: caveats, counted: query))
         }
         return results
