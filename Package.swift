@@ -625,10 +625,11 @@ if isFuzzing {
         .executableTarget(
             name: "weir-fuzz",
             dependencies: [
-                "Access", "Alerts", "BGP", "Bytes", "Capture", "ClusterStore", "DataFiles", "DatagramForwarding", "Datagrams",
-                "Definitions", "ExactStatistics", "FlowLanguage", "History", "HistoryStorage", "HTTPRouter", "JSON", "NetworkTopology",
-                "Packets", "Queries", "RDMAScans", "RestAPI", "Settings", "SFlow", "ShardEngine", "Timestamps", "TopologyImport",
-                "Transport", "Wire", nioCore, logging,
+                "Access", "AgentRecords", "Alerts", "BGP", "Bytes", "Capture", "ClusterStore", "CountingScans", "DataFiles",
+                "DatagramForwarding", "Datagrams", "Definitions", "ExactStatistics", "FlowLanguage", "History", "HistoryMessages",
+                "HistoryStorage", "HTTPRouter", "JSON", "MetricCatalogue", "NetworkTopology", "Packets", "Queries", "QueryScope",
+                "RDMAScans", "RestAPI", "Settings", "SFlow", "ShardEngine", "Timestamps", "TopologyImport", "Transport", "Wire", nioCore,
+                logging,
             ],
             path: "Tests/Fuzz",
             exclude: ["corpus", "corpus.py"] + excerpts.map(\.key),

@@ -1,6 +1,8 @@
 // Batches of datagrams that an ingest node sends to a worker.
 
+import AgentRecords
 import Datagrams
+import MetricCatalogue
 import ShardEngine
 
 /// An accepted message is encoded again, and its datagrams and times are passed to a shard as a worker would pass them.

@@ -1,9 +1,11 @@
 // User input: the flow language, the JSON of definitions, and packed keys in the form in which other nodes send them.
 
+import AgentRecords
 import Bytes
 import Definitions
 import FlowLanguage
 import JSON
+import MetricCatalogue
 import SFlow
 import ShardEngine
 

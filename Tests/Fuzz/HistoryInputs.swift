@@ -2,14 +2,17 @@
 // directory, which is then opened, queried and maintained. Checksums are computed here, because the fuzzer cannot guess
 // them.
 
-import RDMAScans
 import Bytes
+import CountingScans
 import DataFiles
 import FlowLanguage
 import Glibc
+import HistoryMessages
 import Logging
 import NetworkTopology
 import Queries
+import QueryScope
+import RDMAScans
 import ShardEngine
 import Wire
 

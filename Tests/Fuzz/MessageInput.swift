@@ -1,8 +1,11 @@
 // Queries and answers between the nodes of a cluster. The first byte selects the kind, the rest is the message. An accepted
 // message is encoded and decoded again, and used as its receiver would use it.
 
+import AgentRecords
 import ExactStatistics
+import MetricCatalogue
 import Queries
+import QueryScope
 import ShardEngine
 import Wire
 

@@ -1,6 +1,8 @@
 // The state of a shard after arbitrary datagrams. Besides the absence of traps, this checks that the counters are consistent.
 
+import AgentRecords
 import Bytes
+import MetricCatalogue
 import ShardEngine
 
 /// The input is a sequence of datagrams. Each follows one byte with the seconds since the previous one, and two bytes with its

@@ -1,7 +1,10 @@
 // A shard's state as another node sends it. Accepted state is encoded again, restored in a second shard, and used.
 
+import AgentRecords
 import Bytes
 import FlowLanguage
+import MetricCatalogue
+import QueryScope
 import ShardEngine
 import Wire
 

@@ -1,6 +1,8 @@
 // Texts that people write: configuration files, and the parts of a query.
 
+import MetricCatalogue
 import Queries
+import QueryScope
 import Settings
 import ShardEngine
 

@@ -165,9 +165,7 @@ extension RouteRequest {
         }
         return terms.isEmpty ? nil : terms.joined(separator: "&")
     }
-}
 
-extension RouteRequest {
     func branchesMax() throws -> Int? {
         text("maxBranches") == nil ? nil : try count("maxBranches", default: 0, max: HistoryFlowsQuery.countMax - 1)
     }

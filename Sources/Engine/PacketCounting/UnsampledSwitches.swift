@@ -1,6 +1,5 @@
 // Switches that send counters but no packet samples. A packet that enters the network at one of them, and reaches no
-// sampling port, is in no total. Spines without sampling are common and hide nothing, but samples cannot show their
-// links. So a port also counts as a link if it has the rates of another switch's port, in the opposite directions.
+// sampling port, is in no total.
 
 package import Bytes
 

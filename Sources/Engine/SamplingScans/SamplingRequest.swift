@@ -132,8 +132,9 @@ private struct SampleCollector: FlowSampleVisitor {
 
     mutating func add(_ datagram: CompactEntry, _ table: SampleTable, weight: Int) {
         begin(datagram.entry, subAgent: datagram.subAgent, sequenceNumber: datagram.sequenceNumber, weight: weight)
-        for index in datagram.items where table[index].isRead(dropped: false) {
-            add(table[index].flowSample, frameLength: table[index].frameLength)
+        for index in datagram.items {
+            let row = table[index]
+            if row.isRead(dropped: false) { add(row.flowSample, frameLength: row.frameLength) }
         }
     }
 

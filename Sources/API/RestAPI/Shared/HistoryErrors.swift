@@ -9,6 +9,13 @@ extension Route {
     package static let historyProblems = [
         400: "invalid parameter", 404: "the history is disabled", 429: "too many concurrent history queries",
     ]
+
+    /// For a handler that runs many queries.
+    package var convertingHistoryErrors: Route {
+        var route = self
+        route.handler = { [handler] request in try await readingHistory { try await handler(request) } }
+        return route
+    }
 }
 
 /// Runs a query of the history, and converts its errors to responses.
@@ -37,14 +44,5 @@ package func readingHistory<Result>(_ body: () async throws -> Result) async thr
             503, "a worker runs an earlier release, which does not support this query; upgrade all workers")
     } catch let error as HostUnavailable {
         throw HTTPProblem(503, "a worker failed during the query (\(error)); try again")
-    }
-}
-
-extension Route {
-    /// For a handler that runs many queries.
-    package var convertingHistoryErrors: Route {
-        var route = self
-        route.handler = { [handler] request in try await readingHistory { try await handler(request) } }
-        return route
     }
 }

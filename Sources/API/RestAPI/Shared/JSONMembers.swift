@@ -27,6 +27,19 @@ extension JSONWriter {
     }
 
     private mutating func number(orNull value: Double?) { if let value { number(value) } else { null() } }
+
+    /// Writes a value member by member, so that a long list is never one text.
+    package mutating func value(_ value: JSONValue) {
+        switch value {
+        case .array(let elements): array { json in for element in elements { json.element { $0.value(element) } } }
+        case .object(let object):
+            self.object { json in
+                for member in object.members { json.member(member.name) { $0.value(member.value) } }
+            }
+        case .string(let text): string(text)
+        case .null, .bool, .number: raw(value.text(indent: 0))
+        }
+    }
 }
 
 extension Notifier.Statistics {
@@ -42,19 +55,4 @@ extension Notifier.Statistics {
 
 extension Route.Answer {
     package static let object = Route.Answer.json(schema: #"{"type":"object","additionalProperties":true}"#)
-}
-
-extension JSONWriter {
-    /// Writes a value member by member, so that a long list is never one text.
-    package mutating func value(_ value: JSONValue) {
-        switch value {
-        case .array(let elements): array { json in for element in elements { json.element { $0.value(element) } } }
-        case .object(let object):
-            self.object { json in
-                for member in object.members { json.member(member.name) { $0.value(member.value) } }
-            }
-        case .string(let text): string(text)
-        case .null, .bool, .number: raw(value.text(indent: 0))
-        }
-    }
 }

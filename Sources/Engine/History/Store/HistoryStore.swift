@@ -17,7 +17,7 @@ package final class HistoryStore: Sendable {
     let openPartLock = Mutex(())
     let state = Mutex(State())
     let retainedTotals = RetainedTotals()
-    /// Its memory comes on top of `bytesMax`.
+    /// The cache of RDMA windows, without which their requests fail. Its memory comes on top of `bytesMax`.
     package let readerCache: (any ReaderCache)?
     let coverage = Mutex(CoverageLog())
     let queuedReports = Mutex<[(subAgentID: SubAgentID, report: SubAgentReport)]>([])

@@ -1,4 +1,6 @@
-// Finds the ports at which traffic enters switches without sampling.
+// Finds the ports at which traffic enters switches without sampling. Spines without sampling are common and hide
+// nothing, but samples cannot show their links. So a port also counts as a link if it has the rates of another switch's
+// port, in the opposite directions.
 
 internal import AgentRecords
 internal import Bytes

@@ -73,9 +73,7 @@ extension AgentView {
         }
         return sum
     }
-}
 
-extension AgentView {
     /// nil if all its ports have to be read.
     package func changes(since known: PortDigests) -> PortChanges? {
         var revision = revision

@@ -1,4 +1,4 @@
-// Fabric observations in snapshots and in responses to the coordinator.
+// Fabric observations in snapshots.
 
 internal import AgentRecords
 internal import Wire

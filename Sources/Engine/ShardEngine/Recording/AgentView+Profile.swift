@@ -72,6 +72,37 @@ extension AgentView {
             }
         }
     }
+
+    fileprivate var interfacesByType: [String: [UInt32]] {
+        var found: [String: [UInt32]] = [:]
+        // Most ports have the type of the previous one, which saves hashing it.
+        var run: (type: String, ifIndexes: [UInt32]) = ("", [])
+        func endRun() {
+            if !run.ifIndexes.isEmpty { found[run.type, default: []] += run.ifIndexes }
+        }
+        forEachReading(of: .interfaceType) { source, reading in
+            guard case .text(let type) = reading.value, let ifIndex = ifIndex(ofSource: source) else { return }
+            if type != run.type {
+                endRun()
+                run = (type, [])
+            }
+            run.ifIndexes.append(ifIndex)
+        }
+        endRun()
+        return found.mapValues { $0.ordered() }
+    }
+
+    /// A name that has moved to another ifIndex also remains at the former one, until that expires.
+    fileprivate func removeSuperseded(from names: inout [String?]) {
+        var older: [Int] = []
+        var newer: [Int] = []
+        forEachReading(of: .interfaceName) { source, reading in
+            if reading.arrival < agent.namesSince { older.append(source) } else { newer.append(source) }
+        }
+        guard !older.isEmpty, !names.isEmpty else { return }
+        let current = Set(newer.map { names[$0] })
+        for source in older where current.contains(names[source]) { names[source] = nil }
+    }
 }
 
 extension AgentProfile {
@@ -103,38 +134,5 @@ extension AgentProfile {
         owners.forEach(at: now, lifetime: view.expiry.maximum) { mac, _ in
             hosts[mac.bits] = owners.value(of: mac, at: now, lifetime: view.expiry.maximum).flatMap { attributes[$0] }
         }
-    }
-}
-
-extension AgentView {
-    fileprivate var interfacesByType: [String: [UInt32]] {
-        var found: [String: [UInt32]] = [:]
-        // Most ports have the type of the previous one, which saves hashing it.
-        var run: (type: String, ifIndexes: [UInt32]) = ("", [])
-        func endRun() {
-            if !run.ifIndexes.isEmpty { found[run.type, default: []] += run.ifIndexes }
-        }
-        forEachReading(of: .interfaceType) { source, reading in
-            guard case .text(let type) = reading.value, let ifIndex = ifIndex(ofSource: source) else { return }
-            if type != run.type {
-                endRun()
-                run = (type, [])
-            }
-            run.ifIndexes.append(ifIndex)
-        }
-        endRun()
-        return found.mapValues { $0.ordered() }
-    }
-
-    /// A name that has moved to another ifIndex also remains at the former one, until that expires.
-    fileprivate func removeSuperseded(from names: inout [String?]) {
-        var older: [Int] = []
-        var newer: [Int] = []
-        forEachReading(of: .interfaceName) { source, reading in
-            if reading.arrival < agent.namesSince { older.append(source) } else { newer.append(source) }
-        }
-        guard !older.isEmpty, !names.isEmpty else { return }
-        let current = Set(newer.map { names[$0] })
-        for source in older where current.contains(names[source]) { names[source] = nil }
     }
 }
