@@ -177,6 +177,40 @@ import Testing
         #expect(network.report().problems.map { "\($0.kind.rawValue) \($0.location)" } == ["silent_loss b swp1"])
     }
 
+    /// Each of three switches has a turn every 30 seconds, and is settled after 90.
+    private func takingTurns(until end: Double) -> Network {
+        var network = Network()
+        network.takesTurns = true
+        for time in stride(from: 0, through: end, by: 20) { network.switches("abc", at: time) }
+        network.cable(("a", 1), ("b", 1), macs: (1, 2))
+        return network
+    }
+
+    @Test func unchangedSwitchesAreReviewedOnlyAfterFiveMinutes() {
+        var network = takingTurns(until: 500)
+        let times: [Int64] = [150, 350, 480]
+        var revisions: [Int] = []
+        network.observe = { monitor, now in
+            guard times.contains((now - epoch) / second) else { return }
+            let survey = monitor.tracker.report.survey
+            revisions.append(survey.revision(of: 0).ports)
+            #expect(survey.discovered.map(\.name) == ["a:swp1-b:swp1"])
+        }
+        _ = network.report()
+        let reviews = revisions.map { $0 - revisions[0] }
+        #expect(reviews == [0, 0, 1])
+    }
+
+    @Test func anUnchangedSwitchFollowsAMovedCableBeforeItsReview() {
+        var network = takingTurns(until: 240)
+        network.receive("c", 2, lldpFrame("a", "swp2"), times: [35])
+        network.receive("c", 2, lldpFrame("a", "swp3"), times: [205])
+        let report = network.report()
+        #expect(report.survey.discovered.map(\.name) == ["a:swp1-b:swp1", "a:swp3-c:swp2"])
+        let storedPorts = report.liveness.inventory.switches.values.flatMap(\.links.keys).sorted()
+        #expect(storedPorts == [1, 3])
+    }
+
     @Test(arguments: [false, true]) func adoptedPortsFollowARenumbering(onlyChanges: Bool) throws {
         var network = Network()
         network.readsOnlyChanges = onlyChanges

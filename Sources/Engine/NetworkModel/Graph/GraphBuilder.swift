@@ -148,7 +148,9 @@ package struct GraphBuilder: Sendable {
         guard !reading.isSurvey else { return [] }
         let unchanged = reading.devices.filter { device in
             guard !device.series.isEmpty, let known = versions[device.agent] else { return false }
-            // A link is stored only once both of its switches are, so young agents are always reviewed.
+            // A link is stored only once both of its switches are, so young agents are always reviewed. So are
+            // agents without counters, whose age cannot be measured in polls.
+            guard device.pollingInterval > 0 else { return false }
             let wasSettled = known.decided - device.firstArrival > Self.settlingPolls * device.pollingInterval
             guard wasSettled, (0..<Self.expiryPeriod).contains(now - known.decided) else { return false }
             guard device.revision == known.revision, stored.unsettled[device.agent] == nil else { return false }
