@@ -2,15 +2,15 @@
 // and the time of a query count, never the machine's clock, so that a replay forgets exactly what the live stream forgot.
 
 /// How long values stay without being refreshed.
-package struct Expiry: Sendable, Hashable, BitwiseCopyable {
+@usableFromInline package struct Expiry: Sendable, Hashable, BitwiseCopyable {
     /// Limits for the lifetime of a value, which is five times its last reporting interval. Unit: nanoseconds.
-    package var minimum: Int64
-    package var maximum: Int64
+    @usableFromInline package var minimum: Int64
+    @usableFromInline package var maximum: Int64
 
-    package static let intervals: Int64 = 5
+    @inlinable package static var intervals: Int64 { 5 }
     /// Reporting intervals of slow agents, up to an hour. An interval in this range seen twice in a row extends the lifetime
     /// until the next report is due. Unit: nanoseconds.
-    package static let slowRhythms: ClosedRange<Int64> = 600_000_000_000...3_600_000_000_000
+    @inlinable package static var slowRhythms: ClosedRange<Int64> { 600_000_000_000...3_600_000_000_000 }
     package static let standard = Expiry(minimum: 60_000_000_000, maximum: 600_000_000_000)
 
     package init(minimum: Int64, maximum: Int64) {
@@ -19,15 +19,15 @@ package struct Expiry: Sendable, Hashable, BitwiseCopyable {
     }
 
     /// Whether lifetimes are extended for slow agents: not when the user has configured shorter ones.
-    package var followsSlowRhythms: Bool { maximum >= Expiry.standard.maximum }
+    @usableFromInline package var followsSlowRhythms: Bool { maximum >= Expiry.standard.maximum }
 
     /// Lifetime of a value whose structure arrived at this interval. 0 means that it arrived only once: then the longest
     /// lifetime applies, so that values of slow agents do not flicker.
-    package func lifetime(interval: Int64) -> Int64 {
+    @inlinable package func lifetime(interval: Int64) -> Int64 {
         guard interval > 0 else { return maximum }
         let (intervals, overflow) = interval.multipliedReportingOverflow(by: Expiry.intervals)
         let life = overflow ? maximum : min(max(intervals, minimum), maximum)
         // Long enough for one lost report.
-        return followsSlowRhythms && Expiry.slowRhythms ~= interval ? max(life, 2 * interval + interval / 4) : life
+        return Expiry.slowRhythms ~= interval && followsSlowRhythms ? max(life, 2 * interval + interval / 4) : life
     }
 }

@@ -1,9 +1,9 @@
 // All metrics that the engine knows: the compiled structure tables, indexed by record layout and by metric name.
 
 internal import Bytes
-package import SFlow
+public import SFlow
 
-package struct Catalogue: Sendable {
+@usableFromInline package struct Catalogue: Sendable {
     /// Compiled once; all shards share it.
     package static let standard = Catalogue(
         InterfaceStructures.all + HostStructures.all + GuestStructures.all)
@@ -11,7 +11,7 @@ package struct Catalogue: Sendable {
     /// Sorted by layout, so that the structures of one record stand together.
     package let structures: [CompiledStructure]
     /// Structures of each layout, by the layout's index.
-    private let structuresOfLayout: [Range<UInt8>]
+    @usableFromInline let structuresOfLayout: [Range<UInt8>]
     /// Alternative names: the requested name → the metric's name.
     private var aliases: [String: String] = [
         "nvml_gputime": "nvml_gpu_time", "nvml_memtime": "nvml_mem_time", "vir_nvml_gpu_time": "vir_nvml_gputime",
@@ -79,7 +79,7 @@ package struct Catalogue: Sendable {
     func canonicalName(_ name: String) -> String { aliases[name] ?? name }
 
     /// The structures that a record of this layout fills on a data source of this class.
-    package func structures(of layout: CounterLayoutID) -> Range<UInt8> { structuresOfLayout[Int(layout.index)] }
+    @inlinable package func structures(of layout: CounterLayoutID) -> Range<UInt8> { structuresOfLayout[Int(layout.index)] }
 
     /// The columns that may hold a metric, the preferred one first; empty for a name that no structure has, such as a custom
     /// metric's.

@@ -4,16 +4,16 @@ internal import Bytes
 package import Wire
 
 /// FNV-1a over words. Unlike `Hasher`, it is the same in every process.
-package struct Digest {
-    package private(set) var value: UInt64 = 0xCBF2_9CE4_8422_2325
+@usableFromInline package struct Digest {
+    @usableFromInline package var value: UInt64 = 0xCBF2_9CE4_8422_2325
 
     package init() {}
 
     package var folded: UInt32 { UInt32(truncatingIfNeeded: value ^ value >> 32) }
 
-    package mutating func add(_ word: UInt64) { value = (value ^ value >> 32 ^ word) &* 0x100_0000_01B3 }
-    package mutating func add(time: Int64) { add(UInt64(bitPattern: time)) }
-    package mutating func add(flag: Bool) { add(flag ? 1 : 0) }
+    @inlinable package mutating func add(_ word: UInt64) { value = (value ^ value >> 32 ^ word) &* 0x100_0000_01B3 }
+    @inlinable package mutating func add(time: Int64) { add(UInt64(bitPattern: time)) }
+    @inlinable package mutating func add(flag: Bool) { add(flag ? 1 : 0) }
 
     package mutating func add(text: String?) {
         var text = text ?? ""

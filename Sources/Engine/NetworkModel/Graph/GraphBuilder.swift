@@ -28,6 +28,8 @@ package struct GraphBuilder: Sendable {
 
     private static let expiryPeriod = 300 * Nanoseconds.second
     private static let settlingPolls: Int64 = 3
+    /// Long after the evidence from before a flap has been renewed or has expired.
+    private static let flapMemory = Nanoseconds.hour
 
     package init() {}
 
@@ -154,7 +156,10 @@ package struct GraphBuilder: Sendable {
             let wasSettled = known.decided - device.firstArrival > Self.settlingPolls * device.pollingInterval
             guard wasSettled, (0..<Self.expiryPeriod).contains(now - known.decided) else { return false }
             guard device.revision == known.revision, stored.unsettled[device.agent] == nil else { return false }
-            return !device.ports.contains { $0.counters.hasChanged } && device.outline == known.outline
+            let hasFlapped = device.ports.contains {
+                $0.counters.hasChanged && now - $0.counters.statusSince < Self.flapMemory
+            }
+            return !hasFlapped && device.outline == known.outline
         }
         return Set(unchanged.map(\.agent))
     }

@@ -30,6 +30,7 @@ extension PortCounters {
 
 extension FabricObservations {
     mutating func changeFrames(ofSource source: Int, _ change: (inout PortFrames) -> Void) {
+        guard portsRevision != nil else { return change(&frames[source]) }
         let before = frames[source]
         change(&frames[source])
         let after = frames[source]
