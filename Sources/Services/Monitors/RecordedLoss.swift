@@ -1,5 +1,6 @@
 // Reads the counters at both ends of links from the history.
 
+internal import AgentCoverage
 internal import AgentRecords
 internal import Bytes
 package import FabricHealth
@@ -9,9 +10,9 @@ internal import Queries
 internal import QueryScope
 
 package enum RecordedLoss {
-    /// The points of all ports, metrics and slots must fit into one query.
     package static let portsMax: Int = 128
-    private static let slotsMax: Int64 = 210
+    /// Six hours of the shortest slots, and fewer for many ports: the points of all metrics must fit into one query.
+    private static let slotsMax: Int = 1_100, slotsOfAllPortsMax: Int = 27_000
 
     /// - Returns: the links, of which those within `portsMax` are measured.
     package static func measure(
@@ -22,9 +23,10 @@ package enum RecordedLoss {
         let start: Int64 = max(0, interval.lowerBound - RecordedLink.windowLength)
         let end: Int64 = min(min(interval.upperBound, now) + RecordedLink.windowLength, now - polling)
         guard end - start >= RecordedLink.slotLengthMin else { return links }
-        let step: Int64 = ((end - start) / slotsMax / RecordedLink.slotLengthMin + 1) * RecordedLink.slotLengthMin
-        let read: Range<Int64> = start / step * step..<end / step * step
         let ports: Set<SwitchPort> = Set(links.flatMap(\.ports).prefix(portsMax))
+        let slotCount: Int64 = Int64(min(slotsMax, slotsOfAllPortsMax / max(1, ports.count)))
+        let step: Int64 = ((end - start) / slotCount / RecordedLink.slotLengthMin + 1) * RecordedLink.slotLengthMin
+        let read: Range<Int64> = start / step * step..<end / step * step
         var query = HistoryMetricsQuery(
             try RecordedLink.metrics.map { try HistoryMetricsQuery.Term($0) },
             agents: .listed(addresses: Set(ports.map(\.agent)), names: []), interval: read, step: step)
@@ -36,9 +38,12 @@ package enum RecordedLoss {
             guard let port = series.port else { continue }
             means[SwitchPort(port.agent, port.ifIndex), default: [:]][RecordedLink.metrics[series.term]] = series.points
         }
+        let gaps: [Range<Int64>] = result.gaps.map(\.interval) + result.agentGaps.map(\.interval)
         return links.map { link in
             var measured: RecordedLink = link
-            measured.measure(interval, read: read, step: step, resolution: result.resolution) { means[$0]?[$1] ?? [] }
+            measured.measure(interval, read: read, step: step, resolution: result.resolution, gaps: gaps) {
+                means[$0]?[$1] ?? []
+            }
             return measured
         }
     }

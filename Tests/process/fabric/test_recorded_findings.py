@@ -28,13 +28,18 @@ def times(one, *names):
 
 
 @pytest.mark.parametrize(
-    "outage, undercounts, incident_count",
-    [(range(290, 300), False, 1), (range(290, 300), True, 0), (range(290, 700), False, 0)],
-    ids=["restart", "wrong counters", "long outage"],
+    "polling, outage, undercounts, incident_count",
+    [
+        (5, range(290, 300), False, 1),
+        (20, range(290, 300), False, 1),
+        (5, range(290, 300), True, 0),
+        (5, range(290, 700), False, 0),
+    ],
+    ids=["restart", "slow polls", "wrong counters", "long outage"],
 )
-def test_silent_loss_across_a_restart(directory, outage, undercounts, incident_count):
+def test_silent_loss_across_a_restart(directory, polling, outage, undercounts, incident_count):
     network = Network()
-    for seconds in range(0, 900, 5):
+    for seconds in range(0, 900, polling):
         sent = 1000 * seconds
         received = sent - 400 * (min(max(seconds, LOSS_START), LOSS_END) - LOSS_START)
         for switch in "ab":
@@ -43,8 +48,10 @@ def test_silent_loss_across_a_restart(directory, outage, undercounts, incident_c
         network.poll(seconds, "b", 1, sent=received if undercounts else sent, received=received)
     datagrams = network.datagrams()
     arguments = "--data-dir", directory / "data", *topology(directory, "a swp1 b swp1")
-    with replayed(capture(directory / "a.pcap", [one for one in datagrams if one[0] < outage.start]), *arguments):
-        pass
+    earlier = capture(directory / "a.pcap", [one for one in datagrams if one[0] < outage.start])
+    with replayed(earlier, *arguments) as server:
+        server.process.terminate()
+        server.process.wait(30)
     later = capture(directory / "b.pcap", [one for one in datagrams if one[0] >= outage.stop])
     with replayed(later, *arguments) as server:
         incidents = [one for one in server.json("/incidents/json")["incidents"] if one["kind"] == "silent_loss"]
@@ -54,7 +61,8 @@ def test_silent_loss_across_a_restart(directory, outage, undercounts, incident_c
         equal("its times", times(incident, "start", "end"), pytest.approx([LOSS_START, LOSS_END], abs=25))
     equal("the findings", [one["kind"] for one in during["findings"]], ["silent_loss"] * incident_count)
     check("no loss is ruled out", "detectableLossPercent" not in during, during)
-    equal("the earlier time", (before["findings"], before["detectableLossPercent"]), ([], pytest.approx(6.25)))
+    limit = 100 * (polling + 5) / 160
+    equal("the earlier time", (before["findings"], before["detectableLossPercent"]), ([], pytest.approx(limit)))
 
 
 def test_silent_loss_without_an_incident(directory):
@@ -67,7 +75,7 @@ def test_silent_loss_without_an_incident(directory):
         network.poll(seconds, "b", 1, sent=seconds, received=1000 * seconds - lost)
     with replayed(network.write(directory / "a.pcap")) as server:
         _, path = topology(directory, "a swp1 b swp1")
-        server.put("/topology/json", json.dumps(json.loads(path.read_text())["topology"]))
+        server.ask("/topology/json", "PUT", body=json.dumps(json.loads(path.read_text())["topology"]))
         found = [times(one, "from", "to") for one in link(server, network, "b", 0, 2000)["findings"]]
     equal("each loss", found, [[200, 360], [1000, 1160]])
 
@@ -88,7 +96,8 @@ def test_only_routers_have_ecmp_collisions(directory, ttl, kinds):
     for port in 3, 4:
         network.receive("a", port, frame(port, 9, 64), output=1, times=[number / 20 for number in range(1200)])
     network.receive("b", 1, frame(10, 11, ttl))
-    with replayed(network.write(directory / "a.pcap"), *topology(directory, "a swp1 b swp1", "a swp2 c swp1")) as server:
+    uplinks = topology(directory, "a swp1 b swp1", "a swp2 c swp1")
+    with replayed(network.write(directory / "a.pcap"), *uplinks) as server:
         findings = link(server, network, "a", 0, 60)["findings"]
     equal("the findings", {one["kind"] for one in findings}, kinds)
     check("all have times and flows", all("from" in one and one["flows"] for one in findings), findings)

@@ -14,8 +14,8 @@ package struct RecordedLink: Sendable {
     /// What was sent (x) and received (y) in one slot. A slot without valid counters has only zeros.
     private struct Slot {
         var packets = Counts(), reversePackets = Counts(), octets = Counts()
-        /// Each gap in the counters adds the uncertainty of another poll.
-        var gapCount: Int = 0
+        /// Whether its counters are invalid, or may cover only a part of it.
+        var isInterrupted: Bool = false
     }
 
     let sender: NetworkLocation, receiver: NetworkLocation
@@ -26,6 +26,8 @@ package struct RecordedLink: Sendable {
     private(set) var losses: [LossEvidence] = []
     /// The share of the packets from which a loss throughout the interval is ruled out; nil if none is.
     private(set) var detectableShare: Double?
+    /// The length of the slots that were read.
+    private(set) var slotLength: Int64 = 0
 
     package static let metrics: [String] =
         ["pkts", "octets", "errors", "discards"].flatMap { ["ifin\($0)", "ifout\($0)"] } + ["ifoperstatus"]
@@ -66,12 +68,20 @@ package struct RecordedLink: Sendable {
     /// - Parameters:
     ///   - read: the time that `means` covers, in slots of the length `step`.
     ///   - resolution: the step of the rollups that were read, if any.
+    ///   - gaps: the times that were not recorded.
     package mutating func measure(
-        _ interval: Range<Int64>, read: Range<Int64>, step: Int64, resolution: Int64, _ means: Means
+        _ interval: Range<Int64>, read: Range<Int64>, step: Int64, resolution: Int64, gaps: [Range<Int64>],
+        _ means: Means
     ) {
         var series = Series(
             slots: slots(count: read.count / Int(step), seconds: Double(step / second), means), start: read.lowerBound,
             step: step, pollingSeconds: Double(max(pollingInterval, resolution)) / 1e9)
+        slotLength = step
+        // The polls on both sides of a gap are incomplete.
+        for gap in gaps.map({ $0.clamped(to: read) }) where !gap.isEmpty {
+            let affected: Range<Int64> = gap.lowerBound - pollingInterval..<gap.upperBound + pollingInterval
+            for slot in series.indices(overlapping: affected) { series.slots[slot].isInterrupted = true }
+        }
         detectableShare = series.detectableShare(during: interval)
         for _ in 0..<PacketSeries.levelCount {
             for length in LossWindow.lengths { addLosses(in: series, length: length) }
@@ -120,17 +130,15 @@ package struct RecordedLink: Sendable {
         let upCounts: [Double] = sums(["ifoperstatus"], at: ports)
         // Packets in flight are lost when a link goes down, which is not silent.
         let upCountMin: Double = Double(ports.count) - 1e-3
-        let isValid: [Bool] = (0..<count).map {
-            upCounts[$0] > upCountMin && (forward[$0] + reverse[$0] + octets[$0]).sum().isFinite
-        }
         return (0..<count).map { slot in
-            guard isValid[slot] else { return Slot(gapCount: slot > 0 && isValid[slot - 1] ? 1 : 0) }
+            let isKnown: Bool = (forward[slot] + reverse[slot] + octets[slot]).sum().isFinite
+            guard isKnown, upCounts[slot] > upCountMin else { return Slot(isInterrupted: true) }
             return Slot(packets: forward[slot], reversePackets: reverse[slot], octets: octets[slot])
         }
     }
 
     private struct Series {
-        let slots: [Slot]
+        var slots: [Slot]
         let start: Int64, step: Int64
         let pollingSeconds: Double
 
@@ -144,20 +152,26 @@ package struct RecordedLink: Sendable {
 
         private func time(_ slot: Int) -> Int64 { start + Int64(slot) * step }
 
+        func indices(overlapping period: Range<Int64>) -> [Int] {
+            slots.indices.filter { period.overlaps(time($0)..<time($0 + 1)) }
+        }
+
         private func total(_ indices: Range<Int>) -> Slot {
             slots[indices].reduce(into: Slot()) { sum, slot in
                 sum.packets += slot.packets
                 sum.reversePackets += slot.reversePackets
                 sum.octets += slot.octets
-                sum.gapCount += slot.gapCount
+                if slot.isInterrupted { sum.isInterrupted = true }
             }
         }
 
         private func window(_ indices: Range<Int>, of counts: (Slot) -> Counts = { $0.packets }) -> LossWindow {
             let pairs: [(sent: Double, received: Double)] = slots[indices].map(counts).map { ($0.x, $0.y) }
+            // Each gap adds the independent timing error of further polls.
+            let gapCount: Int = slots[indices].split { !$0.isInterrupted }.count
             return LossWindow(
                 pairs[...], end: time(indices.upperBound), slotLength: step,
-                pollingSeconds: pollingSeconds * Double(1 + total(indices).gapCount))
+                pollingSeconds: pollingSeconds * Double(1 + gapCount).squareRoot())
         }
 
         func loss(in indices: Range<Int>) -> (LossWindow, period: Range<Int64>)? {
@@ -170,13 +184,15 @@ package struct RecordedLink: Sendable {
             let lacksOctets: Bool = 1 - sum.octets.y / sum.octets.x > found.share / 2
             guard !isFrozen, isForwarding, lacksOctets else { return nil }
             let lossy: [Int] = indices.filter { slots[$0].packets.y < (1 - found.share / 2) * slots[$0].packets.x }
+            // Only one end may have counted a burst next to a gap, so the loss must show in many single slots too.
+            guard !sum.isInterrupted || lossy.count >= LossWindow.lengths[0] else { return nil }
             guard let first = lossy.first, let last = lossy.last else { return nil }
             return (found, time(first)..<time(last + 1))
         }
 
         /// An interval that is shorter than a window is extended into the past.
         func detectableShare(during interval: Range<Int64>) -> Double? {
-            let inside: [Int] = slots.indices.filter { interval.overlaps(time($0)..<time($0 + 1)) }
+            let inside: [Int] = indices(overlapping: interval)
             guard let first = inside.first, let last = inside.last else { return nil }
             guard 2 * inside.count(where: { slots[$0].packets.x > 0 }) > inside.count else { return nil }
             let all: LossWindow = window(max(0, min(first, last + 1 - LossWindow.lengths[0]))..<last + 1)

@@ -31,6 +31,10 @@ extension PathVerdict {
                 if !findings.contains(where: { $0.describes(problem) }) { add([problem], during: interval) }
             }
         }
+        if let slot = links.first?.slotLength, slot > RecordedLink.slotLengthMin {
+            let minutes: Int64 = Int64(LossWindow.lengths[0]) * slot / (60 * second)
+            unchecked.append("Silent loss of less than \(minutes) minutes may show only in a shorter interval")
+        }
         let lossy = findings.filter { $0.kind == FabricProblem.Kind.silentLoss.rawValue }.map(\.location)
         note(Self.unmeasuredLoss, unknown.subtracting(lossy).map(\.description))
         if unknown.isEmpty, lossy.isEmpty { detectableLossShare = links.compactMap(\.detectableShare).max() }

@@ -48,16 +48,18 @@ package struct PortCheck {
         verdict.rank()
     }
 
-    /// The first finding of each port and the bursts; then saturation, which can have other times than the drops.
+    /// The first finding of each port and the bursts; then its saturation or its drops, whose times can differ.
     private func indicesToExplain(_ findings: [PathVerdict.Finding]) -> ArraySlice<Int> {
         var ports: Set<PathVerdict.Port> = []
+        var dropping: Set<PathVerdict.Port> = []
         var first: [Int] = []
         var further: [Int] = []
         for (index, finding) in findings.enumerated() {
             guard let port = finding.congested?.port else { continue }
+            let isFirstDrop: Bool = ["drops", "discards"].contains(finding.kind) && dropping.insert(port).inserted
             if ports.insert(port).inserted || finding.period != nil {
                 first.append(index)
-            } else if finding.kind == "saturation" {
+            } else if isFirstDrop || finding.kind == "saturation" {
                 further.append(index)
             }
         }
