@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 import pytest
-from weirtest import check, equal, wait_equal, weir
+from weirtest import check, equal, serving, wait_equal, weir
 from weirtest.inputs import input_file
 from weirtest.switches import mac, replayed
 
@@ -14,6 +14,7 @@ from .test_dedup import Traffic, defining, near, packet
 
 TOTAL = "/history/flows/ALL/json?value=frames&aggMode=dedup"
 START = 1_700_000_000
+NETWORKS = pathlib.Path(__file__).parents[2] / "Networks"
 
 
 @pytest.mark.parametrize(("site", "rate"), [("evpn", 32_000), ("firewall", 48_000), ("upstreams", 64_000)])
@@ -76,6 +77,18 @@ def test_rules_follow_the_network(directory):
         wait_equal("the rules are stored", (data / "counting-0.json").exists, True)
 
 
+def test_stored_links_count_after_a_restart(directory):
+    """The samples of this data center are too sparse to count it without its links."""
+    subprocess.run([sys.executable, NETWORKS / "generate.py", "1000029", "1", directory], check=True)
+    options = ["--data-dir", pathlib.Path(directory, "data")]
+    with replayed(pathlib.Path(directory, "1000029.pcap"), *options) as server:
+        before = server.json(TOTAL)
+        server.terminate()
+    with serving("--sflow-port", "0", *options) as server:
+        after = server.json(f"{TOTAL}&from={before['from']}&to={before['to']}")
+        near("the total", after["flows"][0]["total"], before["flows"][0]["total"], 0.01)
+
+
 HARD_SEEDS = {
     "an MLAG with one unsampled switch, hairpins, or hypervisors with agents": [20053, 20128, 20133, 20446, 20596],
     "an unsampled switch or border router that only conversations show": [30309, 30326, 30357, 30445],
@@ -105,7 +118,7 @@ HARD_SEEDS = {
     ],
 )
 def test_random_networks(first, count):
-    judge = pathlib.Path(__file__).parents[2] / "Networks" / "judge.py"
+    judge = NETWORKS / "judge.py"
     result = subprocess.run(
         [sys.executable, judge, weir(), str(first), str(count)], capture_output=True, text=True, check=False
     )
