@@ -60,6 +60,7 @@ package struct ComparisonRoute {
             let comparison = try await readingHistory {
                 try await TrafficComparison(query, baseline: baseline, groupsByHost: groupsByHost, context.traffic)
             }
+            request.warn(about: context.traffic.samplingCaveats(at: query.agents, before: query.interval.upperBound))
             let result = route.json(of: comparison)
             return .json(indent: context.indent) { $0.value(result) }
         }.joiningFacts(context)

@@ -40,6 +40,7 @@ package enum RecordedLoss {
         }
         let gaps: [Range<Int64>] = result.gaps.map(\.interval) + result.agentGaps.map(\.interval)
         return links.map { link in
+            guard link.ports.allSatisfy(ports.contains) else { return link }
             var measured: RecordedLink = link
             measured.measure(interval, read: read, step: step, resolution: result.resolution, gaps: gaps) {
                 means[$0]?[$1] ?? []

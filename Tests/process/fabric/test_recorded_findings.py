@@ -80,6 +80,20 @@ def test_silent_loss_without_an_incident(directory):
     equal("each loss", found, [[200, 360], [1000, 1160]])
 
 
+def test_a_short_loss_is_not_ruled_out(directory):
+    """All packets are lost for 20 seconds, which the times of the polls could also explain."""
+    network = Network()
+    for seconds in range(0, 600, 30):
+        lost = 1000 * min(max(seconds - 300, 0), 20)
+        for switch in "ab":
+            network.describe(seconds, switch)
+        network.poll(seconds, "a", 1, sent=1000 * seconds, received=seconds)
+        network.poll(seconds, "b", 1, sent=seconds, received=1000 * seconds - lost)
+    with replayed(network.write(directory / "a.pcap"), *topology(directory, "a swp1 b swp1")) as server:
+        before, during = link(server, network, "b", 100, 260), link(server, network, "b", 300, 320)
+    equal("the limits", ["detectableLossPercent" in one for one in (before, during)], [True, False])
+
+
 @pytest.mark.parametrize("ttl, kinds", [(63, {"saturation", "hash_collision"}), (64, {"saturation"})])
 def test_only_routers_have_ecmp_collisions(directory, ttl, kinds):
     """Both uplinks of the leaf a carry traffic, as those of a bridge do while its spanning tree changes."""

@@ -26,6 +26,8 @@ package struct RecordedLink: Sendable {
     private(set) var losses: [LossEvidence] = []
     /// The share of the packets from which a loss throughout the interval is ruled out; nil if none is.
     private(set) var detectableShare: Double?
+    /// Whether more packets are missing in the interval than the times of the polls explain, sustained or not.
+    private(set) var hasDeficit: Bool = false
     /// The length of the slots that were read.
     private(set) var slotLength: Int64 = 0
 
@@ -36,7 +38,12 @@ package struct RecordedLink: Sendable {
     package static let windowLength: Int64 = Int64(LossWindow.lengths[1]) * slotLengthMin
     private static let slotsPerLongerSlot: Int = Int(PacketSeries.slotLength(level: 1) / slotLengthMin)
 
+    /// The ends of a link with one of these problems count different packets.
+    static let incomparable: Set<FabricProblem.Kind> = [.miscabling, .counterMismatch, .pfcPause]
+
     package var ports: [SwitchPort] { senders + receivers }
+
+    func isClear(of obstacles: Findings) -> Bool { obstacles.affecting(inputs: Set(ports), outputs: []).isEmpty }
 
     /// nil unless the port has a link whose ends can be compared.
     init?(towards end: Endpoint, in survey: FabricSurvey) {
@@ -83,6 +90,7 @@ package struct RecordedLink: Sendable {
             for slot in series.indices(overlapping: affected) { series.slots[slot].isInterrupted = true }
         }
         detectableShare = series.detectableShare(during: interval)
+        hasDeficit = series.hasDeficit(during: interval)
         for _ in 0..<PacketSeries.levelCount {
             for length in LossWindow.lengths { addLosses(in: series, length: length) }
             series = series.coarser
@@ -176,18 +184,30 @@ package struct RecordedLink: Sendable {
 
         func loss(in indices: Range<Int>) -> (LossWindow, period: Range<Int64>)? {
             let found: LossWindow = window(indices)
-            guard found.showsLoss, !found.isContradicted(by: window(indices, of: \.reversePackets)) else { return nil }
+            guard found.showsLoss, isPlausible(found, in: indices) else { return nil }
+            let lossy: [Int] = indices.filter { slots[$0].packets.y < (1 - found.share / 2) * slots[$0].packets.x }
+            // Only one end may have counted a burst next to a gap, so the loss must show in many single slots too.
+            guard !total(indices).isInterrupted || lossy.count >= LossWindow.lengths[0] else { return nil }
+            guard let first = lossy.first, let last = lossy.last else { return nil }
+            return (found, time(first)..<time(last + 1))
+        }
+
+        func hasDeficit(during interval: Range<Int64>) -> Bool {
+            let inside: [Int] = indices(overlapping: interval)
+            guard let first = inside.first, let last = inside.last else { return false }
+            let all: LossWindow = window(first..<last + 1)
+            return all.lost > all.detectable && isPlausible(all, in: first..<last + 1)
+        }
+
+        /// Whether the other counters agree that packets were lost.
+        private func isPlausible(_ loss: LossWindow, in indices: Range<Int>) -> Bool {
+            guard !loss.isContradicted(by: window(indices, of: \.reversePackets)) else { return false }
             let sum: Slot = total(indices)
             let isFrozen: Bool = sum.packets.y == 0 && sum.reversePackets.x == 0
             // Recorded packets include multicasts, and devices differ in whether they count small control frames.
-            let isForwarding: Bool = 8 * sum.octets.x / found.seconds >= Double(Impact.forwardingRateMin)
-            let lacksOctets: Bool = 1 - sum.octets.y / sum.octets.x > found.share / 2
-            guard !isFrozen, isForwarding, lacksOctets else { return nil }
-            let lossy: [Int] = indices.filter { slots[$0].packets.y < (1 - found.share / 2) * slots[$0].packets.x }
-            // Only one end may have counted a burst next to a gap, so the loss must show in many single slots too.
-            guard !sum.isInterrupted || lossy.count >= LossWindow.lengths[0] else { return nil }
-            guard let first = lossy.first, let last = lossy.last else { return nil }
-            return (found, time(first)..<time(last + 1))
+            let isForwarding: Bool = 8 * sum.octets.x / loss.seconds >= Double(Impact.forwardingRateMin)
+            let lacksOctets: Bool = 1 - sum.octets.y / sum.octets.x > loss.share / 2
+            return !isFrozen && isForwarding && lacksOctets
         }
 
         /// An interval that is shorter than a window is extended into the past.
@@ -196,8 +216,10 @@ package struct RecordedLink: Sendable {
             guard let first = inside.first, let last = inside.last else { return nil }
             guard 2 * inside.count(where: { slots[$0].packets.x > 0 }) > inside.count else { return nil }
             let all: LossWindow = window(max(0, min(first, last + 1 - LossWindow.lengths[0]))..<last + 1)
-            guard abs(all.lost) <= all.detectable, all.detectable < all.sent else { return nil }
-            return all.detectable / all.sent
+            // A loss may be confined to the interval, so the traffic before it does not lower the limit.
+            let sent: Double = total(first..<last + 1).packets.x
+            guard abs(all.lost) <= all.detectable, all.detectable < sent else { return nil }
+            return all.detectable / sent
         }
     }
 }
@@ -222,7 +244,9 @@ extension FabricReport {
             }
         }
         let largest = shares.ordered { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(countMax)
-        return largest.compactMap { RecordedLink(towards: $0.key, in: survey) }
+        guard !largest.isEmpty else { return [] }
+        let obstacles = Findings(problems.filter { RecordedLink.incomparable.contains($0.kind) }, survey)
+        return largest.compactMap { RecordedLink(towards: $0.key, in: survey) }.filter { $0.isClear(of: obstacles) }
     }
 
     private func hasLostPacketCounts(_ device: Int) -> Bool {

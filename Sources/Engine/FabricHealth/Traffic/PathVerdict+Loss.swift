@@ -5,8 +5,6 @@ internal import AgentRecords
 
 extension PathVerdict {
     static let unmeasuredLoss: String = "Silent loss cannot be measured on the link to"
-    /// The ends of a link with one of these problems count different packets.
-    private static let incomparable: Set<FabricProblem.Kind> = [.miscabling, .counterMismatch, .pfcPause]
 
     /// The ends at which the traffic arrives from another switch.
     private var receivingEnds: [Endpoint] {
@@ -15,16 +13,16 @@ extension PathVerdict {
     }
 
     package func comparableLinks(despite problems: [FabricProblem], during interval: Range<Int64>) -> [RecordedLink] {
-        let obstacles = Findings(problems.filter { Self.incomparable.contains($0.kind) }, during: interval, survey)
-        return receivingEnds.compactMap { RecordedLink(towards: $0, in: survey) }.filter {
-            obstacles.affecting(inputs: Set($0.ports), outputs: []).isEmpty
-        }
+        let obstacles = Findings(
+            problems.filter { RecordedLink.incomparable.contains($0.kind) }, during: interval, survey)
+        return receivingEnds.compactMap { RecordedLink(towards: $0, in: survey) }.filter { $0.isClear(of: obstacles) }
     }
 
     /// Call it after the known problems are added. A loss that has an incident retains that one's figures and times.
     package mutating func add(measured links: [RecordedLink], during interval: Range<Int64>) {
         var unknown: Set<NetworkLocation> = Set(receivingEnds.map(survey.inventory.location))
         for link in links {
+            if link.hasDeficit { silence = silence ?? "\(link.receiver) counted fewer packets than were sent to it" }
             for result in link.results(during: interval) where result != .unknown {
                 unknown.remove(link.receiver)
                 guard let problem = result.problem else { continue }

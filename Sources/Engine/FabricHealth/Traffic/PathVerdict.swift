@@ -35,8 +35,8 @@ package struct PathVerdict: Sendable {
     package var nestedTunnel: Tunnel?
     /// The smallest silent loss that is ruled out on all links; nil if one could not be measured.
     package internal(set) var detectableLossShare: Double?
-    /// Says that Weir or a switch on the path was away, which is no evidence of loss or of health.
-    private var silence: String?
+    /// Why the path cannot be called healthy, even without findings.
+    var silence: String?
     /// In the order of the hops.
     package private(set) var ports: [Port] = []
     /// The traffic's own drops come first.
