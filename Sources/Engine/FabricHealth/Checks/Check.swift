@@ -1,5 +1,5 @@
-// Selects the check of an object. A report lists the results that are failing; an incident ends only when the same check
-// is healthy, because the absence of a problem proves nothing: the agent, a shard or Weir itself may be away.
+// Selects the check of an object. A report lists the results that are failing; an incident ends only when the same
+// check is healthy, because the absence of a problem proves nothing: the agent, a shard or Weir itself may be away.
 
 internal import AgentRecords
 package import Bytes
