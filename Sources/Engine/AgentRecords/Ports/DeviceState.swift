@@ -91,10 +91,10 @@ package struct PortState: Sendable {
     package var name: String?
     package var details: Details?
     package var frames = PortFrames()
+    /// Whether a sample has named it as its output. Rarely true by mistake. It fills the padding of `frames`.
+    package var isOutput = false
     /// The status is unknown if they have expired.
     package var counters = PortPoll()
-    /// Whether a sample has named it as its output. Rarely true by mistake.
-    package var isOutput = false
     package let ifIndex: UInt32
 
     package init(
