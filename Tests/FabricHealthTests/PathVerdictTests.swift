@@ -1,5 +1,6 @@
 // Traffic runs from swp1 to swp2 of the switches a and b.
 
+import AgentRecords
 import Bytes
 import NetworkTopology
 import Testing
@@ -121,11 +122,34 @@ import Testing
         func status(missing: Int64, of seconds: Int64) -> PathVerdict.Status {
             var verdict = verdict(atLastPort: healthy)
             verdict.add(collectorOutages: [0..<missing * second], during: 0..<seconds * second)
+            #expect(verdict.unchecked.contains("Weir did not receive all sFlow for \(missing) s of this interval"))
             return verdict.status
         }
+        #expect(status(missing: 15, of: 200) == .unknown)
+        #expect(status(missing: 179, of: 3_600) == .ok)
+        #expect(status(missing: 181, of: 3_600) == .unknown)
         #expect(status(missing: 60, of: 600) == .unknown)
         #expect(status(missing: 5, of: 8) == .unknown)
         #expect(status(missing: 5, of: 600) == .ok)
+    }
+
+    /// Two of 30 slots lose packets. The times of the polls explain the traffic of 15 seconds.
+    @Test(arguments: [(1.0, true, true), (0.25, true, false), (1.0, false, false)])
+    func aShortDeficitIsNotHealthy(lostShare: Double, lacksOctets: Bool, hasDeficit: Bool) throws {
+        let interval: Range<Int64> = 0..<600 * second
+        var verdict = verdict(atLastPort: healthy)
+        var link = try #require(verdict.comparableLinks(despite: [], during: interval).first)
+        link.measure(interval, read: interval, step: 20 * second, resolution: 0, gaps: []) { port, metric in
+            if metric == "ifoperstatus" { return Array(repeating: 1, count: 30) }
+            guard metric.hasSuffix("pkts") || metric.hasSuffix("octets") else { return [] }
+            var means: [Double?] = Array(repeating: 1e6, count: 30)
+            guard port.agent == b, metric == "ifinpkts" || metric == "ifinoctets" && lacksOctets else { return means }
+            for slot in [14, 15] { means[slot] = (1 - lostShare) * 1e6 }
+            return means
+        }
+        verdict.add(measured: [link], during: interval)
+        #expect(link.hasDeficit == hasDeficit)
+        #expect(verdict.status == (hasDeficit ? .unknown : .ok))
     }
 
     @Test func faultsCountOnlyOnThePath() {

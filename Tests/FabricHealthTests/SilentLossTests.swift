@@ -1,5 +1,7 @@
 // Silent loss on links with unsynchronized polls, cached counters, lost datagrams, counter wraps and resets.
 
+import AgentRecords
+import DatagramBuilding
 import NetworkTopology
 import SeededRandom
 import Testing
@@ -80,6 +82,24 @@ private enum Pattern: CaseIterable {
         #expect(
             [LossWindow(slots[...], end: epoch, slotLength: 20 * second, pollingSeconds: 20)].showsRecovery(from: 0.5)
                 == hasEnded)
+    }
+
+    /// Devices differ in whether they count pause frames as packets.
+    @Test(arguments: [false, true]) func pausedLinksAreNotComparedAfterARestart(isPaused: Bool) throws {
+        var network = Network()
+        for time in stride(from: 0, through: 200, by: 20) {
+            let sent = UInt64(1000 * time)
+            let storms: UInt32 = isPaused ? UInt32(time) : 0
+            let pauses = Framed(11) { record in
+                for word in [0, 0, 0, storms, 0] { record.u32(word) }
+            }
+            for device in ["a", "b"] { network.describe(Double(time), device) }
+            network.poll(Double(time), "a", 1, .init(received: sent, sent: sent), records: [pauses])
+            network.poll(Double(time), "b", 1, .init(received: sent / 2, sent: sent))
+        }
+        let report = network.report(topology: try Topology(links: ["ab": "a:swp1 b:swp1"]), restartingAt: 110)
+        #expect(report.problems.map(\.kind).contains(.pfcPause) == isPaused)
+        #expect(report.linksWithUnmeasuredLoss(countMax: 8).map(\.receiver.node) == (isPaused ? [] : ["b"]))
     }
 
     @Test func oneBurstBetweenTwoPollsIsNoLoss() {

@@ -72,7 +72,7 @@ package struct FabricSurvey: Sendable {
     /// The servers that only the samples of their switches reveal.
     private(set) var attachedServers: Set<IPAddress> = []
     /// The discovered links that configured ones do not have, by their first end, with the links that they contradict.
-    private(set) var differences: [SwitchPort: (contradicted: [String], problem: FabricProblem?)] = [:]
+    private(set) var differences: [SwitchPort: (contradicted: [String], result: CheckResult)] = [:]
     /// These three are indexed like the inventory's `devices`.
     private var agents: [IPAddress] = [], checks: [DeviceChecks] = []
     private(set) var tiers: [Int] = []
@@ -148,6 +148,7 @@ package struct FabricSurvey: Sendable {
         isComplete = reading.isComplete
         let devices = inventory.devices
         if changes.hasShifted { followDevices() }
+        assert(checks.count == devices.count && tiers.count == devices.count, "BUG: results do not match the devices")
         let updated = changes.read.union(changes.sampled)
         for index in changes.read { checks[index].isPartlyRead = false }
         for summary in reading.agents {
@@ -200,7 +201,7 @@ package struct FabricSurvey: Sendable {
         let starts = Dictionary(problems.map { ($0.id, $0.start) }, uniquingKeysWith: min)
         measuredLosses = checks.flatMap { $0.losses.map(\.evidence) }
         problems = checks.flatMap { $0.wrongCounters.map(\.problem) } + checks.flatMap(\.imbalances)
-        problems += differences.compactMapValues(\.problem).ordered { $0.key < $1.key }.map(\.value)
+        problems += differences.compactMapValues(\.result.problem).ordered { $0.key < $1.key }.map(\.value)
         problems += rails.problems
         for index in problems.indices { problems[index].start = starts[problems[index].id] ?? problems[index].start }
     }
@@ -229,10 +230,7 @@ package struct FabricSurvey: Sendable {
             let link = confirmedLink(at: port).flatMap { $0.first == port ? $0 : nil }
             let difference = link.flatMap { inventory.differences([$0], from: topology).first }
             differences[inventory.switchPort(port)] = difference.map {
-                (
-                    $0.discovered.ends.flatMap(inventory.configuredLinkNames),
-                    inventory.miscablingProblem($0, at: graph.time)
-                )
+                ($0.discovered.ends.flatMap(inventory.configuredLinkNames), checkCabling(at: port, since: graph.time))
             }
         }
     }

@@ -6,13 +6,21 @@ internal import Bytes
 
 /// The result of checking one object for one interval.
 package enum CheckResult: Equatable, Sendable {
-    case failing(FabricProblem)
+    indirect case failing(FabricProblem)
     /// - Parameter reason: why the check does not apply, if the object has not simply passed it.
     case healthy(since: Int64, reason: String? = nil)
     case unknown
 
     /// The finding of a check that fails.
-    var problem: FabricProblem? { if case .failing(let problem) = self { problem } else { nil } }
+    package var problem: FabricProblem? { if case .failing(let problem) = self { problem } else { nil } }
+    package var isHealthy: Bool { if case .healthy = self { true } else { false } }
+
+    /// The result with the start of an earlier finding, for checks whose evidence shows only the present.
+    package func continuing(_ earlier: CheckResult?) -> CheckResult {
+        guard var problem, let known = earlier?.problem, known.id == problem.id else { return self }
+        problem.start = known.start
+        return .failing(problem)
+    }
 }
 
 package struct Findings: Sendable {

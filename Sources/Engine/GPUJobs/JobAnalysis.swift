@@ -1,6 +1,7 @@
 // Finds the jobs of an interval and measures them, in passes over the samples that the workers hold. It has no memory;
 // `JobTracker` adds the status.
 
+internal import AgentRecords
 internal import Bytes
 internal import FabricHealth
 internal import History
@@ -13,7 +14,7 @@ package struct JobAnalysis: Sendable {
     let oneIn: Int
     let environment: JobEnvironment
     private(set) var jobs: [GPUJob] = []
-    private(set) var collisions: [FabricProblem] = []
+    private(set) var sharedPorts: [SwitchPort: CheckResult] = [:]
     private(set) var isTruncated: Bool
     /// An estimate for the busiest node, which is the same on any machine.
     private(set) var cpuSeconds = 0.0
@@ -54,7 +55,7 @@ package struct JobAnalysis: Sendable {
             }
         }
         if findsCollisions {
-            collisions = try await HashCollisions(scan, roles, environment.report).find(grouping, periodic: periodic)
+            sharedPorts = try await HashCollisions(scan, roles, environment.report).check(grouping, periodic: periodic)
         }
         let batches = Double(listed.count / scan.jobsPerPass)
         cpuSeconds = max(

@@ -156,9 +156,7 @@ extension JobReport {
         return series(times.map { value(gpus(hosts, at: $0)) }, from: interval.lowerBound, step: step)
     }
 
-    private var suspects: Suspects {
-        Suspects(environment.report, collisions: findings.problems.filter { $0.kind == .hashCollision })
-    }
+    private var suspects: Suspects { Suspects(environment.report, collisions: findings.collisions) }
 
     private var coverage: JSONObject {
         let gaps = gaps.ranges.map { JSONValue.members(["from": .time($0.lowerBound), "to": .time($0.upperBound)]) }

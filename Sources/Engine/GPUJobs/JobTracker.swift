@@ -183,11 +183,11 @@ package struct JobTracker: Sendable {
 
     private mutating func updateFindings(_ analysis: JobAnalysis, ends: [String: Int64], renamed: [String]) {
         let (environment, end) = (analysis.environment, analysis.interval.upperBound)
-        let starts = Dictionary(findings.problems.map { ($0.id, $0.start) }, uniquingKeysWith: min)
+        let sharedPorts = findings.sharedPorts
         let gapEnd = analysis.gaps.bounds?.upperBound ?? .min
         let since = max(findings.observed?.lowerBound ?? end, gapEnd)
         let hasRecentGap = gapEnd >= end - 60 * second
-        let renamed = hasRecentGap ? [] : renamed.filter(findings.running.keys.contains)
+        let renamed = hasRecentGap ? [] : renamed.filter { findings.jobs[$0]?.stall.isHealthy == true }
         let earlier = findings.ends.filter { abs(end - $0.value) < 60 * second }.merging(renamed.map { ($0, end) }) {
             $1
         }
@@ -196,22 +196,15 @@ package struct JobTracker: Sendable {
         findings.undersampled = undersampled
         findings.ends = earlier.merging(ends, uniquingKeysWith: max)
         findings.observed = min(since, end)...end
-        findings.problems = analysis.collisions
-        for (index, problem) in analysis.collisions.enumerated() {
-            findings.problems[index].start = starts[problem.id] ?? problem.start
-        }
-        let suspects = Suspects(environment.report, collisions: findings.problems)
+        for (port, result) in analysis.sharedPorts { findings.sharedPorts[port] = result.continuing(sharedPorts[port]) }
+        let suspects = Suspects(environment.report, collisions: findings.collisions)
         for index in jobs.indices { suspects.remember(in: &jobs[index]) }
         for job in jobs {
-            findings.known.insert(job.id)
             if job.mayHideCollisions, job.status != .ended {
                 for port in job.ports { findings.undersampled[port.agent] = end }
             }
-            if [.running, .slowed].contains(job.status), job.reason == nil {
-                // One short step must not resolve the incident of a job that still counts as slowed.
-                findings.running[job.id] = .some(job.status == .slowed ? nil : job.stepSeconds)
-            }
-            if let problem = suspects.problem(of: job) { findings.problems.append(problem) }
+            let stall: CheckResult = suspects.check(job, for: .stalled, at: end)
+            findings.jobs[job.id] = (stall, suspects.check(job, for: .slowed, at: end), job.stepSeconds)
         }
     }
 }

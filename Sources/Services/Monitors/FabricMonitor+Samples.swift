@@ -117,7 +117,7 @@ extension FabricMonitor {
     }
 
     private func forwardedTraffic(of agents: [IPAddress]) async throws -> [IPAddress: BlackHoles.Forwarded] {
-        let interval = latest(BlackHoles.window)
+        let interval = latest(LossLimits.window)
         func outputs(_ filter: String, dropped: Bool) async throws -> [SwitchPort: [HistoryFlow]] {
             let query = query(by: ["outputifindex"], filter: filter, dropped: dropped, in: interval)
             return try await queries.history.allFlows(query, at: agents).byPort
@@ -125,7 +125,7 @@ extension FabricMonitor {
         let sampled = try await outputs("direction=ingress", dropped: false)
         let denied = try await outputs("reason=acl", dropped: true)
         var found = Dictionary(agents.map { ($0, BlackHoles.Forwarded()) }) { $1 }
-        let seconds = Double(BlackHoles.window) / 1e9
+        let seconds = Double(LossLimits.window) / 1e9
         for (port, flows) in sampled where denied[port] == nil {
             found[port.agent]?[port.ifIndex] = (8 * flows[0].total / seconds, flows[0].samples)
         }
@@ -133,7 +133,7 @@ extension FabricMonitor {
     }
 
     private func arrivals(at agents: [IPAddress]) async throws -> [SwitchPort: CutOffSwitches.Arrivals] {
-        let interval = latest(BlackHoles.window)
+        let interval = latest(LossLimits.window)
         func samples(_ filter: String, at agents: [IPAddress]) async throws -> [SwitchPort: Int] {
             var query = query(by: ["inputifindex"], filter: filter, in: interval)
             // The evidence is a number of samples, which must not depend on how many switches are read.

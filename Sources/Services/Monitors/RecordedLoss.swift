@@ -38,9 +38,10 @@ package enum RecordedLoss {
             guard let port = series.port else { continue }
             means[SwitchPort(port.agent, port.ifIndex), default: [:]][RecordedLink.metrics[series.term]] = series.points
         }
-        let gaps: [Range<Int64>] = result.gaps.map(\.interval) + result.agentGaps.map(\.interval)
         return links.map { link in
             guard link.ports.allSatisfy(ports.contains) else { return link }
+            let ownGaps = result.agentGaps.filter { gap in link.ports.contains { $0.agent == gap.subAgentID.agent } }
+            let gaps: [Range<Int64>] = result.gaps.map(\.interval) + ownGaps.map(\.interval)
             var measured: RecordedLink = link
             measured.measure(interval, read: read, step: step, resolution: result.resolution, gaps: gaps) {
                 means[$0]?[$1] ?? []

@@ -223,6 +223,12 @@ def test_recorded_ecmp_collision():
     with replayed(CAPTURES / "ecmp.pcap") as server:
         query = "source=10.4.1.2&destination=10.4.2.2&from=1426272725000&to=1426272743000"
         verdict = server.json(f"/fabric/verdict/json?{query}")
+        port = "agent={agent}&ifindex={ifindex}".format(**verdict["forward"]["findings"][0]["location"])
+        link = server.json(f"/fabric/link/json?{port}&from=1426272725000&to=1426272743000")
+        longer = server.json("/fabric/verdict/json?source=10.4.1.2&destination=10.4.2.2&from=-1h")
+    equal("the port agrees", link["findings"], verdict["forward"]["findings"])
+    starts = [one["from"] for one in longer["forward"]["findings"] if one["kind"] == "hash_collision"]
+    check("a longer range has it among others", len(starts) > 1 and 1426272724000 in starts, starts)
     check("the collision", verdict["summary"].startswith("ECMP collision at spine2 swp50"), verdict["summary"])
     flows = verdict["forward"]["findings"][0]["flows"]
     equal("two flows are halved", sum(4e9 < flow["bitsPerSecond"] < 6e9 for flow in flows), 2)
@@ -267,6 +273,9 @@ def test_drops_are_blamed_on_the_flows_of_their_time():
         verdicts = [
             server.json(f"/fabric/verdict/json?source=host{host}&destination=host1&from=-15m") for host in range(2, 17)
         ]
+        links = [server.json(f"/fabric/link/json?agent=10.0.1.1&ifindex=1&from=-{span}") for span in ("15m", "1h")]
+    shorter, longer = ([(one["from"], one["to"], one["flows"]) for one in link["findings"]] for link in links)
+    check("the port has the same burst in each range", shorter and shorter == longer, links)
     drops = [
         one
         for verdict in verdicts

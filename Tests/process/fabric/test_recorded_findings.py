@@ -94,6 +94,28 @@ def test_a_short_loss_is_not_ruled_out(directory):
     equal("the limits", ["detectableLossPercent" in one for one in (before, during)], [True, False])
 
 
+def test_a_gap_of_one_switch_hides_no_loss_on_other_links(directory):
+    """The path is a, b, c. The switch a is silent while the link from b to c loses 16 % of its packets."""
+    network = Network()
+    for seconds in range(0, 2400, 20):
+        sent = 1000 * seconds
+        lost = 160 * min(max(seconds - 200, 0), 200)
+        for switch in "bc" if 240 < seconds < 360 else "abc":
+            network.describe(seconds, switch)
+            network.poll(seconds, switch, 1, sent=seconds, received=sent - lost if switch == "c" else sent)
+            network.poll(seconds, switch, 2, sent=sent, received=seconds)
+    for hop, switch in enumerate("abc"):
+        network.receive(switch, 1, frame(hop + 1, hop + 11, 64 - hop), output=2)
+    with replayed(network.write(directory / "a.pcap")) as server:
+        _, path = topology(directory, "a swp2 b swp1", "b swp2 c swp1")
+        server.ask("/topology/json", "PUT", body=json.dumps(json.loads(path.read_text())["topology"]))
+        verdict = server.json(f"/fabric/verdict/json?source=10.1.0.1&destination=10.2.0.1&{between(0, 600)}")
+    found = [
+        (one["kind"], one["location"]["node"], *times(one, "from", "to")) for one in verdict["forward"]["findings"]
+    ]
+    equal("the loss", found, [("silent_loss", "c", 200, 400)])
+
+
 @pytest.mark.parametrize("ttl, kinds", [(63, {"saturation", "hash_collision"}), (64, {"saturation"})])
 def test_only_routers_have_ecmp_collisions(directory, ttl, kinds):
     """Both uplinks of the leaf a carry traffic, as those of a bridge do while its spanning tree changes."""

@@ -80,3 +80,19 @@ def test_jobs(browser, directory):
             job(console, truth)
             done(console, job.__name__)
             print(f"{job.__name__}: {console.clicks} clicks, {time.monotonic() - start:.0f} s")
+
+
+@pytest.mark.exhaustive
+def test_six_pods_are_legible(browser, directory):
+    options = "--pods 6 --rate 800000 --polling 60 --duration 200".split()
+    subprocess.check_output([weir(), "simulate", "--write", directory / "pods.pcap", *options])
+    with serving(*replay(directory / "pods.pcap")) as server:
+        server.wait_line("replayed ", 200)
+        console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
+        console.open()
+        console.wait_text("#traffic-note", "by source pod")
+        console.open("topology.html")
+        console.wait_text("#map-groups", "pod6")
+        check("the cores have a name", "no pod" not in console.text("#map-groups"), console.text("#map-groups"))
+        stops = console.page.value("[...document.querySelectorAll('#map a')].filter(link => link.tabIndex >= 0).length")
+        check("the map has few tab stops", stops < 40, stops)

@@ -24,18 +24,10 @@ package struct BlackHoles: Sendable {
     private var unproven: Set<SwitchPort> = []
     package private(set) var lastRead: Int64 = 0
 
-    /// The period of the samples, and the least for which counters must disagree with them.
-    package static let window = 30 * second
-    private static let deficitShareMin = 0.05
-    /// Removing the header of a tunnel explains a smaller share of missing bytes.
-    private static let lostShareMin = 0.5
     /// Samples that exceed a switch's input by this factor have a wrong sampling rate.
     private static let oversampling = 1.5
-    /// Unit: standard deviations.
-    private static let margin = 4.0
     /// A round takes no longer than one of comparing the counters of a large fabric.
     private static let agentsPerReadMin = 16, readsPerRoundMax = 32
-    private static let rateMin = Double(Impact.forwardingRateMin)
 
     /// The switches whose samples are read next: those under suspicion, and others in turn.
     package var candidates: [IPAddress] {
@@ -54,7 +46,9 @@ package struct BlackHoles: Sendable {
             let agent = inventory.devices[index].agent
             let known = deficits.removeValue(forKey: agent)
             guard let balance = Balance(of: index, in: survey) else { continue }
-            guard balance.deficit >= max(Self.rateMin, Self.deficitShareMin * balance.received) else { continue }
+            guard balance.deficit >= max(LossLimits.rateMin, LossLimits.suspectedShare * balance.received) else {
+                continue
+            }
             deficits[agent] = (balance, known?.read ?? 0)
         }
         unproven = unproven.filter { deficits[$0.agent] != nil }
@@ -65,6 +59,7 @@ package struct BlackHoles: Sendable {
 
     mutating func note(_ forwarded: [IPAddress: Forwarded], in survey: FabricSurvey) {
         let now = survey.graph.time
+        let delivered: Double = 1 - LossLimits.sampledShare
         lastRead = now
         for (agent, outputs) in forwarded {
             guard let balance = deficits[agent]?.balance else { continue }
@@ -76,11 +71,11 @@ package struct BlackHoles: Sendable {
             for (ifIndex, sampled) in outputs {
                 guard let end = survey.inventory.endpoint(agent, ifIndex) else { continue }
                 guard let (sent, polled) = survey.unhinderedOutput(of: end) else { continue }
-                let error = Self.margin / Double(sampled.samples).squareRoot()
+                let error = LossLimits.margin / Double(sampled.samples).squareRoot()
                 let lowerBound = sampled.rate * (1 - error)
                 let port = SwitchPort(agent, ifIndex)
-                if error < 1, sent >= (1 - Self.lostShareMin) * sampled.rate * (1 + error) { unproven.remove(port) }
-                guard sent < (1 - Self.lostShareMin) * lowerBound, lowerBound - sent < balance.deficit else { continue }
+                if error < 1, sent >= delivered * sampled.rate * (1 + error) { unproven.remove(port) }
+                guard sent < delivered * lowerBound, lowerBound - sent < balance.deficit else { continue }
                 let share = (1 - sent / sampled.rate).percent
                 let suspicion = Suspicion(
                     ifIndex: ifIndex, start: earlier.first { $0.ifIndex == ifIndex }?.start ?? polled, last: polled,

@@ -41,7 +41,7 @@ extension FabricReport {
 
     private func result(of check: Check, at agent: IPAddress, _ ifIndex: UInt32?) -> CheckResult {
         if let reason = liveness.retirement(of: agent) { return .healthy(since: time, reason: reason) }
-        if check.kind.isOfSubAgent { return coverage.check(check, at: agent, now: time) }
+        if check.kind.isOfSubAgent { return coverage.check(check, at: agent, in: self) }
         if check.kind == .switchSilent { return checkSilence(of: agent) }
         guard let ifIndex, let end = survey.inventory.endpoint(agent, ifIndex) else { return .unknown }
         let ends: [Endpoint] = [end, survey.peers[end]].compactMap(\.self)
@@ -50,9 +50,14 @@ extension FabricReport {
         if cable.contains(where: { liveness.inventory.isRetired($0.agent, $0.ifIndex) }) {
             return .healthy(since: time, reason: "the link was retired or replaced")
         }
+        let port: SwitchPort = SwitchPort(agent, ifIndex)
+        // Harmless bursts must not keep the incident of a fault open.
+        if let burst = bursts.check(port, at: time).problem, burst.kind == check.kind, burst.severity > .info {
+            return .failing(burst)
+        }
         switch check.kind {
-        case .samplingMismatch: return sampling.check(agent, ifIndex, since: check.since, at: time)
-        case .hashCollision where survey.hasRDMA: return jobs.checkCollisions(at: agent, since: check.since, liveness)
+        case .samplingMismatch: return sampling.check(port, since: check.since, in: self)[0]
+        case .hashCollision where survey.hasRDMA: return jobs.checkCollisions(at: port, since: check.since, liveness)
         case .railMismatch where polls(at: end).contains(where: { $0.status == .down }):
             return .healthy(since: time, reason: "the port is down")
         case _ where ends == [end] && isRemoved(end, since: check.since):
@@ -65,8 +70,8 @@ extension FabricReport {
     private func result(of check: Check, at end: Endpoint, polledSince start: Int64) -> CheckResult {
         switch check.kind {
         case .silentLoss: silentLoss.check(check, at: end, polledSince: start, in: survey)
-        case .railMismatch: survey.rails.correct.contains(end) ? .healthy(since: start) : .unknown
-        case .miscabling: survey.isCabledAsConfigured(end) ? .healthy(since: start) : .unknown
+        case .railMismatch: survey.rails.check(survey.inventory.switchPort(end), since: start)
+        case .miscabling: survey.checkCabling(at: end, since: start)
         case .ecmpImbalance, .lagImbalance: survey.checkBalance(check, at: end, polledSince: start)
         default: PortProblems(self).check(check.kind, at: end, polledSince: start)
         }

@@ -14,46 +14,43 @@ struct CoverageProblems: Sendable {
     }
 
     func problems(in report: FabricReport) -> [FabricProblem] {
-        faults.compactMap { status in
-            let (agent, subAgent) = (status.subAgentID.agent, status.subAgentID.subAgent)
-            // The sub-agents of a server come and go with its applications.
-            guard report.liveness.inventory.switches[agent]?.isSilent == false else { return nil }
-            let location = report.location(agent: agent, ifIndex: nil)
-            func problem(_ kind: FabricProblem.Kind, _ severity: FabricProblem.Severity, _ text: String)
-                -> FabricProblem
-            {
-                var problem = FabricProblem(
-                    kind, severity, at: location, variant: "\(subAgent)", start: status.since, text,
-                    evidence: ["subAgent": Double(subAgent)])
-                // The sub-agents of a switch that fail in the same way have one cause.
-                problem.subjects = ["\(kind.rawValue) \(agent)"]
-                return problem
-            }
-            if status.state == .unsampled {
-                return problem(
-                    .samplingStopped, .warning,
-                    "\(location) has stopped sending packet samples, although its counters show traffic")
-            }
-            // Sub-agents may send to different ingest nodes.
-            guard report.listeningSince != nil else { return nil }
-            return problem(
-                .subAgentSilent, status.hasSampled ? .critical : .warning,
-                "Sub-agent \(subAgent) of \(location) has stopped sending sFlow: a stack member or line card may be down"
-            )
+        [.subAgentSilent, .samplingStopped].flatMap { kind in faults.compactMap { check(kind, $0, in: report).problem }
         }
     }
 
-    /// For a problem that is no longer reported.
-    func check(_ check: Check, at agent: IPAddress, now: Int64) -> CheckResult {
+    func check(_ check: Check, at agent: IPAddress, in report: FabricReport) -> CheckResult {
         guard let number = check.magnitude.flatMap({ UInt32(exactly: $0) }),
             let status = statuses[SubAgentID(agent: agent, subAgent: number)]
         else { return .unknown }
-        switch status.state {
-        case .retired: return .healthy(since: now, reason: "the sub-agent was retired or replaced")
-        case .sampling: return .healthy(since: status.since)
-        case .heard: return check.kind == .subAgentSilent ? .healthy(since: status.since) : .unknown
-        case .unsampled: return check.kind == .subAgentSilent ? .healthy(since: now) : .unknown
-        case .silent: return .unknown
+        return self.check(check.kind, status, in: report)
+    }
+
+    private func check(_ kind: FabricProblem.Kind, _ status: SubAgentStatus, in report: FabricReport) -> CheckResult {
+        let (agent, subAgent) = (status.subAgentID.agent, status.subAgentID.subAgent)
+        let location = report.location(agent: agent, ifIndex: nil)
+        func failing(_ severity: FabricProblem.Severity, _ text: String) -> CheckResult {
+            // The sub-agents of a server come and go with its applications.
+            guard report.liveness.inventory.switches[agent]?.isSilent == false else { return .unknown }
+            var problem = FabricProblem(
+                kind, severity, at: location, variant: "\(subAgent)", start: status.since, text,
+                evidence: ["subAgent": Double(subAgent)])
+            // The sub-agents of a switch that fail in the same way have one cause.
+            problem.subjects = ["\(kind.rawValue) \(agent)"]
+            return .failing(problem)
+        }
+        return switch (status.state, kind) {
+        case (.retired, _): .healthy(since: report.time, reason: "the sub-agent was retired or replaced")
+        case (.sampling, _), (.heard, .subAgentSilent): .healthy(since: status.since)
+        case (.unsampled, .subAgentSilent): .healthy(since: report.time)
+        case (.unsampled, _):
+            failing(.warning, "\(location) has stopped sending packet samples, although its counters show traffic")
+        // Sub-agents may send to different ingest nodes.
+        case (.silent, .subAgentSilent) where report.listeningSince != nil:
+            failing(
+                status.hasSampled ? .critical : .warning,
+                "Sub-agent \(subAgent) of \(location) has stopped sending sFlow: a stack member or line card may be down"
+            )
+        case (.silent, _), (.heard, _): .unknown
         }
     }
 }

@@ -22,10 +22,8 @@ package struct CutOffSwitches: Sendable {
     private var mainLinks: [IPAddress: UInt32] = [:]
     private var interruptions: [IPAddress: Interruption] = [:]
 
-    private static let evidenceTime = 90 * second
     /// About one ARP request per second. Unit: bits per second.
     private static let hostRateMin: Float = 300
-    private static let samplesMin = 20
 
     /// The switches whose samples may explain an interruption.
     package var candidates: [IPAddress] {
@@ -44,7 +42,7 @@ package struct CutOffSwitches: Sendable {
         for index in devices.ordered() where !inventory.devices[index].isHost {
             let agent = inventory.devices[index].agent
             if let main = survey.mainLink(of: index) {
-                if main.sent >= Double(Impact.forwardingRateMin) { mainLinks[agent] = main.ifIndex }
+                if main.sent >= LossLimits.rateMin { mainLinks[agent] = main.ifIndex }
                 interruptions[agent] = nil
             } else if let ifIndex = mainLinks[agent] {
                 interruptions[agent] = interruption(at: Endpoint(device: index, ifIndex: ifIndex), in: survey)
@@ -78,11 +76,13 @@ package struct CutOffSwitches: Sendable {
             return owner.hasPolledAllPorts && survey.time - polled > 2 * silenceLimit(owner.pollingInterval)
         }
         if let removed, found.cause == nil { found.cause = "\(inventory.location(removed)) is no longer reported" }
-        return found.cause != nil || abs(now - found.start) < Self.evidenceTime ? found : nil
+        return found.cause != nil || abs(now - found.start) < LossLimits.suspicionTime ? found : nil
     }
 
     mutating func note(_ arrivals: [SwitchPort: Arrivals], in inventory: Inventory) {
-        func isDiscarding(_ counts: Arrivals) -> Bool { counts.discarded >= max(Self.samplesMin, counts.all / 2) }
+        func isDiscarding(_ counts: Arrivals) -> Bool {
+            counts.discarded >= max(LossLimits.samplesMin, Int(LossLimits.sampledShare * Double(counts.all)))
+        }
         let totals = Dictionary(arrivals.map { ($0.key.agent, $0.value) }) {
             ($0.discarded + $1.discarded, $0.all + $1.all)
         }

@@ -18,7 +18,8 @@ extension [LossWindow] {
     func showsRecovery(from share: Double) -> Bool {
         let proof = first { $0.lost + $0.detectable < share * $0.sent } ?? (count == LossWindow.count ? last : nil)
         // What remains of a large loss may be too small for this window to prove, and still be a fault.
-        return proof.map { $0.lost <= Swift.max(Swift.min(share / 2, 0.01), 0.0005) * $0.sent } ?? false
+        let remainderMax: Double = Swift.max(Swift.min(share / 2, LossLimits.criticalShare), LossLimits.residualShare)
+        return proof.map { $0.lost <= remainderMax * $0.sent } ?? false
     }
 }
 
@@ -31,8 +32,6 @@ struct LossHistory: Sendable {
     /// When packets were last lost. The proof of a recovery comes minutes later.
     private(set) var lastLoss: Int64?
 
-    /// How long a loss that was shown stays a problem while the counters suggest but do not prove it.
-    private static let hold = 600 * second
     private static let longestWindow =
         2 * Int64(LossWindow.lengths[1]) * PacketSeries.slotLength(level: PacketSeries.levelCount - 1)
 
@@ -57,7 +56,7 @@ struct LossHistory: Sendable {
         guard let shown, !hasRecovered else { return nil }
         let share = shown.share
         noteLastLoss(in: windows, share: share)
-        if now - shown.end < LossHistory.hold, windows[0].lost > share / 2 * windows[0].sent { return shown }
+        if now - shown.end < LossLimits.hold, windows[0].lost > share / 2 * windows[0].sent { return shown }
         hasRecovered = windows.showsRecovery(from: share)
         return nil
     }

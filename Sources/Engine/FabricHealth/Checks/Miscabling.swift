@@ -50,7 +50,7 @@ extension Inventory {
         return self[end]?.name == nil && (device.pollingInterval == 0 || heard / 2 < device.pollingInterval)
     }
 
-    func miscablingProblem(_ difference: TopologyDifference, at now: Int64) -> FabricProblem? {
+    fileprivate func check(_ difference: TopologyDifference, at now: Int64) -> CheckResult {
         let ends = difference.discovered.ends
         let end = difference.conflict?.end ?? ends[0]
         let (here, there) = (location(end), location(ends[0] == end ? ends[1] : ends[0]))
@@ -59,7 +59,7 @@ extension Inventory {
             summary += "\(expected.node) \(expected.port)"
         } else {
             // A topology may describe only a part of the network.
-            guard ends.allSatisfy({ devices[$0.device].node != nil && !mayGetName($0) }) else { return nil }
+            guard ends.allSatisfy({ devices[$0.device].node != nil && !mayGetName($0) }) else { return .unknown }
             summary += "no such link"
         }
         var problem = FabricProblem(
@@ -67,14 +67,19 @@ extension Inventory {
             evidence: ["samples": difference.discovered.evidence.compactMap(\.samples).max().map(Double.init) ?? .nan])
         (problem.peer, problem.link) = (there, difference.conflict?.link)
         problem.subjects = ends.flatMap(configuredLinkNames).map(Subject.cabling)
-        return problem
+        return .failing(problem)
     }
 }
 
 extension FabricSurvey {
-    func isCabledAsConfigured(_ end: Endpoint) -> Bool {
-        guard !topology.links.isEmpty else { return true }
-        guard let names = confirmedLink(at: end)?.ends.map(inventory.configuredLinkNames) else { return false }
-        return names[0].contains(where: names[1].contains)
+    func checkCabling(at end: Endpoint, since start: Int64) -> CheckResult {
+        guard !topology.links.isEmpty else { return .healthy(since: start) }
+        guard let link = confirmedLink(at: end) else { return .unknown }
+        if let difference = inventory.differences([link], from: topology).first {
+            let earlier: CheckResult? = differences[inventory.switchPort(link.first)]?.result
+            return inventory.check(difference, at: graph.time).continuing(earlier)
+        }
+        let names = link.ends.map(inventory.configuredLinkNames)
+        return names[0].contains(where: names[1].contains) ? .healthy(since: start) : .unknown
     }
 }

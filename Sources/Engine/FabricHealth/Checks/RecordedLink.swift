@@ -96,6 +96,7 @@ package struct RecordedLink: Sendable {
             series = series.coarser
         }
         losses = losses.ordered { $0.start < $1.start }
+        assert(losses.allSatisfy { $0.start < $0.last }, "BUG: a loss has no duration")
     }
 
     private mutating func addLosses(in series: Series, length: Int) {
@@ -205,7 +206,7 @@ package struct RecordedLink: Sendable {
             let sum: Slot = total(indices)
             let isFrozen: Bool = sum.packets.y == 0 && sum.reversePackets.x == 0
             // Recorded packets include multicasts, and devices differ in whether they count small control frames.
-            let isForwarding: Bool = 8 * sum.octets.x / loss.seconds >= Double(Impact.forwardingRateMin)
+            let isForwarding: Bool = 8 * sum.octets.x / loss.seconds >= LossLimits.rateMin
             let lacksOctets: Bool = 1 - sum.octets.y / sum.octets.x > loss.share / 2
             return !isFrozen && isForwarding && lacksOctets
         }
@@ -225,9 +226,6 @@ package struct RecordedLink: Sendable {
 }
 
 extension FabricReport {
-    /// The shortest windows cannot show a smaller loss.
-    private static let suspectedShareMin: Double = 0.03
-
     /// The links whose latest polls suggest a loss that their shards cannot measure, because they have started afresh.
     /// The largest loss comes first.
     package func linksWithUnmeasuredLoss(countMax: Int) -> [RecordedLink] {
@@ -237,9 +235,9 @@ extension FabricReport {
             for case (let end, let peer?) in survey.links.ends(of: index) {
                 guard let near = survey.currentRates(of: end), let far = survey.currentRates(of: peer) else { continue }
                 for (receiver, sent, received) in [(end, far.sent, near.received), (peer, near.sent, far.received)] {
-                    guard sent >= Double(Impact.forwardingRateMin) else { continue }
+                    guard sent >= LossLimits.rateMin else { continue }
                     let share: Double = 1 - received / sent
-                    if share >= Self.suspectedShareMin { shares[receiver] = share }
+                    if share >= LossLimits.suspectedShare { shares[receiver] = share }
                 }
             }
         }

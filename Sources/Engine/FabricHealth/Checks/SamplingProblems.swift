@@ -5,15 +5,10 @@ internal import AgentRecords
 package import Bytes
 
 struct SamplingProblems: Sendable {
-    private struct Port: Hashable {
-        let agent: IPAddress
-        let ifIndex: UInt32
-    }
-
     /// The latest verdict, and the start of the first one.
-    private var mismatched: [Port: (verdict: SamplingVerdict, start: Int64)] = [:]
+    private var mismatched: [SwitchPort: (verdict: SamplingVerdict, start: Int64)] = [:]
     /// When they last agreed.
-    private var agreed: [Port: Int64] = [:]
+    private var agreed: [SwitchPort: Int64] = [:]
 
     /// How long a verdict holds without another: the port may be idle, or wait for its turn in a large fabric.
     private static let lifetime = 2 * hour
@@ -26,7 +21,7 @@ struct SamplingProblems: Sendable {
 
     mutating func note(_ verdicts: [SamplingVerdict], at now: Int64) {
         for verdict in verdicts.ordered(by: { $0.end < $1.end }) {
-            let port = Port(agent: verdict.agent, ifIndex: verdict.ifIndex)
+            let port = SwitchPort(verdict.agent, verdict.ifIndex)
             mismatched[port] = verdict.mismatches.isEmpty ? nil : (verdict, mismatched[port]?.start ?? verdict.start)
             agreed[port] = verdict.mismatches.isEmpty ? verdict.end : nil
         }
@@ -35,24 +30,24 @@ struct SamplingProblems: Sendable {
     }
 
     func problems(in report: FabricReport) -> [FabricProblem] {
-        mismatched.flatMap { port, found -> [FabricProblem] in
-            guard report.showsMismatches(of: port.agent) else { return [] }
-            return found.verdict.mismatches.map { mismatch in
-                var problem = mismatch.problem(
-                    at: report.location(agent: port.agent, ifIndex: port.ifIndex), start: found.start)
-                // The settings of one agent are one cause.
-                problem.subjects = [Subject.sampling(port.agent)]
-                return problem
-            }
-        }
+        mismatched.keys.flatMap { check($0, since: report.time, in: report) }.compactMap(\.problem)
     }
 
-    /// For a problem that is no longer reported.
-    func check(_ agent: IPAddress, _ ifIndex: UInt32, since: Int64, at now: Int64) -> CheckResult {
-        let port = Port(agent: agent, ifIndex: ifIndex)
-        if let time = agreed[port] { return .healthy(since: min(max(time, since), now)) }
-        guard now - since > SamplingProblems.lifetime else { return .unknown }
-        return .healthy(since: now, reason: "the mismatch has not shown again")
+    /// One failing result for each direction with a mismatch, or else a single result.
+    func check(_ port: SwitchPort, since: Int64, in report: FabricReport) -> [CheckResult] {
+        if let (verdict, start) = mismatched[port], report.showsMismatches(of: port.agent) {
+            assert(!verdict.mismatches.isEmpty && agreed[port] == nil, "BUG: a mismatched port agrees")
+            let location = report.location(agent: port.agent, ifIndex: port.ifIndex)
+            return verdict.mismatches.map { mismatch in
+                var problem = mismatch.problem(at: location, start: start)
+                // The settings of one agent are one cause.
+                problem.subjects = [Subject.sampling(port.agent)]
+                return .failing(problem)
+            }
+        }
+        if let time = agreed[port] { return [.healthy(since: min(max(time, since), report.time))] }
+        guard report.time - since > SamplingProblems.lifetime else { return [.unknown] }
+        return [.healthy(since: report.time, reason: "the mismatch has not shown again")]
     }
 }
 

@@ -18,14 +18,12 @@ struct LossEvidence: Sendable {
     /// The packet counts that measure the loss. All other evidence shows only a loss of most traffic.
     var window: LossWindow?
 
-    private static let criticalShare: Double = 0.01
-
     /// Failing once the times of polls and samples cannot explain the evidence, and unknown until then.
     var result: CheckResult {
         // Samples follow a change of the traffic within their window, and counters within two polls.
-        let confirmationTime: Int64 = max(BlackHoles.window - second, silenceLimit(pollingInterval))
+        let confirmationTime: Int64 = max(LossLimits.window - second, silenceLimit(pollingInterval))
         guard window?.showsLoss ?? (last - start >= confirmationTime) else { return .unknown }
-        let severity: FabricProblem.Severity = window?.share ?? 1 >= Self.criticalShare ? .critical : .warning
+        let severity: FabricProblem.Severity = window?.share ?? 1 >= LossLimits.criticalShare ? .critical : .warning
         var problem = FabricProblem(
             .silentLoss, severity, at: port, variant: variant, start: start, summary, evidence: window?.figures ?? [:])
         problem.peer = peer

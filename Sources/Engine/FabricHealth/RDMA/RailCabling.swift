@@ -11,9 +11,14 @@ struct RailCabling: Sendable {
         let port: Endpoint
     }
 
-    private(set) var problems: [FabricProblem] = []
-    /// The switch ports that were checked and have no mismatch.
-    private(set) var correct: Set<Endpoint> = []
+    /// The result of each switch port whose NIC and rail are known.
+    private var results: [SwitchPort: CheckResult] = [:]
+
+    var problems: [FabricProblem] { results.values.compactMap(\.problem) }
+
+    func check(_ port: SwitchPort, since start: Int64) -> CheckResult {
+        if case .healthy = results[port] { .healthy(since: start) } else { results[port] ?? .unknown }
+    }
 
     init() {}
 
@@ -36,10 +41,11 @@ struct RailCabling: Sendable {
             }
             let matching = Set(ordered.filter { $0.position == $0.rail }.map(\.position))
             for cable in cables {
+                let key: SwitchPort = survey.inventory.switchPort(cable.port)
                 guard !isInOrder, !matching.contains(cable.position), let own = rails.firstIndex(of: cable.position),
                     let other = railOfLeaf[cable.port.device].flatMap(rails.firstIndex)
                 else {
-                    correct.insert(cable.port)
+                    results[key] = .healthy(since: survey.graph.time)
                     continue
                 }
                 let port = survey.inventory.location(cable.port)
@@ -50,7 +56,7 @@ struct RailCabling: Sendable {
                     evidence: ["rail": Double(own), "leafRail": Double(other)])
                 problem.peer = nic
                 problem.subjects = [Subject.cabling("of host \(nic.node)")]
-                problems.append(problem)
+                results[key] = .failing(problem).continuing(survey.rails.results[key])
             }
         }
     }

@@ -8,12 +8,12 @@ package import NetworkModel
 package typealias PortBurst = (burst: Burst, period: Range<Int64>, senders: Int)
 
 extension FabricSurvey {
-    /// nil unless traffic from several ports competed for the port. The bottleneck of a single sender is its own link.
-    func problem(of found: PortBurst, at port: SwitchPort) -> FabricProblem? {
-        guard found.burst.isFull, found.senders > 1 else { return nil }
-        guard let end = inventory.endpoint(port.agent, port.ifIndex) else { return nil }
+    /// Fails if traffic from several ports competed for the port. The bottleneck of a single sender is its own link.
+    func check(_ found: PortBurst, at port: SwitchPort) -> CheckResult {
+        guard found.burst.isFull, let end = inventory.endpoint(port.agent, port.ifIndex) else { return .unknown }
+        guard found.senders > 1 else { return .healthy(since: found.period.lowerBound) }
         let isCollision = isChosenByHash(port, end)
-        guard isCollision || !carriesRDMA(end) else { return nil }
+        guard isCollision || !carriesRDMA(end) else { return .healthy(since: found.period.lowerBound) }
         let location = inventory.location(end)
         let text = "flows from \(found.senders) ports filled it for \(found.burst.seconds.brief) s"
         var problem = FabricProblem(
@@ -24,7 +24,7 @@ extension FabricSurvey {
         problem.link = link(at: end)?.name
         problem.peer = link(at: end)?.peer.map(inventory.location)
         problem.findSubjects()
-        return problem
+        return .failing(problem)
     }
 
     /// Whether the flows of a port could have taken another link. Bridges hash only within a bundle: their other links
@@ -97,7 +97,7 @@ package struct BurstFindings: Sendable {
             let earlier = recent[port]?.ends.filter { now - $0 < FaultEpisode.lifetime } ?? []
             let lastCounted = report.memory.episode(of: .outputSaturation, at: port)?.lastPoll ?? .min
             guard burst.period.lowerBound > max(earlier.last ?? .min, lastCounted) else { continue }
-            guard var problem = report.survey.problem(of: burst, at: port) else { continue }
+            guard var problem = report.survey.check(burst, at: port).problem else { continue }
             let ends = earlier + [burst.period.upperBound]
             if report.endpoint(problem.location).map(report.survey.carriesRDMA) == true {
                 problem = problem.harmless("RDMA transfers run at line rate")
@@ -108,7 +108,11 @@ package struct BurstFindings: Sendable {
         }
     }
 
-    func problems(at now: Int64) -> [FabricProblem] {
-        recent.values.filter { abs(now - $0.found) < Self.listedTime }.map(\.problem)
+    func problems(at now: Int64) -> [FabricProblem] { recent.keys.compactMap { check($0, at: now).problem } }
+
+    /// Samples are read only where counters suggest a burst, so only the counters can show that a port is healthy.
+    func check(_ port: SwitchPort, at now: Int64) -> CheckResult {
+        guard let latest = recent[port], abs(now - latest.found) < Self.listedTime else { return .unknown }
+        return .failing(latest.problem)
     }
 }

@@ -44,8 +44,8 @@ package struct PathVerdict: Sendable {
     package var unchecked: [String] = []
 
     private static let findingsMax = 50
-    /// The number of samples at one hop from which a lack of them at the next is no coincidence.
-    private static let samplesMin = 20
+    /// The share of a long interval that Weir may have missed in a healthy verdict.
+    private static let missedShareMax: Double = 0.05
     private let isTruncated: Bool
 
     private static let congestionReasons = ["no_buffer_space": "queue full", "red": "early drop (WRED)"]
@@ -85,7 +85,7 @@ package struct PathVerdict: Sendable {
                     let device = inventory.devices[peer.device]
                     if !device.isHost, !agents.contains(device.agent) {
                         unsampled.append(inventory.names[peer.device])
-                        if isOutput, step.samples >= PathVerdict.samplesMin, !survey.lacksSampling(at: peer) {
+                        if isOutput, step.samples >= LossLimits.samplesMin, !survey.lacksSampling(at: peer) {
                             deadEnd = device.agent
                         }
                     }
@@ -111,7 +111,7 @@ package struct PathVerdict: Sendable {
                 guard !agents.contains(inventory.devices[end.device].agent) else { continue }
                 unsampled.append(inventory.names[end.device])
                 if isOutput, !inventory.devices[end.device].lacksSampling,
-                    steps.contains(where: { $0.samples >= PathVerdict.samplesMin })
+                    steps.contains(where: { $0.samples >= LossLimits.samplesMin })
                 {
                     deadEnd = deadEnd ?? inventory.devices[end.device].agent
                 }
@@ -236,7 +236,7 @@ package struct PathVerdict: Sendable {
 
     package mutating func add(_ bursts: [PortBurst], at port: Port) {
         for burst in bursts {
-            guard let problem = survey.problem(of: burst, at: SwitchPort(port.agent, port.ifIndex)) else { continue }
+            guard let problem = survey.check(burst, at: SwitchPort(port.agent, port.ifIndex)).problem else { continue }
             let undated = findings.firstIndex {
                 $0.congested?.port == port && $0.kind == problem.kind.rawValue && $0.period == nil
             }
@@ -283,12 +283,14 @@ package struct PathVerdict: Sendable {
             "Weir did not receive all sFlow for \((Double(missed) / 1e9).rounded(.up).brief) s of this interval"
         unchecked.append(text)
         // Counters bridge a restart, unless it takes most of the interval.
-        guard missed >= min(Int(CollectorHealth.delay), interval.count / 2) else { return }
+        let bridged: Int = min(Int(CollectorHealth.delay), interval.count / 2)
+        guard missed >= bridged, Double(missed) >= Self.missedShareMax * Double(interval.count) else { return }
         silence = "\(text), so the path cannot be checked"
     }
 
     /// Call it after the last check. A stray drop is less likely to be the cause than a faulty port.
     package mutating func rank() {
+        assert(ports.count == portSet.count, "BUG: a port was checked twice")
         // The traffic's own drops are a part of their queue's discards, and say more.
         let criticalQueues: Set<Port> = Set(findings.filter { $0.severity == .critical }.compactMap(\.congested?.port))
         let outages: [Finding] = Array(findings.filter(\.isOutage).prefix(PathVerdict.findingsMax))

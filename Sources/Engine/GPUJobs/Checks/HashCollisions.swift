@@ -45,33 +45,38 @@ struct HashCollisions {
     }
 
     /// - Parameter periodic: the jobs that have a step.
-    func find(_ grouping: JobGrouping, periodic: [Int]) async throws -> [FabricProblem] {
+    func check(_ grouping: JobGrouping, periodic: [Int]) async throws -> [SwitchPort: CheckResult] {
         let pass = CollisionPass(jobs: grouping.jobOfNIC, periodic: periodic, leaves: leavesOfNIC)
-        return try await scan.sharedOutputs(pass).ordered { $0.key < $1.key }.flatMap { agent, shared in
-            shared.outputs.ordered { $0.ifIndex < $1.ifIndex }.compactMap {
-                check($0, at: SwitchPort(agent, $0.ifIndex), uplinks: shared.uplinks)
+        return try await scan.sharedOutputs(pass).reduce(into: [:]) { results, shared in
+            for output in shared.value.outputs {
+                let port = SwitchPort(shared.key, output.ifIndex)
+                results[port] = check(output, at: port, uplinks: shared.value.uplinks)
             }
         }
     }
 
-    private func check(_ output: SharedOutput, at port: SwitchPort, uplinks: Set<UInt32>) -> FabricProblem? {
+    private func check(_ output: SharedOutput, at port: SwitchPort, uplinks: Set<UInt32>) -> CheckResult {
         let survey = report.survey
         // What each input would send here during a burst.
         let demands = output.shares.compactMap { input, share in
             survey.load(of: SwitchPort(port.agent, input)).map { share * $0.speed }
         }
         let demand = demands.ordered().reduce(0, +)
-        guard demands.count > 1, let speed = survey.load(of: port)?.speed else { return nil }
-        guard demand >= Self.demandMin * speed, output.burstRate >= Self.burstRateMin * speed else { return nil }
+        let start: Int64 = scan.bins.time(of: output.firstBin)
+        guard let speed = survey.load(of: port)?.speed else { return .unknown }
+        let isOverbooked: Bool = demands.count > 1 && demand >= Self.demandMin * speed
+        guard isOverbooked, output.burstRate >= Self.burstRateMin * speed else { return .healthy(since: start) }
         func isFree(_ other: SwitchPort) -> Bool {
             guard let load = survey.load(of: other), !(load.output > load.speed / 2) else { return false }
             return !output.busyPorts.contains(other.ifIndex)
         }
-        guard let free = parallelPorts(of: port, uplinks: uplinks).first(where: isFree) else { return nil }
+        guard let free = parallelPorts(of: port, uplinks: uplinks).first(where: isFree) else {
+            return .healthy(since: start)
+        }
         let location = report.location(agent: port.agent, ifIndex: port.ifIndex)
         let link = survey.link(at: port)
         var problem = FabricProblem(
-            .hashCollision, .warning, at: location, start: scan.bins.time(of: output.firstBin),
+            .hashCollision, .warning, at: location, start: start,
             "\(output.flowCount) large flows share \(location) during their bursts while "
                 + "\(report.location(agent: free.agent, ifIndex: free.ifIndex).port ?? "") is free: "
                 + output.firstFlows.joined(separator: ", "),
@@ -82,7 +87,7 @@ struct HashCollisions {
         problem.link = link?.name
         problem.peer = link?.peer.map { report.location(agent: $0.agent, ifIndex: $0.ifIndex) }
         problem.findSubjects()
-        return problem
+        return .failing(problem)
     }
 
     /// The other uplinks if it is one, or else the other links to the same switch.

@@ -78,6 +78,12 @@ struct Suspects {
         return suspects.ordered { rank($0) < rank($1) }
     }
 
+    /// Only a job that exchanges data as usual is healthy.
+    func check(_ job: GPUJob, for trouble: GPUJob.Status, at time: Int64) -> CheckResult {
+        if job.status == trouble, let problem = problem(of: job) { return .failing(problem) }
+        return [.running, .slowed].contains(job.status) && job.reason == nil ? .healthy(since: time) : .unknown
+    }
+
     func problem(of job: GPUJob) -> FabricProblem? {
         guard job.status == .stalled || job.status == .slowed else { return nil }
         let current = problems(on: job)

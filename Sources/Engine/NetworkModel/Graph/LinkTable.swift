@@ -187,6 +187,7 @@ package struct LinkTable: Sequence, Sendable {
             firstEnds.insert(link.first, at: end)
             for member in inventory.lags[end] ?? [] { firstEnds.insert(link.first, at: member) }
         }
+        assert(link.ends.allSatisfy { ends(at: $0)?.first == link.first }, "BUG: a link is not found at its ends")
     }
 
     mutating func removeLinks(at port: Endpoint) {
@@ -197,6 +198,7 @@ package struct LinkTable: Sequence, Sendable {
         guard let index = index(of: first) else { return }
         for end in byDevice[first.device].remove(at: index).ends { firstEnds.removeAll(first, of: end.device) }
         count -= 1
+        assert(self.index(of: first) == nil, "BUG: two links had the same first end")
     }
 
     mutating func apply(_ shift: DeviceShift) {

@@ -125,12 +125,14 @@ package struct PortCheck {
         finding.explain(by: try await traffic.drops(filter: nil, agents: .listed(addresses: [port.agent], names: [])))
     }
 
+    /// Steps begin at a second of the clock, so that a finding has the same time and flows in each interval.
+    private var aligned: Range<Int64> { interval.lowerBound / Self.second * Self.second..<interval.upperBound }
     private var step: Int64 { ((Int64(interval.count) - 1) / (Self.stepsMax * Self.second) + 1) * Self.second }
 
     /// Agents limit the rate of notifications, so those of one flow may cover only a moment of the congestion. Their
     /// peak is therefore extended for as long as the port continued to drop.
     private func peakOfDrops(of filter: String, among all: String, at agent: IPAddress) async throws -> Range<Int64>? {
-        let traffic = await RecordedTraffic(service, interval)
+        let traffic = await RecordedTraffic(service, aligned)
         for areNotifications in [true, false] {
             func rates(_ filter: String) async throws -> [Double?] {
                 let definition = FlowDefinition(keys: [], value: "frames", filter: filter, dropped: areNotifications)
@@ -141,7 +143,11 @@ package struct PortCheck {
             }
             guard let own = peak(of: try await rates("(\(filter))&\(all)")) else { continue }
             let period = period(of: plateau(of: try await rates(all).map { $0 ?? 0 }, around: own))
-            return interval.clamped(to: period.lowerBound - Self.delayMax..<period.upperBound + Self.delayMax)
+            let found = interval.clamped(to: period.lowerBound - Self.delayMax..<period.upperBound + Self.delayMax)
+            // A long step also has the flows before and after a burst.
+            let closer = PortCheck(service, survey, in: found)
+            guard 2 * closer.step <= step, !found.isEmpty else { return found }
+            return try await closer.peakOfDrops(of: filter, among: all, at: agent) ?? found
         }
         return nil
     }
@@ -157,7 +163,7 @@ package struct PortCheck {
     private func peakOfCounter(_ name: String, at port: PathVerdict.Port) async throws -> Range<Int64>? {
         let term = try HistoryMetricsQuery.Term("\(port.ifIndex).if\(port.isOutput ? "out" : "in")\(name)")
         var query = HistoryMetricsQuery(
-            [term], agents: .listed(addresses: [port.agent], names: []), interval: interval, step: step)
+            [term], agents: .listed(addresses: [port.agent], names: []), interval: aligned, step: step)
         query.count = 1
         return peak(of: try await service.history.metrics(query).series.first?.points ?? []).map(period)
     }
@@ -178,7 +184,7 @@ package struct PortCheck {
     }
 
     private func period(of steps: Range<Int>) -> Range<Int64> {
-        let start = interval.lowerBound + Int64(steps.lowerBound) * step
+        let start = aligned.lowerBound + Int64(steps.lowerBound) * step
         return interval.clamped(to: start..<start + Int64(steps.count) * step)
     }
 }
