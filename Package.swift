@@ -272,10 +272,11 @@ let package = Package(
         module(
             "Services/TrafficQueries",
             [
-                "AgentCoverage", "AgentRecords", "Alerts", "Bytes", "Clocks", "CountingAnalysis", "CountingScans", "Definitions",
-                "EventLogs", "FabricHealth", "FlowLanguage", "History", "HostLocation", "HostScans", "JSON", "Labels", "MetricCatalogue",
-                "Monitors", "NetworkModel", "PacketCounting", "Queries", "QueryDistribution", "QueryScope", "RecordStorage", "SFlow",
-                "ShardEngine", "Supervision",
+                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Alerts", "BGP", "BGPSpeaker", "Bytes", "Clocks", "ClusterStore",
+                "CountingAnalysis", "CountingScans", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "HostLocation",
+                "HostScans", "HTTPRouter", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel", "NetworkTopology",
+                "OutboundHTTP", "PacketCounting", "Queries", "QueryDistribution", "QueryScope", "RecordStorage", "SFlow", "ShardEngine",
+                "Supervision",
             ], common + requests),
         module(
             "Services/ClusterLeadership",
@@ -301,7 +302,7 @@ let package = Package(
         module(
             "Services/Notifications",
             ["Alerts", "Clocks", "DataFiles", "Definitions", "JSON", "OutboundHTTP", "Timestamps", "Transport", nioCore, logging],
-            common + requests),
+            common + cold),
         module(
             "Services/WorkloadService",
             [
@@ -335,20 +336,20 @@ let package = Package(
         module(
             "API/RestAPI",
             [
-                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes", "Clocks",
-                "ClusterLeadership", "Daemon", "DataFiles", "Definitions", "EventLogs", "ExactStatistics", "FabricHealth", "Facts",
-                "FlowExport", "FlowLanguage", "History", "HostLocation", "HTTPRouter", "Ingest", "JSON", "Labels", "Membership",
-                "MetricCatalogue", "Monitors", "NetworkModel", "NetworkTopology", "Notifications", "OutboundHTTP", "Packets", "Protection",
-                "ProtectionService", "Queries", "QueryDistribution", "QueryScope", "SFlow", "ShardEngine", "SNMP", "SNMPPolling",
-                "Supervision", "Timestamps", "TrafficQueries", "Transport", "Workloads", "WorkloadService", nioCore, logging,
+                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Alerts", "AlertService", "BGP", "BGPSpeaker", "Bytes",
+                "ClusterLeadership", "Daemon", "DataFiles", "Definitions", "EventLogs", "ExactStatistics", "Facts", "FlowExport",
+                "FlowLanguage", "History", "HostLocation", "HTTPRouter", "Ingest", "JSON", "Labels", "Membership", "MetricCatalogue",
+                "Monitors", "NetworkModel", "NetworkTopology", "Notifications", "Packets", "Protection", "ProtectionService", "Queries",
+                "QueryDistribution", "QueryScope", "SFlow", "ShardEngine", "SNMP", "SNMPPolling", "Supervision", "Timestamps",
+                "TrafficQueries", "Transport", "Workloads", "WorkloadService", nioCore, logging,
             ], common + requests),
         module(
             "API/ControlAPI",
             [
                 "ActiveDefinitions", "AgentRecords", "BGP", "BGPSpeaker", "Bytes", "DataFiles", "Definitions", "FlowLanguage", "HTTPRouter",
                 "JSON", "Membership", "MetricCatalogue", "Monitors", "NetBox", "NetworkModel", "NetworkTopology", "Notifications",
-                "Protection", "ProtectionService", "Queries", "QueryDistribution", "QueryScope", "RestAPI", "SFlow", "ShardEngine",
-                "Supervision", "TopologyImport", "TrafficQueries", "Transport", "Workloads", "WorkloadService", nioCore,
+                "Protection", "ProtectionService", "Queries", "QueryDistribution", "QueryScope", "RestAPI", "ShardEngine", "Supervision",
+                "TopologyImport", "TrafficQueries", "Transport", "Workloads", "WorkloadService", nioCore,
             ], common + requests),
         module(
             "API/FabricAPI",
@@ -363,9 +364,9 @@ let package = Package(
             "API/HistoryAPI",
             [
                 "AgentCoverage", "AgentRecords", "Bytes", "Capture", "Definitions", "FabricHealth", "Facts", "FlowLanguage", "History",
-                "HostLocation", "HTTPRouter", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel", "NetworkTopology",
-                "Protection", "ProtectionService", "Queries", "QueryDistribution", "QueryScope", "RestAPI", "SFlow", "ShardEngine",
-                "Timestamps", "TrafficQueries", "Transport", nioCore,
+                "HostLocation", "HTTPRouter", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel", "Protection",
+                "ProtectionService", "Queries", "QueryDistribution", "QueryScope", "RestAPI", "SFlow", "ShardEngine", "Timestamps",
+                "TrafficQueries", "Transport", nioCore,
             ], common + requests),
         module(
             "API/Prometheus",
@@ -381,13 +382,13 @@ let package = Package(
             [
                 "ActiveDefinitions", "Bytes", "CJavaScript", "Clocks", "ClusterStore", "DataFiles", "HTTPRouter", "JSON", "ScriptRuntime",
                 "Supervision", "Transport", "YAML", nioCore, nioPosix, logging,
-            ], common + requests),
+            ], common + cold),
         module(
             "API/Access",
             [
                 "Bytes", "CCrypt", "Clocks", "ClusterStore", "COpenSSL", "DataFiles", "HTTPRouter", "JSON", "RecordStorage", "Secrets",
                 "Supervision", "Transport", nioCore, logging,
-            ], common + requests),
+            ], common + cold),
         module("API/CPages"),
         module(
             "API/WebUI", ["CPages", "DataFiles", "HTTPRouter", "Transport", nioCore], common + cold,

@@ -10,6 +10,7 @@ internal import Monitors
 internal import QueryDistribution
 internal import RestAPI
 internal import ShardEngine
+internal import TrafficQueries
 
 extension FabricRoutes {
     private static let groupingLabelsMax = 4

@@ -64,6 +64,7 @@ extension FabricRoutes {
                 let namesFlows = group.problem != nil && groups.count < 10
                 groups.append(group.json(flows: namesFlows ? try await traffic.largeFlows(on: group.busiest) : nil))
             }
+            request.warn(about: traffic.caveats)
             return response(
                 .members([
                     "history": traffic.status, "count": .count(found.count),
@@ -107,6 +108,7 @@ extension FabricRoutes {
             let inventory = await monitor.current().survey.inventory
             let ports = found.drops.portsJSON(inventory, counters: found.counters, seconds: traffic.seconds, page)
             let flows = found.drops.flowsJSON(inventory, page)
+            request.warn(about: traffic.caveats)
             return response(
                 .members([
                     "history": traffic.status, "reasons": (found.drops + found.others).reasonsJSON,
@@ -139,6 +141,7 @@ extension FabricRoutes {
             let report = await monitor.current()
             let path = try await traffic.path(filter: filter, ends: ends, request.survey(of: report, context))
             let hops = path.json(problems: request.text("to") == nil ? report.problems : [])
+            request.warn(about: traffic.caveats)
             return response(.members(["history": traffic.status, "hops": hops]))
         }.convertingHistoryErrors
     }

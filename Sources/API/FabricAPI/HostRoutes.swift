@@ -15,7 +15,7 @@ internal import QueryDistribution
 internal import QueryScope
 package import RestAPI
 internal import ShardEngine
-internal import TrafficQueries
+package import TrafficQueries
 internal import Transport
 
 package struct HostRoutes: Sendable {
@@ -61,7 +61,8 @@ package struct HostRoutes: Sendable {
                 context.traffic, try request.interval(now: context.queries.now, default: 300))
             var found = try await traffic.locations(of: host, in: hosts.directory, survey)
             if found.isEmpty, request.text("to") == nil {
-                found = survey.locator(of: host).nearest(try await edgeObservations(of: address))
+                found = survey.locator(of: host).nearest(
+                    try await context.traffic.edgeObservations(of: address, count: Self.locationsMax))
             }
             var tunnels: [JSONValue]?
             if case .ip(let ip) = address, try request.isSet("tunnels") {
@@ -92,18 +93,6 @@ package struct HostRoutes: Sendable {
                 return survey.json(attachment, name: host?.name)
             }
             return JSONValue.array(locations)
-        }
-    }
-
-    /// The shards have these without the history, for sFlow-RT's topology functions.
-    private func edgeObservations(of address: HostAddress) async throws -> [HostObservation] {
-        let query = HostQuery(agents: .topology, address: address, hostsMax: HostRoutes.locationsMax)
-        return try await context.queries.gather(query, at: context.queries.now).latestPerPort.map { found in
-            var key = HostObservation.Key(mac: found.host.mac, agent: found.agent, source: found.host.ifIndex)
-            key.vlan = found.host.vlan
-            key.address = found.host.ipv4 ?? found.host.ipv6
-            if case .ip(let ip) = address { key.address = ip }
-            return HostObservation(key, at: found.host.arrival)
         }
     }
 
@@ -181,6 +170,7 @@ package struct HostRoutes: Sendable {
             var check = await PathCheck(ports, hosts.directory)
             check.traffic.branchesMax = try request.branchesMax()
             let (forward, reverse) = try await check.run(from: source, to: destination, filter: filter)
+            request.warn(about: check.traffic.caveats)
             let (status, summary) = check.conclusion(forward.verdict, reverse.verdict)
             let body = JSONValue.members([
                 "status": .string(status.rawValue), "summary": .string(summary),

@@ -3,11 +3,9 @@
 internal import AgentCoverage
 internal import AgentRecords
 internal import Bytes
-internal import Definitions
 internal import History
 internal import HTTPRouter
 internal import JSON
-internal import NetworkTopology
 internal import QueryDistribution
 internal import QueryScope
 internal import RestAPI
@@ -88,7 +86,7 @@ extension HistoryRoutes {
         let (query, result) = try await flows(request, context, hasPoints: wantsRows || request.text("step") != nil)
         request.warn(gaps: result.gaps, oneIn: result.oneIn, isTruncated: result.isTruncated)
         if result.sources.hasSummaries {
-            request.warnings.add("the result is based on summaries of up to \(result.sources.periodText)")
+            request.warn(about: [.summaries(period: result.sources.periodText)])
         }
         let table = wantsRows ? await FlowRows(result, query, context).table(as: format) : table(result, query)
         return try table.response().stating(result.uncertainty)
@@ -132,10 +130,7 @@ extension HistoryRoutes {
             }
             query.mode = mode
         }
-        if query.mode == .edge || query.mode == .core, context.definitions().topology.isEmpty {
-            request.warnings.add("aggMode \(query.mode.rawValue) needs a topology; see /topology/json")
-        }
-        await context.warnAboutAccuracy(of: query, in: request)
+        request.warn(about: await context.traffic.caveats(of: query))
         query.source = request.text("dataSource").map { DataSource($0).map(SourceName.numbered) ?? .named($0) }
         query.count = try request.count ?? query.count
         query.isExact = try request.isSet("exact")

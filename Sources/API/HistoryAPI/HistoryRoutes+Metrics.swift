@@ -96,9 +96,6 @@ extension HistoryRoutes {
                 of: query.agents)
             query = try await selectingByLabels(query, request, context)
             var result = try await context.queries.history.metrics(query)
-            if terms.contains(where: { $0.aggregation != nil }), let cause = result.agentGaps.text() {
-                request.warnings.add("aggregations may lack some ports: \(cause)")
-            }
             if let step = request.text("step"), result.resolution > query.step {
                 let remedy = query.isExact ? "" : "exact=true reads the finest data that is retained, and "
                 request.warnings.add(
@@ -107,11 +104,11 @@ extension HistoryRoutes {
                     \(result.resolution / 60_000_000_000) minutes; \(remedy)/history/usage has five-minute rates
                     """)
             }
-            await context.warnAboutAccuracy(of: query, in: request)
+            request.warn(about: await context.traffic.caveats(of: query, giving: result))
             // The series in Prometheus cannot be filtered in the same way.
             guard query.filter == .none else { return (query, result) }
             await context.prometheusHistory?.complete(
-                &result, query, context.queries.history, warnings: request.warnings)
+                &result, query, context.queries.history, warn: request.warnings.add)
             return (query, result)
         }
     }

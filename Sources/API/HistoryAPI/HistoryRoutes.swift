@@ -7,6 +7,7 @@ internal import JSON
 internal import QueryDistribution
 internal import QueryScope
 package import RestAPI
+internal import TrafficQueries
 
 package enum HistoryRoutes {
     package static func routes(_ context: APIContext) -> [Route] {
@@ -69,24 +70,15 @@ extension RouteRequest {
 
     /// Stored data that was not read deserves a warning in every format.
     func warnAboutUnreadData(in gaps: [HistoryGap]) {
-        if let reason = gaps.compactMap(\.reason).last { warnings.add("a part of the history was not read: \(reason)") }
+        if let reason = gaps.compactMap(\.reason).last { warn(about: [.unreadData(reason: "\(reason)")]) }
     }
 
     /// For formats that cannot say it themselves.
     func warn(gaps: [HistoryGap], oneIn: Int = 1, isTruncated: Bool = false) {
-        if let last = gaps.last {
-            warnings.add(
-                """
-                the history has gaps in this interval: \
-                \(gaps.count > 1 ? "\(gaps.count), the last one " : "")\(last.text)
-                """
-            )
-        }
+        if let last = gaps.last { warn(about: [.gaps(count: gaps.count, last: last.text)]) }
         warnAboutUnreadData(in: gaps)
-        if oneIn > 1 { warnings.add("the result is based on downsampled datagrams, down to 1 in \(oneIn)") }
-        if isTruncated {
-            warnings.add("there were too many keys or ports to rank them all; use a filter or a shorter interval")
-        }
+        if oneIn > 1 { warn(about: [.downsampled(oneIn: oneIn)]) }
+        if isTruncated { warn(about: [.truncated]) }
     }
 }
 

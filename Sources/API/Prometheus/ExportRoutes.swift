@@ -57,7 +57,7 @@ package enum ExportRoutes {
         ) { request in
             let scrape = try FlowScrape(request, agents: try await context.agents(of: request))
             let query = scrape.query(try await scraped.nameOrProblem(of: scrape.definition))
-            await context.warnAboutAccuracy(of: query, scrape.definition, in: request)
+            request.warn(about: await context.traffic.caveats(of: query, scrape.definition))
             let found = try await readingHistory { try await context.traffic.activeFlows(query, at: context.queries.now) }
             guard let answer = found else { return .text("") }
             return request.reporting(
@@ -111,7 +111,7 @@ package enum ExportRoutes {
             let query = context.traffic.countingLAGsOnce(requested, selectedBy: try request.labelSelector())
             context.warnIfUnknown(metrics: query.terms.map(\.reference.metric.name), in: request)
             await context.warnAboutFilters(in: request)
-            await context.warnAboutAccuracy(of: query, in: request)
+            request.warn(about: await context.traffic.caveats(of: query))
             let labels = PrometheusText.labels([("group", request.parameter("group"))])
             var names: Set<String> = []
             var text = ""

@@ -1,4 +1,4 @@
-// Compares a sub-agent's samples with the port counters, which show the loss that no sequence number does.
+// Sums a sub-agent's samples and port counters, whose comparison shows the loss that no sequence number does.
 //
 // Without a drop counter, a loss shows from about 30 %, after six polls.
 
@@ -28,7 +28,7 @@ struct CounterCheck: Sendable {
     mutating func add(_ report: SubAgentReport, explained packets: Double = 0) {
         sampled += report.sampled
         counted += report.counted
-        if report.countedSince >= start + SamplingTest.counterAgeMax { countedWithin += report.counted }
+        if report.countedSince >= start + SamplingComparison.counterAgeMax { countedWithin += report.counted }
         explained += packets
         if report.droppedPackets > 0 { hasDrops = true }
     }
@@ -40,15 +40,16 @@ struct CounterCheck: Sendable {
 
     /// The missing packets for each sampled one; 0 unless more are missing than is explained.
     func shortfall(samplingRate: Double) -> Double {
-        guard sampled.x > 0 else { return 0 }
-        // Offloads change the number of packets, and agents count different headers, so both units must show it.
-        func packets(_ traffic: SubAgentReport.Traffic) -> Double {
-            sampled.y > 0 ? min(traffic.x, traffic.y * sampled.x / sampled.y) : traffic.x
-        }
-        let expected = packets(hasDrops ? counted : countedWithin)
-        let test = SamplingTest(weight: samplingRate, significance: CounterCheck.significance)
-        guard test.isTooLow(sampled.x + explained, for: expected * (1 - CounterCheck.tolerance)) else { return 0 }
-        return packets(counted) / sampled.x - 1
+        let expected = hasDrops ? counted : countedWithin
+        guard sampled.x > 0, expected.x > 0 else { return 0 }
+        let meanPacket = sampled / sampled.x
+        let comparison = SamplingComparison(
+            sampled: (sampled, sampled + meanPacket * explained), weight: meanPacket * samplingRate,
+            counted: (expected * (1 - Self.tolerance), expected), significance: Self.significance)
+        let ratio = counted / sampled
+        // Samples without a frame length can only be compared by their number.
+        guard sampled.y > 0 else { return comparison.packets == .tooLow ? ratio.x - 1 : 0 }
+        return comparison.outcome == .tooLow ? ratio.min() - 1 : 0
     }
 }
 

@@ -8,6 +8,10 @@ package struct PortsByAgent: Equatable, Sendable {
     /// In ascending order, and never empty.
     package var ifIndexes: [IPAddress: [UInt32]] = [:]
 
+    /// The limit of decoded ports. Agents share a list on the wire, so a short message could otherwise stand for
+    /// billions of ports, each of which takes time when it is encoded or compared.
+    static let portsMax = 1 << 24
+
     package init() {}
 
     package subscript(agent: IPAddress) -> [UInt32] { ifIndexes[agent] ?? [] }
@@ -25,10 +29,14 @@ extension PortsByAgent: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
+        var portCount = 0
         for _ in 0..<(try reader.count(minimumBytes: 2)) {
             let ports: [UInt32] = try reader.value()
             guard !ports.isEmpty, zip(ports, ports.dropFirst()).allSatisfy(<) else { throw reader.fault(.badValue) }
-            for agent in try Self.agents(from: &reader) { ifIndexes[agent] = ports }
+            let agents = try Self.agents(from: &reader)
+            guard agents.count <= (Self.portsMax - portCount) / ports.count else { throw reader.fault(.badValue) }
+            portCount += agents.count * ports.count
+            for agent in agents { ifIndexes[agent] = ports }
         }
     }
 

@@ -1,8 +1,7 @@
-// The statistical test of one port's samples against its counters.
+// Sums one port's samples and counters by direction, and names the mismatches that `SamplingComparison` finds.
 //
 // The polls are divided into three consecutive windows. A mismatch must show in each of them, which makes it lasting,
-// and in their sum with a high significance, which prevents false positives among many ports. It must also show in both
-// packets and bytes: offloads change the number of packets, and agents count different headers.
+// and in their sum with a high significance, which prevents false positives among many ports.
 //
 // The test needs a polling interval of at most 80 seconds. From 120 seconds on it has no result.
 
@@ -11,8 +10,7 @@ internal import History
 internal import AgentCoverage
 internal import SFlow
 
-/// Packets, and bytes.
-private typealias Amounts = SIMD2<Double>
+private typealias Amounts = SamplingComparison.Amounts
 
 /// The traffic that some samples stand for.
 private struct Estimate {
@@ -87,19 +85,14 @@ private struct DeviationTest {
     /// Unit: standard deviations.
     let significance: Double
 
-    /// For packets and for bytes: 1 if the samples stand for too many, -1 for too few, 0 if they agree, and nil without
-    /// a counter.
-    func deviations(_ pairing: Pairing, in window: Window) -> [Int?] {
+    func deviations(_ pairing: Pairing, in window: Window) -> SamplingComparison {
         let own = pairing.samples(window)
         let all = own + pairing.others(window)
         let (low, high) = pairing.counters(window)
-        let factor = tolerance + Double(SamplingTest.counterAgeMax) / 1e9 / window.seconds
-        return (0..<2).map { unit in
-            guard high[unit] > 0, all.total[unit] > 0 else { return nil }
-            let test = SamplingTest(weight: all.variance[unit] / all.total[unit], significance: significance)
-            if test.isTooHigh(own.total[unit], for: high[unit] * factor) { return 1 }
-            return test.isTooLow(all.total[unit], for: low[unit] / factor / lossFactor) ? -1 : 0
-        }
+        let factor = tolerance + Double(SamplingComparison.counterAgeMax) / 1e9 / window.seconds
+        return SamplingComparison(
+            sampled: (own.total, all.total), weight: all.variance / all.total,
+            counted: (low / factor / lossFactor, high * factor), significance: significance)
     }
 }
 
@@ -175,7 +168,7 @@ struct PortComparison {
         let lasting = mismatches(in: windows) { pairing in
             let overall = test(significance: 5).deviations(pairing, in: sum)
             let parts = windows.map { test(significance: 1).deviations(pairing, in: $0) }
-            return overall.indices.map { unit in parts.allSatisfy { $0[unit] == overall[unit] } ? overall[unit] : 0 }
+            return overall.confirmed(by: parts)
         }
         // Agreement takes more than a lack of proof, or a marginal mismatch would come and go.
         let recent = mismatches(in: [last]) { test(tolerance: 1.1, significance: 0).deviations($0, in: last) }
@@ -190,15 +183,13 @@ struct PortComparison {
     }
 
     /// nil if nothing is sampled throughout the windows.
-    private func mismatches(in windows: [Window], _ deviations: (Pairing) -> [Int?]) -> [SamplingMismatch]? {
+    private func mismatches(in windows: [Window], _ deviations: (Pairing) -> SamplingComparison) -> [SamplingMismatch]?
+    {
         let sum = windows.reduce(Window(), +)
         func isSampled(_ pairing: Pairing) -> Bool {
             windows.allSatisfy { pairing.samples($0).samples >= PortComparison.samplesMin }
         }
-        func differs(_ pairing: Pairing) -> Bool {
-            let found = deviations(pairing)
-            return [1, -1].contains(found[1]) && found[0] ?? found[1] == found[1]
-        }
+        func differs(_ pairing: Pairing) -> Bool { deviations(pairing).outcome.differs }
         func mismatch(_ kind: SamplingMismatch.Kind, _ pairing: Pairing) -> SamplingMismatch {
             let samples = pairing.samples(sum)
             let (low, high) = pairing.counters(sum)
@@ -233,13 +224,10 @@ struct PortComparison {
             return [mismatch(busier.kind, Pairing(samples: either.samples, counters: busier.own.counters))]
         }
         let match = DeviationTest(tolerance: 1.2, lossFactor: 1, significance: 3)
-        func matches(_ pairing: Pairing) -> Bool {
-            let found = match.deviations(pairing, in: sum)
-            return found[1] == 0 && found[0] ?? 0 == 0
-        }
+        func matches(_ pairing: Pairing) -> Bool { match.deviations(pairing, in: sum).outcome == .agrees }
         // Data and their acknowledgements have similar numbers of packets, so the bytes suffice here.
         if sampled.allSatisfy({ matches($0.opposite) }),
-            sampled.contains(where: { [1, -1].contains(deviations($0.own)[1]) })
+            sampled.contains(where: { deviations($0.own).bytes.differs })
         {
             return [mismatch(.reversed, sampled[0].own)]
         }

@@ -1,6 +1,7 @@
 // Runs all queries about traffic that need the network model, for routes, thresholds and exports alike. It has no state
 // and knows nothing of HTTP: its errors are `QueryError`, `HistoryError` and `HostUnavailable`.
 
+package import BGPSpeaker
 internal import Definitions
 internal import History
 package import Monitors
@@ -12,6 +13,11 @@ package struct TrafficService: Sendable {
     package var fabric: FabricMonitor?
     package var counting: CountingMonitor?
     package var labels: LabelMonitor?
+    package var speaker: Speaker?
+    /// Whether workloads share a host in an interval; nil without workloads.
+    package var hasSharedHost: (@Sendable (Range<Int64>) -> Bool)?
+    package var accuracy: AccuracyCache?
+    package var hasForwardingLoop: @Sendable () -> Bool = { false }
     /// By agent address: when each switch was silent. Unit: nanoseconds since the Unix epoch.
     package var silences: @Sendable () -> [String: [Range<Int64>]] = { [:] }
 

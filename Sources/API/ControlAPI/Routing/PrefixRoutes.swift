@@ -52,7 +52,7 @@ package enum PrefixRoutes {
                 let neighbor = try await Neighbor(request, context, speaker)
                 let top = try TopPrefixes(request, isIPv6: isIPv6)
                 let traffic = try await PrefixTraffic(
-                    of: neighbor, isIPv6: isIPv6, bySource: top.isBySource, count: top.countMax, context, flow)
+                    of: neighbor, isIPv6: isIPv6, bySource: top.isBySource, count: top.ranking.countMax, context, flow)
                 return top.answer(neighbor, traffic, indent: context.indent)
             }
         } + [networks(context, speaker, flow), prefix(context, speaker)]
@@ -136,7 +136,7 @@ package enum PrefixRoutes {
             self.name = name
             status = await speaker?.status(of: name)
             routes = await speaker?.routes(of: name)
-            request.warnIfStale(neighbor: name, status)
+            request.warn(about: context.traffic.caveats(ofNeighbor: name, status))
         }
     }
 }

@@ -1,5 +1,4 @@
-// Where the traffic of a neighbour's agents goes or comes from: the autonomous systems with the most of it, and the
-// paths to them (`/bgp/topnetworks`).
+// The parameters and the response of `/bgp/topnetworks`.
 
 internal import BGP
 internal import HTTPRouter
@@ -15,22 +14,12 @@ struct TopNetworks {
 
     /// - Parameter traffic: of both versions of IP.
     func answer(_ neighbor: PrefixRoutes.Neighbor, _ traffic: [PrefixTraffic], indent: Int) -> HTTPResponse {
-        var networks: [String: Double] = [:]
-        var paths: [String: Double] = [:]
-        // Without a path it is the router's own.
-        let own = neighbor.status?.system.map { [$0] } ?? []
-        for (prefix, value) in traffic.flatMap(\.values) {
-            guard let routes = neighbor.routes, let match = routes.match(prefix) else { continue }
-            let route = routes.route(match)
-            let path = route.path.isEmpty ? own : route.asNumbers
-            if let last = route.path.isEmpty ? own.last : route.originAS { networks["\(last)", default: 0] += value }
-            paths[path.map(String.init).joined(separator: "-"), default: 0] += value
-        }
+        let totals = ASTraffic(traffic, neighbor.routes, neighbor.status)
         return .json(indent: indent) { json in
             json.object { json in
                 json.member("valueTotal", traffic.reduce(0) { $0 + $1.total })
-                json.member("networks") { write(networks, "as", &$0) }
-                json.member("paths") { write(paths, "aspath", &$0) }
+                json.member("networks") { write(totals.byOrigin, "as", &$0) }
+                json.member("paths") { write(totals.byPath, "aspath", &$0) }
             }
         }
     }

@@ -12,6 +12,7 @@ internal import QueryDistribution
 internal import QueryScope
 package import RestAPI
 internal import TopologyImport
+internal import TrafficQueries
 internal import Transport
 
 package enum TopologyImportRoutes {

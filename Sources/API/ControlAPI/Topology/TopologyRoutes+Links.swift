@@ -11,8 +11,8 @@ internal import Queries
 internal import QueryDistribution
 internal import QueryScope
 internal import RestAPI
-internal import SFlow
 internal import ShardEngine
+internal import TrafficQueries
 
 extension TopologyQuestions {
     var links: Route {
@@ -28,7 +28,7 @@ extension TopologyQuestions {
             let listed = page.part(of: links)
             let areFew = listed.count < min(topology.links.count, QueryLimits.agentsMax / 2)
             let agents = areFew ? topology.selector(ofNodes: listed.flatMap { [$0.end1.node, $0.end2.node] }) : .topology
-            let ends = try await linkEnds(of: agents, topology, at: context.queries.now)
+            let ends = try await context.traffic.linkEnds(of: agents, topology, at: context.queries.now)
             return .json(indent: context.indent) { json in
                 json.object { json in
                     for link in listed { json.member(link.name) { write(link, ends, &$0) } }
@@ -61,37 +61,7 @@ extension TopologyQuestions {
             throw HTTPProblem.notFound("link not found; see /topology/links/json")
         }
         let selector = topology.selector(ofNodes: [link.end1.node, link.end2.node])
-        return (link, try await linkEnds(of: selector, topology, at: instant))
-    }
-
-    private static let nodesPerBatch = 500
-
-    /// In batches, because the ports of a large fabric do not fit into a coordinator's memory.
-    func linkCountsByStatus(_ topology: Topology, _ agents: NodeAgents, at instant: Instant) async throws -> [String: Int] {
-        var isUp = [(end1: Bool?, end2: Bool?)](repeating: (nil, nil), count: topology.links.count)
-        var linksOfNode: [String: [Int]] = [:]
-        for (index, link) in topology.links.enumerated() {
-            for end in [link.end1, link.end2] { linksOfNode[end.node, default: []].append(index) }
-        }
-        let nodes = Array(linksOfNode.keys)
-        for start in stride(from: 0, to: nodes.count, by: Self.nodesPerBatch) {
-            let batch = nodes[start...].prefix(Self.nodesPerBatch)
-            let selector = topology.selector(ofNodes: Array(batch))
-            let ends = LinkEnds(try await context.queries.gather(PortQuery(agents: selector), at: instant), agents)
-            for node in batch {
-                for index in linksOfNode[node] ?? [] {
-                    let link = topology.links[index]
-                    if link.end1.node == node { isUp[index].end1 = ends.port(at: link.end1)?.isUp }
-                    if link.end2.node == node { isUp[index].end2 = ends.port(at: link.end2)?.isUp }
-                }
-            }
-        }
-        return isUp.reduce(into: [:]) { $0[LinkEnds.status(isUp1: $1.end1, isUp2: $1.end2), default: 0] += 1 }
-    }
-
-    private func linkEnds(of selector: AgentSelector, _ topology: Topology, at instant: Instant) async throws -> LinkEnds {
-        let agents = NodeAgents(try await context.queries.gather(AgentQuery(agents: selector), at: instant), topology)
-        return LinkEnds(try await context.queries.gather(PortQuery(agents: selector), at: instant), agents)
+        return (link, try await context.traffic.linkEnds(of: selector, topology, at: instant))
     }
 
     var linkMetrics: Route {
@@ -119,7 +89,8 @@ extension TopologyQuestions {
             var answers: [MetricAnswer] = []
             for end in ends {
                 let port = ports.port(at: end)
-                answers += try await metrics(terms, at: port, restOfLAG: port.map { ports.restOfLAG(at: $0, link) } ?? [], instant)
+                answers += try await context.traffic.metrics(
+                    terms, at: port, restOfLAG: port.map { ports.restOfLAG(at: $0, link) } ?? [], instant)
             }
             return .json(indent: context.indent) { json in
                 json.array { json in
@@ -129,24 +100,4 @@ extension TopologyQuestions {
         }
     }
 
-    private func metrics(
-        _ terms: [MetricTerm], at port: PortSummary?, restOfLAG: [PortSummary], _ instant: Instant
-    ) async throws -> [MetricAnswer] {
-        guard let port else { return terms.map { MetricAnswer($0, MetricPartial(needs: []), quartiles: nil) } }
-        func query(_ terms: [MetricTerm]) async throws -> [MetricAnswer] {
-            try await context.queries.metrics(
-                MetricQuery(agents: .listed(addresses: [port.agent], names: []), terms: terms, filter: .none), at: instant)
-        }
-        var answers = try await query(terms.map { $0.at(port.source) })
-        // Agents sample either at the aggregate or at its members, whichever the topology names.
-        for (index, term) in terms.enumerated() where !restOfLAG.isEmpty && answers[index].value == nil && term.reference.source == nil {
-            let parts = try await query(restOfLAG.prefix(QueryLimits.metricsMax).map { term.maximum(at: $0.source) })
-            answers[index] = MetricAnswer(term, sumOfFlows: parts, at: Place(agent: port.agent, source: port.source))
-        }
-        return answers
-    }
-}
-
-extension PortSummary {
-    fileprivate var source: SourceName { .numbered(DataSource(classNumber: 0, index: ifIndex)) }
 }

@@ -12,6 +12,7 @@ internal import Queries
 internal import QueryDistribution
 internal import QueryScope
 package import RestAPI
+internal import TrafficQueries
 
 package enum TopologyRoutes {
     /// - Parameter definitions: provides the topology.
@@ -135,7 +136,7 @@ struct TopologyQuestions: Sendable {
             let instant = context.queries.now
             let found = try await context.queries.gather(AgentQuery(agents: .all), at: instant)
             let agents = NodeAgents(found, topology)
-            let links = try await linkCountsByStatus(topology, agents, at: instant)
+            let links = try await context.traffic.linkCountsByStatus(topology, agents, at: instant)
             let nodes = Dictionary(grouping: topology.nodes) { agents.status($0.name) }.mapValues(\.count)
             return .json(indent: context.indent) { json in
                 json.object { json in

@@ -8,6 +8,7 @@ internal import Labels
 internal import Monitors
 internal import QueryDistribution
 internal import RestAPI
+internal import TrafficQueries
 internal import Transport
 
 enum UsageRoutes {
@@ -76,7 +77,7 @@ enum UsageRoutes {
         let result = try await context.queries.history.usage(selection.query)
         let table = context.labels?.latest?.table
         let report = UsageReport(result, selection, count: unlabeled.count) { table?.devices[$0]?.name }
-        await context.warnAboutAccuracy(of: selection.query, in: request)
+        request.warn(about: await context.traffic.caveats(of: selection.query))
         warn(about: report, in: request)
         if try request.count == nil, report.omitsRows, unlabeled.count < UsageQuery.countMax {
             request.warnings.add(

@@ -85,10 +85,7 @@ enum FlowRoutes {
         ) { request in
             let query = try activeQuery(request, agents: try await context.agents(of: request))
             context.warnIfUnknown([query.flow], of: .flow, in: request)
-            await context.warnAboutAccuracy(of: query, in: request)
-            if context.queries.isFabricWide(query.flow), query.mode != .dedup, context.definitions().topology.isEmpty {
-                request.warnings.add("flow '\(query.flow)' has aggMode edge, which needs a topology; see /topology/json")
-            }
+            request.warn(about: await context.traffic.caveats(of: query))
             let instant = context.queries.now
             let answer = try await readingHistory { try await context.traffic.activeFlows(query, at: instant) }
             if answer?.isTruncated == true, query.maxFlows == ActiveFlowsQuery.maxFlowsMax {

@@ -8,6 +8,7 @@ internal import JSON
 internal import Monitors
 internal import NetworkTopology
 internal import NIOCore
+package import TrafficQueries
 internal import Transport
 internal import Workloads
 internal import WorkloadService

@@ -77,7 +77,7 @@ package enum MetricRoutes {
             let query = context.traffic.countingLAGsOnce(requested, selectedBy: try request.labelSelector())
             context.warnIfUnknown(metrics: query.terms.map(\.reference.metric.name), in: request)
             await context.warnAboutFilters(in: request)
-            await context.warnAboutAccuracy(of: query, in: request)
+            request.warn(about: await context.traffic.caveats(of: query))
             let instant = context.queries.now
             let answers = try await context.queries.metrics(query, at: instant)
             return .json(indent: context.indent) { json in

@@ -9,6 +9,7 @@ internal import Queries
 internal import QueryDistribution
 internal import QueryScope
 internal import ShardEngine
+internal import TrafficQueries
 internal import Transport
 
 enum TableRoutes {
@@ -40,7 +41,7 @@ enum TableRoutes {
                     filter: try context.filter(request, except: request.optionNames), in: context.names)
             }
             context.warnIfUnknown(query.columns, in: request)
-            await context.warnAboutFlows(among: query.columns.listedNames, at: agents, in: request)
+            request.warn(about: await context.traffic.caveats(ofFlowsAmong: query.columns.listedNames, at: agents))
             await context.warnAboutFilters(in: request, except: request.optionNames)
             let instant = context.queries.now
             let format = TableFormat(instant: instant, indent: context.indent)
@@ -68,7 +69,7 @@ enum TableRoutes {
                 )
             }
             context.warnIfUnknown(columns, in: request)
-            await context.warnAboutFlows(among: columns.listedNames, at: agents, in: request)
+            request.warn(about: await context.traffic.caveats(ofFlowsAmong: columns.listedNames, at: agents))
             await context.warnAboutFilters(in: request, except: request.optionNames)
             let metrics: [MetricReference]? = if case .anyOf(let metrics) = columns { metrics } else { nil }
             let objects = TextQuery(agents: agents, filter: filter, form: .objects(of: metrics, indent: context.indent))

@@ -19,6 +19,7 @@ package import Supervision
 package import TrafficQueries
 package import Transport
 package import Workloads
+internal import WorkloadService
 
 package struct APIContext: Sendable {
     package private(set) var queries: QueryCoordinator
@@ -26,7 +27,7 @@ package struct APIContext: Sendable {
     /// nil when BGP is disabled.
     package var speaker: Speaker?
     package var workloads = CurrentWorkloads()
-    let accuracyChecks = CachedChecks<AccuracyCheck, Bool>()
+    private let accuracy = AccuracyCache()
     /// Spaces per level in JSON answers.
     package var indent: Int
     /// `<major>.<minor>-<build>`
@@ -87,6 +88,10 @@ extension APIContext {
         traffic.fabric = fabricMonitor
         traffic.counting = counting
         traffic.labels = labels
+        traffic.speaker = speaker
+        if workloads.table.count > 0 { traffic.hasSharedHost = { workloads.table.hasSharedHost(in: $0) } }
+        traffic.accuracy = accuracy
+        traffic.hasForwardingLoop = { forwarding.contains { $0.looped > 0 } }
         traffic.silences = { [alerts] in alerts?.silences ?? [:] }
         return traffic
     }

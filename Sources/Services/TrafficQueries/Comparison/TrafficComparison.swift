@@ -22,6 +22,8 @@ package struct TrafficComparison {
     package let before: Side, during: Side
     /// Empty if either interval was not recorded.
     package private(set) var dimensions: [(dimension: TrafficDimension, rates: RateComparison)] = []
+    /// The caveats that apply to both sides.
+    private let queryCaveats: [Caveat]
     private let traffic: TrafficService
 
     /// Number of flows that are read for each dimension and interval.
@@ -49,6 +51,7 @@ package struct TrafficComparison {
             return side
         }
         self.traffic = traffic
+        queryCaveats = await traffic.caveats(of: query)
         before = try await read(baseline)
         during = try await read(query.interval)
         guard before.result.seconds > 0, during.result.seconds > 0 else { return }
@@ -65,6 +68,7 @@ package struct TrafficComparison {
     /// The comparison is complete if there are none.
     package func warnings(naming name: (IPAddress) -> String) -> [String] {
         var found = warnings(about: "baseline", before, name) + warnings(about: "interval", during, name)
+        found += queryCaveats.compactMap { $0.text(about: "comparison") }
         if dimensions.contains(where: \.rates.isTruncated) {
             found.append(
                 "Only the largest \(Self.depth) entries of each list were compared, so some changes may be missing")

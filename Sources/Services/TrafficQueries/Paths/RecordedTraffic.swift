@@ -15,13 +15,17 @@ package import QueryScope
 internal import SFlow
 
 package struct RecordedTraffic {
-    let history: HistoryCoordinator
+    private let service: TrafficService
     let interval: Range<Int64>
     private let readsTunnels: Bool
     package private(set) var isDisabled = false
     var isTruncated = false
     /// nil before the first query.
     private var recorded: (seconds: Double, hasGaps: Bool, oneIn: Int)?
+    /// What the samples lack, by the first query that showed any loss. Later queries cover fewer agents.
+    private var recordingCaveats: [Caveat] = []
+    /// The agents that contribute to the results.
+    private var samplingAgents: Set<IPAddress> = []
     /// Limits a path to its largest branches, and to the drops of as many ports.
     package var branchesMax: Int?
     /// The number of ports whose counters locate and weigh drops, even if fewer are listed.
@@ -33,15 +37,22 @@ package struct RecordedTraffic {
     private static let tunnelsPerPortMax = 8
 
     package init(_ traffic: TrafficService, _ interval: Range<Int64>) async {
-        history = traffic.history
-        readsTunnels = await history.readsTunnels
+        service = traffic
+        readsTunnels = await traffic.history.readsTunnels
         self.interval = interval
     }
 
+    var history: HistoryCoordinator { service.history }
     var tupleKeys: [String] { FlowTuple.keys(readsTunnels: readsTunnels) }
 
     package var seconds: Double { recorded?.seconds ?? 0 }
     var isComplete: Bool { recorded?.hasGaps == false && !isTruncated }
+
+    package var caveats: [Caveat] {
+        guard !samplingAgents.isEmpty else { return recordingCaveats }
+        let agents = AgentSelector.listed(addresses: samplingAgents, names: [])
+        return recordingCaveats + service.samplingCaveats(at: agents, before: interval.upperBound)
+    }
 
     /// nil if the history was not needed.
     package var status: JSONValue? {
@@ -50,11 +61,13 @@ package struct RecordedTraffic {
                 "the history is disabled, so flows, paths and drop reasons are not available: remove --history-memory 0"
             return .members(["enabled": .bool(false), "warning": .string(warning)])
         }
+        let warnings = caveats.map { JSONValue.string($0.text) }
         return recorded.map {
             .members([
                 "enabled": .bool(true), "from": .time(interval.lowerBound), "to": .time(interval.upperBound),
-                "recordedSeconds": .number($0.seconds), "complete": .bool(isComplete), "oneIn": .count($0.oneIn),
-                "truncated": isTruncated ? .bool(true) : nil,
+                "recordedSeconds": .number($0.seconds), "complete": .bool(isComplete && warnings.isEmpty),
+                "oneIn": .count($0.oneIn),
+                "truncated": isTruncated ? .bool(true) : nil, "warnings": warnings.isEmpty ? nil : .array(warnings),
             ])
         }
     }
@@ -90,6 +103,9 @@ package struct RecordedTraffic {
         // Later queries may cover only some agents, and so miss the gaps of others.
         let earlier = recorded ?? (seconds: result.seconds, hasGaps: false, oneIn: 1)
         recorded = (earlier.seconds, earlier.hasGaps || !result.gaps.isEmpty, max(earlier.oneIn, result.oneIn))
+        if recordingCaveats.isEmpty { recordingCaveats = result.recordingCaveats }
+        // The sampling rate does not apply to drop notifications.
+        if !dropped { samplingAgents.formUnion(result.flows.compactMap { $0.place?.agent }) }
         return result.flows.compactMap { flow in
             let fields = flow.key.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
             return fields.count == keys.count ? flow.place.map { (fields, $0, flow) } : nil

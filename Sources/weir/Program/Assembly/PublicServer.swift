@@ -18,6 +18,7 @@ internal import RestAPI
 internal import Settings
 internal import Supervision
 internal import Synchronization
+internal import TrafficQueries
 internal import Transport
 internal import WebUI
 internal import WorkloadService

@@ -1,14 +1,14 @@
 // Switches in groups, with their incidents and load. The size of the result follows the groups, not the switches.
 
-internal import Alerts
+package import Alerts
 internal import Bytes
 internal import Definitions
-internal import FabricHealth
-internal import JSON
-internal import Labels
+package import FabricHealth
+package import JSON
+package import Labels
 internal import NetworkModel
 
-struct FabricMap {
+package struct FabricMap {
     private struct Switch {
         let state: SwitchState
         /// Indices in `incidents`, in ascending order.
@@ -26,7 +26,7 @@ struct FabricMap {
     /// The upper limits of the classes of utilization, except for the last one. Unit: percent.
     private static let loadLimits: [Double] = [1, 5, 20, 50, 80]
 
-    init(_ states: [SwitchState], incidents: [Incident], scope: LabelScope) {
+    package init(_ states: [SwitchState], incidents: [Incident], scope: LabelScope) {
         let ranked = incidents.filter { $0.severity > .info }.ordered { $0.severity > $1.severity }
         var indicesByAgent: [IPAddress: [Int]] = [:]
         for (index, incident) in ranked.enumerated() {
@@ -46,7 +46,7 @@ struct FabricMap {
     }
 
     /// Groups are in the order of their most urgent switches, so a page never hides the worst.
-    func json(groupedBy names: [String], page: ListPage, switchesMax: Int) -> JSONValue {
+    package func json(groupedBy names: [String], page: ListPage, switchesMax: Int) -> JSONValue {
         var order: [[String?]] = []
         var groups: [[String?]: [Switch]] = [:]
         let matching = switches.filter { page.matches([$0.state.name, $0.state.agent.description]) }

@@ -1,4 +1,4 @@
-// Why a result of flows may be too low or too high. Every route states the same ones.
+// Why a result about traffic may be too low or too high. Every route states the same ones.
 
 package import AgentCoverage
 package import AgentRecords
@@ -27,6 +27,24 @@ package enum Caveat: Sendable {
     case missingPayload
     case unknownRoles
     case repeatedPackets
+    case missingPorts(cause: String)
+    case unreadData(reason: String)
+
+    // JSON responses have members for these.
+    case gaps(count: Int, last: String)
+    case downsampled(oneIn: Int)
+    case truncated
+    case summaries(period: String)
+
+    // These follow from the query and the configuration.
+    case unknownEdgePorts
+    case flowNeedsTopology(String)
+    case modeNeedsTopology(HistoryFlowsQuery.Mode)
+    case partialTopology
+    case lagOverlap
+    case forwardingLoop
+    case sharedHost
+    case staleRoutes(neighbor: String)
 
     package var text: String {
         switch self {
@@ -67,6 +85,24 @@ package enum Caveat: Sendable {
                 + "see /fabric/roles/json"
         case .repeatedPackets:
             "some packets may count twice, as after NAT, so the values may be too high; see /fabric/roles/json"
+        case .missingPorts(let cause): "aggregations may lack some ports: \(cause)"
+        case .unreadData(let reason): "a part of the history was not read: \(reason)"
+        case .gaps(let count, let last):
+            "the history has gaps in this interval: \(count > 1 ? "\(count), the last one " : "")\(last)"
+        case .downsampled(let oneIn): "the result is based on downsampled datagrams, down to 1 in \(oneIn)"
+        case .truncated: "there were too many keys or ports to rank them all; use a filter or a shorter interval"
+        case .summaries(let period): "the result is based on summaries of up to \(period)"
+        case .unknownEdgePorts: "edge ports are unknown without a topology; use aggMode=dedup, or see /topology/json"
+        case .flowNeedsTopology(let name): "flow '\(name)' has aggMode edge, which needs a topology; see /topology/json"
+        case .modeNeedsTopology(let mode): "aggMode \(mode.rawValue) needs a topology; see /topology/json"
+        case .partialTopology:
+            "the topology is partial, so a sum over its edge ports may count packets twice; see /fabric/roles/json"
+        case .lagOverlap:
+            "the sum may count packets twice, at a LAG and at its members; exclude the LAGs by iftype or ifname"
+        case .forwardingLoop: "forwarded datagrams have looped, so some samples may count twice; run weir doctor"
+        case .sharedHost:
+            "some workloads share a host, whose traffic counts for the one that started last; see /workloads/owners/json"
+        case .staleRoutes(let name): "the BGP session with \(name) is down, so its routes may be stale or missing"
         }
     }
 
@@ -96,11 +132,18 @@ package enum Caveat: Sendable {
 }
 
 extension HistoryFlows {
-    func caveats(for query: HistoryFlowsQuery) -> [Caveat] {
+    /// What the recorded samples lack, however they are aggregated.
+    var recordingCaveats: [Caveat] {
         var found: [Caveat] = []
         if coverage.lostShare >= CoverageSummary.notableShare {
             found.append(.lostSamples(share: coverage.lostShare, coverage.gaps))
         }
+        if lacksPayload { found.append(.missingPayload) }
+        return found
+    }
+
+    func caveats(for query: HistoryFlowsQuery) -> [Caveat] {
+        var found = recordingCaveats
         if range != nil, lacksShards { found.append(.missingShards) }
         if !unsampledAgents.isEmpty { found.append(.unsampledSwitches(unsampledAgents)) }
         if !lateAgents.isEmpty { found.append(.lateSampling(lateAgents)) }
@@ -113,7 +156,6 @@ extension HistoryFlows {
         if isInconclusive { found.append(.nothingFound(below: upperBound)) }
         if matchesOnlyRepeats { found.append(.onlyRepeats) }
         if oneIn > 1, query.definition.value.hasPrefix("count:") { found.append(.downsampledCounts) }
-        if lacksPayload { found.append(.missingPayload) }
         return found + (uncertainty?.caveats ?? [])
     }
 }

@@ -5,8 +5,9 @@
 // Credentials in the URL are sent as Basic authentication, and no proxy is used.
 
 internal import Bytes
+internal import ClusterStore
 package import History
-package import HTTPRouter
+internal import HTTPRouter
 internal import JSON
 internal import OutboundHTTP
 internal import QueryScope
@@ -45,7 +46,7 @@ package struct PrometheusHistory: Sendable {
     /// Leaves the result as it is if Prometheus fails or has no data.
     package func complete(
         _ result: inout HistoryMetrics, _ query: HistoryMetricsQuery, _ history: HistoryCoordinator,
-        warnings: ResponseWarnings
+        warn: (String) -> Void
     )
         async
     {
@@ -63,13 +64,13 @@ package struct PrometheusHistory: Sendable {
             for term in query.terms.indices {
                 let listed = result.series.filter { $0.term == term }.compactMap(\.port)
                 if listed.count > Self.namedPortsMax, listed.count >= query.count {
-                    warnings.add(
+                    warn(
                         "only the first \(Self.namedPortsMax) ports are certain to have their points from Prometheus")
                 }
                 found += try await series(term, query, including: listed, older: older, of: stepCount, deadline)
             }
         } catch {
-            return warnings.add("failed to read older port counters from Prometheus: \(error)")
+            return warn("failed to read older port counters from Prometheus: \(error)")
         }
         func start(_ step: Int) -> Int64 {
             min(query.interval.lowerBound + Int64(step) * query.step, query.interval.upperBound)
@@ -79,7 +80,7 @@ package struct PrometheusHistory: Sendable {
             filled.insert(start(step)..<start(step + 1))
         }
         guard !filled.isEmpty else {
-            return warnings.add("Prometheus has no port counters for the time before the history")
+            return warn("Prometheus has no port counters for the time before the history")
         }
 
         // A port that ranks first only in Prometheus needs its recent steps, too.
@@ -93,7 +94,7 @@ package struct PrometheusHistory: Sendable {
             wider.extraPorts.keys.contains(where: { term in recent.count { $0.term == term } >= query.count })
         {
             do { recent = try await history.metrics(wider).series } catch {
-                warnings.add("failed to read the recent counters of ports that were ranked by Prometheus: \(error)")
+                warn("failed to read the recent counters of ports that were ranked by Prometheus: \(error)")
             }
         }
         result.replace(joined(found, recent, at: older), at: filled, until: start(older), query)
@@ -211,7 +212,7 @@ package struct PrometheusHistory: Sendable {
         }
         // Without nocache, VictoriaMetrics aligns the steps differently.
         let target =
-            "/api/v1/query_range?query=\(PercentCoding.encode(expression))&\(seconds.joined(separator: "&"))&nocache=1"
+            "/api/v1/query_range?query=\(percentEncoded(expression))&\(seconds.joined(separator: "&"))&nocache=1"
         let timeout = max(1, ContinuousClock.now.duration(to: deadline) / .seconds(1))
         let response = try await client.send(
             OutboundRequest(
