@@ -274,7 +274,7 @@ let package = Package(
             [
                 "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Alerts", "BGP", "BGPSpeaker", "Bytes", "Clocks", "ClusterStore",
                 "CountingAnalysis", "CountingScans", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "HostLocation",
-                "HostScans", "HTTPRouter", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel", "NetworkTopology",
+                "HostScans", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel", "NetworkTopology",
                 "OutboundHTTP", "PacketCounting", "Queries", "QueryDistribution", "QueryScope", "RecordStorage", "SFlow", "ShardEngine",
                 "Supervision",
             ], common + requests),

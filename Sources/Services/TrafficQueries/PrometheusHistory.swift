@@ -7,7 +7,6 @@
 internal import Bytes
 internal import ClusterStore
 package import History
-internal import HTTPRouter
 internal import JSON
 internal import OutboundHTTP
 internal import QueryScope

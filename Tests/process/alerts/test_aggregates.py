@@ -167,3 +167,5 @@ def test_a_lost_worker_makes_totals_lower_bounds():
         total = server.ask("/history/flows/ALL/json?aggMode=dedup")
         equal("upper bounds", [total.json["range"][1], total.json["flows"][0]["range"][1]], [None, None])
         check("the cause", "some shards is missing" in str(total.headers), total.headers)
+        comparison = server.json("/history/compare/ALL/json")
+        check("a comparison states it too", "some shards is missing" in str(comparison["warnings"]), comparison)

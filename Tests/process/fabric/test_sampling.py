@@ -103,8 +103,13 @@ def test_samples_and_counters(directory):
         flagged = [bool(agent.expected) for agent in AGENTS.values()]
         wait_equal("the flows of those agents have a warning", lambda: list(map(is_flagged, names)), flagged)
         for address, name in names.items():
-            warnings = server.json(f"/history/compare/{address}/json?from=-60s&aggMode=max")["warnings"]
-            equal(f"so has a comparison: {name}", "disagree" in str(warnings), bool(AGENTS[name].expected))
+            comparison = server.get(f"/history/compare/{address}/json?from=-60s&aggMode=max")
+            hops = server.get(f"/fabric/path/json?filter=agent={address}")
+            for response, status in (comparison, comparison.json), (hops, hops.json["history"]):
+                texts = [status.get("warnings"), response.headers.get_all("warning")]
+                stated = ["disagree" in str(text) for text in texts]
+                equal(f"so have comparisons and paths: {name}", stated, [bool(AGENTS[name].expected)] * 2)
+                check("which are then not complete", not (stated[0] and status["complete"]), status)
     of = {
         name: [problem for problem in found if problem["location"]["agent"] == address]
         for address, name in names.items()

@@ -126,6 +126,8 @@ def test_lost_share(directory):
             equal("the warning", "lower bounds" in " ".join(response.headers.get_all("warning", [])), share > 0)
             equal("the gaps", [gap["cause"] for gap in result["agentGaps"]], causes)
             equal("unknown is not zero", result["other"]["points"][0], None if causes else 0)
+            drops = server.json(f"/fabric/drops/json?agent={stream.agent}&{between(start, FAULT, SECONDS - 1)}")
+            equal("drops have the same warning", "lower bounds" in str(drops["history"].get("warnings")), share > 0)
         interval = f"{between(start, FAULT, SECONDS - 1)}&baselineFrom={start}"
         for agent, has_dropped in [("10.0.0.2", True), ("10.0.0.4", False), ("10.0.0.7", False)]:
             total = server.json(f"/history/compare/{agent}/json?aggMode=sum&{interval}")["total"]

@@ -112,6 +112,7 @@ package struct PathCheck {
         if !traffic.isComplete, !path.isTruncated {
             verdict.unchecked.append("The history does not cover all traffic of this interval")
         }
+        verdict.unchecked += traffic.recordingCaveats.compactMap { $0.text(about: "interval") }
         return Outcome(verdict: verdict, path: path, filter: filter)
     }
 

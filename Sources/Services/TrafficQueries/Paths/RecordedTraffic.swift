@@ -23,7 +23,7 @@ package struct RecordedTraffic {
     /// nil before the first query.
     private var recorded: (seconds: Double, hasGaps: Bool, oneIn: Int)?
     /// What the samples lack, by the first query that showed any loss. Later queries cover fewer agents.
-    private var recordingCaveats: [Caveat] = []
+    private(set) var recordingCaveats: [Caveat] = []
     /// The agents that contribute to the results.
     private var samplingAgents: Set<IPAddress> = []
     /// Limits a path to its largest branches, and to the drops of as many ports.

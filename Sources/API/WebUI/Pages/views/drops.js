@@ -66,7 +66,7 @@ function reasonsNote({ enabled, complete, truncated }) {
   if (!enabled) return 'not available: the history is disabled';
   const ranking = 'ranked by estimated rate, because agents limit notifications';
   if (truncated) return `${ranking}; rates are approximate with so many drops: narrow the scope or range`;
-  return complete ? ranking : `${ranking}; part of this range was not recorded`;
+  return complete ? ranking : `${ranking}; the samples of this range are incomplete`;
 }
 
 refresh(byId('details'), async (signal) => {
