@@ -430,7 +430,7 @@ let package = Package(
             name: "AlertServiceTests",
             dependencies: [
                 "ActiveDefinitions", "AgentRecords", "Alerts", "AlertService", "Bytes", "Clocks", "DatagramBuilding", "Definitions",
-                "EventLogs", "FabricHealth", "FairWaiting", "Ingest", "JSON", "MetricCatalogue", "Monitors", "Notifications",
+                "EventLogs", "FabricHealth", "FairWaiting", "History", "Ingest", "JSON", "MetricCatalogue", "Monitors", "Notifications",
                 "QueryDistribution", "RecordStorage", "SFlow", "ShardEngine", "SimulatedTime", "Supervision", "TrafficQueries", "Wire",
                 "Worker", logging,
             ], swiftSettings: common),
