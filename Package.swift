@@ -182,13 +182,13 @@ let package = Package(
             "Engine/CountingScans",
             [
                 "AgentCoverage", "AgentRecords", "Bytes", "CountingAnalysis", "FlowLanguage", "History", "NetworkTopology",
-                "PacketCounting", "Packets", "QueryScope", "SFlow", "Wire",
+                "PacketCounting", "Packets", "QueryScope", "SFlow", "Vectors", "Wire",
             ], pure),
         module(
             "Engine/HostScans",
             [
                 "AgentCoverage", "AgentRecords", "Bytes", "FlowLanguage", "History", "HostLocation", "Packets", "QueryScope", "SFlow",
-                "Wire",
+                "Vectors", "Wire",
             ], pure),
         module("Engine/SamplingScans", ["AgentCoverage", "AgentRecords", "Bytes", "History", "QueryScope", "SFlow", "Wire"], pure),
         module("Engine/RDMAScans", ["Bytes", "History", "Packets", "QueryScope", "SFlow", "Wire"], pure + busy + quicklyOptimized),
@@ -449,9 +449,9 @@ let package = Package(
             name: "HistoryTests",
             dependencies: [
                 "AgentCoverage", "AgentRecords", "Bytes", "Capture", "CountingAnalysis", "CountingScans", "DataFiles", "DatagramBuilding",
-                "FlowLanguage", "History", "HistoryStorage", "Labels", "NetworkModel", "NetworkTopology", "ObjectStorage", "PacketBuilding",
-                "PacketCounting", "Packets", "Queries", "QueryScope", "RDMAScans", "SamplingScans", "SeededRandom", "SFlow", "ShardEngine",
-                "Vectors", "Wire", "Workloads", logging,
+                "FlowLanguage", "History", "HistoryStorage", "HostLocation", "HostScans", "Labels", "NetworkModel", "NetworkTopology",
+                "ObjectStorage", "PacketBuilding", "PacketCounting", "Packets", "Queries", "QueryScope", "RDMAScans", "SamplingScans",
+                "SeededRandom", "SFlow", "ShardEngine", "Vectors", "Wire", "Workloads", logging,
             ], swiftSettings: common),
         .testTarget(
             name: "FabricHealthTests",

@@ -80,7 +80,7 @@ struct EvidencePart: Sendable {
         body = .decoded(evidence)
     }
 
-    fileprivate func evidence() throws(WireError) -> CountingEvidence {
+    func evidence() throws(WireError) -> CountingEvidence {
         switch body {
         case .decoded(let evidence): evidence
         case .encoded(let message): try message.decode(CountingEvidence.self)

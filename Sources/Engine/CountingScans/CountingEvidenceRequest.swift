@@ -1,5 +1,7 @@
 // The scan that collects the evidence for counting rules in one process.
 
+internal import FlowLanguage
+internal import Vectors
 internal import AgentRecords
 internal import CountingAnalysis
 package import History
@@ -26,8 +28,12 @@ struct CountingEvidenceRequest: HistoryRequest {
         var report = ScanReport()
         report.summaries = readSummaries(context) { collector.add($0, sample: $1) }
         for part in selection.betweenSummaries {
-            let scan = DatagramScan(part, context, for: .datagrams)
-            report.merge(scan.run { collector.add($0.entry, $1, of: $0.agent, weight: $0.weight) })
+            let scanned = DatagramScan(part, context, for: .framesOnce).run {
+                try collector.add($0)
+            } general: {
+                collector.add($0.entry, $1, of: $0.agent, weight: $0.weight)
+            }
+            report.merge(scanned)
         }
         collector.evidence.seal()
         return Scanned(report: report, result: EvidencePart(collector.evidence))
@@ -80,6 +86,21 @@ private struct EvidenceCollector: FlowSampleVisitor {
         decodeSamples(bytes, header, into: &self)
     }
 
+    mutating func add(_ columns: SampleColumns) throws {
+        guard evidence.count <= request.observationsMax else { return }
+        let (samples, packets) = (try columns.samples(), try columns.packets())
+        let hasGateway = try columns.hasRecord(.extendedGateway)
+        columns.forEachDatagram { datagram, rows in
+            guard evidence.count <= request.observationsMax else { return }
+            begin(datagram.agent, at: datagram.entry.arrival, weight: datagram.weight)
+            for row in rows where select(samples[row]) {
+                if hasGateway[row] { evidence.bgpAgents.insert(datagram.agent.currentAddress) }
+                observation.packet = packets[row]
+                addObservation()
+            }
+        }
+    }
+
     mutating func add(_ row: EvidenceRow, sample: RawSpan) {
         begin(row.agent, at: row.arrival, weight: row.weight)
         self.row = row
@@ -95,15 +116,19 @@ private struct EvidenceCollector: FlowSampleVisitor {
     }
 
     mutating func beginFlowSample(_ sample: FlowSample) -> Bool {
-        isSelected = false
         var sample = inferred.completed(sample)
         if let row { sample.isInferredEgress = row.isInferredEgress }
+        isSelected = select(sample)
+        return isSelected
+    }
+
+    /// Begins an observation, unless the request excludes the sample.
+    private mutating func select(_ sample: FlowSample) -> Bool {
         let source = sample.portOrDataSource
         let portClass = request.selection.agents.portClass
         guard let agent, agent.admits(source), portClass == nil || agent.portClass(source) == portClass,
             request.source.map({ $0 == .numbered(source) }) ?? true
         else { return false }
-        isSelected = true
         let id = ObservationPoint(agent: agent.currentAddress, source: source, isIngress: sample.direction == .ingress)
         // Where the query selects only some ports, the switch at the other end of a link may not count its packets.
         let hasAllPorts = portClass == nil && request.source == nil && !agent.isRestricted
@@ -135,11 +160,40 @@ private struct EvidenceCollector: FlowSampleVisitor {
 
     mutating func endFlowSample(in datagram: RawSpan) {
         // The decoder also ends the samples whose records it has skipped.
-        guard isSelected else { return }
+        if isSelected { addObservation() }
+    }
+
+    private mutating func addObservation() {
         // Downsampling selects whole datagrams, so a flow's samples in one of them are not independent evidence.
         let isIndependent = weight == 1 || !earlier.suffix(16).contains(observation)
         if weight > 1, isIndependent { earlier.append(observation) }
         evidence.add(observation, samples: isIndependent ? 1 : 0, packets: UInt64(scale))
+    }
+}
+
+extension SampleColumns {
+    fileprivate func packets() throws -> [PacketIdentity] {
+        let depths = try depths()
+        var packets = [PacketIdentity](repeating: PacketIdentity(), count: depths.count)
+        for depth in 0...depths.largest {
+            let rows = depths.indices(equalTo: depth)
+            for (row, packet) in zip(rows, try subset(rows).packets(atDepth: Int(depth))) { packets[Int(row)] = packet }
+        }
+        return packets
+    }
+
+    private func packets(atDepth depth: Int) throws -> [PacketIdentity] {
+        let addresses = (from: try ipAddresses(.source, depth: depth), to: try ipAddresses(.destination, depth: depth))
+        let ports = (from: try numbers(.sourcePort, depth: depth), to: try numbers(.destinationPort, depth: depth))
+        let macs = (from: try macAddresses(.sourceMAC), to: try macAddresses(.destinationMAC))
+        let (ttls, outerTTLs) = (try numbers(.ttl, depth: depth), try numbers(.ttl))
+        return Array(count: ttls.count) { row in
+            var packet = PacketIdentity(
+                from: addresses.from[row], to: addresses.to[row], ttl: UInt8(clamping: ttls[row]),
+                tunnelTTL: depth == 0 ? nil : UInt8(clamping: outerTTLs[row]))
+            packet.add(ports: ports.from[row] << 16 | ports.to[row], from: macs.from[row], to: macs.to[row])
+            return packet
+        }
     }
 }
 

@@ -1,9 +1,12 @@
 // The addresses of a frame on its own link. Most samples are of routed packets and of no interest, so this reads as
 // little as possible.
 
+internal import FlowLanguage
+internal import Vectors
+internal import History
 internal import Bytes
 
-struct FrameAddresses {
+struct FrameAddresses: BitwiseCopyable {
     private enum EtherType: UInt16 {
         case ipv4 = 0x0800
         case arp = 0x0806
@@ -20,11 +23,28 @@ struct FrameAddresses {
     private(set) var vlan: UInt16?
     private(set) var source: IPAddress?, destination: IPAddress?
     private(set) var ttl: UInt8?
+}
+
+extension FrameAddresses {
 
     static func vlan(_ number: UInt32) -> UInt16? { (1...4094).contains(number) ? UInt16(number) : nil }
 
     /// nil for the address with which a host sends before it has one.
     static func specified(_ address: IPAddress) -> IPAddress? { address.high | address.low == 0 ? nil : address }
+
+    /// - Parameter withDestinations: if false, they are left out.
+    static func read(_ columns: SampleColumns, withDestinations: Bool) throws -> [FrameAddresses] {
+        let (macs, sources) = (try columns.macAddresses(.sourceMAC), try columns.ipAddresses(.source))
+        let (vlans, ttls) = (try columns.vlans(), try columns.numbers(.ttl))
+        let destinationMACs = withDestinations ? try columns.macAddresses(.destinationMAC) : nil
+        let destinations = withDestinations ? try columns.ipAddresses(.destination) : nil
+        return Array(count: macs.count) { row in
+            FrameAddresses(
+                sourceMAC: macs[row], destinationMAC: destinationMACs?[row] ?? MACAddress(0), vlan: vlan(vlans[row]),
+                source: specified(sources[row]), destination: (destinations?[row]).flatMap(specified),
+                ttl: UInt8(truncatingIfNeeded: ttls[row]))
+        }
+    }
 
     init(_ frame: RawSpan) throws(OutOfBounds) {
         destinationMAC = try frame.mac(at: 0)

@@ -1,5 +1,7 @@
 // The scan that keeps the directory of hosts up to date: one observation for each host and port in the new samples.
 
+internal import FlowLanguage
+internal import Vectors
 internal import AgentCoverage
 internal import Bytes
 package import History
@@ -22,7 +24,11 @@ struct HostObservationsRequest: HistoryRequest {
     func respond(_ context: ScanContext) -> Scanned<[HostObservation]> {
         var collector = ObservationCollector(counted: counted, serverMACs: Set(serverMACs))
         var samples = SamplesAhead(count: 64)
-        var report = DatagramScan(selection, context, for: .datagrams).run { collector.add($0, $1, &samples) }
+        var report = DatagramScan(selection, context, for: .framesOnce).run {
+            try collector.add($0)
+        } general: {
+            collector.add($0, $1, &samples)
+        }
         report.isTruncated = collector.observations.isTruncated
         return Scanned(report: report, result: collector.observations.all)
     }
@@ -57,20 +63,47 @@ private struct ObservationCollector: FlowSampleVisitor {
     private var reportedVLAN: UInt16?
 
     private static let ethernet: UInt32 = 1
+    private static let isUnrouted = (0...UInt8.max).map { HostObservation.Evidence(ttl: $0) != .routed }
 
     init(counted: Range<Int64>, serverMACs: Set<UInt64>) {
         self.counted = counted
         self.serverMACs = serverMACs
     }
 
-    /// - Parameter samples: scratch space.
-    mutating func add(_ datagram: ScannedDatagram, _ payload: RawSpan, _ samples: inout SamplesAhead) {
-        let bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
-        guard let header = try? DatagramHeader(bytes, udpSource: datagram.entry.agent) else { return }
+    mutating func add(_ all: SampleColumns) throws {
+        let columns = all.subset(try rowsWithHosts(in: all))
+        let samples = try columns.samples()
+        let frames = try FrameAddresses.read(columns, withDestinations: !serverMACs.isEmpty)
+        let vlans = try columns.firstWords(ofRecord: .extendedSwitch)
+        columns.forEachDatagram { datagram, rows in
+            begin(datagram)
+            for row in rows { add(samples[row], frames[row], reportedVLAN: FrameAddresses.vlan(vlans[row])) }
+        }
+    }
+
+    /// Those that are not in transit.
+    private func rowsWithHosts(in columns: SampleColumns) throws -> Vector {
+        let (ttls, isUnrouted) = (try columns.numbers(.ttl), Self.isUnrouted)
+        guard !serverMACs.isEmpty else { return ttls.indices(selecting: isUnrouted) }
+        let (sources, destinations) = (try columns.macAddresses(.sourceMAC), try columns.macAddresses(.destinationMAC))
+        return Vector(indicesBelow: ttls.count) {
+            isUnrouted[code: ttls[$0] & 0xFF] || serverMACs.contains(sources[$0].bits)
+                || serverMACs.contains(destinations[$0].bits)
+        }
+    }
+
+    private mutating func begin(_ datagram: ScannedDatagram) {
         agent = datagram.agent.currentAddress
         renumbering = datagram.agent.renumbering
         arrival = datagram.entry.arrival
         weight = UInt64(UInt32(clamping: datagram.weight))
+    }
+
+    /// - Parameter samples: scratch space.
+    mutating func add(_ datagram: ScannedDatagram, _ payload: RawSpan, _ samples: inout SamplesAhead) {
+        let bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
+        guard let header = try? DatagramHeader(bytes, udpSource: datagram.entry.agent) else { return }
+        begin(datagram)
         inferred.read(payload)
         samples.removeAll()
         // Inferred sampling rates are matched to the samples in order, so none can be skipped then.
@@ -93,9 +126,7 @@ private struct ObservationCollector: FlowSampleVisitor {
     }
 
     mutating func beginFlowSample(_ sample: FlowSample) -> Bool {
-        var sample = inferred.isEmpty ? sample : inferred.completed(sample)
-        renumbering?.apply(to: &sample)
-        self.sample = sample
+        self.sample = inferred.isEmpty ? sample : inferred.completed(sample)
         frame = 0..<0
         reportedVLAN = nil
         return true
@@ -113,6 +144,12 @@ private struct ObservationCollector: FlowSampleVisitor {
 
     mutating func endFlowSample(in datagram: RawSpan) {
         guard let sample = sample.take(), let frame = try? FrameAddresses(datagram.extracting(frame)) else { return }
+        add(sample, frame, reportedVLAN: reportedVLAN)
+    }
+
+    private mutating func add(_ sample: FlowSample, _ frame: FrameAddresses, reportedVLAN: UInt16?) {
+        var sample = sample
+        renumbering?.apply(to: &sample)
         var key = HostObservation.Key(mac: frame.sourceMAC, agent: agent, source: sample.port ?? 0)
         key.evidence = HostObservation.Evidence(ttl: frame.ttl)
         key.address = frame.source

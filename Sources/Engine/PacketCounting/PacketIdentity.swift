@@ -77,6 +77,13 @@ package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
         position = PathPosition(ttl: ttl, tunnelTTL: tunnelTTL)
     }
 
+    /// Completes such an identity.
+    /// - Parameter ports: the source port above the destination port.
+    package mutating func add(ports: UInt32, from: MACAddress, to: MACAddress) {
+        (sourceMAC, destinationMAC) = (digest(from.bits), digest(to.bits))
+        setFlow(ports: ports)
+    }
+
     /// Includes the reserved IPv4 addresses and the broadcast address.
     package static func isMulticast(_ address: IPAddress) -> Bool {
         address.isIPv6 ? address.high >> 56 == 0xFF : address.low >> 29 == 7
@@ -118,6 +125,10 @@ package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
             destination = destinationMAC
         }
         position = PathPosition(ttl: ttl, tunnelTTL: tunnelTTL)
+        setFlow(ports: ports)
+    }
+
+    private mutating func setFlow(ports: UInt32) {
         flow = digest(UInt64(source) << 32 | UInt64(destination), UInt64(ports))
     }
 

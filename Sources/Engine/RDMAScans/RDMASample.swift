@@ -30,12 +30,16 @@ struct RDMASample: Sendable {
 }
 
 extension ScanContext {
-    /// Calls `body` for each datagram, also if it has none.
+    /// Calls `body` for each datagram with flow samples, also if none is of RDMA.
     func readRDMASamples(of selection: Selection, _ body: ([RDMASample]) -> Void) -> ScanReport {
         var collector = RDMACollector()
-        return DatagramScan(selection, self, for: .datagrams).run { datagram, payload in
-            collector.decode(datagram.entry, payload, weight: datagram.weight)
-            body(collector.samples)
+        return withoutActuallyEscaping(body) { body in
+            DatagramScan(selection, self, for: .datagrams).run(decoding: [.infinibandBTH, .ultraEthernet]) { others in
+                others.forEachDatagram { _, _ in body([]) }
+            } general: { datagram, payload in
+                collector.decode(datagram.entry, payload, weight: datagram.weight)
+                body(collector.samples)
+            }
         }
     }
 }

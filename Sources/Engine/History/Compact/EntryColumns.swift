@@ -79,10 +79,10 @@ struct EntryColumns {
             exemptLevels: word >> 8 & 15, rank: word >> 16 & 15, level: word >> 24 & 15)
     }
 
-    func selected(by filter: EntryFilter) -> [CompactEntry] {
+    func selected(by filter: EntryFilter, where isWanted: (_ index: Int) -> Bool = { _ in true }) -> [CompactEntry] {
         var entries: [CompactEntry] = []
         for agent in agents where filter.includes(agent.address) {
-            for index in agent.entries where filter.interval.contains(arrivals[index]) {
+            for index in agent.entries where filter.interval.contains(arrivals[index]) && isWanted(index) {
                 let items = items(index)
                 var next = CompactEntry(
                     entry: entry(index, of: agent.address, offset: 0), firstItem: items.lowerBound,

@@ -40,5 +40,9 @@ struct AddressPrefixes {
             low: UInt64(high: self[number, 2], low: self[number, 3] & 0xFFFF_0000 | suffix))
     }
 
+    func macAddress(_ number: UInt32, suffix: UInt32) -> MACAddress {
+        MACAddress(UInt64(self[number, 0]) << 16 | UInt64(suffix & 0xFFFF))
+    }
+
     private func byteCount(_ number: UInt32) -> Int { Int(self[number, Self.wordCount - 1] & 0xFF) }
 }

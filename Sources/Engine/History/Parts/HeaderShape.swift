@@ -67,6 +67,10 @@ struct HeaderShape: Hashable, BitwiseCopyable {
 
     static let depths = 0..<2
     static let wordCount = 6
+    private static let ethernetBytes = 14, tagBytes = 4
+    private static let commonLayers: Set<LayerKind> = [
+        .ethernet, .vlan, .ipv4, .ipv6, .tcp, .udp, .vxlan, .geneve, .dns, .infinibandBTH, .ultraEthernet,
+    ]
 
     /// Creates a shape without any field.
     init() {}
@@ -74,7 +78,7 @@ struct HeaderShape: Hashable, BitwiseCopyable {
     @inline(__always)
     init(_ shape: FastPathShape) {
         outer = Self.slot(.ethernet, .ethernet, at: 0)
-        if shape.isTagged { outer |= Self.slot(.vlan, .vlan, at: 14) }
+        if shape.isTagged { outer |= Self.slot(.vlan, .vlan, at: Self.ethernetBytes) }
         outer |= Self.slot(.ip, shape.isIPv6 ? .ipv6 : .ipv4, at: shape.networkOffset)
         outer |= Self.slot(.transport, shape.isUDP ? .udp : .tcp, at: shape.transportOffset)
         layerKinds = shape.kinds.rawValue
@@ -101,9 +105,26 @@ struct HeaderShape: Hashable, BitwiseCopyable {
     var words: Vector { outer.halves + inner.halves + layerKinds.halves }
     var digest: UInt64 { outer &+ 3 &* inner &+ layerKinds }
 
+    func has(_ layer: LayerKind) -> Bool { LayerKindSet(rawValue: layerKinds).contains(layer) }
+
+    /// Whether the outer frame has a VLAN tag.
+    var isTagged: Bool { header(.vlan, depth: 0)?.offset == StableHeader.prefixBytes + Self.ethernetBytes }
+
+    /// Whether it is an Ethernet frame with at most one tag and TCP or UDP, which may have the same in a tunnel.
+    var isCommon: Bool {
+        guard let frame = header(.ethernet, depth: 0)?.offset, frame == StableHeader.prefixBytes else { return false }
+        guard header(.ip, depth: 0)?.offset == frame + Self.ethernetBytes + (isTagged ? Self.tagBytes : 0) else {
+            return false
+        }
+        let hasPorts = Self.depths.allSatisfy {
+            (header(.ip, depth: $0) == nil) == (header(.transport, depth: $0) == nil)
+        }
+        return hasPorts && LayerKind.allCases.allSatisfy { !has($0) || Self.commonLayers.contains($0) }
+    }
+
     /// The depth of the innermost IP header; nil if there is none, or if MPLS labels have a TTL too.
     var innermostIPDepth: Int? {
-        guard !LayerKindSet(rawValue: layerKinds).contains(.mpls) else { return nil }
+        guard !has(.mpls) else { return nil }
         return Self.depths.last { header(.ip, depth: $0) != nil }
     }
 

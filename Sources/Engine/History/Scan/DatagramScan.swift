@@ -29,7 +29,7 @@ package final class DatagramScan {
         self.context = context
         listed = context.recordedAddresses(selection)
         // A few agents are a small part of each frame.
-        let use = use == .frames && listed != nil ? .datagrams : use
+        let use = use != .payload && listed != nil ? .datagrams : use
         if use == .frames { context.store.encodePendingSamples(in: bounds, level: selection.level) }
         snapshot = HistorySnapshot(context.store, prefersParts: use == .frames)
         let levels = snapshot.levels(in: bounds, for: use)

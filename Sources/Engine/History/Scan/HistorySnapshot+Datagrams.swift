@@ -10,6 +10,8 @@ package enum DatagramUse {
     case datagrams
     /// The scan evaluates whole compact frames, which is faster than reading the originals.
     case frames
+    /// The same for a scan that reads each time only once, so that encoding the newest datagrams would not pay.
+    case framesOnce
 }
 
 extension HistorySnapshot {

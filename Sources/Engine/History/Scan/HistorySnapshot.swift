@@ -19,12 +19,12 @@ package final class HistorySnapshot {
     /// Takes compact datagrams as they are, which saves restoring them.
     package struct SampleConsumer {
         package let needs: RowNeeds
-        let rows: (SampleTable, [CompactEntry], Part) -> Void
+        let rows: (SampleTable, [CompactEntry], Part) throws -> Void
         /// If it is set, `rows` gets only the frames of earlier releases.
         var columns: ((SamplePart, EntryFilter, Part) throws -> Void)?
 
         package init(
-            needs: RowNeeds, rows: @escaping (SampleTable, [CompactEntry], Part) -> Void,
+            needs: RowNeeds, rows: @escaping (SampleTable, [CompactEntry], Part) throws -> Void,
             columns: ((SamplePart, EntryFilter, Part) throws -> Void)? = nil
         ) {
             self.needs = needs
@@ -148,7 +148,7 @@ package final class HistorySnapshot {
                 return try columns(SamplePart(frame, reader: decoder.reader), filter, part)
             }
             try decoder.readSamples(frame, encoding, filter, consumer.needs) {
-                consumer.rows(decoder.samples, $0, part)
+                try consumer.rows(decoder.samples, $0, part)
             }
         }
     }
