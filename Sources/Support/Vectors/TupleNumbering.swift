@@ -33,7 +33,7 @@ public struct TupleNumbering: Sendable {
 
     /// Approximate, because the tables grow in steps.
     public var bytesPerTuple: Int { 4 * width + 24 }
-    public var byteCount: Int { count * bytesPerTuple + 4 * direct.count }
+    public var byteCount: Int { direct.isEmpty ? count * bytesPerTuple : 4 * (count * width + direct.count) }
 
     public subscript(number: Int, column: Int) -> UInt32 { elements[number * width + column] }
 
@@ -122,6 +122,7 @@ public struct TupleNumbering: Sendable {
             case 1: numbers += probe(hashes, tuples, width: 1, inserts: inserts)
             case 2: numbers += probe(hashes, tuples, width: 2, inserts: inserts)
             case 3: numbers += probe(hashes, tuples, width: 3, inserts: inserts)
+            case 4: numbers += probe(hashes, tuples, width: 4, inserts: inserts)
             default: numbers += probe(hashes, tuples, width: width, inserts: inserts)
             }
         }

@@ -37,8 +37,11 @@ extension Vector {
     /// The number of elements that equal the one before them.
     public var repeatCount: Int {
         guard count > 1 else { return 0 }
-        return Int((1..<count).reduce(0 as UInt32) { $0 &+ (self[$1] == self[$1 &- 1] ? 1 : 0) })
+        let values = span
+        // In bounds: the index is below `count - 1`.
+        return Vector(count: count - 1) { unsafe values[unchecked: $0] ^ values[unchecked: $0 &+ 1] }.zeroCount
     }
 
-    public var zeroCount: Int { Int(reduce(0 as UInt32) { $0 &+ ($1 == 0 ? 1 : 0) }) }
+    /// Without a comparison, which would become a branch.
+    public var zeroCount: Int { Int(reduce(0 as UInt32) { $0 &+ (~$1 & ($1 &- 1)) >> 31 }) }
 }

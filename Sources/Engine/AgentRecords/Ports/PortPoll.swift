@@ -88,14 +88,21 @@ package struct PacketSeries: Sendable {
     /// The complete slots that are retained, as multiples of their length since the Unix epoch.
     /// - Parameter polled: the port's last poll.
     package func slotNumbers(level: Int, polled: Int64) -> Range<Int64> {
-        let length = PacketSeries.slotLength(level: level)
-        let current = polled / length
+        let current = PacketSeries.slot(at: polled, level: level)
         return start == 0
-            ? 0..<0 : min(current, max(start / length + 1, current - Int64(PacketSeries.ringCount - 1)))..<current
+            ? 0..<0
+            : min(
+                current,
+                max(PacketSeries.slot(at: start, level: level) + 1, current - Int64(PacketSeries.ringCount - 1)))..<current
     }
 
     package func packets(inSlot number: Int64, level: Int) -> Packets {
         rings?.slots[PacketSeries.index(number, level: level)] ?? Packets()
+    }
+
+    /// Dividing by a constant is many times as fast.
+    private static func slot(at time: Int64, level: Int) -> Int64 {
+        (max(0, time) / slotLength(level: 0)) >> (2 * level)
     }
 
     private static func index(_ number: Int64, level: Int) -> Int { level * ringCount + Int(number % Int64(ringCount)) }
@@ -109,8 +116,8 @@ package struct PacketSeries: Sendable {
         guard let rings else { return }
         for level in 0..<PacketSeries.levelCount {
             let length = PacketSeries.slotLength(level: level)
-            let first = polled / length
-            for number in first...arrival / length {
+            let first = PacketSeries.slot(at: polled, level: level)
+            for number in first...PacketSeries.slot(at: arrival, level: level) {
                 let index = PacketSeries.index(number, level: level)
                 let start = number * length
                 let share = Float(min(arrival - start, length) - max(polled - start, 0)) / interval

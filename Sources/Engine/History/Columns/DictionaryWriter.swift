@@ -133,7 +133,9 @@ struct DictionaryWriter<Value: BitwiseCopyable>: ~Copyable {
     }
 
     mutating func removeAll() {
-        let slotCount = slots.count
+        // A journal's small frames must not pay for clearing the table of a large one.
+        var slotCount = slots.count
+        while slotCount > max(256, 32 * count) { slotCount /= 2 }
         slots.removeAll()
         slots.append(repeating: 0, count: slotCount)
         items.removeAll()

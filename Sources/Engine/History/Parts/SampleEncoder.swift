@@ -19,6 +19,9 @@ struct SampleEncoder: DatagramVisitor, ~Copyable {
     }
 
     private static let waitingMax = 32
+    private static let describingRecords = [CounterLayoutID.portName, .hostDescription, .lagPortStatistics].map {
+        (layout: $0, tag: $0.layout.tag.rawValue)
+    }
     /// With more distinct headers, pointing to them takes more space than repeating the others.
     private static let distinctShareMax = 0.85
 
@@ -218,10 +221,10 @@ struct SampleEncoder: DatagramVisitor, ~Copyable {
 
     /// A mitigation trial needs these to find an agent's ports in the topology.
     mutating func counterRecord(_ layout: CounterLayoutID, _ body: RawSpan) {
-        guard layout == .portName || layout == .hostDescription || layout == .lagPortStatistics else { return }
+        guard let tag = Self.describingRecords.first(where: { $0.layout == layout })?.tag else { return }
         // The counters of a LAG member follow two system IDs, the aggregate and the state.
         let stable = layout == .lagPortStatistics ? min(24, body.byteCount) : body.byteCount
-        addRecord(tag: layout.layout.tag.rawValue, body.extracting(0..<stable), byteCount: body.byteCount)
+        addRecord(tag: tag, body.extracting(0..<stable), byteCount: body.byteCount)
     }
 
     mutating func endCounterSample() { if recordCount > 0 { end() } }

@@ -85,7 +85,8 @@ package struct PortPoint {
 
     @inline(__always)
     private static func values(_ payload: RawSpan, _ offset: inout Int) throws(OutOfBounds) -> Values {
-        var values = Values(repeating: .nan)
+        // Setting one lane of a vector after the other would stall on each store.
+        var values = InlineArray<16, Float>(repeating: .nan)
         var codes = try word(payload, &offset)
         for metric in 0..<metricCount {
             if codes & 3 != 0 {
@@ -93,7 +94,8 @@ package struct PortPoint {
             }
             codes >>= 2
         }
-        return values
+        // Both are 16 floats.
+        return unsafe unsafeBitCast(values, to: Values.self)
     }
 }
 

@@ -119,7 +119,7 @@ extension HistoryStore.State {
         {
             return layer
         }
-        var bytes = layers.map(\.sealedBytes)
+        var bytes = layers.indices.map { layers[$0].sealedBytes }
         bytes[Layer.usage] *= Layer.usageWeightInMemory
         return Layer.toShrink(bytes: bytes, oldest: { layers[$0].oldest }, sparing: { awaitsRollup($0) })
     }

@@ -136,6 +136,7 @@ extension Inventory {
         // A port that has only ever reported zeros may not count at all.
         guard ports.allSatisfy({ $0.series.longestInterval > 0 }) else { return [] }
         var windows: [LossWindow] = []
+        windows.reserveCapacity(PacketSeries.levelCount * LossWindow.lengths.count)
         var slots: [(sent: Double, received: Double)] = []
         for level in 0..<PacketSeries.levelCount {
             let common = ports.reduce(0..<Int64.max) {
@@ -143,13 +144,12 @@ extension Inventory {
             }
             guard common.count >= LossWindow.lengths[0] else { continue }
             slots.removeAll(keepingCapacity: true)
-            for number in common {
-                var slot = (sent: 0.0, received: 0.0)
-                for index in senders.indices {
-                    slot.sent += Double(senders[index].series.packets(inSlot: number, level: level).sent)
-                    slot.received += Double(receivers[index].series.packets(inSlot: number, level: level).received)
+            slots += repeatElement((sent: 0.0, received: 0.0), count: common.count)
+            for (sender, receiver) in zip(senders, receivers) {
+                for (index, number) in common.enumerated() {
+                    slots[index].sent += Double(sender.series.packets(inSlot: number, level: level).sent)
+                    slots[index].received += Double(receiver.series.packets(inSlot: number, level: level).received)
                 }
-                slots.append(slot)
             }
             let length = PacketSeries.slotLength(level: level)
             for count in LossWindow.lengths where count <= slots.count {

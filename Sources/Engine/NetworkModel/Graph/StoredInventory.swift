@@ -118,7 +118,7 @@ package struct StoredInventory: Sendable {
         switches.values[index].lastSeen = arrival
         // After the clock was set back, the switch would otherwise seem to be its own successor, or a new
         // agent that may yet turn out to be a server.
-        if switches[agent]?.firstSeen ?? .min > arrival {
+        if switches.values[index].firstSeen > arrival {
             change(agent) { $0.firstSeen = max(0, arrival - $0.pollingInterval) }
         }
         if let last = written[agent], abs(arrival - last) > StoredInventory.refreshInterval { changed.insert(agent) }

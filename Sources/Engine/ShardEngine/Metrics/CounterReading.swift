@@ -54,6 +54,7 @@ struct CounterReading {
     private static let steadyWrapFactor = 1.25
 
     /// The counter's value in a record; nil when the record is too short.
+    @inline(always)
     static func read(
         _ step: CompiledStructure.NumberStep, _ body: RawSpan, at offset: Int
     ) -> CounterReading? {

@@ -77,9 +77,9 @@ extension StructureTable {
             }
         }
         if !leaps.isEmpty { self.leaps[source] = leaps }
-        let hasNewString = updateTexts(row, structure, body, offsets, time.elementOffset)
-        for formula in structure.formulas {
-            numbers[row, formula.result] = formula.value { numbers[row, $0] }
+        let hasNewString = textCount > 0 && updateTexts(row, structure, body, offsets, time.elementOffset)
+        for index in structure.formulas.indices {
+            numbers[row, structure.formulas[index].result] = structure.formulas[index].value { numbers[row, $0] }
         }
         if seconds != 0 {
             stamp(row, arrival: time.arrival, uptimeMilliseconds: time.uptimeMilliseconds)
@@ -110,6 +110,7 @@ extension StructureTable {
         return sum
     }
 
+    @inline(always)
     func counter(_ step: CompiledStructure.NumberStep, in row: Int) -> UInt64 {
         let word = Int(step.counterWord)
         let first = UInt64(counterWords[row, word])
@@ -117,6 +118,7 @@ extension StructureTable {
     }
 
     /// Stores the lower 32 or 64 bits of the value, according to the counter's width.
+    @inline(always)
     private mutating func setCounter(_ value: UInt64, _ step: CompiledStructure.NumberStep, in row: Int) {
         let word = Int(step.counterWord)
         if step.origin == .counter32 {
@@ -198,6 +200,7 @@ extension WireNumber {
 
 extension CompiledStructure.CompiledFormula {
     /// The result is missing if an operand has no value at the moment; operands that are never reported may be ignored.
+    @inline(always)
     func value(_ operand: (_ column: Int) -> Double) -> Double {
         var sum = 0.0, known = 0
         for index in plus where !operand(index).isNaN {

@@ -13,8 +13,13 @@ package struct StructureTable: Sendable {
         package let instance: UInt32
 
         package static func < (a: Key, b: Key) -> Bool {
-            a.structure != b.structure ? a.structure < b.structure : a.instance < b.instance
+            a.number < b.number
         }
+
+        package static func == (a: Key, b: Key) -> Bool { a.number == b.number }
+
+        /// The operators of `StructureID` would be calls into its module.
+        private var number: UInt64 { UInt64(structure.index) << 32 | UInt64(instance) }
     }
 
     let key: Key

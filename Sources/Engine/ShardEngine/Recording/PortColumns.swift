@@ -33,24 +33,31 @@ struct PortColumns {
 
     /// nil unless the data source is an interface whose row was updated at this time.
     func reading(of source: Int, of agent: Agent, at arrival: Int64) -> PortReading? {
-        guard case .numbered(let name) = agent.sources[source], name.isInterface, let index = agent.table(table),
-            let row = agent.tables[index].row(ofSource: source), agent.tables[index].rows[row].arrival == arrival
-        else { return nil }
+        guard case .numbered(let name) = agent.sources[source], name.isInterface, let index = agent.table(table) else {
+            return nil
+        }
+        return reading(of: source, ifIndex: name.index, in: &agent.tables[index], at: arrival)
+    }
+
+    private func reading(of source: Int, ifIndex: UInt32, in table: inout StructureTable, at arrival: Int64)
+        -> PortReading?
+    {
+        guard let row = table.row(ofSource: source), table.rows[row].arrival == arrival else { return nil }
         var values = SIMD16<Float>(repeating: .nan)
-        for metric in numbers.indices { values[metric] = Float(agent.tables[index].numbers[row, numbers[metric]]) }
-        let outdated = agent.tables[index].unmeasuredNumbers
+        for metric in numbers.indices { values[metric] = Float(table.numbers[row, numbers[metric]]) }
+        let outdated = table.unmeasuredNumbers
         var unmeasured: UInt16 = 0
         for metric in counters.indices where outdated & counters[metric] != 0 { unmeasured |= 1 << metric }
         var reading = PortReading(
-            ifIndex: name.index, interval: agent.tables[index].rows[row].interval, values: values,
+            ifIndex: ifIndex, interval: table.rows[row].interval, values: values,
             unmeasured: unmeasured)
         let measured = reading.measuredValues
         if reading.interval > 0, measured[0].isFinite, measured[1].isFinite {
             reading.octets = SIMD2(
-                agent.tables[index].counter(octetSteps[0], in: row), agent.tables[index].counter(octetSteps[1], in: row)
+                table.counter(octetSteps[0], in: row), table.counter(octetSteps[1], in: row)
             )
         }
-        reading.followsGap = !exchange(&agent.tables[index].rows[row].hasMeasuredOctets, with: reading.octets != nil)
+        reading.followsGap = !exchange(&table.rows[row].hasMeasuredOctets, with: reading.octets != nil)
         return reading
     }
 }

@@ -191,7 +191,7 @@ package struct AgentView {
     /// - Parameter number: the column's index among the numbers of a row; nil for formulas and texts.
     private func forEachReading(_ column: Catalogue.ColumnReference, number: Int?, _ body: (Int, Reading) -> Void) {
         guard let place = agent.table(column.table) else { return }
-        guard let number else { return forEachReading(shard.catalogue.storage(of: column), in: agent.tables[place], body) }
+        guard let number else { return forEachReading(shard.catalogue.storage(of: column), table: place, body) }
         // Access the table in place, as in `Agent.prefetchRows`.
         for row in agent.tables[place].rows.indices where agent.tables[place].isVisible(row, asOf: instant.nanoseconds, expiry: expiry) {
             let state = agent.tables[place].rows[row]
@@ -202,10 +202,13 @@ package struct AgentView {
         }
     }
 
-    private func forEachReading(_ storage: CompiledStructure.Column.Storage, in table: StructureTable, _ body: (Int, Reading) -> Void) {
-        for row in table.rows.indices where isVisible(table, row) {
-            guard let value = table.value(storage, row) else { continue }
-            body(Int(table.rows[row].source), Reading(value: value, arrival: table.rows[row].arrival))
+    private func forEachReading(_ storage: CompiledStructure.Column.Storage, table: Int, _ body: (Int, Reading) -> Void) {
+        for row in agent.tables[table].rows.indices {
+            let state = agent.tables[table].rows[row]
+            guard state.isVisible(asOf: instant.nanoseconds, expiry: expiry) else { continue }
+            var value: MetricValue?
+            agent.withTable(table) { value = $0.value(storage, row) }
+            if let value { body(Int(state.source), Reading(value: value, arrival: state.arrival)) }
         }
     }
 

@@ -20,7 +20,7 @@ struct ReceivingHosts {
     /// A host is then located again, because it may have moved.
     private static let lifetime: Int64 = 3_600_000_000_000
     /// After a wasted search, the next one reads only the end of the pause. Otherwise a longer pause saves nothing.
-    private static let shortWindow = Duration.seconds(30)
+    private static let shortWindow = Duration.seconds(10)
     private static let hostsMax = 500_000
     /// Searches take at most one part in so many of the time.
     private static let pauseFactor = 200

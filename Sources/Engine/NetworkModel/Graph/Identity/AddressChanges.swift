@@ -70,7 +70,8 @@ extension StoredInventory {
     /// Gives the records of switches that have changed their address to the new one.
     /// - Parameter devices: all of them.
     package mutating func followAddresses(of devices: [DeviceState], at now: Int64) {
-        let arrivals = Dictionary(devices.map { ($0.agent, $0.lastArrival) }, uniquingKeysWith: max)
+        let arrivals = Dictionary(
+            devices.indices.map { (devices[$0].agent, devices[$0].lastArrival) }, uniquingKeysWith: max)
         noteReusedAddresses(devices)
         keepDisplacedSwitches(at: now)
         var overdue: [IPAddress: Switch] = [:]
