@@ -29,15 +29,18 @@ import Testing
         arguments: [(1, false, 3_570), (2, false, 3_540), (2, true, 3_600), (60, false, 3_600)]
             as [(Int64, Bool, Double)])
     func jumps(count: Int64, isVirtual: Bool, seconds: Double) throws {
-        let sums = HourSums(1, slots: PortHour.slots(overlapping: 0..<PortHour.length))
+        var sums = HourSums(hour: 0..<PortHour.length, counted: 0..<PortHour.length)
+        let port = sums.addPort()
         for poll in 0..<Int64(120) {
             let percent: Float = (50..<50 + count).contains(poll) ? 1_000 : 10
             let interval = (0..<30 * second).shifted(by: 30 * second * poll)
             sums.add(
-                PortRates(octets: (percent * 1.25e6, 0), utilizations: (percent, 0)), during: interval,
+                PortRates(octets: (percent * 1.25e6, 0), utilizations: (percent, 0)), to: port, during: interval,
                 counted: interval)
         }
-        let hour = try #require(sums.finish { isVirtual }.first)
+        var hours: [PortHour] = []
+        sums.finish(port, as: 1, into: &hours) { isVirtual }
+        let hour = try #require(hours.first)
         #expect(PortHour.slots.reduce(0) { $0 + hour.covers[$1].seconds } == seconds)
     }
 }

@@ -64,4 +64,5 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case usageExtras = 181
     case recordedSince = 182
     case portRepeatedShare = 190
+    case reusesColumns = 210
 }

@@ -9,6 +9,10 @@ struct Subject: Equatable, Sendable {
 
     subscript(attribute: Attribute) -> Series { Series(series[attribute.rawValue] ?? []) }
 
+    subscript(attribute: Attribute, item: String) -> [Fact] {
+        Series(series[attribute.rawValue] ?? [], item: item)[item]
+    }
+
     func has(_ attribute: Attribute) -> Bool { series[attribute.rawValue] != nil }
 
     func only(_ attribute: Attribute) -> Subject { Subject(series: series.filter { $0.key == attribute.rawValue }) }

@@ -57,19 +57,21 @@ struct Series: Sendable {
 
 extension Series {
     /// Files and messages have been checked already, so a malformed rest is only ignored.
-    init(_ bytes: [UInt8]) {
+    /// - Parameter wanted: the only item that is needed; nil for all.
+    init(_ bytes: [UInt8], item wanted: String? = nil) {
         var reader = WireReader(bytes)
-        try? read(&reader)
+        try? read(&reader, item: wanted)
         items = items.mapValues { $0.count == 1 ? $0 : $0.normalized }
     }
 
-    private mutating func read(_ reader: inout WireReader) throws {
+    private mutating func read(_ reader: inout WireReader, item wanted: String?) throws {
         while reader.remainingCount > 0 {
             let time = min(max(0, try reader.signed()), Self.timeMax) * millisecond
             for _ in 0..<(try reader.count(minimumBytes: 2)) {
                 let item = try reader.text()
-                let fact = Fact(since: time, value: try reader.value(String?.self))
-                items[item, default: []].append(fact)
+                let value = try reader.value(String?.self)
+                guard wanted == nil || item == wanted else { continue }
+                items[item, default: []].append(Fact(since: time, value: value))
             }
         }
     }

@@ -20,7 +20,7 @@ final class DeviceHistory {
     }
 
     /// When the device has left the network.
-    var end: Int64? { observedNames[Item.device].end }
+    var end: Int64? { subject[.names, Item.device].end }
 
     // MARK: Names
 
@@ -68,7 +68,7 @@ final class DeviceHistory {
 
     // MARK: Other attributes
 
-    func ofDevice(_ attribute: Attribute) -> [Fact] { (successor ?? self).subject[attribute][Item.device] }
+    func ofDevice(_ attribute: Attribute) -> [Fact] { (successor ?? self).subject[attribute, Item.device] }
 
     /// By ifIndex, and 0 for the device.
     var retainedLabels: [UInt32: String] {

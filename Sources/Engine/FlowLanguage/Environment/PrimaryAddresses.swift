@@ -14,6 +14,9 @@ package final class PrimaryAddresses: Sendable {
     /// The primary address of the host that has this address, or else the address itself.
     func primary(of address: IPAddress) -> IPAddress { state.withLock { $0.table[address] } ?? address }
 
+    /// The addresses that are not the primary one of their host.
+    var aliases: some Sequence<IPAddress> { state.withLock { $0.table }.keys }
+
     /// - Parameters:
     ///   - changes: an address that maps to itself is removed.
     ///   - base: the version to which they apply; nil if they replace the table.

@@ -14,9 +14,10 @@ final class BatchWorkloads {
     /// Whether a result has depended on the time of its sample since this was last cleared.
     var hasReadChangingFact = false
 
-    func read<Fact>(_ fact: Dated<Fact>, at time: Int64) -> Fact {
-        if !fact.isConstant { hasReadChangingFact = true }
-        return fact[time]
+    func read(_ fact: Dated<String?>, at time: Int64) -> String? { fact.value(at: time, varies: &hasReadChangingFact) }
+
+    func read(_ fact: Dated<IPAddress?>, at time: Int64) -> IPAddress? {
+        fact.value(at: time, varies: &hasReadChangingFact)
     }
 }
 

@@ -7,6 +7,10 @@ package struct FlowTerm: Sendable {
     package private(set) var inputs: [TermInput] = []
     /// Whether the expression is its only input, which is a field.
     package let isField: Bool
+    /// Whether it is `hostaddress:` of its only input, which is a field.
+    package let isHostOfField: Bool
+    /// Whether it uses `label:`, and whether it uses any other table that can change, such as a group.
+    package private(set) var readsLabels = false, readsOtherTables = false
     /// Whether all of its keys are fields, so that their values can replace the sample.
     package private(set) var readsOnlyFields = true
     /// Whether a sample needs its packet header to give the result.
@@ -19,8 +23,10 @@ package struct FlowTerm: Sendable {
 
     fileprivate init(_ expression: Int32, of program: Program) {
         self.expression = expression
-        isField = program.fields(of: program.ops[Int(expression)]) != nil
-        add(program.ops[Int(expression)], of: program)
+        let op = program.ops[Int(expression)]
+        isField = program.fields(of: op) != nil
+        isHostOfField = op.code == .hostAddress && program.operands(of: op).allSatisfy { program.fields(of: $0) != nil }
+        add(op, of: program)
     }
 
     private mutating func add(_ op: Op, of program: Program) {
@@ -31,6 +37,7 @@ package struct FlowTerm: Sendable {
             readsPacket = true
             return
         }
+        noteTables(of: op)
         for input in TermInput.all(of: op) { _ = insert(input) }
         for operand in program.operands(of: op) { add(operand, of: program) }
         guard op.code == .key else { return }
@@ -38,6 +45,14 @@ package struct FlowTerm: Sendable {
         if op.origin.needsHeader { readsPacket = true }
         if case .sample(.frames) = op.origin { readsPacket = true }
         addAlternatives(of: op, program)
+    }
+
+    private mutating func noteTables(of op: Op) {
+        switch op.code {
+        case .label: readsLabels = true
+        case .key, .prefix, .suffix, .mask, .bits, .null, .or, .equal, .range, .conditional, .concatenation: break
+        default: readsOtherTables = true
+        }
     }
 
     private mutating func addAlternatives(of key: Op, _ program: Program) {

@@ -30,6 +30,14 @@ package final class TermInterpreter {
     /// Whether any result since the last call has depended on the time of its sample, through `PastFacts`.
     package func takeDependenceOnTime() -> Bool { exchange(&tables.hasReadChangingFact, with: false) }
 
+    /// For each 16-bit number: whether `hostaddress:` may change an address that ends with it.
+    package func aliasSuffixes() -> [Bool] {
+        var isUsed = [Bool](repeating: false, count: 1 << 16)
+        for address in flow.environment.primaryAddresses.aliases { isUsed[Int(address.low & 0xFFFF)] = true }
+        for address in (tables.past?.primaryAddresses ?? [:]).keys { isUsed[Int(address.low & 0xFFFF)] = true }
+        return isUsed
+    }
+
     /// Sets a field of a term that reads only fields, in place of a sample.
     /// - Parameter component: a packed address or number; empty if the field is absent.
     package func setInput(_ input: Int, of term: FlowTerm, to component: RawSpan) {

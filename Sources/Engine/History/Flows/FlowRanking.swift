@@ -27,11 +27,11 @@ struct FlowRanking {
             }
         // Only the rows that reach the value of the last listed one have to be compared by key.
         let least = rows.map(\.value).value(atRank: count) ?? -.infinity
-        let candidates = rows.filter { $0.value >= least }.ordered {
+        top = rows.filter { $0.value >= least }.smallest(count) {
             $0.value != $1.value ? $0.value > $1.value : precedes($0.cell, $1.cell)
         }
-        top = Array(candidates.prefix(count))
-        rest = candidates.dropFirst(count) + rows.filter { $0.value < least }
+        let listed = Set(top.map(\.cell))
+        rest = rows.filter { $0.value < least || !listed.contains($0.cell) }
     }
 
     var sumOfRest: FixedSum { rest.reduce(into: FixedSum()) { $0.add($1.value) } }

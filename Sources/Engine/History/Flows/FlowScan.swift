@@ -37,6 +37,8 @@ struct FlowScan: Sendable {
     /// Set if the query uses only one cell of each key. Hosts may then discard the others.
     var keptCell: KeptCell?
     var usesCurrentPorts = false
+    /// Whether the ``ColumnCache`` is used. It does not change the result.
+    var reusesColumns = false
 
     /// The first scan, for several queries at once.
     static func totals(of scans: [FlowScan], _ selection: Selection, _ context: ScanContext) throws -> [ScanTotals] {
@@ -188,6 +190,7 @@ extension FlowScan: WireCodable {
         writer.write(schedule, tag: .countingSchedule)
         writer.write(keptCell, tag: .keptCell)
         writer.write(flag: usesCurrentPorts, tag: .usesCurrentPorts)
+        writer.write(flag: reusesColumns, tag: .reusesColumns)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -203,6 +206,7 @@ extension FlowScan: WireCodable {
         schedule = try reader.value(CountingSchedule.self, tag: .countingSchedule)
         keptCell = try reader.value(KeptCell.self, tag: .keptCell)
         usesCurrentPorts = try reader.flag(tag: .usesCurrentPorts)
+        reusesColumns = try reader.flag(tag: .reusesColumns)
     }
 }
 

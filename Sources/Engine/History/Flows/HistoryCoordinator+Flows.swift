@@ -95,6 +95,8 @@ struct FlowQueryRun {
             ? .none : mode == .edge ? .direction : mode == .agent ? .agent : mode == .dedup ? .role : .source
         if [.max, .min, .core, .agent].contains(mode) { scan.keptCell = mode == .min ? .smallest : .largest }
         scan.usesCurrentPorts = query.usesCurrentPorts
+        // Exact queries are seldom repeated, and can be large enough to displace all else.
+        scan.reusesColumns = !query.isExact
         scan.roles = query.roles
         if mode == .dedup { scan.schedule = query.schedule }
     }

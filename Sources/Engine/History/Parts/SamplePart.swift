@@ -5,6 +5,8 @@ internal import Vectors
 package final class SamplePart {
     private(set) var sampleCount = 0, headerCount = 0
     private(set) var kinds: [SampleKind] = [], shapes: [HeaderShape] = []
+    private(set) lazy var digest = bytes.digest
+    private let bytes: [UInt8]
     private let sections: [SectionReader]
     private let reader: ColumnReader
     private var decoded = [Vector?](repeating: nil, count: PartSection.count)
@@ -21,6 +23,7 @@ package final class SamplePart {
         var rest = SectionReader(bytes)
         sections = try (0..<PartSection.count).map { _ in try rest.take(rest.number()) }
         self.reader = reader
+        self.bytes = bytes
         let counts = try read(.counts, count: 2, rows: nil).checked(below: Self.sampleCountMax + 1)
         sampleCount = Int(counts[0])
         headerCount = Int(counts[1])

@@ -111,23 +111,44 @@ struct PollColumns {
         guard metrics.contains(PortTable.utilizations.lowerBound) else { return }
         // Each utilization depends on all before it, whether they are selected or not.
         var predictor = UtilizationPredictor()
+        var ofMeans = UtilizationColumns(taking: &means)
+        var ofMaxima = UtilizationColumns(taking: &rollupMaxima)
         for row in ifIndexes.indices {
-            predictor.restore(row, of: &means)
-            if isRollup { predictor.restore(row, of: &rollupMaxima) }
+            ofMeans.restore(row, with: &predictor)
+            if isRollup { ofMaxima.restore(row, with: &predictor) }
         }
+        means.replaceSubrange(PortTable.utilizations, with: [ofMeans.input, ofMeans.output])
+        rollupMaxima.replaceSubrange(PortTable.utilizations, with: [ofMaxima.input, ofMaxima.output])
+    }
+}
+
+/// Each write to a nested array would check the uniqueness of both.
+private struct UtilizationColumns {
+    private(set) var input: [Float], output: [Float]
+    private let inputOctets: [Float], outputOctets: [Float]
+
+    @inline(__always)
+    init(taking columns: inout [[Float]]) {
+        let first = PortTable.utilizations.lowerBound
+        input = exchange(&columns[first], with: [])
+        output = exchange(&columns[first + 1], with: [])
+        inputOctets = columns[PortTable.octets(ofUtilization: first)]
+        outputOctets = columns[PortTable.octets(ofUtilization: first + 1)]
+    }
+
+    /// Replaces the residuals of a row by the utilizations.
+    @inline(__always)
+    mutating func restore(_ row: Int, with predictor: inout UtilizationPredictor) {
+        predictor.restore(&input[row], octets: inputOctets[row])
+        predictor.restore(&output[row], octets: outputOctets[row])
     }
 }
 
 extension UtilizationPredictor {
-    /// Replaces the residuals of a row by the utilizations.
     @inline(__always)
-    fileprivate mutating func restore(_ row: Int, of columns: inout [[Float]]) {
-        for metric in PortTable.utilizations {
-            let octets = columns[PortTable.octets(ofUtilization: metric)][row]
-            let utilization = Float(bitPattern: columns[metric][row].bitPattern &+ bits(forOctets: octets))
-            columns[metric][row] = utilization
-            learn(utilization, octets: octets)
-        }
+    fileprivate mutating func restore(_ utilization: inout Float, octets: Float) {
+        utilization = Float(bitPattern: utilization.bitPattern &+ bits(forOctets: octets))
+        learn(utilization, octets: octets)
     }
 }
 

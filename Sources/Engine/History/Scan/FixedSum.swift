@@ -47,7 +47,8 @@ package struct FixedSum: Sendable, BitwiseCopyable {
 
     /// Exact for integers up to 2^53.
     var value: Double {
-        guard let whole = Int64(exactly: fixed >> 32) else { return Double(high) * 0x1p32 + Double(low) * 0x1p-32 }
+        guard let upper = Int32(exactly: high) else { return Double(high) * 0x1p32 + Double(low) * 0x1p-32 }
+        let whole = Int64(upper) << 32 | Int64(low >> 32)
         return Double(whole) + Double(low & 0xFFFF_FFFF) * 0x1p-32
     }
 }

@@ -17,6 +17,7 @@ package final class HistoryStore: Sendable {
     let openPartLock = Mutex(())
     let state = Mutex(State())
     let retainedTotals = RetainedTotals()
+    let columnCache: ColumnCache
     /// The cache of RDMA windows, without which their requests fail. Its memory comes on top of `bytesMax`.
     package let readerCache: (any ReaderCache)?
     let coverage = Mutex(CoverageLog())
@@ -70,6 +71,7 @@ package final class HistoryStore: Sendable {
     ) {
         (self.bytesMax, self.requestCompaction) = (bytesMax, requestCompaction)
         self.readerCache = readerCache
+        columnCache = ColumnCache(historyBytes: bytesMax)
         encoder = Mutex(ParallelEncoder(threads))
         stagingBytes = min(bytesMax / 12, max(2, threads.threadCount) * ChunkEncoder.frameBytesMax / 2)
         progress = (0..<writers).map { _ in Progress() }

@@ -152,7 +152,7 @@ private struct UsageRun {
         var pending = [AgentPartition.all]
         while let partition = pending.popLast() {
             if let tallies = try await tallies(sources, steps, filter, in: partition) {
-                rows = ranking.top(rows + tallies.rows(steps))
+                rows = ranking.top(rows + tallies.rows(steps, ranking))
             } else {
                 pending += partition.halves
             }

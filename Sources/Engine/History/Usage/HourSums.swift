@@ -1,4 +1,4 @@
-// Adds up the polls of one port during an hour.
+// Adds up the polls of ports during an hour. Each port has a number, and no object of its own.
 
 /// The part of a poll that usage needs.
 struct PortRates {
@@ -24,11 +24,10 @@ struct PortRates {
     static func capacity(megabits: Float) -> Float? { megabits >= credibleMegabitsMin ? 2 * megabits * 1e6 / 8 : nil }
 }
 
-final class HourSums {
+struct HourSums: ~Copyable {
     private struct Slot {
         var input = 0.0, output = 0.0
         var seconds = 0.0, coarseSeconds = 0.0
-        var megabits: Float = 0
         var hasRejectedPoll = false
         /// In seconds of the slot: the bounds of its polls, and the sum of their middles, weighted by their lengths.
         var first = PortHour.slotSeconds, last = 0.0, moment = 0.0
@@ -43,112 +42,163 @@ final class HourSums {
         }
     }
 
+    private struct Port {
+        /// By slot.
+        var megabits = InlineArray<12, Float>(repeating: 0)
+        var pollCount = 0, idleCount = 0
+    }
+
     private typealias Poll = (rates: PortRates, interval: Range<Int64>, counted: Range<Int64>)
 
-    let ifIndex: UInt32
-    private let steps: Steps
-    private var slots = InlineArray<12, Slot>(repeating: Slot())
-    /// The polls beyond the port's speed, which are judged when all others are known.
-    private var excessive: [Poll] = []
-    private var pollCount = 0, idleCount = 0
+    private let hour: Range<Int64>
+    private var ports: [Port] = []
+    /// The counted slots of each port in turn.
+    private var slots: [Slot] = []
+    private let countedSlots: Range<Int>
+    /// By port: the polls beyond its speed, which are judged when all others are known.
+    private var excessive: [Int: [Poll]] = [:]
 
     /// A five-minute rollup of five-minute polls, with some jitter. Longer points hide the peaks of a slot.
-    private static let fineLengthMax = 630 * second
+    private static var fineLengthMax: Int64 { 630 * second }
     /// With more of them in an hour, the speed is wrong and not the counter.
     private static let excessiveMax = 8
     /// Implied speeds differ by rounding.
     private static let speedTolerance: Float = 1e-3
 
-    init(_ ifIndex: UInt32, slots: Steps) {
-        self.ifIndex = ifIndex
-        steps = slots
+    /// - Parameter counted: the part of the hour that is wanted.
+    init(hour: Range<Int64>, counted: Range<Int64>, expectedPorts: Int = 0) {
+        self.hour = hour
+        countedSlots = Self.slots(of: hour, overlapping: counted)
+        ports.reserveCapacity(expectedPorts)
+        slots.reserveCapacity(expectedPorts * countedSlots.count)
     }
+
+    var portCount: Int { ports.count }
+
+    /// - Returns: its number.
+    mutating func addPort() -> Int {
+        ports.append(Port())
+        for _ in countedSlots { slots.append(Slot()) }
+        return ports.count - 1
+    }
+
+    @inline(__always)
+    private static func slots(of hour: Range<Int64>, overlapping times: Range<Int64>) -> Range<Int> {
+        let start = max(times.lowerBound, hour.lowerBound) - hour.lowerBound
+        let end = min(times.upperBound, hour.upperBound) - hour.lowerBound
+        return start < end ? Int(start / PortHour.slotLength)..<Int((end - 1) / PortHour.slotLength) + 1 : 0..<0
+    }
+
+    @inline(__always)
+    private func index(of slot: Int, at port: Int) -> Int { port * countedSlots.count + slot - countedSlots.lowerBound }
 
     /// - Parameter counted: the part of the poll's interval that is wanted, which may be empty.
     @inline(__always)
-    func add(_ rates: PortRates, during interval: Range<Int64>, counted: Range<Int64>) {
+    mutating func add(_ rates: PortRates, to port: Int, during interval: Range<Int64>, counted: Range<Int64>) {
         guard PortHour.Rates.isPlausible(rates.input), PortHour.Rates.isPlausible(rates.output) else { return }
-        pollCount += 1
-        if rates.larger == 0 { idleCount += 1 }
         // The speed may have lasted into the next poll.
-        let lasting = interval.lowerBound..<interval.upperBound + min(Int64(interval.count), PortHour.slotLength)
-        steps.forEach(overlapping: lasting.clamped(to: steps.interval)) { slot, _ in
-            slots[slot].megabits = max(slots[slot].megabits, rates.megabits)
-        }
-        if rates.larger > PortRates.capacity(megabits: rates.megabits) ?? .infinity,
-            excessive.count <= Self.excessiveMax
-        {
-            excessive.append((rates, interval, counted))
+        let length = interval.upperBound - interval.lowerBound
+        let lasting = interval.lowerBound..<interval.upperBound + min(length, PortHour.slotLength)
+        Self.note(rates, in: Self.slots(of: hour, overlapping: lasting), of: &ports[port])
+        let isExcessive = rates.larger > PortRates.capacity(megabits: rates.megabits) ?? .infinity
+        if isExcessive, excessive[port, default: []].count <= Self.excessiveMax {
+            excessive[port, default: []].append((rates, interval, counted))
         } else {
-            count((rates, interval, counted))
+            count((rates, interval, counted), at: port)
         }
     }
 
     @inline(__always)
-    private func count(_ poll: Poll) {
-        steps.forEach(overlapping: poll.counted) { slot, overlap in
-            let seconds = Double(overlap) / 1e9
-            slots[slot].input += Double(poll.rates.input) * seconds
-            slots[slot].output += Double(poll.rates.output) * seconds
-            slots[slot].seconds += seconds
-            let start = Double(max(0, poll.counted.lowerBound - steps[slot].lowerBound)) / 1e9
-            slots[slot].first = min(slots[slot].first, start)
-            slots[slot].last = max(slots[slot].last, start + seconds)
-            slots[slot].moment += (start + seconds / 2) * seconds
-            if poll.interval.count > Self.fineLengthMax { slots[slot].coarseSeconds += seconds }
+    private static func note(_ rates: PortRates, in slots: Range<Int>, of port: inout Port) {
+        port.pollCount += 1
+        if rates.larger == 0 { port.idleCount += 1 }
+        for slot in slots { port.megabits[slot] = max(port.megabits[slot], rates.megabits) }
+    }
+
+    @inline(__always)
+    private mutating func count(_ poll: Poll, at port: Int) {
+        for slot in Self.slots(of: hour, overlapping: poll.counted) {
+            let start = hour.lowerBound + Int64(slot) * PortHour.slotLength
+            let index = index(of: slot, at: port)
+            Self.add(poll, to: &slots[index], startingAt: start)
         }
+    }
+
+    @inline(__always)
+    private static func add(_ poll: Poll, to slot: inout Slot, startingAt time: Int64) {
+        let from = max(0, poll.counted.lowerBound - time)
+        let start = Double(from) / 1e9
+        let seconds = Double(min(PortHour.slotLength, poll.counted.upperBound - time) - from) / 1e9
+        slot.input += Double(poll.rates.input) * seconds
+        slot.output += Double(poll.rates.output) * seconds
+        slot.seconds += seconds
+        slot.first = min(slot.first, start)
+        slot.last = max(slot.last, start + seconds)
+        slot.moment += (start + seconds / 2) * seconds
+        if poll.interval.upperBound - poll.interval.lowerBound > fineLengthMax { slot.coarseSeconds += seconds }
     }
 
     /// Whether the counter has jumped, as when a used port joins a LAG whose counters are sums. If many polls are
     /// beyond the speed, the port does carry more than it reports.
-    private func isJump(_ poll: Poll) -> Bool {
-        var megabits: Float = 0
-        steps.forEach(overlapping: poll.interval.clamped(to: steps.interval)) { slot, _ in
-            megabits = max(megabits, slots[slot].megabits)
-        }
+    private func isJump(_ poll: Poll, at port: Port, excessiveCount: Int) -> Bool {
+        let megabits = Self.slots(of: hour, overlapping: poll.interval).reduce(0) { max($0, port.megabits[$1]) }
         guard poll.rates.larger > PortRates.capacity(megabits: megabits) ?? .infinity else { return false }
         // An agent that refreshes its counters only every few polls reports nothing in between.
         let secondsAtSpeed = poll.rates.larger * 8e-6 / megabits * Float(poll.interval.count) / 1e9
-        let mayBeCached = idleCount >= pollCount / 2 && secondsAtSpeed <= Float(PortHour.slotSeconds)
-        return !mayBeCached && excessive.count <= min(Self.excessiveMax, pollCount / 2)
+        let mayBeCached = port.idleCount >= port.pollCount / 2 && secondsAtSpeed <= Float(PortHour.slotSeconds)
+        return !mayBeCached && excessiveCount <= min(Self.excessiveMax, port.pollCount / 2)
     }
 
-    /// Returns an hour for each speed that the port has had. Call it once.
-    func finish(isVirtual: () -> Bool) -> [PortHour] {
-        for poll in excessive {
-            if isJump(poll), !isVirtual() {
-                steps.forEach(overlapping: poll.counted) { slot, _ in slots[slot].hasRejectedPoll = true }
-            } else {
-                count(poll)
+    private mutating func judge(_ polls: [Poll], at port: Int, isVirtual: Bool) {
+        for poll in polls {
+            guard isJump(poll, at: ports[port], excessiveCount: polls.count), !isVirtual else {
+                count(poll, at: port)
+                continue
+            }
+            for slot in Self.slots(of: hour, overlapping: poll.counted) {
+                slots[index(of: slot, at: port)].hasRejectedPoll = true
             }
         }
-        var hours: [PortHour?] = []
+    }
+
+    /// Appends an hour for each speed that the port has had. Call it once for each port.
+    mutating func finish(_ port: Int, as ifIndex: UInt32, into hours: inout [PortHour], isVirtual: () -> Bool) {
+        if let polls = excessive[port] { judge(polls, at: port, isVirtual: isVirtual()) }
+        let megabits = ports[port].megabits
         var start = 0
         var speed: Float = 0
-        for slot in PortHour.slots where slots[slot].megabits > 0 {
-            if speed > 0, abs(slots[slot].megabits - speed) > Self.speedTolerance * speed {
-                hours.append(hour(of: start..<slot, megabits: speed))
+        for slot in PortHour.slots where megabits[slot] > 0 {
+            if speed > 0, abs(megabits[slot] - speed) > Self.speedTolerance * speed {
+                append(start..<slot, of: port, as: ifIndex, megabits: speed, to: &hours)
                 start = slot
             }
-            speed = slots[slot].megabits
+            speed = megabits[slot]
         }
-        hours.append(hour(of: start..<PortHour.slots.upperBound, megabits: speed))
-        return hours.compactMap(\.self)
+        append(start..<PortHour.slots.upperBound, of: port, as: ifIndex, megabits: speed, to: &hours)
     }
 
-    private func hour(of included: Range<Int>, megabits: Float) -> PortHour? {
-        guard included.contains(where: { slots[$0].seconds > 0 }) else { return nil }
-        func slot(_ index: Int) -> Slot { included.contains(index) ? slots[index] : Slot() }
-        func rate(_ bytes: Double, _ index: Int) -> Float { bytes > 0 ? Float(bytes / slots[index].seconds) : 0 }
+    private func append(
+        _ included: Range<Int>, of port: Int, as ifIndex: UInt32, megabits: Float, to hours: inout [PortHour]
+    ) {
+        var input = InlineArray<12, Float>(repeating: 0)
+        var output = input
+        var covers = InlineArray<12, SlotCoverage>(repeating: SlotCoverage())
+        var hasPolls = false
+        for number in included.clamped(to: countedSlots) {
+            let slot = slots[index(of: number, at: port)]
+            guard slot.seconds > 0 || slot.hasRejectedPoll else { continue }
+            if slot.seconds > 0 { hasPolls = true }
+            if slot.input > 0 { input[number] = Float(slot.input / slot.seconds) }
+            if slot.output > 0 { output[number] = Float(slot.output / slot.seconds) }
+            covers[number] = SlotCoverage(
+                seconds: slot.seconds, start: slot.coverageStart, isCoarse: slot.coarseSeconds > slot.seconds / 2,
+                hasRejectedPoll: slot.hasRejectedPoll)
+        }
+        guard hasPolls else { return }
         let isInteger = abs(megabits - megabits.rounded()) < 1e-5 * megabits
-        return PortHour(
-            ifIndex: ifIndex, speed: isInteger ? megabits.rounded() : megabits,
-            input: PortHour.Rates { rate(slot($0).input, $0) }, output: PortHour.Rates { rate(slot($0).output, $0) },
-            covers: InlineArray { index in
-                let slot = slot(index)
-                return SlotCoverage(
-                    seconds: slot.seconds, start: slot.coverageStart, isCoarse: slot.coarseSeconds > slot.seconds / 2,
-                    hasRejectedPoll: slot.hasRejectedPoll)
-            })
+        hours.append(
+            PortHour(
+                ifIndex: ifIndex, speed: isInteger ? megabits.rounded() : megabits,
+                input: PortHour.Rates { input[$0] }, output: PortHour.Rates { output[$0] }, covers: covers))
     }
 }

@@ -10,20 +10,20 @@ struct PortHour: BitwiseCopyable {
         private(set) var peak: Float = 0
         /// The distance of each rate from the peak, as a floating-point number without its last bits. The peak and
         /// steady rates are therefore exact, and others are within 0.1 %.
-        private var distances = InlineArray<12, UInt16>(repeating: 0)
+        private var distances = InlineArray<12, UInt16>(repeating: .max)
 
         private static let droppedBits: UInt32 = 14
         /// Far beyond any port. It keeps the sums of damaged or forged rates finite.
         private static let rateMax: Float = 1e16
 
         /// - Parameter rate: by slot; finite and not negative.
+        @inline(__always)
         init(_ rate: (Int) -> Float) {
             for slot in PortHour.slots { peak = max(peak, rate(slot)) }
-            for slot in PortHour.slots {
+            for slot in PortHour.slots where rate(slot) != 0 {
                 let difference = peak.bitPattern &- rate(slot).bitPattern
                 let rounded = (difference &+ 1 << (Rates.droppedBits - 1)) >> Rates.droppedBits
                 distances[slot] = UInt16(clamping: rounded)
-                if rate(slot) == 0 { distances[slot] = .max }
             }
         }
 
@@ -46,8 +46,8 @@ struct PortHour: BitwiseCopyable {
 
     static var slots: Range<Int> { 0..<12 }
     static var slotSeconds: Double { 300 }
-    static let slotLength = 300 * second
-    static let length = 3_600 * second
+    static var slotLength: Int64 { 300 * second }
+    static var length: Int64 { 3_600 * second }
     static var byteCount: Int { MemoryLayout<PortHour>.size }
 
     /// The hour that has a time of the clock.

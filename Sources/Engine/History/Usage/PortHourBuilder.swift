@@ -14,7 +14,7 @@ struct PortHourBuilder {
     var offset: Int64 = 0
 
     /// About 48 MB.
-    private static let portsMax = 56_000
+    fileprivate static let portsMax = 56_000
 
     /// - Parameters:
     ///   - interval: within one hour.
@@ -25,43 +25,58 @@ struct PortHourBuilder {
         isCancelled: () -> Bool = { false }, _ body: (IPAddress, [PortHour]) -> Void
     ) -> Intervals {
         let start = PortHour.interval(at: interval.lowerBound - offset).lowerBound + offset
-        let slots = Steps(interval: start..<start + PortHour.length, length: PortHour.slotLength)
         // Earlier polls show the speed that a port had before.
         let arrivals =
             max(0, interval.lowerBound - HistorySnapshot.pollingMax)..<interval.upperBound + HistorySnapshot.pollingMax
         let parts = snapshot.portParts(in: arrivals, tier: 0)
         var unreadable = Intervals()
         all.forEach { partition in
-            var byAgent: [IPAddress: AgentSums] = [:]
-            var room = PortHourBuilder.portsMax
-            var isFull: Bool { room == 0 }
+            var byAgent: [IPAddress: PolledAgent] = [:]
+            var sums = HourSums(
+                hour: start..<start + PortHour.length, counted: interval,
+                expectedPorts: agents == nil ? Self.portsMax : 0)
+            var isFull: Bool { sums.portCount == Self.portsMax }
             let damaged = HistorySnapshot(snapshot).readPorts(
                 parts, metrics: Set(PortTable.speedMetrics), agents: agents, hashRange: partition.hashes,
                 isCancelled: { isFull && partition.canSplit || isCancelled() }
             ) { columns, part in
-                let rates = PollRates(columns)
-                let wanted = part.interval.clamped(to: interval)
-                for group in columns.groups {
-                    let known = byAgent[group.agent]
-                    let sums = known ?? AgentSums(succession(of: group.agent))
-                    for row in group.rows {
-                        let poll = columns.interval(row, of: group)
-                        sums.port(columns.ifIndexes[row], during: poll, slots, room: &room)?.add(
-                            rates[row], during: poll, counted: poll.clamped(to: wanted))
-                    }
-                    if known == nil, !sums.ports.isEmpty { byAgent[group.agent] = sums }
-                }
+                add(columns, during: part.interval.clamped(to: interval), to: &sums, &byAgent)
             }
             if isFull, partition.canSplit { return false }
             unreadable.formUnion(damaged)
-            for (agent, sums) in byAgent {
-                body(
-                    agent,
-                    sums.ports.flatMap { port in port.finish { profiles[agent]?.isVirtual(port.ifIndex) ?? false } })
+            for (address, agent) in byAgent {
+                var hours: [PortHour] = []
+                hours.reserveCapacity(agent.sequence.ports.count)
+                for port in agent.sequence.ports {
+                    let ifIndex = UInt32(port.key >> 32)
+                    sums.finish(port.number, as: ifIndex, into: &hours) {
+                        profiles[address]?.isVirtual(ifIndex) ?? false
+                    }
+                }
+                body(address, hours)
             }
             return true
         }
         return unreadable
+    }
+
+    private func add(
+        _ columns: PollColumns, during wanted: Range<Int64>, to sums: inout HourSums,
+        _ byAgent: inout [IPAddress: PolledAgent]
+    ) {
+        let rates = PollRates(columns)
+        var start = 0
+        while start < columns.groups.count {
+            // Frames have the polls of an agent in a row.
+            let address = columns.groups[start].agent
+            let end =
+                (start..<columns.groups.count).first { columns.groups[$0].agent != address } ?? columns.groups.count
+            let known = byAgent[address]
+            let agent = known ?? PolledAgent(succession(of: address))
+            agent.add(start..<end, of: columns, rates, during: wanted, to: &sums)
+            if known == nil, !agent.sequence.ports.isEmpty { byAgent[address] = agent }
+            start = end
+        }
     }
 
     private func succession(of agent: IPAddress) -> PortSuccession {
@@ -94,30 +109,36 @@ extension AgentProfile {
     }
 }
 
-private final class AgentSums {
+private final class PolledAgent {
     /// By ifIndex, and then by generation.
-    private(set) var ports: [HourSums] = []
-    private var keys: [UInt64] = []
-    /// That of the last poll. Most agents poll their ports in order.
-    private var position = 0
+    private(set) var sequence = PortSequence()
     private let succession: PortSuccession
 
     init(_ succession: PortSuccession) { self.succession = succession }
 
-    /// nil for a new port without room, and for a poll across a renumbering, which mixes two ports.
-    @inline(__always)
-    func port(_ ifIndex: UInt32, during poll: Range<Int64>, _ slots: Steps, room: inout Int) -> HourSums? {
-        let generation = succession.generation(of: ifIndex, at: poll.upperBound)
-        guard generation == succession.generation(of: ifIndex, at: PortPoint.start(of: poll)) else { return nil }
-        let key = UInt64(high: ifIndex, low: UInt32(generation))
-        let isNext = position + 1 < keys.count && keys[position + 1] == key
-        position = isNext ? position + 1 : keys.partitionPoint { $0 < key }
-        if position == keys.count || keys[position] != key {
-            guard room > 0 else { return nil }
-            room -= 1
-            keys.insert(key, at: position)
-            ports.insert(HourSums(ifIndex, slots: slots), at: position)
+    @inline(never)
+    func add(
+        _ groups: Range<Int>, of columns: PollColumns, _ rates: PollRates, during wanted: Range<Int64>,
+        to sums: inout HourSums
+    ) {
+        let isRenumbered = !succession.changes.isEmpty
+        for index in groups {
+            let group = columns.groups[index]
+            for row in group.rows {
+                let (ifIndex, poll) = (columns.ifIndexes[row], columns.interval(row, of: group))
+                guard let generation = isRenumbered ? generation(of: ifIndex, during: poll) : 0 else { continue }
+                let port = sequence.number(of: UInt64(high: ifIndex, low: generation)) {
+                    sums.portCount < PortHourBuilder.portsMax ? sums.addPort() : nil
+                }
+                if let port { sums.add(rates[row], to: port, during: poll, counted: poll.clamped(to: wanted)) }
+            }
         }
-        return ports[position]
+    }
+
+    /// nil for a poll across a renumbering, which mixes two ports.
+    private func generation(of ifIndex: UInt32, during poll: Range<Int64>) -> UInt32? {
+        let generation = succession.generation(of: ifIndex, at: poll.upperBound)
+        return generation == succession.generation(of: ifIndex, at: PortPoint.start(of: poll))
+            ? UInt32(generation) : nil
     }
 }

@@ -19,6 +19,9 @@ struct SlotCoverage: BitwiseCopyable {
         SlotCoverage(seconds: PortHour.slotSeconds, start: 0, isCoarse: false, hasRejectedPoll: false)
     }
 
+    /// Without polls.
+    init() { bits = 0 }
+
     /// - Parameter start: the seconds from the start of the slot to that of the part.
     init(seconds: Double, start: Double, isCoarse: Bool, hasRejectedPoll: Bool) {
         let rounded = min(seconds, PortHour.slotSeconds).rounded()
@@ -59,8 +62,10 @@ struct SlotCoverage: BitwiseCopyable {
     @inline(__always)
     func seconds(during times: Range<Int64>, of slot: Range<Int64>, read: Intervals) -> Double {
         let overlap = Double(times.clamped(to: slot).count) / 1e9
-        return seconds == 0 || seconds == PortHour.slotSeconds || overlap == 0
-            ? min(seconds, overlap) : partialSeconds(during: times, of: slot, read: read.clamped(to: slot))
+        if seconds == 0 || seconds == PortHour.slotSeconds || overlap == 0 { return min(seconds, overlap) }
+        let selectsAllThatIsRead = read.ranges.count == 1 && read.ranges[0].clamped(to: slot) == times.clamped(to: slot)
+        if selectsAllThatIsRead { return min(seconds, overlap) }
+        return partialSeconds(during: times, of: slot, read: read.clamped(to: slot))
     }
 
     private func partialSeconds(during times: Range<Int64>, of slot: Range<Int64>, read: Intervals) -> Double {

@@ -4,9 +4,9 @@ internal import Bytes
 
 struct UsagePiece {
     /// It has the port's current address and ifIndex, and `agent` has the names of the time.
-    let port: PortID
+    var port: PortID
     let agent: ScannedAgent
-    let hour: PortHour
+    var hour: PortHour
     var times: Range<Int64>
     /// The times of the hour that this host reads, whatever the query selects of them.
     let read: Intervals
@@ -33,6 +33,21 @@ struct UsagePiece {
         return warnings
     }
 
+    /// The common case: the ports of an agent whose address and ifIndexes are the current ones.
+    static func forEach(
+        count: Int, _ hours: (Int) -> PortHour, of agent: ScannedAgent, times: Range<Int64>, read: Intervals,
+        _ body: (UsagePiece) -> Void
+    ) {
+        guard count > 0 else { return }
+        var piece = UsagePiece(
+            port: PortID(agent: agent.address, ifIndex: 0), agent: agent, hour: hours(0), times: times, read: read)
+        for index in 0..<count {
+            piece.hour = hours(index)
+            piece.port = PortID(agent: agent.address, ifIndex: piece.hour.ifIndex)
+            body(piece)
+        }
+    }
+
     @inline(__always)
     func limited(to part: Range<Int64>) -> UsagePiece {
         var piece = self
@@ -49,7 +64,7 @@ struct UsagePiece {
     @inline(__always)
     func forEachSlot(_ body: (SlotRates) -> Void) {
         let first = interval(of: 0)
-        for slot in PortHour.slots {
+        for slot in PortHour.slots where hour.covers[slot].seconds > 0 {
             let cover = hour.covers[slot]
             let interval = first.shifted(by: Int64(slot) * PortHour.slotLength)
             let seconds = cover.seconds(during: times, of: interval, read: read)

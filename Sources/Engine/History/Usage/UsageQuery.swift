@@ -120,20 +120,20 @@ struct UsageRanking: Sendable {
     /// Whether a port's figure never exceeds that of the best part of its history.
     var isBoundedByParts: Bool { [.p95, .mean, .peak].contains(figure) }
 
-    func value(of row: UsageRow) -> Double { larger(figure, row) }
+    func value(of row: UsageRow) -> Double { larger(figure, row.total) }
 
-    private func larger(_ figure: UsageQuery.Ranking, _ row: UsageRow) -> Double {
+    func rank(_ port: PortID, by total: UsageFigures) -> RankedPort {
+        RankedPort(port: port, rank: larger(figure, total), mean: larger(.mean, total))
+    }
+
+    private func larger(_ figure: UsageQuery.Ranking, _ total: UsageFigures) -> Double {
         let unknown: Double = putsUnknownFirst ? .infinity : -.infinity
-        return max(row.total.input[figure] ?? unknown, row.total.output[figure] ?? unknown)
+        return max(total.input[figure] ?? unknown, total.output[figure] ?? unknown)
     }
 
     func top(_ rows: [UsageRow]) -> [UsageRow] {
-        let ranks = rows.map(value)
-        let least = ranks.value(atRank: count) ?? -.infinity
-        let candidates = rows.indices.filter { ranks[$0] >= least }.compactMap { index in
-            rows[index].port.map { (RankedPort(port: $0, rank: ranks[index], mean: larger(.mean, rows[index])), index) }
-        }
-        return candidates.sorted(by: <).prefix(count).map { _, index in rows[index] }
+        let ranked = rows.enumerated().compactMap { index, row in row.port.map { (rank($0, by: row.total), index) } }
+        return ranked.smallest(count, by: <).map { _, index in rows[index] }
     }
 }
 

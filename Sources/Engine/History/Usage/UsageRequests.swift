@@ -1,19 +1,24 @@
 // The usage of single ports. A host ranks the ports whose entire history it has, and sends tallies for the others.
 
+internal import Bytes
+internal import QueryScope
 internal import Wire
 
 struct PortTallies: Sendable {
     fileprivate struct Port: Sendable {
         let id: PortID
         var name: String?
-        /// By step.
-        var tallies: [UsageTally]
+        /// The indices of its tallies.
+        let steps: Range<Int>
         var details = UsageDetails()
     }
 
-    /// They are too large to be rehashed.
     fileprivate var ports: [Port] = []
-    private var indexes: [PortID: Int] = [:]
+    private var tallies: [UsageTally] = []
+    /// By the number of their agent.
+    private var sequences: [PortSequence] = []
+    private var agents: [IPAddress: Int] = [:]
+    private var lastAgent: (address: IPAddress, number: Int)?
 
     /// The memory of a scan, and the size of what a host may send.
     static let scanBytesMax = 64 << 20, messageBytesMax = 32 << 20
@@ -32,32 +37,46 @@ struct PortTallies: Sendable {
         // Passing on the entire scan would copy it for each piece.
         let (steps, recordedSince, listsPeriods) = (scan.steps, scan.recordedSince, scan.listsPeriods)
         var all = PortTallies()
+        if scan.selection.agents == .all, scan.filter.list == nil {
+            // Pages that stay unused take no memory, and growing would copy all.
+            all.ports.reserveCapacity(countMax)
+            all.tallies.reserveCapacity(countMax * steps.count)
+        }
+        let stepCount = steps.count
         var report = ScanReport()
         let unreadable = scan.run(context, in: partition, until: { partition.canSplit && report.isTruncated }) {
             piece, step in
             guard !piece.isRepeated else { return }
-            guard all.ports.count < countMax || all.indexes[piece.port] != nil else {
+            guard let index = all.index(of: piece.port, stepCount: stepCount, countMax: countMax) else {
                 report.isTruncated = true
                 return
             }
-            let index = all.index(of: piece.port, steps)
-            all.ports[index].tallies[step].add(piece, of: steps[step], recordedSince: recordedSince)
+            all.tallies[index * stepCount + step].add(piece, of: steps[step], recordedSince: recordedSince)
             all.ports[index].details.add(piece, listsPeriods: listsPeriods)
         }
         report.unreadable = unreadable
         return Scanned(report: report, result: all)
     }
 
-    /// Adds the port if it is new.
-    private mutating func index(of id: PortID, _ steps: Steps) -> Int {
-        if let known = indexes[id] { return known }
-        append(Port(id: id, tallies: Array(repeating: UsageTally(), count: steps.count)))
-        return ports.count - 1
+    /// Adds the port if it is new; nil if there are too many.
+    private mutating func index(of id: PortID, stepCount: Int, countMax: Int = .max) -> Int? {
+        let next = ports.count < countMax ? ports.count : nil
+        guard let agent = number(of: id.agent, inserts: next != nil) else { return nil }
+        let index = sequences[agent].number(of: UInt64(id.ifIndex)) { next }
+        guard index == ports.count else { return index }
+        ports.append(Port(id: id, steps: tallies.count..<tallies.count + stepCount))
+        for _ in 0..<stepCount { tallies.append(UsageTally()) }
+        return index
     }
 
-    private mutating func append(_ port: Port) {
-        indexes[port.id] = ports.count
-        ports.append(port)
+    private mutating func number(of agent: IPAddress, inserts: Bool) -> Int? {
+        if let lastAgent, lastAgent.address == agent { return lastAgent.number }
+        if inserts, agents[agent] == nil {
+            agents[agent] = sequences.count
+            sequences.append(PortSequence())
+        }
+        lastAgent = agents[agent].map { (agent, $0) }
+        return lastAgent?.number
     }
 
     func isFull(_ steps: Steps) -> Bool {
@@ -66,19 +85,28 @@ struct PortTallies: Sendable {
 
     mutating func merge(_ other: PortTallies, _ steps: Steps) throws {
         for port in other.ports {
-            guard port.tallies.count == steps.count else { throw HistoryError.invalidResponse }
-            let index = index(of: port.id, steps)
+            guard port.steps.count == steps.count, let index = index(of: port.id, stepCount: steps.count) else {
+                throw HistoryError.invalidResponse
+            }
             ports[index].name = [ports[index].name, port.name].compactMap(\.self).min()
-            for step in port.tallies.indices { ports[index].tallies[step].merge(port.tallies[step], of: steps[step]) }
+            for (step, tally) in other.tallies[port.steps].enumerated() {
+                tallies[index * steps.count + step].merge(tally, of: steps[step])
+            }
             ports[index].details.merge(port.details)
         }
     }
 
-    /// One row for each port that has data, with the figures of each step.
-    func rows(_ steps: Steps) -> [UsageRow] {
-        ports.compactMap { port in
-            let figures = port.tallies.indices.map { port.tallies[$0].figures(of: steps[$0]) }
-            guard figures.contains(where: { $0.volumeCoverage > 0 }) else { return nil }
+    /// The top rows among the ports that have data, with the figures of each step.
+    func rows(_ steps: Steps, _ ranking: UsageRanking) -> [UsageRow] {
+        var ranked: [(RankedPort, index: Int)] = []
+        ranked.reserveCapacity(ports.count)
+        for index in ports.indices where ports[index].steps.contains(where: { tallies[$0].hasData }) {
+            let figures = tallies[ports[index].steps.lowerBound].figures(of: steps[0])
+            ranked.append((ranking.rank(ports[index].id, by: figures), index))
+        }
+        return ranked.smallest(ranking.count) { $0.0 < $1.0 }.map { _, index in
+            let port = ports[index]
+            let figures = tallies[port.steps].enumerated().map { $1.figures(of: steps[$0]) }
             return UsageRow(port: port.id, interfaceName: port.name, figures: figures, details: port.details.shortened)
         }
     }
@@ -102,7 +130,7 @@ struct UsageRowsRequest: HistoryRequest {
         var (rows, report) = context.scanPartitions(of: agents, into: [UsageRow]()) { partition in
             let part = PortTallies.scan(scan, context, in: partition, bytesMax: PortTallies.scanBytesMax)
             let isDiscarded = part.report.isTruncated && partition.canSplit
-            return Scanned(report: part.report, result: isDiscarded ? [] : ranking.top(part.result.rows(scan.steps)))
+            return Scanned(report: part.report, result: isDiscarded ? [] : part.result.rows(scan.steps, ranking))
         } merge: {
             $0 = ranking.top($0 + $1)
         }
@@ -137,17 +165,18 @@ extension PortTallies: WireCodable {
         for port in ports {
             writer.write(port.id)
             writer.write(port.name)
-            writer.write(port.tallies)
+            writer.write(Array(tallies[port.steps]))
             writer.write(port.details, tag: .usageDetails)
         }
     }
 
+    /// The result can only be merged into another.
     init(from reader: inout WireReader) throws(WireError) {
         for _ in 0..<(try reader.count(minimumBytes: 4)) {
-            let port = Port(
-                id: try reader.value(), name: try reader.value(), tallies: try reader.value(),
-                details: try reader.value(UsageDetails.self, tag: .usageDetails) ?? UsageDetails())
-            append(port)
+            let (id, name, start) = (try reader.value(PortID.self), try reader.value(String?.self), tallies.count)
+            tallies += try reader.value([UsageTally].self)
+            let details = try reader.value(UsageDetails.self, tag: .usageDetails) ?? UsageDetails()
+            ports.append(Port(id: id, name: name, steps: start..<tallies.count, details: details))
         }
     }
 }

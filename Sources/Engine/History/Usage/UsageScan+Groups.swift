@@ -24,6 +24,9 @@ extension UsageScan {
         }
 
         let roles = (lagRoles ?? [:]).filter { memberships == nil || memberships?[$0.key] != nil }
+        if groups == nil, roles.isEmpty, steps.count == 1 {
+            return readPieces(context, in: partition, among: nil, until: isDone) { body($0, 0) }
+        }
         let choice = LAGChoice(roles, in: steps.interval) { _ = read($0, $1) }
         return read(memberships.map { Array($0.keys) }) { piece in
             choice.mark(piece) { marked in

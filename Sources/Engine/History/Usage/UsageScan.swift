@@ -30,6 +30,7 @@ struct UsageScan: Sendable {
         if let subset { listed = listed?.intersection(subset) ?? subset }
         let wanted = steps.interval
         let portClass = selection.agents.portClass
+        let hasNoFilter = filter.list == nil && filter.attributes == .none && portClass == nil
         var agents = ScannedAgents(context, selection, partition: partition)
         func isCancelled() -> Bool { context.isCancelled() || isDone() }
         /// - Parameter read: lies within one hour, in which the ifIndex belongs to one port.
@@ -48,6 +49,12 @@ struct UsageScan: Sendable {
         func visit(_ address: IPAddress, during interval: Range<Int64>, count: Int, _ hours: (Int) -> PortHour) {
             guard let agent = agents[address] else { return }
             let read = agent.times.clamped(to: interval)
+            if hasNoFilter, agent.hasOnlySelectedPorts {
+                for times in read.clamped(to: wanted).ranges {
+                    UsagePiece.forEach(count: count, hours, of: agent, times: times, read: read, body)
+                }
+                return
+            }
             for index in 0..<count where !read.isEmpty {
                 let hour = hours(index)
                 let covered = hour.coveredTime(inHourOf: interval.lowerBound)

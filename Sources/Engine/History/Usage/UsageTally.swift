@@ -107,8 +107,10 @@ struct UsageTally: Sendable {
         coarseCount += other.coarseCount
     }
 
+    var hasData: Bool { seconds.total > 0 }
+
     func figures(of interval: Range<Int64>) -> UsageFigures {
-        guard seconds.total > 0 else { return UsageFigures() }
+        guard hasData else { return UsageFigures() }
         return UsageFigures(
             input: direction(inputBytes, inputRates, loads.first),
             output: direction(outputBytes, outputRates, loads.last),
@@ -124,15 +126,14 @@ struct UsageTally: Sendable {
             figures.growth = (8 * change).rounded()
         }
         let discarded = rateCount / UsageTally.ratesPerDiscarded
-        let sorted = rates.heap.count > 1 ? rates.heap.sorted(by: >) : rates.heap
-        let largest = sorted.prefix(discarded + 1).lazy.map { (8 * Double($0)).rounded() }
         // More coarse slots could hide all the rates that decide the percentile.
-        guard coarseCount <= discarded, let p95 = largest.last else { return figures }
+        guard coarseCount <= discarded, let rate = rates.largest(after: discarded) else { return figures }
+        let p95 = (8 * Double(rate)).rounded()
         figures.p95 = p95
-        figures.peak = largest.first
+        figures.peak = rates.heap.max().map { (8 * Double($0)).rounded() }
         if p95 == 0 { figures.utilization = 0 }
         if speed > 0 { figures.utilization = p95 / 1e4 / Double(speed) }
-        if let load = loads?.heap.sorted(by: >).prefix(discarded + 1).last {
+        if let load = loads?.largest(after: discarded) {
             figures.utilization = 8 * Double(load) / 1e4
         }
         return figures
@@ -147,13 +148,19 @@ private struct LargestRates {
     @inline(__always)
     mutating func insert(_ rate: Float, capacity: Int) {
         if heap.count < capacity {
-            heap.reserveCapacity(capacity)
+            // The history may be much shorter than the interval.
+            heap.reserveCapacity(heap.count < PortHour.slots.count ? min(capacity, PortHour.slots.count) : capacity)
             heap.append(rate)
             // An ascending array is a heap.
             if heap.count == capacity { heap.sort() }
         } else if rate > heap[0] {
             replaceSmallest(by: rate)
         }
+    }
+
+    /// The smallest one if there are too few.
+    func largest(after discarded: Int) -> Float? {
+        discarded == 0 ? heap.max() : heap.sorted(by: >).prefix(discarded + 1).last
     }
 
     func divided(by divisor: Float) -> LargestRates { LargestRates(heap: heap.map { $0 / divisor }) }

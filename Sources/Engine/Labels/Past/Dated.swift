@@ -1,5 +1,6 @@
 // A value that changes over time. Times are nanoseconds since the Unix epoch.
 
+package import Bytes
 package import Wire
 
 package struct Dated<Value: Hashable & Sendable>: Hashable, Sendable {
@@ -85,6 +86,20 @@ extension Dated<Bool> {
     /// The parts of an interval in which the value is true.
     package func times(in interval: Range<Int64>) -> [Range<Int64>] {
         clamped(to: interval).periods.filter(\.value).map { $0.times.clamped(to: interval) }
+    }
+}
+
+/// Scans call these for each address. Other modules cannot specialize the generic members.
+extension Dated {
+    /// - Parameter varies: is set if the value depends on the time.
+    package func value(at time: Int64, varies: inout Bool) -> Value where Value == String? {
+        if !isConstant { varies = true }
+        return self[time]
+    }
+
+    package func value(at time: Int64, varies: inout Bool) -> Value where Value == IPAddress? {
+        if !isConstant { varies = true }
+        return self[time]
     }
 }
 

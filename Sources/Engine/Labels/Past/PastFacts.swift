@@ -20,6 +20,12 @@ package struct PastFacts: Sendable {
 
     package var isEmpty: Bool { labels.isEmpty && accessPorts.isEmpty && primaryAddresses.isEmpty && links.isEmpty }
 
+    /// Adds all that `label:` reads.
+    package func hashLabels(into hasher: inout Hasher) {
+        hasher.combine(labels)
+        hasher.combine(accessPorts)
+    }
+
     /// The times at which `label:` or `hostaddress:` can change, in ascending order.
     package var keyChangeTimes: [Int64] {
         var times = Set(labels.values.flatMap(\.changeTimes))
@@ -30,7 +36,7 @@ package struct PastFacts: Sendable {
 }
 
 /// The values of one label.
-package struct DatedLabel: Sendable {
+package struct DatedLabel: Hashable, Sendable {
     /// Devices that are not listed did not have the label.
     package let devices: [IPAddress: PortTimelines<String?>]
     /// By length and address; nil if no prefix has changed.
@@ -49,6 +55,11 @@ package struct DatedLabel: Sendable {
         }
     }
 
+    fileprivate func value(ofPort port: LabelTable.AccessPort?) -> Dated<String?> {
+        guard let port, let device = devices[port.agent] else { return Dated(nil) }
+        return device[port.ifIndex]
+    }
+
     fileprivate var changeTimes: [Int64] {
         let ofPrefixes = (prefixes ?? [:]).values.flatMap(\.values).flatMap(\.changes).map(\.time)
         return devices.values.flatMap(\.changeTimes) + ofPrefixes
@@ -59,11 +70,10 @@ extension PastFacts {
     /// The dated form of `LabelTable.label(_:ofAddress:)`; nil if the label is not among these facts.
     package func label(_ name: String, ofAddress address: IPAddress, current: LabelTable) -> Dated<String?>? {
         guard let label = labels[name] else { return nil }
-        let location = accessPorts[address] ?? Dated(current.hosts[address])
-        let ofAgent = label.devices[address]?.device ?? Dated(nil)
-        let ofPort = location.flatMap { port in port.flatMap { label.devices[$0.agent]?[$0.ifIndex] } ?? Dated(nil) }
-        let ofPrefix = label.value(ofPrefixWith: address) ?? Dated(current.prefixes.label(name, of: address))
-        return ofAgent.inheriting(ofPort).inheriting(ofPrefix)
+        let ofPort = accessPorts[address]?.flatMap(label.value) ?? label.value(ofPort: current.hosts[address])
+        let own = label.devices[address]?.device.inheriting(ofPort) ?? ofPort
+        if own.isConstant, own.first != nil { return own }
+        return own.inheriting(label.value(ofPrefixWith: address) ?? Dated(current.prefixes.label(name, of: address)))
     }
 }
 

@@ -5,6 +5,7 @@ internal import FlowLanguage
 internal import PacketCounting
 internal import SFlow
 internal import Vectors
+internal import Wire
 
 final class Deduplicator {
     /// The rules of one interval, prepared for the agents that the scan has seen.
@@ -23,12 +24,19 @@ final class Deduplicator {
         /// A custom flow is reported once.
         var verdict = CountingVerdict.first
         var isSampledTwice = false
+
+        /// Equal only for equal decisions. A number from 0 to 1 does not need the highest two bits.
+        var code: UInt32 {
+            Float(verdict.uncertainty).bitPattern << 2 | (verdict.isCounted ? 2 : 0) | (isSampledTwice ? 1 : 0)
+        }
     }
 
     private let schedule: CountingSchedule
     private let isFiltered: Bool
     /// The most recent one last.
     private var periods: [Period] = []
+    /// By the position among the periods and windows of the schedule.
+    private var ruleDigests: [Int: Int] = [:]
     private lazy var unknown = Period(CountingPeriod(0..<0, .unknown))
 
     /// A part spans few periods, and forged agent addresses must not fill the memory.
@@ -42,7 +50,7 @@ final class Deduplicator {
     /// Also adds to the table's margins, if it has any.
     /// - Parameter hits: nil for all.
     func terms(_ hits: Vector?, of batch: HitBatch, in table: CellTable) -> [CellTerms] {
-        let decisions = decide(hits, of: batch)
+        let decisions = decisions(hits, of: batch)
         var all = CellTerms(hits: hits, values: batch.values.selected(hits))
         if table.tallies.function == .rate, decisions.contains(where: { $0.isSampledTwice }) {
             all.values = .numbers(zip(all.values.doubles, decisions).map { $1.isSampledTwice ? $0 / 2 : $0 })
@@ -53,6 +61,34 @@ final class Deduplicator {
         let uncertain = addMargins(of: all, decisions, batch, in: table)
         guard table.tallies.function == .rate else { return [counted] }
         return [counted, uncertain] + (schedule.excessLoss.isEmpty ? [] : [addLoss(of: counted, batch, in: table)])
+    }
+
+    private func decisions(_ hits: Vector?, of batch: HitBatch) -> [Decision] {
+        guard let rows = batch.cachedRows, hits?.isEmpty != true else { return decide(hits, of: batch) }
+        let key = rows.key { hasher in
+            hasher.combine(contentsOf: hits)
+            hasher.combine(contentsOf: batch.datagrams.agentIndices)
+            for agent in batch.datagrams.agents { hasher.combine(agent.currentAddress) }
+            hashRules(at: batch.datagrams.arrivals, into: &hasher)
+        }
+        if let column = rows.cache.column(key, of: Decision.self) { return column.values.gathered(column.valueOfRow) }
+        let decisions = decide(hits, of: batch)
+        let codes = Vector(count: decisions.count) { decisions[$0].code }
+        if let column = DerivedColumn(codes, value: { decisions[$0] }) { rows.cache.insert(column, as: key) }
+        return decisions
+    }
+
+    /// Leaves out the rules of other times, because the latest ones change often.
+    private func hashRules(at times: [Int64], into hasher: inout Hasher) {
+        guard let first = times.min(), let last = times.max() else { return }
+        var remaining = Intervals(from: first, to: min(last, historyTimeMax) + 1)
+        for (index, period) in [schedule.periods, schedule.windows].joined().enumerated() {
+            guard remaining.overlaps(period.interval) else { continue }
+            if ruleDigests[index] == nil { ruleDigests[index] = period.rules.encoded(.tagged).digest }
+            hasher.combine(ruleDigests[index])
+            hasher.combine(remaining.clamped(to: period.interval))
+            remaining.remove(period.interval)
+        }
     }
 
     private func decide(_ hits: Vector?, of batch: HitBatch) -> [Decision] {

@@ -15,6 +15,7 @@ struct HitBatch {
     /// Only if the counter reads them.
     var sources: [SampleSource] = []
     var packets = PacketGroups([])
+    var cachedRows: CachedRows?
     /// The data sources of custom flows.
     var sourceNames: [String] = []
     /// Empty unless the hits are rows of a summary.

@@ -14,36 +14,25 @@ final class PartEvaluator {
     private let counter: FlowCounter
     private let inputs: InputColumns
     private let filter: FilterEvaluator
-    private let keys: [TermEvaluator<UInt32>]
+    private let keys: [KeyEvaluator]
+    private let cache: ColumnCache?
     private let value: TermEvaluator<FlowOperand>
     private let bytesFactor: Double?
     private let isForNotifications: Bool, usesCurrentPorts: Bool
     private var fallbackRecords = FlowLayoutSet()
     /// One that nearly all samples of an earlier part lacked, such as the reason for a drop. It acts as a filter.
-    private var rareKey: TermEvaluator<UInt32>?
+    private var rareKey: KeyEvaluator?
 
-    /// Replaces the code of a text so long that the other components of its key decide where it is truncated, and of
-    /// any text once the dictionary is full: the general path can make room within a part.
-    private static let needsGeneralPath = UInt32.max
     private static let rowsPerRareKeyMin = 16
 
     init(_ flow: CountedFlow, _ selection: Selection, _ context: ScanContext) {
         let terms = FlowTerms(flow.compiled)
-        let shared = TermContext(flow, termCount: terms.all.count, selection, context)
+        let shared = TermContext(flow, selection, context)
         counter = flow.counter
         inputs = shared.inputs
         filter = FilterEvaluator(terms, shared)
-        let componentBytesMax = FlowLimits.packedKeyBytes / max(1, terms.keys.count)
-        let codes = counter.codes
-        let codeBytesMax = codes.byteCount + counter.cells.bytesMax
-        keys = terms.keys.map { term in
-            TermEvaluator(term, shared) { sample in
-                shared.interpreter.withKey(term, in: sample) {
-                    $0.byteCount <= componentBytesMax && codes.byteCount <= codeBytesMax
-                        ? codes.code(of: $0) : Self.needsGeneralPath
-                }
-            }
-        }
+        cache = shared.cache
+        keys = terms.keys.indices.map { KeyEvaluator(terms, at: $0, of: flow, shared) }
         value = TermEvaluator(terms.value, shared) { shared.interpreter.operand(terms.value, in: $0) }
         bytesFactor = FlowInputs(flow.compiled).bytesFactor
         isForNotifications = flow.scan.definition.dropped
@@ -116,7 +105,10 @@ final class PartEvaluator {
         var hits = HitBatch(datagrams: rows.part.datagrams, datagramOfHit: rows.datagrams, keys: keys, values: values)
         hits.scales = try stored.scales(of: rows.numbers)
         if counter.readsSources { hits.sources = try stored.sources(of: rows.numbers) }
-        if counter.readsPackets { hits.packets = try PacketGroups(rows) }
+        if counter.readsPackets {
+            hits.packets = try PacketGroups(rows)
+            hits.cachedRows = CachedRows(rows, in: cache)
+        }
         counter.add(hits)
         return true
     }
@@ -131,7 +123,7 @@ final class PartEvaluator {
                 columns += try inputs.columns(of: key.term.inputs[0], rows)
             } else {
                 let codes = try key.evaluate(rows)
-                guard codes.largest != Self.needsGeneralPath else { return nil }
+                guard codes.largest != KeyEvaluator.needsGeneralPath else { return nil }
                 let presentCount = codes.count - codes.zeroCount
                 if presentCount * Self.rowsPerRareKeyMin < codes.count { rareKey = key }
                 // Without this key, the others do not matter.

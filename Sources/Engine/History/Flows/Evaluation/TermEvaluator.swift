@@ -12,23 +12,42 @@ internal import Workloads
 final class TermContext {
     let inputs: InputColumns
     let interpreter: TermInterpreter
-    /// For the results that one term retains.
-    fileprivate let bytesMax: Int
+    /// nil if the scan computes everything anew.
+    let cache: ColumnCache?
+    private(set) lazy var aliasSuffixes = interpreter.aliasSuffixes()
+    private(set) lazy var labelDigest = hashLabels()
+    private let labels: LabelTable, facts: PastFacts?
+    private let cells: CellTable
+    /// The size of the results that all terms retain.
+    fileprivate var retainedBytes = 0
     /// The times at which labels or hosts change.
     fileprivate let factChanges: [Int64]
     private let names: ScannedNames
     private let table = SampleTable()
     private var bytes = Buffer()
 
-    init(_ flow: CountedFlow, termCount: Int, _ selection: Selection, _ context: ScanContext) {
+    init(_ flow: CountedFlow, _ selection: Selection, _ context: ScanContext) {
         let periods = flow.compiled.usesWorkloads ? selection.bounds.flatMap(context.workloads.periods) : nil
         inputs = InputColumns(codes: flow.counter.codes, periods: periods)
         names = ScannedNames(context.topology, usesCurrentPorts: flow.scan.usesCurrentPorts)
+        labels = context.labels ?? LabelTable()
+        facts = selection.facts
         interpreter = TermInterpreter(
             flow.compiled.bound(to: names), routes: context.routes, workloads: context.workloads,
-            labels: context.labels ?? LabelTable(), past: selection.facts)
+            labels: labels, past: facts)
         factChanges = selection.facts?.keyChangeTimes ?? []
-        bytesMax = flow.counter.cells.bytesMax / 4 / termCount
+        cells = flow.counter.cells
+        cache = flow.scan.reusesColumns ? context.ownStore.columnCache : nil
+    }
+
+    /// Terms may use a quarter of the cells' limit, or half of it while the cells leave that much free.
+    fileprivate var isFull: Bool { retainedBytes > cells.bytesMax / (cells.hasRoom ? 2 : 4) }
+
+    private func hashLabels() -> Int {
+        var hasher = Hasher()
+        hasher.combine(cache?.version(of: labels))
+        facts?.hashLabels(into: &hasher)
+        return hasher.finalize()
     }
 
     func dependsOnlyOnHeader(_ term: FlowTerm) -> Bool { term.dependsOnlyOnHeader && factChanges.isEmpty }
@@ -93,6 +112,7 @@ final class TermEvaluator<Result: BitwiseCopyable> {
     private var isChanging = Vector()
     private var byTime: TermEvaluator?
     private let readsTime: Bool
+    private var retainedBytes = 0 { didSet { context.retainedBytes += retainedBytes - oldValue } }
 
     init(
         _ term: FlowTerm, _ context: TermContext, readsTime: Bool = false,
@@ -117,7 +137,10 @@ final class TermEvaluator<Result: BitwiseCopyable> {
             columns.append(arrivals.map { time in UInt32(context.factChanges.partitionPoint { $0 <= time }) })
         }
         if generation != context.inputs.codes.generation { forget(width: columns.count) }
-        defer { if !isReusable { forget(width: columns.count) } }
+        defer {
+            retainedBytes = known.byteCount + results.count * (MemoryLayout<Result>.stride + MemoryLayout<UInt32>.size)
+            if !isReusable { forget(width: columns.count) }
+        }
 
         let numbers = known.numbers(columns, count: rows.count)
         let new = numbers.firstIndices(of: results.count..<known.count)
@@ -145,16 +168,16 @@ final class TermEvaluator<Result: BitwiseCopyable> {
     }
 
     private var isReusable: Bool {
-        let byteCount = known.byteCount + results.count * MemoryLayout<Result>.stride
         // A damaged part interrupts the evaluation.
         let isComplete = results.count == known.count
-        return isComplete && byteCount <= context.bytesMax && !term.inputs.contains(where: \.isLocalToPart)
+        return isComplete && !context.isFull && !term.inputs.contains(where: \.isLocalToPart)
     }
 
     private func forget(width: Int) {
         known = TupleNumbering(width: width)
         results = []
         isChanging = []
+        retainedBytes = 0
         generation = context.inputs.codes.generation
     }
 }

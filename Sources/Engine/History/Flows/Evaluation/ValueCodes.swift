@@ -62,6 +62,11 @@ final class ValueCodes {
         }
     }
 
+    /// - Parameter isWanted: for each 16-bit suffix of an address.
+    static func positions(in codes: Vector, thatMayEndWith isWanted: [Bool]) -> Vector {
+        Vector(indicesBelow: codes.count) { codes[$0] >= firstOther || isWanted[code: codes[$0] & 0xFFFF] }
+    }
+
     /// Appends the packed component.
     func append(_ code: UInt32, to key: inout Buffer) {
         if code >= Self.firstOther {

@@ -107,16 +107,25 @@ extension [Double] {
     func value(atRank rank: Int) -> Double? {
         guard rank > 0 else { return .infinity }
         guard rank <= count else { return nil }
-        var largest = prefix(rank).sorted(by: >)
-        var last = largest[rank - 1]
-        for value in dropFirst(rank) where value > last {
-            largest.append(value)
-            guard largest.count == 2 * rank else { continue }
-            largest.sort(by: >)
-            largest.removeLast(rank)
-            last = largest[rank - 1]
+        return smallest(rank, by: >).last
+    }
+}
+
+extension Sequence {
+    /// The first elements of the sorted sequence. Complexity: O(n × log count).
+    @inline(__always)
+    func smallest(_ count: Int, by precedes: (Element, Element) -> Bool) -> [Element] {
+        guard count > 0 else { return [] }
+        var best: [Element] = []
+        var hasDiscarded = false
+        for element in self where !hasDiscarded || precedes(element, best[count - 1]) {
+            best.append(element)
+            guard best.count == 2 * count else { continue }
+            best.sort(by: precedes)
+            best.removeLast(count)
+            hasDiscarded = true
         }
-        return largest.sorted(by: >)[rank - 1]
+        return Array(best.sorted(by: precedes).prefix(count))
     }
 }
 

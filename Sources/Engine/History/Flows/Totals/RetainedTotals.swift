@@ -64,5 +64,7 @@ package protocol ReaderCache: Sendable {
 extension HistoryStore {
     /// For the memory limit. Each call releases what is cheapest to restore.
     /// - Returns: whether any memory was released.
-    package func releaseScanResults() -> Bool { retainedTotals.removeAll() || readerCache?.release() == true }
+    package func releaseScanResults() -> Bool {
+        columnCache.removeAll() || retainedTotals.removeAll() || readerCache?.release() == true
+    }
 }

@@ -1,0 +1,77 @@
+// Computes the `ValueCodes` of one key for many rows, with the interpreter only where it is needed.
+
+internal import Bytes
+internal import FlowLanguage
+internal import Vectors
+
+final class KeyEvaluator {
+    private let evaluator: TermEvaluator<UInt32>
+    private let context: TermContext
+    private let code: (_ component: RawSpan) -> UInt32
+    /// nil unless the key depends only on fields and labels.
+    private let cache: ColumnCache?
+    private let definedKeys: [String], position: Int
+
+    /// Replaces the code of a text so long that the other components of its key decide where it is truncated, and of
+    /// any text once the dictionary is full: the general path can make room within a part.
+    static let needsGeneralPath = UInt32.max
+    private static let bytesPerAllocation = 64
+
+    init(_ terms: FlowTerms, at position: Int, of flow: CountedFlow, _ context: TermContext) {
+        let term = terms.keys[position]
+        let componentBytesMax = FlowLimits.packedKeyBytes / terms.keys.count
+        let codes = flow.counter.codes
+        let codeBytesMax = codes.byteCount + flow.counter.cells.bytesMax
+        code = { component in
+            let fits = component.byteCount <= componentBytesMax && codes.byteCount <= codeBytesMax
+            return fits ? codes.code(of: component) : Self.needsGeneralPath
+        }
+        evaluator = TermEvaluator(term, context) { [code] in context.interpreter.withKey(term, in: $0, code) }
+        cache = term.readsOnlyFields && term.dependsOnlyOnHeader && !term.readsOtherTables ? context.cache : nil
+        definedKeys = flow.scan.definition.keys
+        self.position = position
+        self.context = context
+    }
+
+    var term: FlowTerm { evaluator.term }
+    var dependsOnlyOnHeader: Bool { evaluator.dependsOnlyOnHeader }
+
+    func evaluate(_ rows: PartRows) throws -> Vector {
+        if term.isHostOfField { return try hosts(of: rows) }
+        guard let cached = CachedRows(rows, in: cache) else { return try evaluator.evaluate(rows) }
+        let key = cached.key { hasher in
+            hasher.combine(definedKeys)
+            hasher.combine(position)
+            if term.readsLabels { hasher.combine(context.labelDigest) }
+        }
+        if let column = cached.cache.column(key, of: [UInt8].self) {
+            // Any bytes are valid values.
+            return column.values.map { code(unsafe $0.span.bytes) }.gathered(column.valueOfRow)
+        }
+        let codes = try evaluator.evaluate(rows)
+        if codes.largest != Self.needsGeneralPath { store(codes, as: key) }
+        return codes
+    }
+
+    /// Codes are valid only within a scan, so the cache gets their components.
+    private func store(_ codes: Vector, as key: Int) {
+        var packed = Buffer()
+        let column = DerivedColumn<[UInt8]>(codes) { row in
+            packed.removeAll()
+            context.inputs.codes.append(codes[row], to: &packed)
+            // The bytes are copied at once.
+            return packed.withBytes { unsafe $0.withUnsafeBytes { unsafe Array($0) } }
+        }
+        guard let column else { return }
+        let allocatedBytes = column.values.reduce(0) { $0 + $1.count + Self.bytesPerAllocation }
+        cache?.insert(column, as: key, allocatedBytes: allocatedBytes)
+    }
+
+    /// Most addresses are the primary one of their host.
+    private func hosts(of rows: PartRows) throws -> Vector {
+        var codes = try context.inputs.columns(of: term.inputs[0], rows)[0]
+        let aliases = ValueCodes.positions(in: codes, thatMayEndWith: context.aliasSuffixes)
+        if !aliases.isEmpty { codes.scatter(try evaluator.evaluate(rows.subset(aliases)), to: aliases) }
+        return codes
+    }
+}
