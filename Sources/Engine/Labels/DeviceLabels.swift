@@ -29,8 +29,11 @@ package struct DeviceLabels: Equatable, Sendable {
         self.labels = labels
         self.lags = lags
         var indices: [LabelSet: Int] = [:]
-        for (ifIndex, own) in ports.ordered(by: { $0.key < $1.key }).prefix(Self.portsMax) where ifIndex > 0 {
-            let set = indices[own] ?? portSets.count
+        for ifIndex in ports.keys.sorted().prefix(Self.portsMax) where ifIndex > 0 {
+            let own = ports[ifIndex] ?? [:]
+            // Most ports share the storage of their labels with the one before, so comparing is faster than hashing.
+            let previous = runs.last.flatMap { portSets[$0.set] == own ? $0.set : nil }
+            let set = previous ?? indices[own] ?? portSets.count
             if set == portSets.count {
                 indices[own] = set
                 portSets.append(own)
