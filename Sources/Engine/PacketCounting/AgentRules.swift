@@ -8,7 +8,7 @@ package struct PacketClass: Sendable, BitwiseCopyable {
     fileprivate let origin: TrafficClass.Origin, tunnel: TrafficClass.Tunnel
     fileprivate let isMulticast: Bool
 
-    package init(_ packet: PacketIdentity, _ rules: CountingRules) {
+    package init(_ packet: PacketIdentity, _ rules: borrowing CountingRules) {
         let onIngress = rules.trafficClass(of: packet, .ingress)
         origin = onIngress.origin
         tunnel = onIngress.tunnel

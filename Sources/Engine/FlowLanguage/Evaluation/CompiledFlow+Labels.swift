@@ -62,6 +62,7 @@ extension CompiledFlow {
             return tables.labels.label(name, of: names.currentAddress(of: facts.agent), port: port)
         }
         let recorded = names.recordedPort(agent: facts.agent, ifIndex: ifIndex)
-        return past.devices[recorded.agent].flatMap { tables.read($0[recorded.ifIndex], at: facts.arrival) }
+        let port = LabelTable.AccessPort(agent: recorded.agent, ifIndex: recorded.ifIndex)
+        return tables.read(past.value(ofPort: port), at: facts.arrival)
     }
 }

@@ -31,11 +31,13 @@ struct Mean: Sendable, BitwiseCopyable {
             seconds = weight.fixed
         }
 
+        @inline(__always)
         mutating func add(_ other: Term) {
             sum.add(other.sum)
             seconds.add(other.seconds)
         }
 
+        @inline(__always)
         mutating func subtract(_ other: Term) {
             sum.subtract(other.sum)
             seconds.subtract(other.seconds)
@@ -66,6 +68,7 @@ struct Mean: Sendable, BitwiseCopyable {
         extend(minimum: other.minimum, maximum: other.maximum)
     }
 
+    @inline(__always)
     mutating func add(_ term: Term) { total.add(term) }
 
     @inline(__always)

@@ -55,7 +55,7 @@ package struct DatedLabel: Hashable, Sendable {
         }
     }
 
-    fileprivate func value(ofPort port: LabelTable.AccessPort?) -> Dated<String?> {
+    package func value(ofPort port: LabelTable.AccessPort?) -> Dated<String?> {
         guard let port, let device = devices[port.agent] else { return Dated(nil) }
         return device[port.ifIndex]
     }

@@ -12,11 +12,29 @@ final class Deduplicator {
     private final class Period {
         let interval: Range<Int64>
         let rules: CountingRules
-        var byAgent: [IPAddress: AgentRules] = [:]
+        private var byAgent: [IPAddress: AgentRules] = [:]
+        /// Most switches of a tier are cabled alike. Rules that they share stay in the processor's cache.
+        private var byTransitPorts: [[UInt32]: AgentRules] = [:]
 
         init(_ period: CountingPeriod) {
             interval = period.interval
             rules = period.rules
+        }
+
+        func rules(of agent: IPAddress) -> AgentRules {
+            if let known = byAgent[agent] { return known }
+            let hasOwnRules = rules.byAgent[agent] != nil || rules.doubledHairpins[agent] != nil
+            let prepared = hasOwnRules ? AgentRules(rules, agent: agent) : sharedRules(of: agent)
+            if byAgent.count < Deduplicator.agentsMax { byAgent[agent] = prepared }
+            return prepared
+        }
+
+        private func sharedRules(of agent: IPAddress) -> AgentRules {
+            let ports = rules.transitPorts[agent]
+            if let known = byTransitPorts[ports] { return known }
+            let prepared = AgentRules(rules, agent: agent)
+            byTransitPorts[ports] = prepared
+            return prepared
         }
     }
 
@@ -103,7 +121,9 @@ final class Deduplicator {
             var remaining = all
             while let first = remaining.first {
                 let period = period(at: arrivals[first])
-                let (interval, rules) = (period.interval, rules(of: batch.datagrams.agents[agent], in: period))
+                let (interval, rules) = (
+                    period.interval, period.rules(of: batch.datagrams.agents[agent].currentAddress)
+                )
                 let hasHairpins = rules.hasDoubledHairpins
                 let end = remaining.dropFirst().first { !interval.contains(arrivals[$0]) } ?? all.upperBound
                 for position in first..<end where !sources[position].isCustomFlow {
@@ -178,13 +198,6 @@ final class Deduplicator {
         guard !period.interval.isEmpty else { return unknown }
         periods = periods.suffix(Self.periodsMax - 1) + [period]
         return period
-    }
-
-    private func rules(of agent: AgentIdentity, in period: Period) -> AgentRules {
-        if let known = period.byAgent[agent.currentAddress] { return known }
-        let rules = AgentRules(period.rules, agent: agent.currentAddress)
-        if period.byAgent.count < Self.agentsMax { period.byAgent[agent.currentAddress] = rules }
-        return rules
     }
 }
 
