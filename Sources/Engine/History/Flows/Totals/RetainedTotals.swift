@@ -65,6 +65,7 @@ extension HistoryStore {
     /// For the memory limit. Each call releases what is cheapest to restore.
     /// - Returns: whether any memory was released.
     package func releaseScanResults() -> Bool {
-        columnCache.removeAll() || retainedTotals.removeAll() || readerCache?.release() == true
+        let hadColumns = columnCache.removeAll()
+        return retainedTotals.removeAll() || hadColumns || readerCache?.release() == true
     }
 }
