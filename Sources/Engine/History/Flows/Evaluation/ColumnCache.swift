@@ -24,7 +24,7 @@ struct DerivedColumn<Value: Sendable>: Sendable {
         guard distinct.count <= Self.valuesMax else { return nil }
         values = numbers.firstIndices(of: 0..<distinct.count).map { value(Int($0)) }
         packing = BitPacking(for: numbers)
-        bytes = packing.pack(numbers)
+        bytes = packing.pack(numbers) + [UInt8](repeating: 0, count: BitPacking.paddingBytes)
         count = codes.count
     }
 
