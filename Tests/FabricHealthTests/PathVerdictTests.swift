@@ -127,6 +127,7 @@ import Testing
         }
         #expect(status(missing: 15, of: 200) == .unknown)
         #expect(status(missing: 179, of: 3_600) == .ok)
+        #expect(status(missing: 301, of: 86_400) == .unknown)
         #expect(status(missing: 181, of: 3_600) == .unknown)
         #expect(status(missing: 60, of: 600) == .unknown)
         #expect(status(missing: 5, of: 8) == .unknown)

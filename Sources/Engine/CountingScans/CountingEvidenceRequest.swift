@@ -1,14 +1,14 @@
 // The scan that collects the evidence for counting rules in one process.
 
-internal import FlowLanguage
-internal import Vectors
 internal import AgentRecords
 internal import CountingAnalysis
+internal import FlowLanguage
 package import History
 internal import NetworkTopology
 internal import PacketCounting
 internal import Packets
 internal import SFlow
+internal import Vectors
 internal import Wire
 
 struct CountingEvidenceRequest: HistoryRequest {

@@ -1,10 +1,10 @@
 // The addresses of a frame on its own link. Most samples are of routed packets and of no interest, so this reads as
 // little as possible.
 
-internal import FlowLanguage
-internal import Vectors
-internal import History
 internal import Bytes
+internal import FlowLanguage
+internal import History
+internal import Vectors
 
 struct FrameAddresses: BitwiseCopyable {
     private enum EtherType: UInt16 {

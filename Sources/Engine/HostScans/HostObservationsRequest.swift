@@ -1,12 +1,12 @@
 // The scan that keeps the directory of hosts up to date: one observation for each host and port in the new samples.
 
-internal import FlowLanguage
-internal import Vectors
 internal import AgentCoverage
 internal import Bytes
+internal import FlowLanguage
 package import History
 internal import HostLocation
 internal import SFlow
+internal import Vectors
 internal import Wire
 
 struct HostObservationsRequest: HistoryRequest {
@@ -81,7 +81,7 @@ private struct ObservationCollector: FlowSampleVisitor {
         }
     }
 
-    /// Those that are not in transit.
+    /// The rows whose frames are not in transit between two routers.
     private func rowsWithHosts(in columns: SampleColumns) throws -> Vector {
         let (ttls, isUnrouted) = (try columns.numbers(.ttl), Self.isUnrouted)
         guard !serverMACs.isEmpty else { return ttls.indices(selecting: isUnrouted) }

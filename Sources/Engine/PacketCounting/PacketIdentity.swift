@@ -77,7 +77,7 @@ package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
         position = PathPosition(ttl: ttl, tunnelTTL: tunnelTTL)
     }
 
-    /// Completes such an identity.
+    /// Adds the fields that `init(from:to:ttl:tunnelTTL:)` leaves out.
     /// - Parameter ports: the source port above the destination port.
     package mutating func add(ports: UInt32, from: MACAddress, to: MACAddress) {
         (sourceMAC, destinationMAC) = (digest(from.bits), digest(to.bits))

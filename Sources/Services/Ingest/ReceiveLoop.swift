@@ -19,7 +19,7 @@ struct ReceiveLoop {
     private static let batchesTogetherMax = 8
     /// Pause between system calls under load, so that each receives many datagrams instead of waking the thread for
     /// every few: this saves two thirds of the cost at 10,000 datagrams per second. Unit: microseconds.
-    private static let restMax = 8_000
+    private static let restMax = 4_000
     /// Rate at which 200,000 datagrams per second fill a receive buffer, if the kernel counts some 2,300 bytes for
     /// each. The pause is short enough to leave half of the buffer free. Unit: bytes per microsecond.
     private static let fillRate = 460

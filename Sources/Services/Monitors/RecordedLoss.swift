@@ -40,7 +40,9 @@ package enum RecordedLoss {
         }
         return links.map { link in
             guard link.ports.allSatisfy(ports.contains) else { return link }
-            let ownGaps = result.agentGaps.filter { gap in link.ports.contains { $0.agent == gap.subAgentID.agent } }
+            // A gap can also be at a former address of either end.
+            let others: Set<IPAddress> = Set(ports.map(\.agent)).subtracting(link.ports.map(\.agent))
+            let ownGaps = result.agentGaps.filter { !others.contains($0.subAgentID.agent) }
             let gaps: [Range<Int64>] = result.gaps.map(\.interval) + ownGaps.map(\.interval)
             var measured: RecordedLink = link
             measured.measure(interval, read: read, step: step, resolution: result.resolution, gaps: gaps) {

@@ -46,7 +46,7 @@ package struct BlackHoles: Sendable {
             let agent = inventory.devices[index].agent
             let known = deficits.removeValue(forKey: agent)
             guard let balance = Balance(of: index, in: survey) else { continue }
-            guard balance.deficit >= max(LossLimits.rateMin, LossLimits.suspectedShare * balance.received) else {
+            guard balance.deficit >= max(LossLimits.rateMin, LossLimits.suspectedShare.switch * balance.received) else {
                 continue
             }
             deficits[agent] = (balance, known?.read ?? 0)

@@ -237,7 +237,7 @@ extension FabricReport {
                 for (receiver, sent, received) in [(end, far.sent, near.received), (peer, near.sent, far.received)] {
                     guard sent >= LossLimits.rateMin else { continue }
                     let share: Double = 1 - received / sent
-                    if share >= LossLimits.suspectedShare { shares[receiver] = share }
+                    if share >= LossLimits.suspectedShare.link { shares[receiver] = share }
                 }
             }
         }

@@ -46,6 +46,8 @@ package struct PathVerdict: Sendable {
     private static let findingsMax = 50
     /// The share of a long interval that Weir may have missed in a healthy verdict.
     private static let missedShareMax: Double = 0.05
+    /// However long the interval is.
+    private static let missedTimeMax: Int64 = 300 * second
     private let isTruncated: Bool
 
     private static let congestionReasons = ["no_buffer_space": "queue full", "red": "early drop (WRED)"]
@@ -284,7 +286,8 @@ package struct PathVerdict: Sendable {
         unchecked.append(text)
         // Counters bridge a restart, unless it takes most of the interval.
         let bridged: Int = min(Int(CollectorHealth.delay), interval.count / 2)
-        guard missed >= bridged, Double(missed) >= Self.missedShareMax * Double(interval.count) else { return }
+        let tolerated: Int = min(Int(Self.missedShareMax * Double(interval.count)), Int(Self.missedTimeMax))
+        guard missed >= max(bridged, tolerated) else { return }
         silence = "\(text), so the path cannot be checked"
     }
 

@@ -65,6 +65,7 @@ struct HashCollisions {
         let start: Int64 = scan.bins.time(of: output.firstBin)
         guard let speed = survey.load(of: port)?.speed else { return .unknown }
         let isOverbooked: Bool = demands.count > 1 && demand >= Self.demandMin * speed
+        guard isOverbooked || demands.count == output.shares.count else { return .unknown }
         guard isOverbooked, output.burstRate >= Self.burstRateMin * speed else { return .healthy(since: start) }
         func isFree(_ other: SwitchPort) -> Bool {
             guard let load = survey.load(of: other), !(load.output > load.speed / 2) else { return false }

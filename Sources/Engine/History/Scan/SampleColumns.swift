@@ -41,10 +41,10 @@ package struct SampleColumns {
         try addresses(FieldColumn(attribute: attribute, depth: 0)) { $0.macAddress($1, suffix: $2) }
     }
 
-    /// Of the innermost IP header.
+    /// The depth of the innermost IP header.
     package func depths() throws -> Vector { try byShape { UInt32($0.innermostIPDepth ?? 0) } }
 
-    /// Of the outer frame; 0 without a tag.
+    /// The VLAN ID of the outer frame; 0 without a tag.
     package func vlans() throws -> Vector {
         let (masks, vlans) = (try byShape { $0.isTagged ? .max : 0 }, try numbers(.vlan))
         return Vector(count: vlans.count) { vlans[$0] & masks[$0] }

@@ -19,8 +19,11 @@ struct ReceivingHosts {
     private static let window: Int64 = 300_000_000_000
     /// A host is then located again, because it may have moved.
     private static let lifetime: Int64 = 3_600_000_000_000
-    /// After a wasted search, the next one reads only the end of the pause. Otherwise a longer pause saves nothing.
-    private static let shortWindow = Duration.seconds(10)
+    /// After a wasted search, the next one reads only this much. After two, it also waits for an entire window, because
+    /// most of its cost is per port and host.
+    private static let shortWindow = Duration.seconds(75)
+    /// A search that takes longer is expensive.
+    private static let cheapTimeMax = Duration.milliseconds(150)
     private static let hostsMax = 500_000
     /// Searches take at most one part in so many of the time.
     private static let pauseFactor = 200
@@ -34,10 +37,11 @@ struct ReceivingHosts {
     mutating func update(by search: DeliverySearch, at now: Int64) async -> [IPAddress] {
         let begin = ContinuousClock.now
         guard nextSearch <= begin, now > 0, now != readUntil else { return [] }
+        let wasLastWasted = wasWasted
         defer {
-            nextSearch =
-                .now
-                + min(max(begin.duration(to: .now) * Self.pauseFactor, Self.pauses.lowerBound), Self.pauses.upperBound)
+            let pause = min(
+                max(begin.duration(to: .now) * Self.pauseFactor, Self.pauses.lowerBound), Self.pauses.upperBound)
+            nextSearch = .now + (wasWasted && wasLastWasted ? .nanoseconds(Self.window) : pause)
         }
         let window = wasWasted ? Self.shortWindow.nanoseconds : Self.window
         let start = max(0, now - window, readUntil < now ? readUntil : 0)
@@ -46,7 +50,7 @@ struct ReceivingHosts {
             return []
         }
         readUntil = now
-        wasWasted = attachments.isEmpty && begin.duration(to: .now) * Self.pauseFactor > Self.shortWindow
+        wasWasted = attachments.isEmpty && begin.duration(to: .now) > Self.cheapTimeMax
         var changed = Array(
             found.filter { _, one in
                 abs(now - one.time) > Self.lifetime

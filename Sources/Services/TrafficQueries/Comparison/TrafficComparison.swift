@@ -51,7 +51,10 @@ package struct TrafficComparison {
             return side
         }
         self.traffic = traffic
-        queryCaveats = await traffic.caveats(of: query)
+        var both = query
+        both.interval =
+            min(baseline.lowerBound, query.interval.lowerBound)..<max(baseline.upperBound, query.interval.upperBound)
+        queryCaveats = await traffic.caveats(of: both)
         before = try await read(baseline)
         during = try await read(query.interval)
         guard before.result.seconds > 0, during.result.seconds > 0 else { return }

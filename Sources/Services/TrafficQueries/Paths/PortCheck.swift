@@ -125,8 +125,8 @@ package struct PortCheck {
         finding.explain(by: try await traffic.drops(filter: nil, agents: .listed(addresses: [port.agent], names: [])))
     }
 
-    /// Steps begin at a second of the clock, so that a finding has the same time and flows in each interval.
-    private var aligned: Range<Int64> { interval.lowerBound / Self.second * Self.second..<interval.upperBound }
+    /// Steps begin at multiples of their length, so that a finding has the same time and flows in each interval.
+    private var aligned: Range<Int64> { interval.lowerBound / step * step..<interval.upperBound }
     private var step: Int64 { ((Int64(interval.count) - 1) / (Self.stepsMax * Self.second) + 1) * Self.second }
 
     /// Agents limit the rate of notifications, so those of one flow may cover only a moment of the congestion. Their

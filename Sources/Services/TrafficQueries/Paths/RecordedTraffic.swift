@@ -1,5 +1,6 @@
 // The history queries of one fabric health request, and how complete their results are.
 
+internal import AgentCoverage
 internal import AgentRecords
 package import Bytes
 package import FabricHealth
@@ -23,7 +24,11 @@ package struct RecordedTraffic {
     /// nil before the first query.
     private var recorded: (seconds: Double, hasGaps: Bool, oneIn: Int)?
     /// What the samples lack, by the first query that showed any loss. Later queries cover fewer agents.
-    private(set) var recordingCaveats: [Caveat] = []
+    private var scopeCaveats: [Caveat] = []
+    /// The share of the traffic that the samples of an agent lack, if it is notable.
+    private var lostShares: [IPAddress: Double] = [:]
+    /// The switches of the hosts; nil unless a path was read.
+    private var pathEnds: [IPAddress]?
     /// The agents that contribute to the results.
     private var samplingAgents: Set<IPAddress> = []
     /// Limits a path to its largest branches, and to the drops of as many ports.
@@ -47,6 +52,14 @@ package struct RecordedTraffic {
 
     package var seconds: Double { recorded?.seconds ?? 0 }
     var isComplete: Bool { recorded?.hasGaps == false && !isTruncated }
+
+    /// A path is searched in the entire fabric, but lacks only the samples of its own switches.
+    var recordingCaveats: [Caveat] {
+        guard let pathEnds, !samplingAgents.isEmpty else { return scopeCaveats }
+        let worst = samplingAgents.union(pathEnds).compactMap { lostShares[$0] }.max()
+        let others = scopeCaveats.filter { if case .lostSamples = $0 { false } else { true } }
+        return (worst.map { [.lostSamples(share: $0, [])] } ?? []) + others
+    }
 
     package var caveats: [Caveat] {
         guard !samplingAgents.isEmpty else { return recordingCaveats }
@@ -103,7 +116,8 @@ package struct RecordedTraffic {
         // Later queries may cover only some agents, and so miss the gaps of others.
         let earlier = recorded ?? (seconds: result.seconds, hasGaps: false, oneIn: 1)
         recorded = (earlier.seconds, earlier.hasGaps || !result.gaps.isEmpty, max(earlier.oneIn, result.oneIn))
-        if recordingCaveats.isEmpty { recordingCaveats = result.recordingCaveats }
+        if scopeCaveats.isEmpty { scopeCaveats = result.recordingCaveats }
+        lostShares.merge(result.coverage.notableShares, uniquingKeysWith: max)
         // The sampling rate does not apply to drop notifications.
         if !dropped { samplingAgents.formUnion(result.flows.compactMap { $0.place?.agent }) }
         return result.flows.compactMap { flow in
@@ -139,6 +153,7 @@ package struct RecordedTraffic {
 
     /// - Parameter ends: the switches at which the source and the destination are attached, as far as they are known.
     package mutating func path(filter: String, ends: [IPAddress], _ survey: FabricSurvey) async throws -> FlowPath {
+        pathEnds = ends
         try await scanPaths(filters: [filter])
         let hops = hops(matching: filter)
         var trace = PathTrace(try await pathSamples(hops, at: .all), ends: ends) { survey.neighbor(of: $0, $1) }

@@ -66,7 +66,7 @@ function reasonsNote({ enabled, complete, truncated }) {
   if (!enabled) return 'not available: the history is disabled';
   const ranking = 'ranked by estimated rate, because agents limit notifications';
   if (truncated) return `${ranking}; rates are approximate with so many drops: narrow the scope or range`;
-  return complete ? ranking : `${ranking}; the samples of this range are incomplete`;
+  return complete ? ranking : `${ranking}; the samples of this range are incomplete or inaccurate`;
 }
 
 refresh(byId('details'), async (signal) => {

@@ -87,7 +87,10 @@ final class ColumnCache: Sendable {
     }
 
     /// - Returns: whether there were any.
-    func removeAll() -> Bool { !state.withLock { exchange(&$0, with: State()) }.entries.isEmpty }
+    func removeAll() -> Bool {
+        _ = version(of: LabelTable())
+        return !state.withLock { exchange(&$0, with: State()) }.entries.isEmpty
+    }
 }
 
 /// Some rows of a part whose derived columns are cached.
