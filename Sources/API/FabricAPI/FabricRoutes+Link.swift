@@ -68,7 +68,7 @@ extension FabricRoutes {
             return response(
                 .members([
                     "name": found.name.map(JSONValue.string), "ends": .array(ends),
-                    "problems": .array(problems.map(\.json)), "findings": verdict?.findingsJSON,
+                    "problems": .array(await backdated(problems).map(\.json)), "findings": verdict?.findingsJSON,
                     "detectableLossPercent": .known(verdict?.detectableLossShare.map { 100 * $0 }),
                     "unchecked": verdict.map { .array($0.unchecked.map(JSONValue.string)) },
                 ]))

@@ -2,6 +2,7 @@
 
 package import ActiveDefinitions
 internal import AgentRecords
+internal import AlertService
 internal import Bytes
 internal import Definitions
 internal import FabricHealth
@@ -35,6 +36,11 @@ package struct FabricRoutes: Sendable {
     }
 
     func response(_ value: JSONValue) -> HTTPResponse { .json(indent: context.indent) { $0.value(value) } }
+
+    /// The problems with starts that a restart of Weir does not change.
+    func backdated(_ problems: [FabricProblem]) async -> [FabricProblem] {
+        await context.alerts?.backdated(problems) ?? problems
+    }
 
     private var discovered: Route {
         Route(
@@ -125,12 +131,13 @@ package struct FabricRoutes: Sendable {
                 let ends = [problem.location.agent, problem.peer?.agent].compactMap(\.self)
                 return (agents.isEmpty || ends.contains(where: agents.contains)) && page.matches([problem.summary])
             }
+            let listed = await backdated(Array(page.part(of: problems)))
             return response(
                 .members([
                     "time": .time(report.time), "complete": .bool(report.isComplete),
                     "coverage": report.survey.coverage,
                     "skippedBurstChecks": report.bursts.skippedCount > 0 ? .count(report.bursts.skippedCount) : nil,
-                    "count": .count(problems.count), "problems": .array(page.part(of: problems).map(\.json)),
+                    "count": .count(problems.count), "problems": .array(listed.map(\.json)),
                 ]))
         }
     }

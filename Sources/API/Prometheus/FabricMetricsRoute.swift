@@ -1,6 +1,7 @@
 // Fabric problems for Prometheus.
 
 internal import AgentRecords
+package import AlertService
 internal import Bytes
 internal import FabricHealth
 package import HTTPRouter
@@ -11,7 +12,7 @@ package enum FabricMetricsRoute {
     /// Bounds the series that a storm creates.
     private static let problemsMax = 10_000
 
-    package static func route(_ monitor: FabricMonitor) -> Route {
+    package static func route(_ monitor: FabricMonitor, _ alerts: AlertService?) -> Route {
         Route(
             .get, "/prometheus/fabric/txt", needs: .read, group: "Prometheus", summary: "Fabric problems",
             details:
@@ -20,10 +21,14 @@ package enum FabricMetricsRoute {
                 first 10,000.
                 """,
             answer: .text(example: #"sflow_fabric_problems{kind="link_down",severity="critical"} 1"#)
-        ) { _ in .text(text(await monitor.current())) }
+        ) { _ in
+            let report = await monitor.current()
+            let listed = Array(report.problems.prefix(problemsMax))
+            return .text(text(report, listing: await alerts?.backdated(listed) ?? listed))
+        }
     }
 
-    private static func text(_ report: FabricReport) -> String {
+    private static func text(_ report: FabricReport, listing problems: [FabricProblem]) -> String {
         var text = PrometheusText.family("sflow_fabric_problems", help: "Current problems.", type: "gauge")
         let byKind = Dictionary(grouping: report.problems, by: \.kind)
         for kind in FabricProblem.Kind.allCases {
@@ -35,7 +40,7 @@ package enum FabricMetricsRoute {
         text += PrometheusText.family(
             "sflow_fabric_problem_start_time_seconds", help: "Start of each current problem, as a Unix time.",
             type: "gauge")
-        for problem in report.problems.prefix(problemsMax) {
+        for problem in problems {
             let location = problem.location
             let labels: [(name: String, value: String?)] = [
                 ("id", problem.id), ("kind", problem.kind.rawValue), ("severity", problem.severity.rawValue),

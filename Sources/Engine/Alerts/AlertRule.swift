@@ -38,6 +38,10 @@ package struct AlertCondition: Equatable, Sendable {
     package var value: Double?
     /// What its source needs to know to recognize a recovery. A burst is compared with earlier ones by it.
     package var magnitude: Double?
+    /// The rate or share that `summary` states, if that varies from poll to poll. Higher is worse.
+    package var level: Double?
+    /// The worst of the earlier observations. It is not stored.
+    var peak: Peak?
     /// When it began, if the source knows. Unit: nanoseconds since the Unix epoch, as of all times in this module.
     package var since: Int64?
     /// Whether it only keeps its incident open, and opens none: a threshold's timeout is running, or it is outdated.

@@ -50,8 +50,37 @@ extension Incident {
 }
 
 extension AlertCondition {
+    /// The highest level of a condition with its summary, and the highest severity.
+    struct Peak: Equatable, Sendable {
+        var level: Double
+        var summary: String
+        var severity: AlertSeverity
+    }
+
+    /// Describes a condition that is over by its peak, because its last poll covers only a part of the fault.
+    mutating func showPeak() {
+        notePeak()
+        guard let worst = peak.take() else { return }
+        level = nil
+        summary = worst.summary
+        severity = worst.severity
+    }
+
+    private mutating func notePeak() {
+        guard let level else { return }
+        var worst = peak ?? Peak(level: level, summary: summary, severity: severity)
+        // An equal level is no new measurement: a counter that was reset retains its last rate for a few polls.
+        if level > worst.level {
+            worst.level = level
+            worst.summary = summary
+        }
+        worst.severity = max(worst.severity, severity)
+        peak = worst
+    }
+
     /// Retains its start, its role, and the details that only a query can find.
     mutating func update(from current: AlertCondition) {
+        notePeak()
         // A link that was shut down does not become critical because a switch has failed since.
         if isSecondary || !current.isSecondary, !current.isSeverityAssumed { severity = current.severity }
         commonCause = current.commonCause ?? commonCause
@@ -76,5 +105,6 @@ extension AlertCondition {
         guard !current.summary.isEmpty, !hasLostPeer else { return }
         summary = current.summary
         value = current.value
+        level = current.level
     }
 }

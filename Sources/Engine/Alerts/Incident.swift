@@ -168,18 +168,20 @@ package struct Incident: Equatable, Sendable {
     var listed: [Symptom] { symptoms.prefix(Incident.symptomsListedMax).filter(\.isDescribed) }
 
     /// The symptom that describes it best: the most severe cause that lasts, and an outage before a degradation.
+    /// When all causes are over, it is the largest occurrence of the most severe one.
     var leading: Symptom {
-        let causes = listed.filter(\.isActiveCause)
-        let highest = causes.map(\.condition.severity).max()
-        let worst = causes.filter { $0.condition.severity == highest }
-        return worst.first(where: \.rule.isOutage) ?? worst.first ?? worstOccurrence
+        if let lasting = Incident.mostSevere(of: listed.filter(\.isActiveCause)) { return lasting }
+        let causes = listed.filter { !$0.condition.isSecondary }
+        guard let worst = Incident.mostSevere(of: causes) else { return symptoms[0] }
+        let occurrences = causes.filter { $0.key == worst.key && $0.condition.severity == worst.condition.severity }
+        func size(_ one: Symptom) -> Double { one.condition.magnitude ?? 0 }
+        return occurrences.max { size($0) < size($1) } ?? worst
     }
 
-    /// Of its first cause.
-    private var worstOccurrence: Symptom {
-        func size(_ one: Symptom) -> (AlertSeverity, Double) { (one.condition.severity, one.condition.magnitude ?? 0) }
-        let occurrences = listed.filter { $0.key == symptoms[0].key && !$0.condition.isSecondary }
-        return occurrences.max { size($0) < size($1) } ?? symptoms[0]
+    private static func mostSevere(of causes: [Symptom]) -> Symptom? {
+        let highest = causes.map(\.condition.severity).max()
+        let worst = causes.filter { $0.condition.severity == highest }
+        return worst.first(where: \.rule.isOutage) ?? worst.first
     }
 
     package var summary: String {

@@ -58,6 +58,7 @@ extension Incident {
         lastConfirmed = now
         end = max(onset, recovery.time)
         reason = recovery.reason
+        for index in symptoms.indices { symptoms[index].condition.showPeak() }
         condenseSymptoms()
         for index in symptoms.indices where symptoms[index].state == .failing { symptoms[index].state = .unknown }
     }

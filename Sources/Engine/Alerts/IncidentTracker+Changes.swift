@@ -21,6 +21,17 @@ extension IncidentTracker {
         active.first { $0.id == id } ?? archive.incidents.first { $0.id == id }
     }
 
+    /// The start that an open incident has recorded for each of these conditions of fabric problems.
+    package func starts(ofProblems conditions: [AlertCondition]) -> [Int64?] {
+        var starts: [UInt64: Int64] = [:]
+        for incident in active where incident.end == nil && incident.rule.source == .problem {
+            for symptom in incident.symptoms where symptom.state != .resolved {
+                starts[symptom.condition.hash] = symptom.condition.since
+            }
+        }
+        return conditions.map { starts[$0.hash] }
+    }
+
     /// The latest periods in which switches sent nothing, by agent address. A current one ends at `Int64.max`.
     package var silences: [String: [Range<Int64>]] {
         let incidents = [archive.incidents, active].joined().filter { $0.rule.kind == Incident.silenceKind }

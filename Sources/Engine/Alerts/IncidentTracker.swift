@@ -124,6 +124,7 @@ package struct IncidentTracker: Sendable {
             for (number, symptom) in active[position].symptoms.enumerated() where symptom.state == .unknown {
                 guard let recovery = recoveries[symptom.key] else { continue }
                 active[position].symptoms[number].state = .resolved
+                active[position].symptoms[number].condition.showPeak()
                 active[position].symptoms[number].end = min(recovery.time, now)
                 let hold = recurrences.hold(of: symptom, in: active[position], after: recovery, at: now)
                 active[position].symptoms[number].hold = hold

@@ -123,6 +123,19 @@ package struct FabricProblem: Hashable, Sendable {
         }?.value
     }
 
+    /// The measured rate or share that the summary states; nil if the latest summary describes the entire problem.
+    package var level: Double? {
+        let name: String? =
+            switch kind {
+            case .errors, .discards: "packetsPerSecond"
+            case .pfcPause: "framesPerSecond"
+            case .saturation: "utilization"
+            case .silentLoss: "lossPercent"
+            default: nil
+            }
+        return isBurst ? nil : evidence.first { $0.name == name }?.value
+    }
+
     /// - Parameter variant: distinguishes problems of one kind at one location.
     package init(
         _ kind: Kind, _ severity: Severity, at location: Location, variant: String? = nil, start: Int64,

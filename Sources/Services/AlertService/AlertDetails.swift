@@ -19,6 +19,9 @@ struct AlertDetails: Sendable {
 
     /// How long before an alert's start its flows are counted. Unit: nanoseconds.
     private static let flowWindow: Int64 = 20_000_000_000
+    private static let topFlowsMax = 3
+    /// The history lists a flow once without a tunnel, and once for each tunnel of its path.
+    private static let rowsPerFlow = 4
     /// The units of port counters, by the ends of their names.
     private static let counterUnits = [
         "utilization": "%", "octets": "B/s", "pkts": "pps", "speed": "b/s", "errors": "/s", "discards": "/s",
@@ -126,12 +129,15 @@ struct AlertDetails: Sendable {
             keys: FlowTuple.keys(readsTunnels: await queries.history.readsTunnels), value: "bytes", filter: filter,
             dropped: false)
         var query = HistoryFlowsQuery(definition, agents: agents, interval: start..<end)
-        query.count = 3
+        query.count = Self.topFlowsMax * Self.rowsPerFlow
         query.needsOther = false
-        return ((try? await queries.history.flows(query))?.flows ?? []).compactMap { flow in
-            let keys = flow.key.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
-            guard let text = FlowTuple(keys).text, let rate = flow.rate else { return nil }
-            return Incident.Flow(key: text, bitsPerSecond: 8 * rate)
+        var largest: [(tuple: FlowTuple, flow: Incident.Flow)] = []
+        for row in (try? await queries.history.flows(query))?.flows ?? [] {
+            let tuple = FlowTuple(row.key.split(separator: ",", omittingEmptySubsequences: false).map(String.init))
+            guard let text = tuple.text, let rate = row.rate else { continue }
+            if largest.contains(where: { $0.tuple.isSameFlow(as: tuple) }) { continue }
+            largest.append((tuple, Incident.Flow(key: text, bitsPerSecond: 8 * rate)))
         }
+        return largest.prefix(Self.topFlowsMax).map(\.flow)
     }
 }

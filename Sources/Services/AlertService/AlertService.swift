@@ -54,6 +54,10 @@ package actor AlertService: PersistentService {
 
     /// Limit for scans of the history in one evaluation.
     private static let scansMax = 10
+    /// What the log says about a failure of the store.
+    private static let riskOfLoss =
+        "an alert that is lost in a restart or failover must be resolved at its receiver, "
+        + "and may fire again with another ID"
 
     package init(
         _ sources: AlertSources, records: RecordBackend, notifier: Notifier, leader: LeaderStatus, clock: JobClock,
@@ -65,7 +69,7 @@ package actor AlertService: PersistentService {
         self.clock = clock
         self.logger = logger
         storage = IncidentStorage(in: records, logger: logger)
-        persistence = Persistence(of: "the incidents, so their notifications may be repeated", leader: leader)
+        persistence = Persistence(of: "the incidents (\(Self.riskOfLoss))", leader: leader)
         isDurable = records.isDurable
         nextEvent = sources.nextEvent
         lastChange = (clock.dataTime(), clock.elapsed())

@@ -125,6 +125,7 @@ extension FabricProblem {
         condition.since = start
         condition.peer = peer.map(AlertLocation.init)
         condition.magnitude = magnitude
+        condition.level = level
         condition.subjects = subjects
         condition.suspectedSubjects = suspectedSubjects
         condition.commonCause = commonCause?.shortened(to: 1024)

@@ -16,6 +16,8 @@ extension FabricMonitor {
     private static let sampledTimeMax: Int64 = 180_000_000_000
     /// A source or destination with this share of a port's bytes takes part in filling it.
     private static let hostShareMin = 0.25
+    /// A host with less than this share of the largest host's bytes is a bystander. Sampling cannot rank closer ones.
+    private static let shareOfLargestHostMin = 2.0 / 3
     /// A switch that floods this share of its packets is in a loop or a broadcast storm.
     private static let floodedShareMin = 0.5
 
@@ -90,7 +92,9 @@ extension FabricMonitor {
                 for overload in overloads {
                     let own = withLAG(overload.port).flatMap { flows[$0] ?? [] }
                     let total = own.reduce(0) { $0 + $1.total }
-                    let large = own.filter { $0.total >= Self.hostShareMin * total }
+                    let largest: Double = own.map(\.total).max() ?? 0
+                    let bytesMin: Double = max(Self.hostShareMin * total, Self.shareOfLargestHostMin * largest)
+                    let large = own.filter { $0.total >= bytesMin }
                     found[overload]? += large.compactMap { $0.key.split(separator: ",").last }.map {
                         "traffic of \($0)"
                     }

@@ -7,6 +7,7 @@ import pytest
 from weirtest import check, equal, running, wait_equal, wait_until
 from weirtest.captures import replay
 from weirtest.clusters import clustered
+from weirtest.faults import simulate_faults
 from weirtest.switches import Network, frame
 
 from .support import Switch, put
@@ -53,6 +54,17 @@ def test_a_lower_bound_counts_towards_the_duration(directory, count, by_flow):
     }
     with notifying(network.write(directory / "flows.pcap"), directory, definitions) as (_, messages):
         equal("messages", [(one["name"], one["status"]) for one in messages], [("short", "firing")])
+
+
+def test_a_tunneled_flow_is_listed_once(directory):
+    simulate_faults(directory / "overlay.pcap", "--overlay", "--duration=30", "--polling=5")
+    definitions = {
+        "flows": {"sources": {"keys": "ipsource.inner", "value": "bytes"}},
+        "thresholds": {"total": {"metric": "sources", "aggMode": "dedup", "value": 1e6, "notify": ["noc"]}},
+    }
+    with notifying(directory / "overlay.pcap", directory, definitions) as (_, messages):
+        flows = next(message["topFlows"] for message in messages if message["name"] == "total")
+    equal("different flows", len({flow["key"].split(" (tunnel")[0] for flow in flows}), 3)
 
 
 def wait_evaluated(server):

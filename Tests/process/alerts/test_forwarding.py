@@ -63,6 +63,17 @@ def test_overloads_join_by_their_traffic(directory, hosts, output, expected):
     check("the loss is critical", any(page["severity"] == "critical" for page in sent), sent)
 
 
+def test_a_smaller_transfer_does_not_join_two_overloads(directory):
+    network, load = Network(), changing(LIGHT, LINE_RATE)
+    count(network, "a", 2, phase=7, sent=load)
+    count(network, "b", 3)
+    count(network, "c", 2, sent=load)
+    sample(network, "a", changing(0, 7 * LIGHT), host=1)
+    sample(network, "a", changing(LIGHT, 3 * LIGHT), host=2, port=3)
+    sample(network, "c", load, host=2)
+    equal("pages", sorted(map(cause, pages(network, directory))), ["saturation a swp2", "saturation c swp2"])
+
+
 @pytest.mark.parametrize(
     "output, arriving, expected",
     [(2, LIGHT // 10, ["silent_loss a swp2"]), (DISCARDED, LIGHT // 10, []), (2, LIGHT, [])],

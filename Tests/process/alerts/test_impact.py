@@ -104,6 +104,33 @@ def test_bursts_that_return_after_the_resolution(directory):
     equal("one page", [one["status"] for one in messages], ["firing", "resolved"])
 
 
+@pytest.mark.parametrize("is_reset", [False, True], ids=["partial poll", "counter reset"])
+def test_a_resolution_states_the_peak(directory, is_reset):
+    network = Network()
+    for seconds in range(0, 600, 20):
+        if is_reset and seconds > 200:
+            network.poll(seconds, "a", 1, received=50 * (seconds - 200))
+        else:
+            network.poll(seconds, "a", 1, received=49_500 * seconds, errors=500 * min(max(seconds - 90, 0), 111))
+    with notifying(network.write(directory / "errors.pcap"), directory, {}) as (server, messages):
+        [incident] = server.json("/incidents/json")["incidents"]
+    equal("the last message", messages[-1]["status"], "resolved")
+    for one in [messages[-1], incident, *incident["symptoms"]]:
+        equal("the rate", one["summary"].split(" has ")[1], "500 input errors per second, 1% of its packets")
+        equal("the severity", one["severity"], "critical")
+
+
+def test_a_resolution_names_the_most_severe_cause(directory):
+    network = Network()
+    for seconds in range(0, 700, 20):
+        discards = 1_000_000 * min(max(seconds - 140, 0), 60)
+        network.poll(seconds, "a", 1, sent=12_000_000 * min(seconds, 200), discards=discards)
+    with notifying(network.write(directory / "overload.pcap"), directory, {}) as (server, _):
+        [incident] = server.json("/incidents/json")["incidents"]
+    equal("the incident", (incident["kind"], incident["state"]), ("saturation", "resolved"))
+    check("the summary explains the severity", "output discards" in incident["summary"], incident)
+
+
 def test_line_rate_of_rdma_is_no_page(directory):
     network = Network()
     roce = frame(1, 2)[:36] + struct.pack(">3H", 4791, 980, 0) + b"\x07\x00\xff\xff" + bytes(8)

@@ -91,7 +91,8 @@ struct CollectorHealth: Sendable {
         if status.pause > 0 { lastPause = now - status.pause..<now }
         if let former = formerListening, status.isComplete {
             if oldestArrival ?? .max > former, former < now {
-                recordPast(former..<now, "Weir was not running")
+                // The former process has run beyond its last record, and far beyond it if its disk was full.
+                recordPast(former..<now, "Weir was not running", isUpperBound: true)
             } else if let interval = liveness.expectedIntervals.first,
                 now - former > CollectorHealth.failoverMax + interval
             {
@@ -178,11 +179,14 @@ struct CollectorHealth: Sendable {
         recordPast(pause, "Weir was suspended, so the network was checked late", hasLostData: false)
     }
 
-    private mutating func recordPast(_ period: Range<Int64>, _ cause: String, hasLostData: Bool = true) {
+    private mutating func recordPast(
+        _ period: Range<Int64>, _ cause: String, hasLostData: Bool = true, isUpperBound: Bool = false
+    ) {
         let seconds = (Double(period.count) / 1e9).rounded(.up).brief
+        let length = isUpperBound ? "at most \(seconds) s" : "\(seconds) s"
         let severity: FabricProblem.Severity = period.count < 60 * second ? .info : .warning
         let problem = FabricProblem(
-            .collectorDown, severity, at: .collector, start: period.lowerBound, "\(cause) (\(seconds) s)")
+            .collectorDown, severity, at: .collector, start: period.lowerBound, "\(cause) (\(length))")
         pastOutages = pastOutages.suffix(7) + [(problem, period.upperBound, hasLostData)]
     }
 

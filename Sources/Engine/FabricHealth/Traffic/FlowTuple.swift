@@ -51,6 +51,14 @@ package struct FlowTuple: Hashable, Sendable {
         tunnel = Tunnel(values.dropFirst(Self.members.count))
     }
 
+    /// Whether both are one flow, which may have been sampled inside and outside of a tunnel. Tenants can use the same
+    /// addresses, so different VNIs are different flows.
+    package func isSameFlow(as other: FlowTuple) -> Bool {
+        guard fields == other.fields else { return false }
+        guard let vni = tunnel?.vni, let otherVNI = other.tunnel?.vni else { return true }
+        return vni == otherVNI
+    }
+
     package var json: JSONObject {
         var object = JSONObject()
         for (member, value) in zip(Self.members, fields) where value != PacketKey.absent {

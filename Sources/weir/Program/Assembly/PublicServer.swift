@@ -43,16 +43,20 @@ final class PublicServer: Sendable {
     ///   - forwarding: how a coordinator reaches the leader.
     ///   - clusterRoutes: `/cluster/json`, and other routes that differ between a single process and a coordinator.
     init(
-        _ settings: Settings, _ control: ControlPlane, access: AccessPolicy, logger: Logger, forwarding: LeaderForwarding? = nil,
+        _ settings: Settings, _ control: ControlPlane, access: AccessPolicy, logger: Logger,
+        forwarding: LeaderForwarding? = nil,
         scriptStore: (any ScriptStore)? = nil, clusterRoutes: (APIContext) -> [Route]
     ) throws {
         self.settings = settings
         self.logger = logger
         self.access = access
         alerts = control.alerts
-        let late = LateServer(), node = control.node
+        let late = LateServer()
+        let node = control.node
         // Scripts query as soon as they load, which needs a shard map.
-        let scriptLeader = LeaderStatus { node.cluster.map { $0.map != nil } ?? true ? await control.supervisor.leader.term() : nil }
+        let scriptLeader = LeaderStatus {
+            node.cluster.map { $0.map != nil } ?? true ? await control.supervisor.leader.term() : nil
+        }
         let applications = applicationService(
             settings, hasUsers: access.configuration.hasUsers, definitions: node.definitions, clusterStore: scriptStore,
             leader: scriptLeader, logger: logger)
@@ -76,7 +80,8 @@ final class PublicServer: Sendable {
         context.jobs = { control.supervisor.statuses }
         context.scriptsAreHealthy = { applications.isHealthy }
 
-        let auditStorage = AuditStorage(access.audit, in: node.records, leader: control.supervisor.leader, logger: logger)
+        let auditStorage = AuditStorage(
+            access.audit, in: node.records, leader: control.supervisor.leader, logger: logger)
         auditJob = auditStorage.job
         let accessRoutes = AccessRoutes(access, auditStorage: auditStorage, indent: context.indent)
         let views = SavedViews(in: node.records, leader: control.supervisor.leader, logger: logger)
@@ -87,10 +92,10 @@ final class PublicServer: Sendable {
             guard withAPI else { return own }
             var builtIn = clusterRoutes(context) + PublicServer.routes(settings, context, control)
             builtIn += accessRoutes.apiRoutes + [SNMPRoute.route(context, control.poller)]
-            let
-                diagnosis = SelfDiagnosis(
-                    Router(builtIn, access: access, logger: logger), node, control.queries, externalPort: settings.sflowExternalPort),
-                isDemo = node.cluster == nil && settings.demo != .no
+            let diagnosis = SelfDiagnosis(
+                Router(builtIn, access: access, logger: logger), node, control.queries,
+                externalPort: settings.sflowExternalPort)
+            let isDemo = node.cluster == nil && settings.demo != .no
             builtIn.append(
                 SetupRoute.route(
                     context, control.fabricMonitor, isDemo: isDemo,
@@ -100,19 +105,22 @@ final class PublicServer: Sendable {
             builtIn += ViewRoutes.routes(views, indent: context.indent)
             let match = MatchTranslation(context, hosts)
             builtIn = (builtIn + [match.route]).map(match.applied).map(\.reportingCPUTime)
-            return ApplicationRoutes.deferring(builtIn, to: Router(own, access: access, logger: logger), applications) + own
+            return ApplicationRoutes.deferring(builtIn, to: Router(own, access: access, logger: logger), applications)
+                + own
         }
         // Scripts have the REST API even where it is off for clients.
         var scriptContext = context
         scriptContext.indent = 0
         var scriptRouter = Router(routes(scriptContext, withAPI: true), access: access, logger: logger)
         localRouter = Router(
-            PublicServer.pages(settings, routes(context, withAPI: settings.httpRest) + accessRoutes.sessionRoutes), access: access,
+            PublicServer.pages(settings, routes(context, withAPI: settings.httpRest) + accessRoutes.sessionRoutes),
+            access: access,
             allowedOrigin: settings.httpCors, logsRequests: settings.httpLog, logger: logger)
         var router = localRouter
         if let forwarding {
             router.relay = { request, route in
-                let usesLabels = route.takesLabels && (!request.labelParameters.isEmpty || request.text("groupBy") != nil)
+                let usesLabels =
+                    route.takesLabels && (!request.labelParameters.isEmpty || request.text("groupBy") != nil)
                 let caller = AccessPolicy.forwardingHeaders(for: request.caller)
                 return await forwarding.forward(request.http, route: route.path, caller: caller, usesLabels: usesLabels)
             }
@@ -127,11 +135,13 @@ final class PublicServer: Sendable {
         configuration.maxConnectionsOption = "--http-connections-max"
         configuration.tls = publicTLS(settings)
         let guarded = PageGuard(
-            router, allowedOrigin: settings.httpCors, listeningOn: settings.httpHostname, externalURL: settings.httpExternalURL)
+            router, allowedOrigin: settings.httpCors, listeningOn: settings.httpHostname,
+            externalURL: settings.httpExternalURL)
         server = HTTPServer(configuration: configuration, responder: guarded, logger: logger)
         late.set(server)
         jobs = [
-            memoryTrimmingJob(after: server), SecurityWarnings.loggingJob(context, logger: logger), applications.job(api: scriptRouter),
+            memoryTrimmingJob(after: server), SecurityWarnings.loggingJob(context, logger: logger),
+            applications.job(api: scriptRouter),
         ]
     }
 
@@ -159,9 +169,13 @@ final class PublicServer: Sendable {
 
     /// The REST API.
     private static func routes(_ settings: Settings, _ context: APIContext, _ control: ControlPlane) -> [Route] {
-        let definitions = control.node.definitions, speaker = control.node.speaker
-        let scraped = control.scrapedFlows, protector = control.protector, monitor = control.fabricMonitor
-        var routes = RestAPI.routes(context) + TopologyRoutes.routes(context, definitions) + [SecurityWarnings.route(context)]
+        let definitions = control.node.definitions
+        let speaker = control.node.speaker
+        let scraped = control.scrapedFlows
+        let protector = control.protector
+        let monitor = control.fabricMonitor
+        var routes =
+            RestAPI.routes(context) + TopologyRoutes.routes(context, definitions) + [SecurityWarnings.route(context)]
         routes += TopologyImportRoutes.routes(context, definitions) + [NetBoxRoute.route(context, control.netBox)]
         routes += HistoryRoutes.routes(context) + [ComparisonRoute.route(context, monitor)]
         routes += WorkloadRoutes(context, control.workloads, hosts: control.workloadHosts, pods: control.pods).routes
@@ -186,7 +200,8 @@ final class PublicServer: Sendable {
         routes.append(ProtectionRoute.applicationRoute(protector, speaker, prefix: prometheus.prefix))
         routes += PrefixRoutes.routes(context, speaker) { try await scraped.nameOrProblem(of: $0) }
         routes = routes.map { $0.providingTrafficFlows(of: protector) }
-        routes += FabricRoutes.routes(context, monitor, definitions) + [FabricMetricsRoute.route(monitor)]
+        routes += FabricRoutes.routes(context, monitor, definitions)
+        routes.append(FabricMetricsRoute.route(monitor, context.alerts))
         return routes.map(\.reportingCompleteness)
     }
 
