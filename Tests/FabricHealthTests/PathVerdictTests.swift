@@ -134,6 +134,27 @@ import Testing
         #expect(status(missing: 5, of: 600) == .ok)
     }
 
+    @Test(arguments: [(Int64(29), PathVerdict.Status.ok), (31, .unknown)])
+    func missingCountersCountLikeAnOutageOfWeir(seconds: Int64, status: PathVerdict.Status) {
+        var verdict = verdict(atLastPort: healthy)
+        verdict.add(
+            timesWithoutCounters: [SwitchPort(a, 1): 0, SwitchPort(a, 2): seconds * second], during: 0..<600 * second)
+        #expect(verdict.unchecked.last == "The counters of a swp2 are missing for \(seconds) s of this interval")
+        #expect(verdict.status == status)
+    }
+
+    @Test func dropsHaveTheSeverityOfTheirQueue() {
+        var verdict = verdict(atLastPort: healthy)
+        let discards = fault(.discards, at: 2, isOutput: true)
+        verdict.add([discards], during: 100..<200)
+        var drops = PathVerdict.Finding(kind: "drops", severity: .warning, location: discards.location, summary: "")
+        drops.congested = verdict.findings.first?.congested
+        verdict.findings.append(drops)
+        verdict.rank()
+        #expect(verdict.findings.map(\.kind) == ["drops", "discards"])
+        #expect(verdict.findings.map(\.severity) == [.critical, .critical])
+    }
+
     /// Two of 30 slots lose packets. The times of the polls explain the traffic of 15 seconds.
     @Test(arguments: [(1.0, true, true), (0.25, true, false), (1.0, false, false)])
     func aShortDeficitIsNotHealthy(lostShare: Double, lacksOctets: Bool, hasDeficit: Bool) throws {

@@ -30,7 +30,8 @@ extension FabricRoutes {
                 Route.Parameter("ifindex", "ifIndex of that end.", example: "1"),
                 Route.Parameter(
                     "from",
-                    "Adds the `findings` since then, as in a verdict, and `detectableLossPercent`. Needs the history.",
+                    "Adds the `status`, `findings` and `unchecked` of a verdict since then, and "
+                        + "`detectableLossPercent`. Needs the history.",
                     example: "-5m"),
                 FabricRoutes.linkTime,
             ],
@@ -69,6 +70,7 @@ extension FabricRoutes {
                 .members([
                     "name": found.name.map(JSONValue.string), "ends": .array(ends),
                     "problems": .array(await backdated(problems).map(\.json)), "findings": verdict?.findingsJSON,
+                    "status": verdict.map { .string($0.status.rawValue) },
                     "detectableLossPercent": .known(verdict?.detectableLossShare.map { 100 * $0 }),
                     "unchecked": verdict.map { .array($0.unchecked.map(JSONValue.string)) },
                 ]))

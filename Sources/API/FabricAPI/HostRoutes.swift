@@ -227,9 +227,8 @@ extension PathCheck.Outcome {
 extension RouteRequest {
     func portCheck(_ report: FabricReport, _ survey: FabricSurvey, _ context: APIContext) async throws -> PortCheck {
         let interval = try interval(now: context.queries.now, default: 60)
-        var check = PortCheck(context.traffic, survey, in: interval)
-        check.problems = report.problems.filter { $0.start < interval.upperBound }
-        check.known = await context.alerts?.incidents(in: interval) ?? check.known
+        var check = PortCheck(context.traffic, report, survey, in: interval)
+        check.known = await context.alerts?.incidents(in: check.incidentInterval) ?? check.known
         return check
     }
 }

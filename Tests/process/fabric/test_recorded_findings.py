@@ -10,6 +10,8 @@ from weirtest.switches import Network, frame, replayed
 LOSS_START, LOSS_END = 200, 360
 # Packets per second of a full port.
 LINE_RATE = 12_250_000
+# The ifStatus of an enabled port without a link.
+DOWN = 1
 
 
 def topology(directory, *links):
@@ -137,3 +139,59 @@ def test_only_routers_have_ecmp_collisions(directory, ttl, kinds):
         findings = link(server, network, "a", 0, 60)["findings"]
     equal("the findings", {one["kind"] for one in findings}, kinds)
     check("all have times and flows", all("from" in one and one["flows"] for one in findings), findings)
+
+
+def two_switches(directory, counters):
+    """Replays ten minutes of a flow over a swp1 and b swp1. `counters` returns those of b swp1, or None for no poll."""
+    network = Network()
+    for seconds in range(0, 601, 20):
+        packets = {"sent": 1000 * seconds, "received": 1000 * seconds}
+        for switch in "ab":
+            network.describe(seconds, switch)
+            network.poll(seconds, switch, 2, **packets)
+        network.poll(seconds, "a", 1, **packets)
+        if counters(seconds) is not None:
+            network.poll(seconds, "b", 1, **packets, **counters(seconds))
+    network.receive("a", 2, frame(1, 11, 64), output=1, times=range(619))
+    network.receive("b", 2, frame(3, 13, 64, ("10.3.0.1", "10.4.0.1")), times=range(619))
+    up = [seconds for seconds in range(619) if (counters(seconds) or {}).get("status") != DOWN]
+    network.receive("b", 1, frame(2, 12, 63), output=2, times=up)
+    return replayed(network.write(directory / "a.pcap"), *topology(directory, "a swp1 b swp1"))
+
+
+def check_path_and_link(server, start, end, status, findings=(), unchecked=None):
+    path = server.json(f"/fabric/verdict/json?source=10.1.0.1&{between(start, end)}")["forward"]
+    cable = server.json(f"/fabric/link/json?name=aswp1bswp1&{between(start, end)}")
+    for verdict in path, cable:
+        found = [(one["kind"], *times(one, "from", "to")) for one in verdict["findings"]]
+        equal(f"from {start} to {end} s", (verdict["status"], found), (status, list(findings)))
+        notes = [text for text in verdict["unchecked"] if "counters" in text]
+        check("the time without counters", unchecked in str(notes) if unchecked else not notes, notes)
+
+
+def test_time_without_counters_is_not_healthy(directory):
+    with two_switches(directory, lambda seconds: None if 120 < seconds < 340 else {}) as server:
+        check_path_and_link(server, 20, 580, "unknown", unchecked="b swp1 are missing for 220 s")
+        check_path_and_link(server, 140, 320, "unknown", unchecked="b swp1 are missing for 180 s")
+        check_path_and_link(server, 330, 600, "ok", unchecked="b swp1 are missing for 10 s")
+        check_path_and_link(server, -600, 100, "ok", unchecked="before the first recorded counters")
+        check_path_and_link(server, 558, 618, "ok")
+
+
+@pytest.mark.parametrize("resumption", [460, 1000], ids=["polls resume", "polls stop"])
+def test_a_fault_is_not_extended_into_a_gap(directory, resumption):
+    def counters(seconds):
+        return None if 200 < seconds < resumption else {"errors": 10 * min(max(seconds - 100, 0), 100)}
+
+    with two_switches(directory, counters) as server:
+        check_path_and_link(server, 90, 115, "problem", [("errors", 100, 115)])
+        check_path_and_link(server, 150, 400, "problem", [("errors", 150, 200)], "missing for 200 s")
+        check_path_and_link(server, 300, 400, "unknown", unchecked="missing for 100 s")
+        if resumption > 600:
+            check_path_and_link(server, 600, 610, "unknown", unchecked="missing for 10 s")
+
+
+def test_an_outage_may_precede_its_first_poll(directory):
+    with two_switches(directory, lambda seconds: {"status": DOWN} if 205 < seconds < 400 else {}) as server:
+        check_path_and_link(server, 150, 195, "ok")
+        check_path_and_link(server, 206, 215, "problem", [("link_down", 206, 215)])

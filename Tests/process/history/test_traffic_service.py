@@ -63,10 +63,11 @@ def test_only_edge_ports_sample(directory):
             for port in 1, 6:
                 net.poll(second, leaf, port, received=1000 * second, sent=1000 * second)
     with replayed(net.write(directory / "a.pcap")) as server:
-        summary = server.json("/fabric/verdict/json?source=10.1.0.1&destination=10.2.0.1")["summary"]
+        verdict = server.json("/fabric/verdict/json?source=10.1.0.1&destination=10.2.0.1")
+        equal("the way between the leaves was not checked", verdict["status"], "unknown")
         equal(
             "no loss is suggested",
-            summary,
+            verdict["summary"],
             "No loss or congestion found on 1 hop, but part of the path was not sampled",
         )
 

@@ -1,7 +1,7 @@
 // One fault at one location, with its time and its cause.
 
 internal import AgentRecords
-internal import Bytes
+package import Bytes
 package import JSON
 internal import NetworkModel
 
@@ -20,6 +20,14 @@ extension PathVerdict {
         /// Whether only packet samples show it.
         var isBurst = false
         var affectsOutput: Bool?
+
+        package var agent: IPAddress? { location.agent }
+
+        /// The port whose counters show the fault; nil if it affects both directions.
+        package var port: Port? {
+            guard let agent, let ifIndex = location.ifIndex, let affectsOutput else { return congested?.port }
+            return Port(agent: agent, ifIndex: ifIndex, isOutput: affectsOutput)
+        }
 
         func describes(_ problem: FabricProblem) -> Bool {
             guard kind == problem.kind.rawValue, affectsOutput == problem.affectsOutput else { return false }
@@ -54,16 +62,13 @@ extension PathVerdict {
         }
 
         /// The lowest is the most likely cause of harm to the traffic.
-        func rank(beside outages: [Finding], criticalQueues: Set<Port>, pollingInterval: Int64) -> (
-            tier: Int, position: Int
-        ) {
+        func rank(beside outages: [Finding], pollingInterval: Int64) -> (tier: Int, position: Int) {
             let isDrop: Bool = kind == "drops"
             // Bridges drop flooded copies without a reason.
             let isStrayDrop: Bool = isDrop && congested == nil && (severity < .critical || reason == "unknown")
             let isOnFailedCable: Bool = outages.contains { isExplained(by: $0, pollingInterval: pollingInterval) }
             if isStrayDrop || isOnFailedCable { return (2, 0) }
-            let isInCriticalQueue: Bool = isDrop && congested.map { criticalQueues.contains($0.port) } == true
-            return (severity == .critical || isInCriticalQueue ? 0 : 1, isDrop ? 0 : isOutage ? 1 : 2)
+            return (severity == .critical ? 0 : 1, isDrop ? 0 : isOutage ? 1 : 2)
         }
 
         var isOutage: Bool { CauseRule.ownCable.causes.contains { $0.rawValue == kind } }

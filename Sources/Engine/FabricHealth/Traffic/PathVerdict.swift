@@ -16,6 +16,12 @@ package struct PathVerdict: Sendable {
         package let ifIndex: UInt32
         package let isOutput: Bool
 
+        package init(agent: IPAddress, ifIndex: UInt32, isOutput: Bool) {
+            self.agent = agent
+            self.ifIndex = ifIndex
+            self.isOutput = isOutput
+        }
+
         /// nil for an input.
         package var output: SwitchPort? { isOutput ? SwitchPort(agent, ifIndex) : nil }
     }
@@ -29,6 +35,9 @@ package struct PathVerdict: Sendable {
     private let switchesOfHops: [[IPAddress]]
     private var checked: Set<IPAddress> = []
     private var isPartial = false
+    /// Whether the path cannot be followed through a switch, because that does not sample all its ports.
+    private var isUntraceable = false
+    private var isOfLink = false
     /// A switch that should have sampled the traffic, but has not.
     package private(set) var deadEnd: IPAddress?
     /// The traffic's own tunnel, if that switch has it inside another one.
@@ -44,10 +53,6 @@ package struct PathVerdict: Sendable {
     package var unchecked: [String] = []
 
     private static let findingsMax = 50
-    /// The share of a long interval that Weir may have missed in a healthy verdict.
-    private static let missedShareMax: Double = 0.05
-    /// However long the interval is.
-    private static let missedTimeMax: Int64 = 300 * second
     private let isTruncated: Bool
 
     private static let congestionReasons = ["no_buffer_space": "queue full", "red": "early drop (WRED)"]
@@ -120,6 +125,10 @@ package struct PathVerdict: Sendable {
             }
         }
         isPartial = !unsampled.isEmpty || hops.count < hops.max() ?? 0
+        isUntraceable = switchesWithOneDirection.subtracting(agents).contains { agent in
+            guard let index = inventory.indexOfAgent[agent] else { return false }
+            return !inventory.devices[index].isHost && inventory.devices[index].lacksSampling
+        }
         let forwarding = Set(steps.filter { $0.output != 0 }.map(\.agent) + path.drops.map(\.agent))
         let portless = agents.subtracting(forwarding).filter { !survey.isServer($0) }.map {
             inventory.location(agent: $0, ifIndex: nil).node
@@ -151,10 +160,17 @@ package struct PathVerdict: Sendable {
         self.survey = survey
         switchesOfHops = []
         isTruncated = false
+        isOfLink = true
         for port in link.ends.flatMap(\.ports) {
             guard let agent = port.location.agent, let ifIndex = port.location.ifIndex else { continue }
             for isOutput in [true, false] { add(Port(agent: agent, ifIndex: ifIndex, isOutput: isOutput)) }
         }
+    }
+
+    /// The switches at which only the traffic's input or only its output is known.
+    private var switchesWithOneDirection: Set<IPAddress> {
+        let entered: Set<IPAddress> = Set(ports.filter { !$0.isOutput }.map(\.agent))
+        return entered.symmetricDifference(ports.filter(\.isOutput).map(\.agent))
     }
 
     private mutating func add(_ port: Port) { if portSet.insert(port).inserted { ports.append(port) } }
@@ -166,12 +182,14 @@ package struct PathVerdict: Sendable {
     }
 
     mutating func note(_ text: String, _ names: [String]) {
+        if !names.isEmpty { unchecked.append("\(text) \(Self.list(names))") }
+    }
+
+    static func list(_ names: [String]) -> String {
         let names = Set(names).ordered()
         let listed = names.prefix(5)
-        guard !names.isEmpty else { return }
-        unchecked.append(
-            "\(text) \(listed.joined(separator: ", "))\(names.count > listed.count ? " and \(names.count - listed.count) more" : "")"
-        )
+        let rest: String = names.count > listed.count ? " and \(names.count - listed.count) more" : ""
+        return listed.joined(separator: ", ") + rest
     }
 
     private func congestion(at port: Port) -> (port: Port, ifIndexes: [UInt32]) {
@@ -277,31 +295,18 @@ package struct PathVerdict: Sendable {
         }
     }
 
-    /// - Parameter outages: the times in which Weir did not receive all datagrams.
-    package mutating func add(collectorOutages outages: [Range<Int64>], during interval: Range<Int64>) {
-        let missed: Int = min(interval.count, outages.reduce(0) { $0 + $1.clamped(to: interval).count })
-        guard missed > 0 else { return }
-        let text: String =
-            "Weir did not receive all sFlow for \((Double(missed) / 1e9).rounded(.up).brief) s of this interval"
-        unchecked.append(text)
-        // Counters bridge a restart, unless it takes most of the interval.
-        let bridged: Int = min(Int(CollectorHealth.delay), interval.count / 2)
-        let tolerated: Int = min(Int(Self.missedShareMax * Double(interval.count)), Int(Self.missedTimeMax))
-        guard missed >= max(bridged, tolerated) else { return }
-        silence = "\(text), so the path cannot be checked"
-    }
-
     /// Call it after the last check. A stray drop is less likely to be the cause than a faulty port.
     package mutating func rank() {
         assert(ports.count == portSet.count, "BUG: a port was checked twice")
         // The traffic's own drops are a part of their queue's discards, and say more.
         let criticalQueues: Set<Port> = Set(findings.filter { $0.severity == .critical }.compactMap(\.congested?.port))
-        let outages: [Finding] = Array(findings.filter(\.isOutage).prefix(PathVerdict.findingsMax))
-        let ranks = findings.map { finding in
-            let device: Int? = finding.location.agent.flatMap { survey.inventory.indexOfAgent[$0] }
-            let polling: Int64 = device.map { survey.inventory.devices[$0].pollingInterval } ?? 0
-            return finding.rank(beside: outages, criticalQueues: criticalQueues, pollingInterval: polling)
+        for (index, finding) in findings.enumerated() where finding.kind == "drops" {
+            if let port = finding.congested?.port, criticalQueues.contains(port) {
+                findings[index].severity = .critical
+            }
         }
+        let outages: [Finding] = Array(findings.filter(\.isOutage).prefix(PathVerdict.findingsMax))
+        let ranks = findings.map { $0.rank(beside: outages, pollingInterval: pollingInterval(at: $0.location)) }
         if findings.count > PathVerdict.findingsMax {
             unchecked.append("Only the first \(PathVerdict.findingsMax) of \(findings.count) findings are listed")
         }
@@ -313,8 +318,9 @@ package struct PathVerdict: Sendable {
 
     package var status: Status {
         guard findings.isEmpty else { return .problem }
-        let isConclusive = deadEnd == nil && silence == nil && survey.isComplete && !isTruncated
-        return checkedHopCount > 0 && isConclusive ? .ok : .unknown
+        let isConclusive = deadEnd == nil && silence == nil && survey.isComplete && !isTruncated && !isUntraceable
+        let hasCounters = isOfLink ? !checked.isEmpty : checkedHopCount > 0
+        return hasCounters && isConclusive ? .ok : .unknown
     }
 
     package var summary: String {

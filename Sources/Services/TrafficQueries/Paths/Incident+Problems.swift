@@ -22,6 +22,8 @@ extension Incident {
                 symptom.summary)
             problem.peer = condition.peer.flatMap(location)
             problem.end = symptom.end ?? end
+            // An incident stays open without evidence, but a finding does not.
+            if problem.end == nil, symptom.state == .unknown { problem.end = max(problem.start, symptom.lastFailing) }
             problem.incident = id
             return problem
         }

@@ -10,9 +10,11 @@ internal import QueryScope
 
 package struct PortCheck {
     /// The faults of the interval.
-    package var problems: [FabricProblem] = []
+    package var problems: [FabricProblem] { report.problems.filter { $0.start < interval.upperBound } }
+    /// The incidents of `incidentInterval`.
     package var known: (incidents: [Incident], isComplete: Bool) = ([], false)
     let service: TrafficService
+    private let report: FabricReport
     let survey: FabricSurvey
     let interval: Range<Int64>
 
@@ -21,11 +23,19 @@ package struct PortCheck {
     private static let second: Int64 = 1_000_000_000, stepsMax: Int64 = 3_600
     /// Agents delay samples and notifications differently.
     private static let delayMax = second
+    /// The longest polling interval that the history supports.
+    private static let pollingMax: Int64 = 300 * second
 
-    package init(_ service: TrafficService, _ survey: FabricSurvey, in interval: Range<Int64>) {
+    package init(_ service: TrafficService, _ report: FabricReport, _ survey: FabricSurvey, in interval: Range<Int64>) {
         self.service = service
+        self.report = report
         self.survey = survey
         self.interval = interval
+    }
+
+    /// The interval and the next poll, which may be the first to show a fault.
+    package var incidentInterval: Range<Int64> {
+        interval.lowerBound..<min(interval.upperBound, .max - Self.pollingMax) + Self.pollingMax
     }
 
     package func verdict(on link: LinkDetails) async throws -> PathVerdict {
@@ -36,14 +46,21 @@ package struct PortCheck {
 
     /// - Parameter filter: selects the traffic whose drops the verdict has.
     func run(on verdict: inout PathVerdict, filter: String?) async throws {
-        try await RecordedCounters(history: service.history, interval: interval).check(&verdict, survey)
-        try await addFaults(to: &verdict)
+        let timelines = try await PortTimelines(of: verdict.ports, during: interval, in: service.history)
+        try await RecordedCounters(history: service.history, interval: interval).check(&verdict, timelines, survey)
+        let missing = MissingPolls(at: verdict.ports, during: interval, timelines, report)
+        verdict.add(timesWithoutCounters: missing.durations, during: interval)
+        if missing.precedesRecording {
+            verdict.unchecked.append("This interval begins before the first recorded counters")
+        }
+        try await addFaults(to: &verdict, missing)
         try await addBursts(to: &verdict)
         verdict.rank()
         for index in indicesToExplain(verdict.findings) {
             try await explain(&verdict.findings[index], filter: filter)
         }
         verdict.removeExplainedBursts()
+        try await date(&verdict.findings, timelines, filter: filter)
         // Their times now show which findings an outage explains.
         verdict.rank()
     }
@@ -66,16 +83,18 @@ package struct PortCheck {
         return (first + further).prefix(Self.explainedMax)
     }
 
-    private func addFaults(to verdict: inout PathVerdict) async throws {
+    private func addFaults(to verdict: inout PathVerdict, _ missing: MissingPolls) async throws {
         let incidents = known.incidents.filter { $0.rule.source == .problem }
-        let all = problems + incidents.flatMap { $0.problems(in: survey) }
-        verdict.add(all, during: interval)
+        let stored = incidents.flatMap { $0.problems(in: survey) }
+        let all = problems + stored
+        verdict.add(problems + stored.compactMap(missing.observedPart), during: interval)
+        verdict.add(outagesAfter: interval, among: stored)
         verdict.add(collectorOutages: Intervals(union: incidents.compactMap(\.outage)).ranges, during: interval)
         let links = verdict.comparableLinks(despite: all, during: interval)
         let measured = try await RecordedLoss.measure(
             links, during: interval, in: service.history, now: survey.graph.time)
         verdict.add(measured: measured, during: interval)
-        if let large = incidents.first(where: \.lacksSymptoms) {
+        if let large = incidents.first(where: { $0.lacksSymptoms && $0.start < interval.upperBound }) {
             verdict.unchecked.append("Not all locations of the incident \(large.id) were retained")
         }
         if !known.isComplete {
@@ -125,6 +144,20 @@ package struct PortCheck {
         finding.explain(by: try await traffic.drops(filter: nil, agents: .listed(addresses: [port.agent], names: [])))
     }
 
+    /// Dates the findings that have no time yet. Those without a peak get the entire interval.
+    private func date(_ findings: inout [PathVerdict.Finding], _ timelines: PortTimelines, filter: String?) async throws
+    {
+        for (index, finding) in findings.enumerated() where finding.period == nil {
+            var period: Range<Int64>? = timelines.period(of: finding)
+            if period == nil, index < Self.explainedMax, let filter, let reason = finding.reason,
+                let agent = finding.agent
+            {
+                period = try await peakOfDrops(of: filter, among: "reason=\(reason)", at: agent)
+            }
+            findings[index].period = period ?? interval
+        }
+    }
+
     /// Steps begin at multiples of their length, so that a finding has the same time and flows in each interval.
     private var aligned: Range<Int64> { interval.lowerBound / step * step..<interval.upperBound }
     private var step: Int64 { ((Int64(interval.count) - 1) / (Self.stepsMax * Self.second) + 1) * Self.second }
@@ -145,7 +178,7 @@ package struct PortCheck {
             let period = period(of: plateau(of: try await rates(all).map { $0 ?? 0 }, around: own))
             let found = interval.clamped(to: period.lowerBound - Self.delayMax..<period.upperBound + Self.delayMax)
             // A long step also has the flows before and after a burst.
-            let closer = PortCheck(service, survey, in: found)
+            let closer = PortCheck(service, report, survey, in: found)
             guard 2 * closer.step <= step, !found.isEmpty else { return found }
             return try await closer.peakOfDrops(of: filter, among: all, at: agent) ?? found
         }

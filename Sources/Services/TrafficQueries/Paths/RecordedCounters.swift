@@ -1,4 +1,4 @@
-// Reads the highest polls of ports from the history, and corrects cached counters as the shards do.
+// Checks the highest recorded polls of ports, and corrects cached counters as the shards do.
 
 internal import AgentRecords
 internal import Bytes
@@ -30,8 +30,8 @@ struct RecordedCounters {
     private static let averagedPolls: Int64 = 30
     private static let repeatsMin: Int = 3
 
-    func check(_ verdict: inout PathVerdict, _ survey: FabricSurvey) async throws {
-        var peaks: Peaks = try await highestPolls(of: verdict.ports)
+    func check(_ verdict: inout PathVerdict, _ timelines: PortTimelines, _ survey: FabricSurvey) async throws {
+        var peaks: Peaks = verdict.ports.reduce(into: [:]) { $0[$1] = timelines.peaks(at: $1) }
         let full = verdict.ports.filter { peaks[$0]?.utilization ?? 0 >= 100 * CounterLimits.saturation.lowerBound }
         for port in full.prefix(Self.correctedMax) {
             guard let index = survey.inventory.indexOfAgent[port.agent] else { continue }
@@ -50,35 +50,6 @@ struct RecordedCounters {
             if !verdict.unchecked.contains(note) { verdict.unchecked.append(note) }
         }
         verdict.checkCounters(during: interval) { peaks[$0] ?? (nil, nil, nil, nil) }
-    }
-
-    private func highestPolls(of ports: [PathVerdict.Port]) async throws -> Peaks {
-        let names = ["ifin", "ifout"].flatMap { prefix in
-            ["pkts", "discards", "errors", "utilization"].map { prefix + $0 }
-        }
-        let listed = ports.prefix(HistoryMetricsQuery.countMax)
-        let agents = Set(Set(listed.map(\.agent)).ordered().prefix(QueryLimits.agentsMax))
-        guard !agents.isEmpty else { return [:] }
-        var query = HistoryMetricsQuery(
-            try names.map { try HistoryMetricsQuery.Term($0) }, agents: .listed(addresses: agents, names: []),
-            interval: interval,
-            step: Int64(interval.count))
-        query.count = 0
-        for term in names.indices {
-            query.extraPorts[term] = listed.filter { $0.isOutput == (term >= 4) }.map { ($0.agent, $0.ifIndex) }
-        }
-        let series = try await history.metrics(query).series
-        var maxima: [IPAddress: [UInt32: [Int: Double]]] = [:]
-        for one in series {
-            if let port = one.port {
-                maxima[port.agent, default: [:]][port.ifIndex, default: [:]][one.term] = one.maximum
-            }
-        }
-        return ports.reduce(into: [:]) { peaks, port in
-            let found = maxima[port.agent]?[port.ifIndex] ?? [:]
-            let first = port.isOutput ? 4 : 0
-            peaks[port] = (found[first], found[first + 1], found[first + 2], found[first + 3])
-        }
     }
 
     /// The highest utilization in percent; nil if no poll needs a correction.

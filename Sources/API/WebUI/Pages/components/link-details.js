@@ -247,9 +247,10 @@ function conclusion({ ends, problems }, { incidents, complete }, recorded, check
     findingCount > 0 && `had ${counted(findingCount, 'problem')}`;
   const isLossUnknown = !limit && ends.filter((end) => !end.server).length > 1;
   // Only problems of the severity `info` are left.
-  const notice = problems[0]?.summary ??
+  const notice = checks.status === 'unknown' && 'This link could not be checked for all of this time range' ||
+    problems[0]?.summary ||
     (incidents.some(({ location }) => location?.agent) && 'This link had an informational incident in this time range');
-  const now = problems.length > 0 ? `${notice}.` : 'It has no problem now.';
+  const now = problems.length > 0 ? `${problems[0].summary}.` : 'It has no problem now.';
   return verdict(
     past ? 'warn' : notice || isLossUnknown || missing.length > 0 ? '' : 'good',
     past ? `This link ${past} in this time range. ${now}` : `${notice || 'No problem found on this link'}.`,
