@@ -112,7 +112,7 @@ private struct ChangingNetwork {
 @Suite struct ColumnCaching {
     private static let keys = [
         ["null:[label:ipsource:pod]:-", "null:udpsourceport:-"], ["mask:ipsource:31"], ["group:ipsource:site"],
-        ["hostaddress:[or:ipsource:ip6source]"],
+        ["hostaddress:[or:ipsource:ip6source]"], ["null:[label:inputifindex:pod]:-", "agent"],
     ]
 
     @Test(arguments: 0..<UInt64(4))

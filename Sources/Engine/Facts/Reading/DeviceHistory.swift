@@ -27,9 +27,9 @@ final class DeviceHistory {
     private lazy var reportedNames = subject[.reportedName]
 
     var deviceNames: Dated<[String]> {
-        let own = observedNames[Item.device].named
+        let own = subject[.names, Item.device].named
         let first = own.first?.value?.lines ?? successor?.deviceNames.first ?? []
-        return names(observed: own, reported: reportedNames[Item.device]) { first.contains($0) ? first : nil }
+        return names(observed: own, reported: subject[.reportedName, Item.device]) { first.contains($0) ? first : nil }
             ?? Dated(first)
     }
 

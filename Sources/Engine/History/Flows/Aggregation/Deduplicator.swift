@@ -85,8 +85,7 @@ final class Deduplicator {
         guard let rows = batch.cachedRows, hits?.isEmpty != true else { return decide(hits, of: batch) }
         let key = rows.key { hasher in
             hasher.combine(contentsOf: hits)
-            hasher.combine(contentsOf: batch.datagrams.agentIndices)
-            for agent in batch.datagrams.agents { hasher.combine(agent.currentAddress) }
+            batch.datagrams.hashAgents(into: &hasher)
             hashRules(at: batch.datagrams.arrivals, into: &hasher)
         }
         if let column = rows.cache.column(key, of: Decision.self) { return column.values.gathered(column.valueOfRow) }

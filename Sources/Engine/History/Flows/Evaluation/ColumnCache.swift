@@ -127,6 +127,14 @@ extension Hasher {
     }
 }
 
+extension SelectedDatagrams {
+    /// Adds which switch each datagram belongs to now.
+    func hashAgents(into hasher: inout Hasher) {
+        hasher.combine(contentsOf: agentIndices)
+        for agent in agents { hasher.combine(agent.currentAddress) }
+    }
+}
+
 extension [UInt8] {
     /// A hash that is valid within this process.
     var digest: Int {

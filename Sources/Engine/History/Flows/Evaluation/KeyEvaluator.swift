@@ -8,9 +8,9 @@ final class KeyEvaluator {
     private let evaluator: TermEvaluator<UInt32>
     private let context: TermContext
     private let code: (_ component: RawSpan) -> UInt32
-    /// nil unless the key depends only on fields and labels.
+    /// nil unless the key depends only on fields, ports and labels.
     private let cache: ColumnCache?
-    private let definedKeys: [String], position: Int
+    private let definedKeys: [String], position: Int, usesCurrentPorts: Bool
 
     /// Replaces the code of a text so long that the other components of its key decide where it is truncated, and of
     /// any text once the dictionary is full: the general path can make room within a part.
@@ -27,8 +27,9 @@ final class KeyEvaluator {
             return fits ? codes.code(of: component) : Self.needsGeneralPath
         }
         evaluator = TermEvaluator(term, context) { [code] in context.interpreter.withKey(term, in: $0, code) }
-        cache = term.readsOnlyFields && term.dependsOnlyOnHeader && !term.readsOtherTables ? context.cache : nil
+        cache = term.inputs.allSatisfy(\.isFieldOrPort) && !term.readsOtherTables ? context.cache : nil
         definedKeys = flow.scan.definition.keys
+        usesCurrentPorts = flow.scan.usesCurrentPorts
         self.position = position
         self.context = context
     }
@@ -38,10 +39,15 @@ final class KeyEvaluator {
 
     func evaluate(_ rows: PartRows) throws -> Vector {
         if term.isHostOfField { return try hosts(of: rows) }
-        guard let cached = CachedRows(rows, in: cache) else { return try evaluator.evaluate(rows) }
+        let readsAgent = term.inputs.contains(.agent)
+        // The key of a column lacks the translation of ifIndexes.
+        let mayTranslate = readsAgent && rows.part.datagrams.agents.contains(where: \.isRenumbered)
+        guard !mayTranslate, let cached = CachedRows(rows, in: cache) else { return try evaluator.evaluate(rows) }
         let key = cached.key { hasher in
             hasher.combine(definedKeys)
             hasher.combine(position)
+            hasher.combine(usesCurrentPorts)
+            if readsAgent { rows.part.datagrams.hashAgents(into: &hasher) }
             if term.readsLabels { hasher.combine(context.labelDigest) }
         }
         if let column = cached.cache.column(key, of: [UInt8].self) {
@@ -73,5 +79,14 @@ final class KeyEvaluator {
         let aliases = ValueCodes.positions(in: codes, thatMayEndWith: context.aliasSuffixes)
         if !aliases.isEmpty { codes.scatter(try evaluator.evaluate(rows.subset(aliases)), to: aliases) }
         return codes
+    }
+}
+
+extension TermInput {
+    fileprivate var isFieldOrPort: Bool {
+        switch self {
+        case .field, .agent, .kind, .dataSource, .input, .output: true
+        default: false
+        }
     }
 }
