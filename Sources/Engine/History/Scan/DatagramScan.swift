@@ -17,6 +17,8 @@ package final class DatagramScan {
     private let context: ScanContext
     private let snapshot: HistorySnapshot
     private let listed: Set<IPAddress>?
+    /// By the last bits of an address. Most agents of a part are rejected without hashing.
+    private let mayBeListed: [Bool]
     private let parts: [HistorySnapshot.Part], pinnedParts: [HistorySnapshot.Part]
     private let levelMax: Int, oneInMax: Int
     private var agents: ScannedAgents
@@ -24,10 +26,15 @@ package final class DatagramScan {
     private var hasSeenDownsampling = false
     private var report = ScanReport()
 
+    private static var suffixMask: UInt64 { 0xFFF }
+
     package init(_ selection: Selection, _ context: ScanContext, for use: DatagramUse) {
         let bounds = selection.bounds ?? 0..<0
         self.context = context
         listed = context.recordedAddresses(selection)
+        var mayBeListed = [Bool](repeating: listed == nil, count: Int(Self.suffixMask) + 1)
+        for agent in listed ?? [] { mayBeListed[Int(agent.low & Self.suffixMask)] = true }
+        self.mayBeListed = mayBeListed
         // A few agents are a small part of each frame.
         let use = use != .payload && listed != nil ? .datagrams : use
         if use == .frames { context.store.encodePendingSamples(in: bounds, level: selection.level) }
@@ -79,7 +86,8 @@ package final class DatagramScan {
     func select(_ entries: EntryColumns, _ filter: EntryFilter, of part: HistorySnapshot.Part) -> SelectedDatagrams {
         let (stored, offset) = (entries.arrivals, filter.offset)
         var selected = SelectedDatagrams()
-        selected.list(entries.agents)
+        // A list of agents has no representatives.
+        if listed == nil { selected.list(entries.agents) }
         selected.arrivals = offset == 0 ? stored : Array(count: stored.count) { stored[$0] &- offset }
         selected.findAgent = { self.agents[$0] }
         if let weights = weightsOfAll(entries, at: selected.arrivals, filter, of: part) {
@@ -122,7 +130,8 @@ package final class DatagramScan {
         // Most datagrams are treated like the one before them.
         var last = (times: 0..<Int64(0), sampling: UInt32(0), weight: UInt32(0))
         var lastRepresentative: Uncounted<ScannedAgent>?
-        for (number, run) in entries.agents.enumerated() where filter.includes(run.address) {
+        for (number, run) in entries.agents.enumerated() where mayBeListed[Int(run.address.low & Self.suffixMask)] {
+            guard filter.includes(run.address) else { continue }
             let representative = agents.representative(of: run.address)
             guard let agent = representative ?? agents[run.address].map(Uncounted.init) else { continue }
             if representative == nil || representative != lastRepresentative { last.times = 0..<0 }

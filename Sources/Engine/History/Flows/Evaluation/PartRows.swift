@@ -39,13 +39,22 @@ final class ScannedPart {
         guard byKind.contains(.columnar) else { return rows.subset([]) }
         if let lastSelection, lastSelection.paths == [byDatagram, byKind] { return rows.subset(lastSelection.samples) }
         if byDatagram.contains(where: { $0 != .columnar }) {
-            rows = rows.subset(rows.datagrams.indices(selecting: byDatagram.map { $0 == .columnar }))
+            rows = rows.subset(samples(ofDatagrams: byDatagram))
         }
         if byKind.contains(.skipped) {
             rows = rows.subset(try rows.column(.kind).indices(selecting: byKind.map { $0 == .columnar }))
         }
         lastSelection = ([byDatagram, byKind], rows.numbers)
         return rows
+    }
+
+    /// Those of the datagrams that take the columnar path.
+    private func samples(ofDatagrams paths: [EvaluationPath]) -> Vector {
+        let selected = Vector(indicesBelow: paths.count) { paths[$0] == .columnar }
+        guard selected.count * Self.searchRatio < paths.count else {
+            return datagramOfSample.indices(selecting: paths.map { $0 == .columnar })
+        }
+        return selected.flatMap { entries.items(Int($0)).lazy.map { UInt32($0) } }
     }
 
     /// Any sample with each of these headers.
