@@ -161,7 +161,7 @@ def two_switches(directory, counters):
 
 def check_path_and_link(server, start, end, status, findings=(), unchecked=None):
     path = server.json(f"/fabric/verdict/json?source=10.1.0.1&{between(start, end)}")["forward"]
-    cable = server.json(f"/fabric/link/json?name=aswp1bswp1&{between(start, end)}")
+    cable = server.json(f"/fabric/link/json?agent=10.9.0.2&ifindex=1&{between(start, end)}")
     for verdict in path, cable:
         found = [(one["kind"], *times(one, "from", "to")) for one in verdict["findings"]]
         equal(f"from {start} to {end} s", (verdict["status"], found), (status, list(findings)))
@@ -189,6 +189,8 @@ def test_a_fault_is_not_extended_into_a_gap(directory, resumption):
         check_path_and_link(server, 300, 400, "unknown", unchecked="missing for 100 s")
         if resumption > 600:
             check_path_and_link(server, 600, 610, "unknown", unchecked="missing for 10 s")
+            other_end = server.json(f"/fabric/link/json?agent=10.9.0.1&ifindex=1&{between(300, 400)}")
+            check("the other end states that", other_end["unchecked"], other_end)
 
 
 def test_an_outage_may_precede_its_first_poll(directory):

@@ -161,6 +161,7 @@ package struct PathVerdict: Sendable {
         switchesOfHops = []
         isTruncated = false
         isOfLink = true
+        if link.name != nil, link.ends.count == 1 { unchecked.append("No agent reports the other end of this link") }
         for port in link.ends.flatMap(\.ports) {
             guard let agent = port.location.agent, let ifIndex = port.location.ifIndex else { continue }
             for isOutput in [true, false] { add(Port(agent: agent, ifIndex: ifIndex, isOutput: isOutput)) }

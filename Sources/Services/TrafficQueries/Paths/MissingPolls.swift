@@ -48,7 +48,9 @@ struct MissingPolls {
         if [.linkDown, .linkFlapping].contains(problem.kind), let peer = problem.peer {
             missing = missing.intersection(gaps(at: peer))
         }
-        let claimed: Intervals = Intervals(from: problem.start, to: problem.end ?? .max).clamped(to: interval)
+        // The end of a problem is inclusive.
+        let end: Int64 = min(problem.end ?? .max, interval.upperBound) + 1
+        let claimed: Intervals = Intervals(from: problem.start, to: end).clamped(to: interval)
         guard !claimed.intersection(missing).isEmpty else { return problem }
         // The start of a problem was observed, even if the history no longer has that poll.
         let beginsInInterval: Bool = interval.contains(problem.start)
