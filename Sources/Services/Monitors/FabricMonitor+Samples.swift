@@ -84,10 +84,11 @@ extension FabricMonitor {
             let portKey = isOutput ? "outputifindex" : "inputifindex"
             let ports = overloads.flatMap { withLAG($0.port) }
             let filter = "\(portKey)=" + Set(ports.map { String($0.ifIndex) }).ordered().joined(separator: ",")
+            // A longer interval would count the traffic from before the overload.
+            let lastPoll = latest(ports.map { report.liveness.pollingInterval($0.agent) }.max() ?? 0)
             for end in PacketEnd.allCases {
                 let address = end.key.required(readsTunnels: await queries.history.readsTunnels)
-                let query = query(
-                    by: [portKey, address], filter: filter, in: latest(pollingCycle(of: ports)))
+                let query = query(by: [portKey, address], filter: filter, in: lastPoll)
                 let flows = try await largestFlows(query, at: ports.map(\.agent)).byPort
                 for overload in overloads {
                     let own = withLAG(overload.port).flatMap { flows[$0] ?? [] }

@@ -65,11 +65,11 @@ def test_overloads_join_by_their_traffic(directory, hosts, output, expected):
 
 def test_a_smaller_transfer_does_not_join_two_overloads(directory):
     network, load = Network(), changing(LIGHT, LINE_RATE)
-    count(network, "a", 2, phase=7, sent=load)
+    count(network, "a", 2, sent=load)
     count(network, "b", 3)
     count(network, "c", 2, sent=load)
-    sample(network, "a", changing(0, 7 * LIGHT), host=1)
-    sample(network, "a", changing(LIGHT, 3 * LIGHT), host=2, port=3)
+    sample(network, "a", changing(0, 65 * LINE_RATE // 100), host=1)
+    sample(network, "a", lambda _: 35 * LINE_RATE // 100, host=2, port=3)
     sample(network, "c", load, host=2)
     equal("pages", sorted(map(cause, pages(network, directory))), ["saturation a swp2", "saturation c swp2"])
 

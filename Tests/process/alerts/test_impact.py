@@ -1,5 +1,6 @@
 """One incident for each object, with a severity that follows the impact."""
 
+import itertools
 import json
 import statistics
 import struct
@@ -7,11 +8,12 @@ import subprocess
 
 import pytest
 from weirtest import CAPTURES, HAS_CAPTURES, check, equal, framed, opaque, serving, skip, wait_equal, weir
+from weirtest.captures import replay
 from weirtest.faults import simulate_faults
 from weirtest.inputs import input_file
 from weirtest.switches import Network, frame, problems, replayed
 
-from .support import hooks, put
+from .support import QUIET, hooks, put
 from .test_causes import notifying
 from .test_masking import cut, fabric, pages
 
@@ -129,6 +131,27 @@ def test_a_resolution_names_the_most_severe_cause(directory):
         [incident] = server.json("/incidents/json")["incidents"]
     equal("the incident", (incident["kind"], incident["state"]), ("saturation", "resolved"))
     check("the summary explains the severity", "output discards" in incident["summary"], incident)
+
+
+def test_a_problem_retains_its_start_after_a_restart(directory):
+    link = {"node1": "a", "port1": "swp1", "node2": "b", "port2": "swp1"}
+    definitions = directory / "definitions.json"
+    definitions.write_text(json.dumps({"topology": {"links": {"ab": link}}}))
+    for first in (0, 300):
+        network = Network()
+        for seconds, switch in itertools.product(range(first, first + 300, 20), "ab"):
+            network.describe(seconds, switch)
+            network.poll(seconds, switch, 1, status=3 if seconds < 100 else 1)
+        options = replay(network.write(directory / "cut.pcap"), "--define", definitions)
+        with serving(*options, "--data-dir", directory / "data", **QUIET) as server:
+            server.wait_line("replayed ", 60)
+            [incident] = server.json("/incidents/json?severity=critical")["incidents"]
+            for path in ("/fabric/problems/json", "/fabric/link/json?name=ab"):
+                equal(path, [one["start"] for one in server.json(path)["problems"]], [incident["start"]])
+            series = server.ask("/prometheus/fabric/txt").text.splitlines()
+            starts = [int(line.split()[-1]) for line in series if 'id="link_down' in line]
+            equal("Prometheus", starts, [incident["start"] // 1000])
+            equal("the server stops", server.terminate(), 0)
 
 
 def test_line_rate_of_rdma_is_no_page(directory):

@@ -228,11 +228,6 @@ def test_restart_with_a_dead_switch_and_a_cut_link(directory):
                 {(one["id"], one["severity"]) for one in server.json("/alerts/json")["alerts"]},
                 {(link["id"], "critical"), (switch["id"], "critical")},
             )
-            [problem] = server.json("/fabric/problems/json?kind=link_down")["problems"]
-            equal("the problem retains its start", problem["start"], link["start"])
-            series = server.ask("/prometheus/fabric/txt").text.splitlines()
-            starts = [int(line.split()[-1]) for line in series if f'id="{problem["id"]}"' in line]
-            equal("also for Prometheus", starts, [link["start"] // 1000])
             inventory = server.json("/inventory/json")
             equal(
                 "the inventory has all switches", {one["name"]: one["agent"] for one in inventory["switches"]}, AGENTS
