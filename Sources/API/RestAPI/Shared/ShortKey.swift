@@ -1,6 +1,7 @@
 // The console's names for flow keys, which cover IPv4 and IPv6, and the columns that keys become.
 
 internal import FlowLanguage
+internal import TrafficQueries
 
 package enum ShortKey: String, CaseIterable {
     case source, destination, transport, sourceport, destinationport, service, sourceworkload, destinationworkload
@@ -22,10 +23,10 @@ package enum ShortKey: String, CaseIterable {
         return switch self {
         case .source: address(.source)
         case .destination: address(.destination)
-        case .transport: PacketKey.ipProtocol.optional(readsTunnels: isInner)
-        case .sourceport: PacketKey.sourcePort.optional(readsTunnels: isInner)
-        case .destinationport: PacketKey.destinationPort.optional(readsTunnels: isInner)
-        case .service: PacketKey.service.optional(readsTunnels: isInner)
+        case .transport: PacketKey.ipProtocol.ofOneHeader(isInner: isInner)
+        case .sourceport: PacketKey.sourcePort.ofOneHeader(isInner: isInner)
+        case .destinationport: PacketKey.destinationPort.ofOneHeader(isInner: isInner)
+        case .service: PacketKey.service.ofOneHeader(isInner: isInner)
         case .sourceworkload: workload(.source)
         case .destinationworkload: workload(.destination)
         }

@@ -34,8 +34,11 @@ package struct TrafficComparison {
     package init(_ query: HistoryFlowsQuery, baseline: Range<Int64>, groupsByHost: Bool, _ traffic: TrafficService)
         async throws
     {
-        let all = TrafficDimension.allCases.filter { $0 != .keys || !query.definition.keys.isEmpty }
-        let readsTunnels = await traffic.history.readsTunnels
+        let isOuter = TrafficDimension.selectsOuterAddresses(query.definition.filter ?? "")
+        let readsTunnels = await traffic.history.readsTunnels && !isOuter
+        let all = TrafficDimension.allCases
+            .filter { $0 != .keys || !query.definition.keys.isEmpty }
+            .filter { $0 != .tunnels || readsTunnels }
         func variants(of query: HistoryFlowsQuery) -> [HistoryFlowsQuery] {
             all.map { $0.applied(to: query, groupsByHost: groupsByHost, readsTunnels: readsTunnels) }
         }

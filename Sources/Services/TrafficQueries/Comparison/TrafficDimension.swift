@@ -17,6 +17,15 @@ package enum TrafficDimension: String, CaseIterable, Sendable {
         key.unicodeScalars.split(separator: separator, omittingEmptySubsequences: false).map { String($0) }
     }
 
+    /// Whether a filter has IP addresses, and all of them are those of the first header. The lists must then read that
+    /// header too, or the selected host would lack the traffic of its own tunnels.
+    static func selectsOuterAddresses(_ filter: String) -> Bool {
+        let names = PacketEnd.allCases.flatMap { ["ip\($0.rawValue)", "ip6\($0.rawValue)"] }
+        let words = filter.split { !$0.isLetter && !$0.isNumber && $0 != "." }.map(String.init)
+        let keys = words.filter { word in names.contains { word.hasPrefix($0) } }
+        return !keys.isEmpty && keys.allSatisfy { names.contains($0) }
+    }
+
     func applied(to query: HistoryFlowsQuery, groupsByHost: Bool, readsTunnels: Bool) -> HistoryFlowsQuery {
         func address(_ end: PacketEnd) -> String {
             let key = "\(end.key.required(readsTunnels: readsTunnels)):mac\(end.rawValue)"
@@ -29,7 +38,7 @@ package enum TrafficDimension: String, CaseIterable, Sendable {
             case .conversations: [address(.source), address(.destination)]
             case .sources: [address(.source)]
             case .destinations: [address(.destination)]
-            case .services: [PacketKey.ipProtocol, .service].map { $0.optional(readsTunnels: readsTunnels) }
+            case .services: [PacketKey.ipProtocol, .service].map { $0.ofOneHeader(isInner: readsTunnels) }
             case .inputPorts: ["agent", "inputifindex", "null:direction:-"]
             case .outputPorts: ["agent", "outputifindex", "null:direction:-"]
             case .tunnels:
