@@ -23,7 +23,8 @@ extension FabricSurvey {
         var found = [SwitchPlacement?](repeating: nil, count: devices.count)
         for device in switches {
             let upperTier: SwitchPlacement.Tier = tiers[device] == 1 ? .spine : .superspine
-            found[device] = SwitchPlacement(tier: leafCablings.contains(Set(neighbors[device])) ? .leaf : upperTier)
+            let isLeaf = Self.isCabling(Set(neighbors[device]), likeOneOf: leafCablings)
+            found[device] = SwitchPlacement(tier: isLeaf ? .leaf : upperTier)
         }
         let pods = Self.components(of: switches.filter { found[$0]?.tier != .superspine }, neighbors)
         let candidates = pods.map { members in
@@ -39,6 +40,12 @@ extension FabricSurvey {
             for member in members { found[member]?.pod = isDistinctive ? names.stem : names.firstSwitch }
         }
         return switches.reduce(into: [:]) { $0[devices[$1].agent] = found[$1] }
+    }
+
+    /// Whether a switch has most of the neighbors of a leaf, and no others. Some links may not be discovered yet.
+    private static func isCabling(_ cabling: Set<Int>, likeOneOf leafCablings: Set<Set<Int>>) -> Bool {
+        if leafCablings.contains(cabling) { return true }
+        return leafCablings.contains { 2 * cabling.count > $0.count && cabling.isSubset(of: $0) }
     }
 
     private static func components(of devices: [Int], _ neighbors: [[Int]]) -> [[Int]] {

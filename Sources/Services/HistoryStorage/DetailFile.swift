@@ -25,6 +25,11 @@ enum DetailFile: String, CaseIterable {
         }
     }
 
+    /// Whether no copy exists, not even a damaged one.
+    func isMissing(from directory: DataDirectory) -> Bool {
+        do { return try read(from: directory) == nil } catch { return false }
+    }
+
     /// The first copy that is intact, which replaces a damaged one; nil if none exists.
     func read(from directory: DataDirectory) throws -> VersionedFile? {
         var intact: VersionedFile?

@@ -53,6 +53,16 @@ final class SegmentWriter {
         segments.damage.note(lost: damaged)
         // The directory may lack a copy.
         if segments.index.until > 0 { profilesVersion = nil }
+        reportMissingFactJournal()
+    }
+
+    /// A missing journal opens no incident: a directory of release 0.4 has none, nor has one that never held facts.
+    private func reportMissingFactJournal() {
+        let file = DetailFile.factJournal
+        guard segments.index.until > 0, file.isMissing(from: directory) else { return }
+        logger.notice(
+            "The history has no fact journal; it was deleted or never written",
+            metadata: ["file": "\(directory.path)/\(file.rawValue)", "effect": "\(file.effectOfLoss)"])
     }
 
     var directory: DataDirectory { segments.directory }

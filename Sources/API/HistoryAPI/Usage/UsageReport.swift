@@ -7,6 +7,7 @@ internal import JSON
 internal import Monitors
 internal import RestAPI
 internal import Timestamps
+internal import TrafficQueries
 
 struct UsageReport {
     struct Row {
@@ -20,6 +21,7 @@ struct UsageReport {
 
     let query: UsageQuery
     let result: PortUsage
+    let caveats: [Caveat]
     private(set) var rows: [Row]
     private(set) var omitsRows: Bool
     private let label: String?
@@ -51,7 +53,11 @@ struct UsageReport {
         let switchNames = Dictionary(
             uniqueKeysWithValues: agents.map { ($0, selection.past.network?.name(of: $0) ?? currentName($0)) }
         ).compactMapValues(\.self)
-        let common = [selection.past.warning].compactMap(\.self)
+        let caveats = Self.caveats(of: result, in: selection.query.interval)
+        self.caveats = caveats
+        let hasSums = selection.query.isSum || selection.label != nil
+        let sumWarnings: [String] = hasSums ? caveats.map(\.text) : []
+        let common = sumWarnings + [selection.past.warning].compactMap(\.self)
         rows = result.rows.enumerated().map { index, row in
             let name =
                 selection.label == nil
@@ -62,6 +68,12 @@ struct UsageReport {
             return Row(usage: row, name: name, warnings: found + coverage + common)
         }
         if label != nil { rankGroups(count: count) }
+    }
+
+    /// Coverage describes only the ports that were found, so it does not show those of a missing shard.
+    private static func caveats(of result: PortUsage, in interval: Range<Int64>) -> [Caveat] {
+        let partialShare = result.gaps.partialSeconds * 1e9 / Double(interval.count)
+        return partialShare > 1 - billableCoverage ? [.missingShards] : []
     }
 
     static func texts(of warnings: UsageWarnings) -> [String] {

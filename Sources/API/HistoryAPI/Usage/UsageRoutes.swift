@@ -117,6 +117,7 @@ enum UsageRoutes {
     }
 
     private static func warn(about report: UsageReport, in request: RouteRequest) {
+        request.warn(about: report.caveats)
         let query = report.query
         let rows = report.rows.map(\.usage)
         if rows.contains(where: { $0.total.volumeCoverage > 0 && $0.total.input.p95 == nil }) {

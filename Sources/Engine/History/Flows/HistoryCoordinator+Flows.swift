@@ -191,7 +191,9 @@ struct FlowQueryRun {
         guard plan.canBeRefined, !needsPayload, !scan.cells.isTruncated else { return nil }
         if let finer = plan.refined(forFilterOf: query.definition, after: scan.cells) { return finer }
         // Queries that share a scan would each choose another level. Their callers allow for the errors.
-        guard function == .rate, query.handle == nil else { return nil }
+        guard query.handle == nil else { return nil }
+        if function == .count { return plan.refinedForDistinctCounts(scan.report) }
+        guard function == .rate else { return nil }
         let largest = FlowRanking(scan.cells, mode: mode, count: min(query.count, ScanPlan.accurateFlowCount)).top
         return plan.refined(forLargest: largest.map { scan.cells.tallies.items[$0.cell] }, scan.report)
     }

@@ -30,9 +30,17 @@ extension ScanPlan {
         }
         guard let error = improvable.compactMap(\.error).max() else { return nil }
         let excess = error / Self.errorMax
-        // Rows, such as those of earlier releases, take ten times as long as columns.
-        let costMax = report.columnarSurplus > 0 ? Self.accurateCostMax : Self.filteredCostMax
-        return refined(byFactor: excess * excess, costMax: costMax)
+        return refined(byFactor: excess * excess, costMax: Self.accuracyBudget(after: report))
+    }
+
+    /// The finest affordable plan, because a count of distinct values cannot be scaled up; nil as above.
+    func refinedForDistinctCounts(_ report: ScanReport) -> ScanPlan? {
+        refined(by: Layer.ranks.count, costMax: Self.accuracyBudget(after: report))
+    }
+
+    /// Rows, such as those of earlier releases, take ten times as long as columns.
+    private static func accuracyBudget(after report: ScanReport) -> Int {
+        report.columnarSurplus > 0 ? accurateCostMax : filteredCostMax
     }
 
     /// - Parameter factor: by which the number of samples should grow.

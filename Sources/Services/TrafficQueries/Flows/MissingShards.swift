@@ -3,13 +3,19 @@
 internal import History
 internal import PacketCounting
 
-extension HistoryFlows {
-    /// A gap of all shards is not part of the recorded time, and a brief one is within the resolution of every range.
-    var lacksShards: Bool {
-        let partialGaps = gaps.filter { $0.shardCount < $0.neededCount }
-        let partialSeconds = partialGaps.reduce(0) { $0 + Double($1.interval.count) / 1e9 }
-        return partialSeconds > CountingRules.resolution * seconds
+extension [HistoryGap] {
+    /// The time for which only some shards are missing. A gap of all shards is not part of the recorded time.
+    package var partialSeconds: Double {
+        let partialGaps = filter { $0.shardCount < $0.neededCount }
+        return partialGaps.reduce(0) { $0 + Double($1.interval.count) / 1e9 }
     }
+}
+
+extension HistoryFlows {
+    /// A brief gap is within the resolution of every range.
+    var lacksShards: Bool { gaps.partialSeconds > CountingRules.resolution * seconds }
+
+    var isUnrecorded: Bool { seconds == 0 }
 
     mutating func removeUpperBounds() {
         func unbounded(_ range: ClosedRange<Double>) -> ClosedRange<Double> { range.lowerBound ... .infinity }

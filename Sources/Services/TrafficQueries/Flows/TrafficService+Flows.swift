@@ -52,7 +52,7 @@ extension TrafficService {
         for query in queries.count > 1 ? history.sharingScan(queries) : queries {
             var result = try await history.flows(query)
             if result.coverage.isPartial { result.markUnknown(silence(of: query.agents), query) }
-            if result.lacksShards { result.removeUpperBounds() }
+            if result.lacksShards || result.isUnrecorded { result.removeUpperBounds() }
             var caveats = samplingCaveats(at: query.agents, before: query.interval.upperBound)
             caveats += await result.caveats(for: query) + missingOutputs(in: query)
             results.append(TrafficResult(result: result, caveats: caveats, counted: query))
