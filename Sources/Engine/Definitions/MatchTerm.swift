@@ -3,6 +3,7 @@
 //     [not] [tcp|udp] [src|dst] [host|net|port|portrange|vlan] OPERAND
 
 internal import Bytes
+internal import FlowLanguage
 
 struct MatchTerm: Sendable {
     private(set) var isNegated = false
@@ -83,8 +84,13 @@ struct MatchTerm: Sendable {
 
     private var comparison: String {
         let subject = text.prefix { !"=!~".contains($0) }
-        guard let key = Self.shortKeys[String(subject).trimmed] else { return text }
-        return key + text[subject.endIndex...]
+        let name = String(subject).trimmed
+        guard let key = Self.shortKeys[name] else { return text }
+        let test = text[subject.endIndex...]
+        guard ["sourceport", "destinationport"].contains(name) else { return key + test }
+        // Like `PacketKey.ofOneHeader`, but summaries cannot compare the result of its `if:`.
+        let isUDP = PacketKey.ipProtocol.optional(readsTunnels: false) + "=17"
+        return "(\(isUDP)&null:udp\(name):-\(test)|!(\(isUDP))&\(key)\(test))"
     }
 
     /// nil unless the operand is a number, an address, a protocol or a service.
@@ -150,10 +156,9 @@ extension MatchTerm {
 
     /// The keys that the console offers for IPv4 and IPv6 together.
     private static let shortKeys: [String: String] = {
-        let (source, destination) = (portKey("source"), portKey("destination"))
         var keys = [
             "transport": "null:[or:ipprotocol:ip6nexthdr]:-",
-            "service": "null:[if:[range:[\(destination)]:0:32767]:true:[\(destination)]:[\(source)]]:-",
+            "service": PacketKey.service.ofOneHeader(isInner: false),
         ]
         for end in ["source", "destination"] {
             keys[end] = "or:ip\(end):ip6\(end):mac\(end)"

@@ -1,7 +1,7 @@
 // The console's names for flow keys, which cover IPv4 and IPv6, and the columns that keys become.
 
+internal import Definitions
 internal import FlowLanguage
-internal import TrafficQueries
 
 package enum ShortKey: String, CaseIterable {
     case source, destination, transport, sourceport, destinationport, service, sourceworkload, destinationworkload

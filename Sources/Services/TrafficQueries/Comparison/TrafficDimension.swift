@@ -1,5 +1,6 @@
 // The ways in which a comparison divides traffic.
 
+internal import Definitions
 internal import FabricHealth
 internal import FlowLanguage
 internal import History

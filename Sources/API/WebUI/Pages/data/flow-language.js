@@ -5,10 +5,20 @@ import { addressText, isIPv6, isMAC, macDigits } from './addresses.js';
 import { get, unlessMissing } from './api.js';
 
 const sourcePort = 'or:tcpsourceport:udpsourceport', destinationPort = 'or:tcpdestinationport:udpdestinationport';
+const service = `if:[range:[${destinationPort}]:0:32767]:true:[${destinationPort}]:[${sourcePort}]`;
+// The ports of a UDP tunnel are its own: see PacketKey+OneHeader.swift.
+const ifUDP = 'if:[or:ipprotocol:ip6nexthdr]:17', missingKey = 'ipttl.9';
+const tunnelPort = [4789, 6081, 8472].reduce(
+  (others, port) => `if:[range:udpdestinationport:${port}:${port}]:true:[null:${missingKey}:${port}]:[${others}]`,
+  missingKey,
+);
 /** @param {string} end */
 const workloadKey = (end) => `or:[workload:ip${end}]:[workload:ip6${end}]`;
 
-/** @type {Map<string, {expression: string, description: string}>} */
+/**
+ * `simple` suffices for the innermost header, and stored definitions may have it.
+ * @type {Map<string, {expression: string, simple?: string, description: string}>}
+ */
 export const shortKeys = new Map(Object.entries({
   source: {
     expression: 'or:ipsource:ip6source:macsource',
@@ -19,8 +29,16 @@ export const shortKeys = new Map(Object.entries({
     description: 'IPv4 or IPv6 destination; MAC destination of other frames',
   },
   transport: { expression: 'null:[or:ipprotocol:ip6nexthdr]:-', description: 'IP protocol' },
-  sourceport: { expression: `null:[${sourcePort}]:-`, description: 'TCP or UDP source port' },
-  destinationport: { expression: `null:[${destinationPort}]:-`, description: 'TCP or UDP destination port' },
+  sourceport: {
+    expression: `null:[${ifUDP}:udpsourceport:[${sourcePort}]]:-`,
+    simple: `null:[${sourcePort}]:-`,
+    description: 'TCP or UDP source port',
+  },
+  destinationport: {
+    expression: `null:[${ifUDP}:udpdestinationport:[${destinationPort}]]:-`,
+    simple: `null:[${destinationPort}]:-`,
+    description: 'TCP or UDP destination port',
+  },
   sourceworkload: {
     expression: `null:[${workloadKey('source')}]:-`,
     description: 'The workload that owned the source address',
@@ -30,7 +48,8 @@ export const shortKeys = new Map(Object.entries({
     description: 'The workload that owned the destination address',
   },
   service: {
-    expression: `null:[if:[range:[${destinationPort}]:0:32767]:true:[${destinationPort}]:[${sourcePort}]]:-`,
+    expression: `null:[or:[${ifUDP}:[${tunnelPort}]:${missingKey}]:[${service}]]:-`,
+    simple: `null:[${service}]:-`,
     description: 'TCP or UDP destination port, or the source port if that one is ephemeral',
   },
 }));
@@ -40,15 +59,17 @@ export const expandKey = (key) => shortKeys.get(key)?.expression ?? key;
 
 /** Reads the packets in tunnels instead of the tunnels. @param {string} expression */
 export const innerKey = (expression) =>
-  expression.replace(/\b(ip6?(source|destination)|ipprotocol|ip6nexthdr|(tcp|udp)\w+port)\b(?!\.)/g, '$&.inner');
+  (shortKeys.get(shortKey(expression))?.simple ?? expression)
+    .replace(/\b(ip6?(source|destination)|ipprotocol|ip6nexthdr|(tcp|udp)\w+port)\b(?!\.)/g, '$&.inner');
 
 /** One value for all addresses of a host. @param {string} key */
 export const hostKey = (key) => key.startsWith('hostaddress:') ? key : `hostaddress:[${expandKey(key)}]`;
 
 /** The short name of a key expression, if it has one. @param {string} key */
 export function shortKey(key) {
-  const known = [...shortKeys].find(([, { expression }]) =>
-    [expression, hostKey(expression)].includes(key) || expression.startsWith(`${key}:mac`) && key.startsWith('or:')
+  const known = [...shortKeys].find(([, { expression, simple }]) =>
+    [expression, simple, hostKey(expression)].includes(key) ||
+    expression.startsWith(`${key}:mac`) && key.startsWith('or:')
   );
   return known?.[0] ?? key;
 }

@@ -300,11 +300,22 @@ export const flowsThrough = (agents, query, signal) =>
  */
 export async function byTenants(result, signal) {
   if (!result.isRecorded || result.flows.length === 0) return result;
-  const query = { ...result.query, keys: tunnelKeys, count: tunnelsMax, hasOneStep: true };
-  const found = await topFlows(query, signal).catch((error) => needsUpgrade(error) ? null : Promise.reject(error));
-  if (!found?.flows.length) return result;
+  const tunnels = await tunnelsOf(result.query, signal);
+  if (tunnels.length === 0) return result;
   const tenants = await topFlows({ ...result.query, isInner: true }, signal);
-  return { ...tenants, tunnels: found.flows.map((flow) => flow.values) };
+  return { ...tenants, tunnels };
+}
+
+/**
+ * The source, destination and VNI of the largest ones.
+ * @param {Partial<FlowQuery>} query @param {AbortSignal} signal @returns {Promise<string[][]>}
+ */
+export async function tunnelsOf(query, signal) {
+  const found = await queryHistory(
+    ...request({ ...query, keys: tunnelKeys, count: tunnelsMax, hasOneStep: true }),
+    signal,
+  ).catch((error) => needsUpgrade(error) ? null : Promise.reject(error));
+  return found?.flows.map((/** @type {Flow} */ flow) => flow.key.split(',')) ?? [];
 }
 
 /** Whether a key stands for a host with all its addresses, unlike `ipsource`. @param {string} key */

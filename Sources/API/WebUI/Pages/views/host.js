@@ -8,7 +8,7 @@ import { addressText, isIP, isMAC } from '../data/addresses.js';
 import { get, withQuery } from '../data/api.js';
 import { keyOf } from '../data/fabric.js';
 import { addressCondition, expandKey, innerKey, tenantCondition } from '../data/flow-language.js';
-import { flowsPath, flowsThrough, topFlows, withUnknownSilence } from '../data/flows.js';
+import { flowsPath, flowsThrough, topFlows, tunnelsOf, withUnknownSilence } from '../data/flows.js';
 import { hostOf, loadHosts, loadHostsOf, namesOf } from '../data/hosts.js';
 import { lastPortTowards } from '../data/neighbors.js';
 import { range } from '../data/time-range.js';
@@ -42,11 +42,19 @@ const bothEnds = ['source', 'destination'];
 let observations = [];
 /** Set once its packets were seen in a tunnel. @type {{endpoint: string, vni?: number} | undefined} */
 let overlay;
+/** Whether it is both in an overlay and the endpoint of tunnels, whose inner headers are not its own. */
+let hasOwnTunnels = false;
 /** @param {Observation} row */
 const rowKey = (row) => `${keyOf(row.location)} ${row.mac} ${row.vlan}`;
 
 /** The server reports a silent switch only after it has missed two polls. Unit: milliseconds. */
 const suspectSilence = 20_000;
+
+/** Those whose samples suffice. A tunnel inside the overlay is read where it enters the network instead. */
+function ownSwitches() {
+  if (hasOwnTunnels) return [];
+  return observations.flatMap((row) => row.attached || !row.lastSeen && !overlay ? row.location.agent ?? [] : []);
+}
 
 /**
  * The flows at the host's own switches, or at the others if those have stopped sending sFlow.
@@ -76,9 +84,10 @@ function showFlows(id, label, keys, ends) {
     limit: 6,
   });
   return refresh(byId(id), async (signal) => {
-    const isInner = overlay !== undefined;
+    // The keys read the header that has the address of the host.
+    const isInner = overlay !== undefined && !hasOwnTunnels;
     const query = { keys, isInner, filter: filterAt(ends ? Object.keys(ends) : bothEnds, isInner) };
-    const switches = observations.flatMap((row) => row.attached || !row.lastSeen ? row.location.agent ?? [] : []);
+    const switches = ownSwitches();
     // A packet of one NIC may also pass the switch of another.
     const hasOneNIC = new Set(observations.flatMap((row) => row.mac ?? [])).size <= 1;
     const result =
@@ -105,6 +114,23 @@ async function locate(signal) {
   }
   const nearest = found.some((row) => row.attached) ? found.filter((row) => row.attached) : found;
   return [...Map.groupBy(nearest, rowKey).values()].map(([first]) => first);
+}
+
+/** Locates a host that only receives. @param {AbortSignal} signal @returns {Promise<Observation[]>} */
+async function locateReceiver(signal) {
+  const [tunnel] = await tunnelsOf({ filter: innerKey(filterAt(['destination'])) }, signal);
+  if (tunnel) overlay = { endpoint: tunnel[1], vni: Number(tunnel[2]) || undefined };
+  let port = await lastPortTowards(address, signal);
+  if (!port && overlay) port = await lastPortTowards(overlay.endpoint, signal);
+  return port ? [{ location: port, attached: false }] : [];
+}
+
+/** @param {AbortSignal} signal */
+async function findOwnTunnels(signal) {
+  const agents = [...new Set(observations.flatMap((row) => row.attached ? row.location.agent ?? [] : []))].join(';');
+  if (!overlay || !agents) return false;
+  const filter = `(${filterAt(bothEnds, true)})&!(${innerKey(filterAt(bothEnds))})`;
+  return (await tunnelsOf({ agents, filter }, signal)).length > 0;
 }
 
 /** @param {(() => void)[]} dependents are run again when the host is found at another port */
@@ -146,11 +172,11 @@ function showLocation(dependents) {
         : null,
   );
   refresh(byId('location'), async (signal) => {
-    const ports = () => observations.map((row) => keyOf(row.location)).sort().join() + overlay?.endpoint,
+    const ports = () => observations.map((row) => keyOf(row.location)).sort().join() + overlay?.endpoint + hasOwnTunnels,
       before = ports();
     [observations] = await Promise.all([locate(signal), loadHosts([address])]);
-    const port = observations.length === 0 && isIP(address) ? await lastPortTowards(address, signal) : undefined;
-    if (port) observations = [{ location: port, attached: false }];
+    if (observations.length === 0 && isIP(address)) observations = await locateReceiver(signal);
+    hasOwnTunnels = await findOwnTunnels(signal);
     locations.show(observations);
     if (ports() !== before) { for (const reload of [reloadIncidents, ...dependents]) reload(); }
     const known = namesOf(address) || observations.find((row) => row.name)?.name, { agent } = hostOf(address);
