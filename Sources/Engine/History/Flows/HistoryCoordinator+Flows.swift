@@ -192,7 +192,7 @@ struct FlowQueryRun {
         if let finer = plan.refined(forFilterOf: query.definition, after: scan.cells) { return finer }
         // Queries that share a scan would each choose another level. Their callers allow for the errors.
         guard query.handle == nil else { return nil }
-        if function == .count { return plan.refinedForDistinctCounts(scan.report) }
+        if function == .count, query.needsOther { return plan.refinedForDistinctCounts(scan.report) }
         guard function == .rate else { return nil }
         let largest = FlowRanking(scan.cells, mode: mode, count: min(query.count, ScanPlan.accurateFlowCount)).top
         return plan.refined(forLargest: largest.map { scan.cells.tallies.items[$0.cell] }, scan.report)

@@ -56,7 +56,7 @@ package struct HistoryFlowsQuery: Sendable {
     /// The limit of `count`.
     package var countMax = HistoryFlowsQuery.countMax
 
-    /// False saves the further scans that keep `other` exact with very many keys.
+    /// False saves the further scans that keep `other` exact with very many keys, and that refine distinct counts.
     package var needsOther = true
     /// Set for queries that share a scan, which must end at the same present.
     var handle: ScanHandle?
