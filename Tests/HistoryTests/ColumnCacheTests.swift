@@ -111,7 +111,8 @@ private struct ChangingNetwork {
 
 @Suite struct ColumnCaching {
     private static let keys = [
-        ["null:[label:ipsource:pod]:-", "null:udpsourceport:-"], ["mask:ipsource:31"], ["group:ipsource:site"],
+        ["null:[label:ipsource:pod]:-", "null:udpsourceport:-"], ["mask:ipsource:31", "null:ipprotocol:-"],
+        ["group:ipsource:site"],
         ["hostaddress:[or:ipsource:ip6source]"], ["null:[label:inputifindex:pod]:-", "agent"],
     ]
 

@@ -23,7 +23,7 @@ extension FabricSurvey {
         var found = [SwitchPlacement?](repeating: nil, count: devices.count)
         for device in switches {
             let upperTier: SwitchPlacement.Tier = tiers[device] == 1 ? .spine : .superspine
-            let isLeaf = Self.isCabling(Set(neighbors[device]), likeOneOf: leafCablings)
+            let isLeaf = isCabling(Set(neighbors[device]), likeOneOf: leafCablings)
             found[device] = SwitchPlacement(tier: isLeaf ? .leaf : upperTier)
         }
         let pods = Self.components(of: switches.filter { found[$0]?.tier != .superspine }, neighbors)
@@ -42,10 +42,14 @@ extension FabricSurvey {
         return switches.reduce(into: [:]) { $0[devices[$1].agent] = found[$1] }
     }
 
-    /// Whether a switch has most of the neighbors of a leaf, and no others. Some links may not be discovered yet.
-    private static func isCabling(_ cabling: Set<Int>, likeOneOf leafCablings: Set<Set<Int>>) -> Bool {
+    /// Whether a switch has most of the neighbors of a leaf, and no others. Some uplinks may not be discovered yet.
+    private func isCabling(_ cabling: Set<Int>, likeOneOf leafCablings: Set<Set<Int>>) -> Bool {
         if leafCablings.contains(cabling) { return true }
-        return leafCablings.contains { 2 * cabling.count > $0.count && cabling.isSubset(of: $0) }
+        return leafCablings.contains { leaf in
+            guard 2 * cabling.count > leaf.count, cabling.isSubset(of: leaf) else { return false }
+            // A core above one pod differs from its leaves only by their MLAG peers.
+            return leaf.subtracting(cabling).allSatisfy { tiers[$0] != 0 }
+        }
     }
 
     private static func components(of devices: [Int], _ neighbors: [[Int]]) -> [[Int]] {

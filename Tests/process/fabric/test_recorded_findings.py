@@ -197,3 +197,10 @@ def test_an_outage_may_precede_its_first_poll(directory):
     with two_switches(directory, lambda seconds: {"status": DOWN} if 205 < seconds < 400 else {}) as server:
         check_path_and_link(server, 150, 195, "ok")
         check_path_and_link(server, 206, 215, "problem", [("link_down", 206, 215)])
+
+
+def test_an_interface_that_is_never_polled_has_no_gap(directory):
+    with two_switches(directory, lambda _: None) as server:
+        path = server.json(f"/fabric/verdict/json?source=10.1.0.1&{between(20, 580)}")["forward"]
+    equal("the status", path["status"], "ok")
+    check("the port is listed as unchecked", "counters" in str(path["unchecked"]), path)

@@ -125,9 +125,13 @@ package struct PathVerdict: Sendable {
             }
         }
         isPartial = !unsampled.isEmpty || hops.count < hops.max() ?? 0
-        isUntraceable = switchesWithOneDirection.subtracting(agents).contains { agent in
-            guard let index = inventory.indexOfAgent[agent] else { return false }
-            return !inventory.devices[index].isHost && inventory.devices[index].lacksSampling
+        let untraced = switchesWithOneDirection.subtracting(agents)
+        isUntraceable = ports.contains { port in
+            guard untraced.contains(port.agent), let end = inventory.endpoint(port.agent, port.ifIndex) else {
+                return false
+            }
+            let device = inventory.devices[end.device]
+            return !device.isHost && (port.isOutput ? device.lacksSampling : path.survey.lacksSampling(at: end))
         }
         let forwarding = Set(steps.filter { $0.output != 0 }.map(\.agent) + path.drops.map(\.agent))
         let portless = agents.subtracting(forwarding).filter { !survey.isServer($0) }.map {

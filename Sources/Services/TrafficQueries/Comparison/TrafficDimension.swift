@@ -21,8 +21,10 @@ package enum TrafficDimension: String, CaseIterable, Sendable {
     /// Whether a filter has IP addresses, and all of them are those of the first header. The lists must then read that
     /// header too, or the selected host would lack the traffic of its own tunnels.
     static func selectsOuterAddresses(_ filter: String) -> Bool {
+        // An exclusion selects no host.
+        let equalities = filter.split { "&|()".contains($0) }.filter { !$0.contains("!") }.joined(separator: " ")
         let names = PacketEnd.allCases.flatMap { ["ip\($0.rawValue)", "ip6\($0.rawValue)"] }
-        let words = filter.split { !$0.isLetter && !$0.isNumber && $0 != "." }.map(String.init)
+        let words = equalities.split { !$0.isLetter && !$0.isNumber && $0 != "." }.map(String.init)
         let keys = words.filter { word in names.contains { word.hasPrefix($0) } }
         return !keys.isEmpty && keys.allSatisfy { names.contains($0) }
     }

@@ -14,7 +14,8 @@ struct MissingPolls {
     private(set) var precedesRecording: Bool = false
 
     init(
-        at ports: [PathVerdict.Port], during requested: Range<Int64>, _ timelines: PortTimelines, _ report: FabricReport
+        at ports: [PathVerdict.Port], during requested: Range<Int64>, _ timelines: CounterTimelines,
+        _ report: FabricReport
     ) {
         interval = requested.clamped(to: 0..<max(0, report.time))
         for port in ports {

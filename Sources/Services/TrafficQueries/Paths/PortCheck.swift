@@ -1,5 +1,6 @@
 // Checks ports for an interval. Paths and links share it, so that their pages cannot contradict each other.
 
+internal import AgentRecords
 package import Alerts
 internal import Bytes
 package import FabricHealth
@@ -25,6 +26,8 @@ package struct PortCheck {
     private static let delayMax = second
     /// The longest polling interval that the history supports.
     private static let pollingMax: Int64 = 300 * second
+    /// A port without a poll in this time before the interval counts as never polled.
+    private static let pollSearchTime: Int64 = 86_400 * second
 
     package init(_ service: TrafficService, _ report: FabricReport, _ survey: FabricSurvey, in interval: Range<Int64>) {
         self.service = service
@@ -46,9 +49,10 @@ package struct PortCheck {
 
     /// - Parameter filter: selects the traffic whose drops the verdict has.
     func run(on verdict: inout PathVerdict, filter: String?) async throws {
-        let timelines = try await PortTimelines(of: verdict.ports, during: interval, in: service.history)
+        let timelines = try await CounterTimelines(of: verdict.ports, during: interval, in: service.history)
         try await RecordedCounters(history: service.history, interval: interval).check(&verdict, timelines, survey)
-        let missing = MissingPolls(at: verdict.ports, during: interval, timelines, report)
+        let polled = try await portsWithPolls(among: verdict.ports, timelines)
+        let missing = MissingPolls(at: polled, during: interval, timelines, report)
         verdict.add(timesWithoutCounters: missing.durations, during: interval)
         if missing.precedesRecording {
             verdict.unchecked.append("This interval begins before the first recorded counters")
@@ -63,6 +67,20 @@ package struct PortCheck {
         try await date(&verdict.findings, timelines, filter: filter)
         // Their times now show which findings an outage explains.
         verdict.rank()
+    }
+
+    /// Samples also name interfaces that are never polled, such as those of VLANs and tunnels. They have no gaps.
+    private func portsWithPolls(among ports: [PathVerdict.Port], _ timelines: CounterTimelines) async throws
+        -> [PathVerdict.Port]
+    {
+        let unpolled = ports.filter {
+            timelines.coverage(of: $0).times.isEmpty && !survey.isServer($0.agent)
+                && !survey.hasCounters(at: SwitchPort($0.agent, $0.ifIndex))
+        }
+        let longer = max(0, interval.lowerBound - Self.pollSearchTime)..<interval.upperBound
+        let earlier = try await CounterTimelines(of: unpolled, during: longer, in: service.history)
+        let neverPolled = Set(unpolled.filter { earlier.coverage(of: $0).times.isEmpty })
+        return ports.filter { !neverPolled.contains($0) }
     }
 
     /// The first finding of each port and the bursts; then its saturation or its drops, whose times can differ.
@@ -88,7 +106,7 @@ package struct PortCheck {
         let stored = incidents.flatMap { $0.problems(in: survey) }
         let all = problems + stored
         verdict.add(problems + stored.compactMap(missing.observedPart), during: interval)
-        verdict.add(outagesAfter: interval, among: stored)
+        verdict.add(outagesAfter: interval, among: report.problems + stored)
         verdict.add(collectorOutages: Intervals(union: incidents.compactMap(\.outage)).ranges, during: interval)
         let links = verdict.comparableLinks(despite: all, during: interval)
         let measured = try await RecordedLoss.measure(
@@ -145,7 +163,8 @@ package struct PortCheck {
     }
 
     /// Dates the findings that have no time yet. Those without a peak get the entire interval.
-    private func date(_ findings: inout [PathVerdict.Finding], _ timelines: PortTimelines, filter: String?) async throws
+    private func date(_ findings: inout [PathVerdict.Finding], _ timelines: CounterTimelines, filter: String?)
+        async throws
     {
         for (index, finding) in findings.enumerated() where finding.period == nil {
             var period: Range<Int64>? = timelines.period(of: finding)

@@ -30,7 +30,7 @@ struct RecordedCounters {
     private static let averagedPolls: Int64 = 30
     private static let repeatsMin: Int = 3
 
-    func check(_ verdict: inout PathVerdict, _ timelines: PortTimelines, _ survey: FabricSurvey) async throws {
+    func check(_ verdict: inout PathVerdict, _ timelines: CounterTimelines, _ survey: FabricSurvey) async throws {
         var peaks: Peaks = verdict.ports.reduce(into: [:]) { $0[$1] = timelines.peaks(at: $1) }
         let full = verdict.ports.filter { peaks[$0]?.utilization ?? 0 >= 100 * CounterLimits.saturation.lowerBound }
         for port in full.prefix(Self.correctedMax) {

@@ -247,7 +247,7 @@ function conclusion({ ends, problems }, { incidents, complete }, recorded, check
     findingCount > 0 && `had ${counted(findingCount, 'problem')}`;
   const isLossUnknown = !limit && ends.filter((end) => !end.server).length > 1;
   // Only problems of the severity `info` are left.
-  const notice = checks.status === 'unknown' && 'This link could not be checked for all of this time range' ||
+  const notice = checks.status === 'unknown' && 'The checks of this link are inconclusive' ||
     problems[0]?.summary ||
     (incidents.some(({ location }) => location?.agent) && 'This link had an informational incident in this time range');
   const now = problems.length > 0 ? `${problems[0].summary}.` : 'It has no problem now.';

@@ -172,12 +172,13 @@ function showLocation(dependents) {
         : null,
   );
   refresh(byId('location'), async (signal) => {
-    const ports = () => observations.map((row) => keyOf(row.location)).sort().join() + overlay?.endpoint + hasOwnTunnels,
+    const ports = () =>
+        observations.map((row) => keyOf(row.location)).sort().join() + overlay?.endpoint + hasOwnTunnels,
       before = ports();
     [observations] = await Promise.all([locate(signal), loadHosts([address])]);
     if (observations.length === 0 && isIP(address)) observations = await locateReceiver(signal);
-    hasOwnTunnels = await findOwnTunnels(signal);
     locations.show(observations);
+    hasOwnTunnels = await findOwnTunnels(signal);
     if (ports() !== before) { for (const reload of [reloadIncidents, ...dependents]) reload(); }
     const known = namesOf(address) || observations.find((row) => row.name)?.name, { agent } = hostOf(address);
 

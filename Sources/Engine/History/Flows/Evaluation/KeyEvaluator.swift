@@ -27,7 +27,7 @@ final class KeyEvaluator {
             return fits ? codes.code(of: component) : Self.needsGeneralPath
         }
         evaluator = TermEvaluator(term, context) { [code] in context.interpreter.withKey(term, in: $0, code) }
-        cache = term.inputs.allSatisfy(\.isFieldOrPort) && !term.readsOtherTables ? context.cache : nil
+        cache = term.inputs.allSatisfy(\.isHeaderOrPort) && !term.readsOtherTables ? context.cache : nil
         definedKeys = flow.scan.definition.keys
         usesCurrentPorts = flow.scan.usesCurrentPorts
         self.position = position
@@ -83,9 +83,9 @@ final class KeyEvaluator {
 }
 
 extension TermInput {
-    fileprivate var isFieldOrPort: Bool {
+    fileprivate var isHeaderOrPort: Bool {
         switch self {
-        case .field, .agent, .kind, .dataSource, .input, .output: true
+        case .field, .template, .agent, .kind, .dataSource, .input, .output: true
         default: false
         }
     }

@@ -6,7 +6,7 @@ internal import FabricHealth
 internal import History
 internal import QueryScope
 
-struct PortTimelines {
+struct CounterTimelines {
     enum Metric: String, CaseIterable { case pkts, discards, errors, utilization }
 
     private let interval: Range<Int64>
