@@ -181,3 +181,8 @@ def test_a_lost_worker_makes_totals_lower_bounds():
         check("the cause", "some shards is missing" in str(total.headers), total.headers)
         comparison = server.json("/history/compare/ALL/json")
         check("a comparison states it too", "some shards is missing" in str(comparison["warnings"]), comparison)
+        usage = "/history/usage/ALL/{}?sum=true&from=-1m"
+        [row] = server.json(usage.format("json"))["rows"]
+        check("so does a sum of usage", "some shards is missing" in str(row["warnings"]), row)
+        table = server.get(usage.format("csv")).text
+        check("and its CSV", "some shards is missing" in table, table)

@@ -272,3 +272,27 @@ def test_ports_of_unknown_kind(directory):
         for kinds, expected in [("host", True), ("*", False), ("lag", False), ("host&label.site=ams", False)]:
             warnings = server.get(f"/metric/ALL/sum:ifspeed/json?label.kind={kinds}").headers.get_all("warning")
             equal(f"a warning for {kinds}", "unknown kind" in " ".join(warnings or []), expected)
+
+
+def test_idle_leaf_with_an_unknown_uplink(directory):
+    spines = ["spine1", "spine2", "spine3"]
+    uplinks = {"busy": spines, "idle": spines[:2], "core": spines[:1]}
+    links = {
+        f"{switch}-{spine}": {"node1": switch, "port1": f"swp{port}", "node2": spine, "port2": f"swp{downlink}"}
+        for downlink, switch in enumerate(uplinks, 1)
+        for port, spine in enumerate(uplinks[switch], 2)
+    }
+    net = Network()
+    for seconds in range(0, 121, 20):
+        for switch in [*uplinks, *spines]:
+            net.describe(seconds, switch)
+            packet_count = 1000 * seconds if switch == "busy" else 0
+            for port in range(1, 5):
+                net.poll(seconds, switch, port, received=packet_count, sent=packet_count)
+    net.receive("busy", 1, frame(100, 1, 64, ("10.1.0.1", "10.2.0.1")), 2, times=range(15, 115))
+    with replayed(net.write(directory / "pod.pcap"), *define(directory, topology={"links": links})) as server:
+
+        def tiers():
+            return [device["labels"].get("tier") for device in server.json("/labels/ALL/json").values()]
+
+        wait_equal("tiers", tiers, ["leaf", "leaf", "superspine", "spine", "spine", "spine"])

@@ -109,3 +109,4 @@ def test_flows_behind_a_lossy_leaf(directory):
 def test_complete_loss_has_no_upper_bound(directory):
     with served(directory, is_sampled=lambda _, second, port: second < 200) as server:
         equal("the range", total(server, 400).json["range"], [0, None])
+        equal("the range of an unrecorded interval", total(server, -400).json["range"], [0, None])
