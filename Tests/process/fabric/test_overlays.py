@@ -112,3 +112,22 @@ def test_a_tunnel_inside_the_overlay_is_not_lost(directory):
         verdict = server.json("/fabric/verdict/json?source=172.16.0.1&destination=172.16.0.2")
     equal("the status", verdict["status"], "unknown")
     check("the tunnel is named", "check the path from 10.1.1.1 to 10.1.4.4" in verdict["summary"], verdict["summary"])
+
+
+def test_keys_and_filters_read_the_same_header(directory):
+    simulate_faults(directory / "a.pcap", "--overlay", "--duration", 45)
+    with replayed(directory / "a.pcap") as server:
+
+        def keys(query):
+            return [flow["key"] for flow in server.json(f"/history/flows/spine1/json?aggMode=sum&{query}")["flows"]]
+
+        equal("the tunnel's ports", keys("keys=transport,service,destinationport"), ["17,4789,4789"])
+        equal("its source ports are hashes", [port for port in keys("keys=sourceport") if int(port) < 49152], [])
+        check("the tenants' services", "6,443" in keys("keys=transport.inner,service.inner"))
+        for key in "service", "destinationport":
+            query = f"basedOn=summaries&keys=transport,service&match={key}"
+            equal(f"{key} selects its row", keys(f"{query}=4789"), ["17,4789"])
+            equal(f"{key} ignores the tenants", keys(f"{query}=443"), [])
+        for key, has_tunnels in ("ipsource", False), ("ipsource.inner", True):
+            found = server.json(f"/history/compare/ALL/json?from=-20s&aggMode=dedup&filter={key}=10.1.1.1")
+            equal(f"whether Explain looks into tunnels with {key}", "tunnels" in found["dimensions"], has_tunnels)
