@@ -203,4 +203,4 @@ def test_an_interface_that_is_never_polled_has_no_gap(directory):
     with two_switches(directory, lambda _: None) as server:
         path = server.json(f"/fabric/verdict/json?source=10.1.0.1&{between(20, 580)}")["forward"]
     equal("the status", path["status"], "ok")
-    check("the port is listed as unchecked", "counters" in str(path["unchecked"]), path)
+    check("the port is listed as unchecked", "not known for b 1" in str(path["unchecked"]), path)

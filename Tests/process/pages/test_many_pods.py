@@ -84,7 +84,7 @@ def test_jobs(browser, directory):
 
 @pytest.mark.exhaustive
 def test_six_pods_are_legible(browser, directory):
-    options = "--pods 6 --rate 800000 --polling 60 --duration 200".split()
+    options = ["--pods", "6", "--rate", "800000", "--polling", "60", "--duration", "200"]
     subprocess.check_output([weir(), "simulate", "--write", directory / "pods.pcap", *options])
     with serving(*replay(directory / "pods.pcap")) as server:
         server.wait_line("replayed ", 200)
