@@ -18,7 +18,8 @@ from .test_jobs import Fault, done, pairs
 pytestmark = pytest.mark.timeout(400)
 
 SECONDS = 480
-FAULTS = "dark-lane:start=380,saturation:start=400,link-down:start=200:duration=120,switch-silent:start=300:duration=80,saturation:start=80:duration=80"
+# The switch returns so early that the hold of its incident ends within the capture.
+FAULTS = "dark-lane:start=380,saturation:start=400,link-down:start=200:duration=120,switch-silent:start=220:duration=80,saturation:start=80:duration=80"
 
 
 def console_of(browser, server):
