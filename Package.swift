@@ -388,7 +388,7 @@ let package = Package(
             [
                 "Bytes", "CCrypt", "Clocks", "ClusterStore", "COpenSSL", "DataFiles", "HTTPRouter", "JSON", "RecordStorage", "Secrets",
                 "Supervision", "Transport", nioCore, logging,
-            ], common + cold),
+            ], common + requests),
         module("API/CPages"),
         module(
             "API/WebUI", ["CPages", "DataFiles", "HTTPRouter", "Transport", nioCore], common + cold,

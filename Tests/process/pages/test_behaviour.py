@@ -76,11 +76,21 @@ def test_filters_and_search(outage):
         )
     keys = console.page.value("import('./data/flow-language.js').then(module => [...module.shortKeys])")
     for name, key in keys:
-        equal(
-            "the server has the console's keys",
-            server.json(f"/match/json?match={name}!%3Dnull")["filter"],
-            key["expression"] + "!=null",
-        )
+        if name in ("sourceport", "destinationport"):
+            # Their filters have another form, which summaries can evaluate.
+            query = f"/history/flows/ALL/json?aggMode=sum&exact=true&n=5&keys={quote(key['expression'])}"
+            largest = server.json(query)["flows"]
+            equal("there are ports to compare", len(largest), 5)
+            for flow in largest:
+                equal(
+                    "the server selects that port", server.json(f"{query}&match={name}={flow['key']}")["flows"], [flow]
+                )
+        else:
+            equal(
+                "the server has the console's keys",
+                server.json(f"/match/json?match={name}!%3Dnull")["filter"],
+                key["expression"] + "!=null",
+            )
         rows = server.get(f"/history/flows/ALL/csv?layout=rows&n=1&keys={quote(key['expression'])}").text
         check("and names their columns", name in rows.splitlines()[0].split(","), rows)
     for port, name in console.page.value("import('./data/services.js').then(module => module.services)").items():
