@@ -10,7 +10,22 @@ package import Vectors
 package struct SampleColumns {
     fileprivate let rows: PartRows
 
+    /// Readers expand each row to some hundred bytes, and the allocator retains a thread's peak.
+    private static let batchRows = 4_096
+
     private var stored: SamplePart { rows.part.stored }
+
+    /// A batch has entire datagrams.
+    fileprivate func forEachBatch(_ body: (SampleColumns) throws -> Void) rethrows {
+        let datagrams = rows.datagrams
+        var start = 0
+        while start < datagrams.count {
+            let last = datagrams[min(start + Self.batchRows, datagrams.count) - 1]
+            let end = datagrams.partitionPoint { $0 <= last }
+            try body(subset(Vector(UInt32(start)..<UInt32(end))))
+            start = end
+        }
+    }
 
     /// - Parameter positions: in ascending order.
     package func subset(_ positions: Vector) -> SampleColumns { SampleColumns(rows: rows.subset(positions)) }
@@ -117,7 +132,7 @@ extension DatagramScan {
             let scanned = try ScannedPart(stored) { self.select($0, filter, of: part) }
             let paths = try scanned.paths { $0.isCommon && !layers.contains(where: $0.has) }
             let rows = try scanned.columnarSamples(byDatagram: paths.byDatagram, byKind: paths.byKind)
-            if rows.count > 0 { try columns(SampleColumns(rows: rows)) }
+            try SampleColumns(rows: rows).forEachBatch(columns)
             guard paths.byDatagram.contains(.general) else { return }
             let rest = try stored.entries(withHeaders: true).selected(by: filter) { paths.byDatagram[$0] == .general }
             try stored.load(rest, into: table, RowNeeds()) { try restore(table, $0, part) }
