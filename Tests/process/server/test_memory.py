@@ -79,7 +79,7 @@ def test_dumps_that_are_given_up():
         figure("answer_ms_after_cancelled_dumps", round(1000 * (fairtime.now() - left)))
         figure("rss_mb_with_dumps", round(most))
         check("what was asked for is bounded", most < before + 350, most)
-        wait_until("memory is given back", lambda: server.resident_megabytes() < before + 50, 20)
+        wait_until("memory is given back", lambda: server.resident_megabytes() < before + 35, 20)
         figure("rss_mb_after", round(server.resident_megabytes()))
         clients = [socket.create_connection(("127.0.0.1", server.http), 10) for _ in range(CONNECTIONS)]
         for client in clients:
