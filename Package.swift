@@ -98,6 +98,7 @@ let package = Package(
         module("Support/CPrefetch"),
         module("Support/CSend"),
         module("Support/CSNMP"),
+        .target(name: "CVectors", path: "Sources/Support/CVectors", cSettings: [.unsafeFlags(["-O2"])]),
         module("Support/CSocket"),
         library("Support/CAres", pkgConfig: "libcares", apt: "libc-ares-dev"),
         library("Support/CCrypt", pkgConfig: "libxcrypt", apt: "libcrypt-dev"),
@@ -118,7 +119,7 @@ let package = Package(
         module("Support/Supervision", ["Clocks", logging], common + requests),
         module("Support/Timestamps", [], pure + requests),
         module("Support/YAML", ["CYAML", "JSON"], common + requests),
-        module("Support/Vectors", ["CPrefetch"], pure + busy),
+        module("Support/Vectors", ["CPrefetch", "CVectors"], pure + busy),
         module("Support/Wire", ["Bytes"], pure + busy),
         module("Support/ExactStatistics", ["Wire"], pure + busy),
 

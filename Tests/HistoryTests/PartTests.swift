@@ -105,7 +105,7 @@ extension SeededGenerator {
 
 extension RecordedHistory {
     /// The first parts repeat their headers, and the later ones hardly do. The last datagrams are not compacted.
-    fileprivate init(_ random: inout SeededGenerator, datagrams: UInt32 = 200) {
+    fileprivate init(_ random: inout SeededGenerator, datagrams: UInt32 = 200, weights: [UInt8] = [1, 1, 4]) {
         self.init()
         let frequent = (0..<30).map { _ in random.frame() }
         for number in 1...datagrams {
@@ -119,7 +119,7 @@ extension RecordedHistory {
             }
             let datagram = Datagram(
                 agent: IPAddress(v4: 1 + number % 3), sequence: number, uptime: 1000 * number, samples)
-            ingest(datagram.bytes, at: start + Int64(number) * second, weight: random.pick([1, 1, 4]))
+            ingest(datagram.bytes, at: start + Int64(number) * second, weight: random.pick(weights))
             if number == 120 || number == 190 { store.compact() }
         }
     }
@@ -145,9 +145,11 @@ extension RecordedHistory {
 }
 
 @Suite struct PartTests {
-    @Test(arguments: seeds(3)) func randomQueries(seed: UInt64) async throws {
+    /// Without weights, rates are summed as integers.
+    @Test(arguments: seeds(3), [[1, 1, 4], [1, 1, 1]] as [[UInt8]])
+    func randomQueries(seed: UInt64, weights: [UInt8]) async throws {
         var random = SeededGenerator(seed: seed)
-        let history = RecordedHistory(&random)
+        let history = RecordedHistory(&random, weights: weights)
         #expect(Set(try history.parts.map(\.hasHeaderPerSample)).count == 2)
         var rules = CountingSchedule()
         // No rules are known for the times after these.

@@ -4,7 +4,7 @@ package import Wire
 
 package struct CountingVerdict: Equatable, Sendable, BitwiseCopyable {
     package let isCounted: Bool
-    private let uncertainPercent: UInt8
+    package let uncertainPercent: UInt8
 
     /// No earlier port samples these packets.
     package static let first = CountingVerdict(isCounted: true, uncertainty: 0)

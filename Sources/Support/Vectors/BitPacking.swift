@@ -1,6 +1,8 @@
 // Numbers as their differences from the smallest one, in a fixed number of bits each, so that any of them can be read
 // alone. The first number is in the lowest bits of the first byte.
 
+internal import CVectors
+
 public struct BitPacking: Sendable {
     public let base: UInt32
     /// Unit: bits, at most 32.
@@ -8,6 +10,8 @@ public struct BitPacking: Sendable {
 
     /// Numbers are loaded as 64-bit words, so this many bytes must follow the last one.
     public static let paddingBytes = 8
+    /// Unpacking all numbers is faster than unpacking more than one in so many.
+    private static let sparseRatio = 3
 
     /// nil for an invalid width.
     public init?(base: UInt32, width: Int) {
@@ -52,49 +56,23 @@ public struct BitPacking: Sendable {
     ///   - rows: nil for all.
     public func unpack(_ bytes: RawSpan, count: Int, rows: Vector? = nil) -> Vector {
         precondition(bytes.byteCount >= byteCount(of: count) + Self.paddingBytes, "BUG: too few packed bytes")
+        guard width > 0 else { return Vector(repeating: base, count: rows?.count ?? count) }
+        if let rows, rows.count * Self.sparseRatio > count { return unpack(bytes, count: count).gathered(rows) }
         let (base, width) = (base, width)
         let mask = UInt32(truncatingIfNeeded: (1 as UInt64) << width - 1)
         // In bounds: checked above, and for each listed row.
         return unsafe bytes.withUnsafeBytes { bytes in
-            @inline(__always) func load<Word: BitwiseCopyable>(_ offset: Int) -> Word {
-                unsafe bytes.loadUnaligned(fromByteOffset: offset, as: Word.self)
-            }
             @inline(__always) func number(_ row: Int) -> UInt32 {
                 let bit = row &* width
-                let word = UInt64(littleEndian: load(bit >> 3))
+                let word = UInt64(littleEndian: unsafe bytes.loadUnaligned(fromByteOffset: bit >> 3, as: UInt64.self))
                 return base &+ UInt32(truncatingIfNeeded: word &>> UInt64(bit & 7)) & mask
             }
             if let rows {
                 precondition(rows.allAre(below: count), "BUG: a row outside its column")
                 return Vector(count: rows.count) { number(Int(rows[$0])) }
             }
-            // Eight numbers fill whole bytes, so with a constant width all their shifts are constant.
-            @inline(__always) func all(width: Int) -> Vector {
-                unsafe Vector(unsafeUninitializedCapacity: count) { buffer, initialized in
-                    for group in 0..<count / 8 {
-                        for lane in 0..<8 {
-                            let word = UInt64(littleEndian: load(group &* width &+ (lane &* width) >> 3))
-                            let bits = UInt32(truncatingIfNeeded: word &>> UInt64((lane &* width) & 7))
-                            unsafe buffer.initializeElement(at: 8 &* group &+ lane, to: base &+ bits & mask)
-                        }
-                    }
-                    for row in count / 8 * 8..<count { unsafe buffer.initializeElement(at: row, to: number(row)) }
-                    initialized = count
-                }
-            }
-            switch width {
-            case 1: return all(width: 1)
-            case 2: return all(width: 2)
-            case 3: return all(width: 3)
-            case 4: return all(width: 4)
-            case 5: return all(width: 5)
-            case 6: return all(width: 6)
-            case 13: return all(width: 13)
-            case 14: return all(width: 14)
-            case 15: return all(width: 15)
-            case 8: return Vector(count: count) { base &+ UInt32(load($0) as UInt8) }
-            case 16: return Vector(count: count) { base &+ UInt32(UInt16(littleEndian: load(2 &* $0))) }
-            default: return Vector(count: count) { number($0) }
+            return unsafe Vector(count: count, element: number) {
+                unsafe cvectors_unpack(bytes.baseAddress, bytes.count, width, base, count, $0)
             }
         }
     }

@@ -25,6 +25,8 @@ public struct TupleNumbering: Sendable {
     private static let directBitsMax = 21, directEntriesPerRow = 16
     private static let blockRows = 1_024
     private static let prefetchDistance = 12
+    /// So many tuples have at most a sixteenth of all suffixes.
+    private static let filteredCountMax = 256, suffixMask: UInt32 = 0xFFF
 
     public init(width: Int) {
         self.width = width
@@ -51,7 +53,19 @@ public struct TupleNumbering: Sendable {
 
     /// The same without inserting.
     public mutating func find(_ columns: [Vector], count rowCount: Int) -> Vector {
-        lookUp(columns, rowCount, inserts: false)
+        guard let rows = candidates(in: columns) else { return lookUp(columns, rowCount, inserts: false) }
+        var numbers = Vector(repeating: Self.absent, count: rowCount)
+        numbers.scatter(lookUp(columns.map { $0.gathered(rows) }, rows.count, inserts: false), to: rows)
+        return numbers
+    }
+
+    /// The rows whose first element ends like that of a known tuple; nil unless that excludes most of them.
+    private func candidates(in columns: [Vector]) -> Vector? {
+        guard let first = columns.first, count <= min(Self.filteredCountMax, first.count) else { return nil }
+        var isKnown = [Bool](repeating: false, count: Int(Self.suffixMask) + 1)
+        for element in column(0) { isKnown[Int(element & Self.suffixMask)] = true }
+        let rows = Vector(count: first.count) { first[$0] & Self.suffixMask }.indices(selecting: isKnown)
+        return 2 * rows.count < first.count ? rows : nil
     }
 
     /// Renumbers these distinct tuples by their order, and removes all others.
@@ -70,7 +84,7 @@ public struct TupleNumbering: Sendable {
 
     private mutating func chooseTable(for columns: [Vector], _ rowCount: Int) {
         let former = bitCounts
-        bitCounts = zip(former, columns).map { max($0, 32 - $1.reduce(0, |).leadingZeroBitCount) }
+        bitCounts = zip(former, columns).map { max($0, 32 - $1.largest.leadingZeroBitCount) }
         rowsSeen += rowCount
         let bits = bitCounts.reduce(0, +)
         let isDirect = bits <= Self.directBitsMax && 1 << bits <= Self.directEntriesPerRow * rowsSeen
@@ -85,8 +99,8 @@ public struct TupleNumbering: Sendable {
     private mutating func index(_ columns: [Vector], _ rowCount: Int, inserts: Bool) -> Vector {
         var indices = columns.first ?? Vector(zeros: rowCount)
         for (column, bits) in zip(columns, bitCounts).dropFirst() where bits > 0 {
-            let (earlier, shift) = (indices, UInt32(bits))
-            indices = Vector(count: rowCount) { earlier[$0] &<< shift | column[$0] }
+            let shift = UInt32(bits)
+            indices = indices.combined(with: column) { $0 &<< shift | $1 }
         }
         var numbers = direct.clampedLookUp(indices)
         guard inserts else { return numbers }

@@ -25,6 +25,10 @@ extension Array where Element: BitwiseCopyable {
     @inlinable
     public func gathered(_ rows: Vector) -> [Element] {
         precondition(rows.allAre(below: count), "BUG: a row outside its column")
+        if Element.self == UInt32.self, !isEmpty {
+            // The types are the same.
+            return unsafe unsafeBitCast(unsafeBitCast(self, to: Vector.self).clampedLookUp(rows), to: [Element].self)
+        }
         let (elements, rows) = (span, rows.span)
         // In bounds: checked above.
         return Array(count: rows.count) { unsafe elements[unchecked: Int(rows[unchecked: $0])] }
@@ -123,6 +127,15 @@ extension Vector {
         }
     }
 
+    /// The index after each run of equal elements.
+    public var runEnds: Vector {
+        guard !isEmpty else { return [] }
+        let values = span
+        // In bounds: the index is below `count - 1`.
+        let changes = Vector(count: count - 1) { unsafe values[unchecked: $0] ^ values[unchecked: $0 &+ 1] }
+        return changes.indices(in: 1...UInt32.max).map { $0 &+ 1 } + [UInt32(count)]
+    }
+
     /// Each includes its own element, and wraps around.
     public var runningSums: Vector {
         var sum: UInt32 = 0
@@ -132,36 +145,29 @@ extension Vector {
         }
     }
 
-    /// 0 if there are no elements.
-    public var largest: UInt32 { reduce(0) { $0 > $1 ? $0 : $1 } }
     /// The maximum of the type if there are no elements.
     public var smallest: UInt32 { reduce(.max) { $0 < $1 ? $0 : $1 } }
 
-    /// - Parameter limit: at most 2^31.
-    public func allAre(below limit: Int) -> Bool {
-        // Baseline x86-64 has no vector instruction for an unsigned maximum.
-        let last = UInt32(limit) &- 1
-        return reduce(0) { $0 | $1 | (last &- $1) } >> 31 == 0
+    public func allAre(below limit: Int) -> Bool { isEmpty || largest < limit }
+
+    /// Applies a function to the elements of two columns. The loop checks no indices, so it can be vectorized.
+    @inlinable @inline(__always)
+    public func combined(with other: Vector, _ combine: (UInt32, UInt32) -> UInt32) -> Vector {
+        precondition(other.count == count, "BUG: uneven columns")
+        let (first, second) = (span, other.span)
+        // In bounds: checked above.
+        return Vector(count: count) { unsafe combine(first[unchecked: $0], second[unchecked: $0]) }
     }
 
-    /// The indices of the elements for which a table has true. It is fastest if there are few.
-    public func indices(selecting table: [Bool]) -> Vector {
-        let (values, table) = (span, table.span)
-        var found = Vector()
-        @inline(__always) func isSelected(_ index: Int) -> Bool {
-            // In bounds: the loops check the index.
-            let value = Int(unsafe values[unchecked: index])
-            return value < table.count && table[value]
+    /// The bits of this column where the masks have ones, and those of the other one elsewhere.
+    public func choosing(or other: Vector, by masks: Vector) -> Vector {
+        precondition(other.count == count && masks.count == count, "BUG: uneven columns")
+        let (first, second, masks) = (span, other.span, masks.span)
+        // In bounds: checked above.
+        return Vector(count: count) {
+            let mask = unsafe masks[unchecked: $0]
+            return unsafe first[unchecked: $0] & mask | second[unchecked: $0] & ~mask
         }
-        var start = 0
-        while start < count {
-            while start &+ 8 <= count, !(0..<8).contains(where: { isSelected(start &+ $0) }) { start &+= 8 }
-            let (first, length) = (start, Swift.min(256, count - start))
-            let block = Vector(indicesBelow: length) { isSelected(first &+ $0) }
-            found += Vector(count: block.count) { UInt32(truncatingIfNeeded: first) &+ block[$0] }
-            start += length
-        }
-        return found
     }
 
     /// The bits that are not the same in all elements.
@@ -171,16 +177,9 @@ extension Vector {
     }
 
     /// nil if no element is zero.
-    public var nonzeroIndices: Vector? { zeroCount == 0 ? nil : Vector(indicesBelow: count) { self[$0] != 0 } }
+    public var nonzeroIndices: Vector? { zeroCount == 0 ? nil : indices(in: 1...UInt32.max) }
 
-    public func indices(equalTo value: UInt32) -> Vector { Vector(indicesBelow: count) { self[$0] == value } }
-
-    /// Like `gathered`, but without a pass that checks the indices: too large ones select the last element.
-    public func clampedLookUp(_ indices: Vector) -> Vector {
-        let (elements, indices, last) = (span, indices.span, UInt32(count - 1))
-        // In bounds: clamped.
-        return Vector(count: indices.count) { unsafe elements[unchecked: Int(Swift.min(indices[unchecked: $0], last))] }
-    }
+    public func indices(equalTo value: UInt32) -> Vector { indices(in: value...value) }
 
     /// The inverse of `gathered`.
     public mutating func scatter(_ values: Vector, to rows: Vector) {

@@ -34,6 +34,8 @@ final class ColumnReader {
         try unsafe decompress(takeCompressed(Int(frame[0, as: UInt32.self])), to: head.extend(by: size), size)
     }
 
+    func begin(frame: StoredFrame) throws { try begin(frame: frame.bytes) }
+
     func begin(frame: [UInt8]) throws {
         // Any bytes are valid values.
         try begin(unsafe frame.span.bytes)

@@ -42,7 +42,6 @@ struct StoredColumn {
             throw DamagedFrame()
         }
         let bits = try body.take(packing.byteCount(of: count))
-        guard packing.width > 0 else { return try lookUp(Vector(repeating: packing.base, count: rows?.count ?? count)) }
         return try lookUp(bits.withPaddedBytes { packing.unpack($0, count: count, rows: rows) })
     }
 
@@ -75,6 +74,7 @@ struct SectionReader {
         range = part.indices.dropLast(BitPacking.paddingBytes)
     }
 
+    var count: Int { range.count }
     var isEmpty: Bool { range.isEmpty }
 
     mutating func number(max: Int = Int(UInt32.max)) throws -> Int {

@@ -15,9 +15,14 @@ struct CountingMargins: Sendable, WireCodable {
     init() {}
 
     /// Each pair has the sum of what was not counted first.
-    init(all: InlineArray<2, FixedSum>, uncertain: InlineArray<2, FixedSum>) {
-        (uncounted, counted) = (all[0], all[1])
-        (above, below) = (uncertain[0], uncertain[1])
+    mutating func add(all: InlineArray<2, FixedSum>) {
+        uncounted.add(all[0])
+        counted.add(all[1])
+    }
+
+    mutating func add(uncertain: InlineArray<2, FixedSum>) {
+        above.add(uncertain[0])
+        below.add(uncertain[1])
     }
 
     mutating func add(missing amount: Double, times weight: Int) { above.add(amount, times: weight) }
@@ -53,7 +58,7 @@ struct CountingMargins: Sendable, WireCodable {
 extension CountingMargins {
     fileprivate mutating func add(_ cell: Int, of cells: FlowCells) {
         let tallies = cells.tallies
-        let amount = tallies.function == .rate ? abs(tallies.value(cell)) : Double(tallies.items[cell].samples)
+        let amount = tallies.function == .rate ? abs(tallies.value(cell)) : Double(tallies[cell].samples)
         switch cells.index.origin(cell).kind {
         case .anywhere: counted.add(amount)
         case .maybeRepeated: below.add(amount)

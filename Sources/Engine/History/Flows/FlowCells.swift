@@ -36,7 +36,7 @@ struct FlowCells: Sendable {
     mutating func insert(_ key: RawSpan, _ origin: CellOrigin) -> Int {
         if isFull { shrink() }
         let number = index.insert(key, origin)
-        if number == tallies.items.count { tallies.append() }
+        if number == tallies.count { tallies.append() }
         return number
     }
 
@@ -86,7 +86,7 @@ struct FlowCells: Sendable {
 
     private mutating func add(_ number: Int, of other: FlowCells) {
         let own = index.insert(number, of: other.index)
-        if own == tallies.items.count { tallies.append() }
+        if own == tallies.count { tallies.append() }
         tallies.merge(other.tallies, number, into: own)
     }
 
@@ -118,6 +118,6 @@ extension FlowCells: WireCodable {
         margins = try reader.value(CountingMargins.self, tag: .countingMargins)
         discardedSamples = try reader.value(Int.self, tag: .discardedSamples) ?? 0
         countMax = FlowCells.countMax
-        guard index.count == tallies.items.count else { throw reader.fault(.badValue) }
+        guard index.count == tallies.count else { throw reader.fault(.badValue) }
     }
 }

@@ -109,7 +109,7 @@ struct FlowCounts {
     private mutating func add(_ rest: FlowCounts, at offset: Int) {
         sumOfRest.add(rest.sumOfRest)
         report.merge(rest.report)
-        for step in rest.points.items.indices {
+        for step in rest.points.indices {
             points.merge(rest.points, step, into: offset + step)
             if let combinable = rest.combinablePoints { combinablePoints?.merge(combinable, step, into: offset + step) }
         }

@@ -163,7 +163,7 @@ extension ScanPlan {
         let report = try await scan {
             FlowSeriesRequest(selection: $0, scan: flows, layout: layout.limited(to: $0))
         } merge: { part in
-            guard part.function == function, part.items.count == points.items.count else {
+            guard part.function == function, part.count == points.count else {
                 throw HistoryError.invalidResponse
             }
             points.merge(part)

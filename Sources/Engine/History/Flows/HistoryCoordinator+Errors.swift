@@ -27,7 +27,7 @@ extension HistoryCoordinator {
         let tallies = try await admitted { try await plan(survey, isExact: false).series(scan, layout, .rate).points }
         return zip(flows, numbers).map { flow, number in
             guard flow.rate > 0, tallies.value(number) > 0 else { return nil }
-            let sampleSize = tallies.items[number].variance / tallies.value(number)
+            let sampleSize = tallies[number].variance / tallies.value(number)
             return (1960 * (sampleSize / (2 * definition.t * flow.rate)).squareRoot()).rounded(.up) / 1000
         }
     }

@@ -192,10 +192,10 @@ struct FlowQueryRun {
         if let finer = plan.refined(forFilterOf: query.definition, after: scan.cells) { return finer }
         // Queries that share a scan would each choose another level. Their callers allow for the errors.
         guard query.handle == nil else { return nil }
-        if function == .count, query.needsOther { return plan.refinedForDistinctCounts(scan.report) }
+        if function == .count, query.refinesDistinctCounts { return plan.refinedForDistinctCounts(scan.report) }
         guard function == .rate else { return nil }
         let largest = FlowRanking(scan.cells, mode: mode, count: min(query.count, ScanPlan.accurateFlowCount)).top
-        return plan.refined(forLargest: largest.map { scan.cells.tallies.items[$0.cell] }, scan.report)
+        return plan.refined(forLargest: largest.map { scan.cells.tallies[$0.cell] }, scan.report)
     }
 
     private func flow(_ series: Int, of points: Tallies, divisor: Double, _ coverage: Coverage) -> HistoryFlow {
@@ -206,7 +206,7 @@ struct FlowQueryRun {
             sum.merge(points, index, into: 0)
             guard query.step != nil else { continue }
             let (seconds, hasGap) = coverage.steps[step]
-            let hasSamples = points.items[index].samples > 0
+            let hasSamples = points[index].samples > 0
             if function == .rate {
                 // Without samples, a step that lacks some shards says nothing about the flow. Nor does a moment next to
                 // a gap.
@@ -224,10 +224,10 @@ struct FlowQueryRun {
             }
         }
         flow.total = sum.value(0) / divisor
-        flow.samples = sum.items[0].samples
-        flow.lastArrival = sum.items[0].lastArrival
+        flow.samples = sum[0].samples
+        flow.lastArrival = sum[0].lastArrival
         if function == .rate {
-            (flow.rate, flow.error) = (coverage.seconds > 0 ? flow.total / coverage.seconds : nil, sum.items[0].error)
+            (flow.rate, flow.error) = (coverage.seconds > 0 ? flow.total / coverage.seconds : nil, sum[0].error)
         }
         return flow
     }

@@ -56,8 +56,10 @@ package struct HistoryFlowsQuery: Sendable {
     /// The limit of `count`.
     package var countMax = HistoryFlowsQuery.countMax
 
-    /// False saves the further scans that keep `other` exact with very many keys, and that refine distinct counts.
+    /// False saves the further scans that keep `other` exact with very many keys.
     package var needsOther = true
+    /// False saves the scan with less downsampling for a value with `count:`, which is then a rougher lower bound.
+    package var refinesDistinctCounts = true
     /// Set for queries that share a scan, which must end at the same present.
     var handle: ScanHandle?
     var past: Range<Int64>?

@@ -5,9 +5,11 @@ internal import Vectors
 package final class SamplePart {
     private(set) var sampleCount = 0, headerCount = 0
     private(set) var kinds: [SampleKind] = [], shapes: [HeaderShape] = []
-    private(set) lazy var digest = bytes.digest
-    private let bytes: [UInt8]
-    private let sections: [SectionReader]
+    private(set) lazy var digest = frame.digest
+    private let frame: StoredFrame
+    /// By section: its position in the frame, and its bytes once they were needed.
+    private let ranges: [Range<Int>]
+    private var sections = [SectionReader?](repeating: nil, count: PartSection.count)
     private let reader: ColumnReader
     private var decoded = [Vector?](repeating: nil, count: PartSection.count)
     private var dictionaries: [Int: ByteDictionary] = [:]
@@ -17,19 +19,46 @@ package final class SamplePart {
     static let sampleCountMax = sampleCountTarget + EntryTable.itemsPerEntryMax
     /// Much work is done for each shape, and sources choose them.
     static let shapeCountMax = 256
+    /// The longest size of a section, and how much is read to find sizes: many sections are empty.
+    private static let sizeBytesMax = 5, windowBytes = 64
 
     /// - Parameter reader: may be shared with other parts.
-    init(_ bytes: [UInt8], reader: ColumnReader) throws {
-        var rest = SectionReader(bytes)
-        sections = try (0..<PartSection.count).map { _ in try rest.take(rest.number()) }
+    init(_ frame: StoredFrame, reader: ColumnReader) throws {
+        ranges = try Self.sectionRanges(of: frame)
         self.reader = reader
-        self.bytes = bytes
+        self.frame = frame
         let counts = try read(.counts, count: 2, rows: nil).checked(below: Self.sampleCountMax + 1)
         sampleCount = Int(counts[0])
         headerCount = Int(counts[1])
         kinds = try table(.kinds, width: SampleKind.wordCount).map(SampleKind.init)
         shapes = try table(.shapes, width: HeaderShape.wordCount).map(HeaderShape.init)
         guard shapes.count <= Self.shapeCountMax else { throw DamagedFrame() }
+    }
+
+    convenience init(_ bytes: [UInt8], reader: ColumnReader) throws { try self.init(.copy(bytes), reader: reader) }
+
+    private static func sectionRanges(of frame: StoredFrame) throws -> [Range<Int>] {
+        var start = 0
+        var window = SectionReader([])
+        return try (0..<PartSection.count).map { _ in
+            if window.count < sizeBytesMax {
+                window = SectionReader(frame.bytes((start..<frame.count).prefix(windowBytes)))
+            }
+            let available = window.count
+            let size = try window.number()
+            start += available - window.count + size
+            guard start + BitPacking.paddingBytes <= frame.count else { throw DamagedFrame() }
+            _ = try window.take(min(size, window.count))
+            return start - size..<start
+        }
+    }
+
+    private func bytes(of section: PartSection) -> SectionReader {
+        if let known = sections[section.index] { return known }
+        let range = ranges[section.index]
+        let bytes = SectionReader(frame.bytes(range.lowerBound..<range.upperBound + BitPacking.paddingBytes))
+        sections[section.index] = bytes
+        return bytes
     }
 
     var hasHeaderPerSample: Bool { headerCount == sampleCount }
@@ -57,7 +86,7 @@ package final class SamplePart {
     func dictionary(_ section: PartSection) throws -> ByteDictionary {
         if let known = dictionaries[section.index] { return known }
         let dictionary = ByteDictionary()
-        try sections[section.index].withBytes(reader.begin)
+        try bytes(of: section).withBytes(reader.begin)
         try dictionary.read(from: reader)
         dictionaries[section.index] = dictionary
         return dictionary
@@ -65,7 +94,7 @@ package final class SamplePart {
 
     /// - Parameter withHeaders: whether the fields of the datagrams' headers are needed.
     func entries(withHeaders: Bool) throws -> EntryColumns {
-        try sections[PartSection.entries.index].withBytes(reader.begin)
+        try bytes(of: .entries).withBytes(reader.begin)
         let entries = try EntryColumns(reader, withHeaders: withHeaders)
         guard entries.itemCount == sampleCount else { throw DamagedFrame() }
         return entries
@@ -79,15 +108,15 @@ package final class SamplePart {
     /// The entries of a dictionary are distinct, so an empty section has only one.
     private func words(_ section: PartSection, width: Int) throws -> Vector {
         if let known = decoded[section.index] { return known }
-        let bytes = sections[section.index]
+        let bytes = bytes(of: section)
         return try read(section, count: bytes.isEmpty ? width : StoredColumn(bytes).count, rows: nil)
     }
 
     private func read(_ section: PartSection, count: Int, rows: Vector?) throws -> Vector {
         let index = section.index
         if let known = decoded[index] { return known.selected(rows) }
-        guard !sections[index].isEmpty else { return try checked(Vector(zeros: rows?.count ?? count), of: section) }
-        let stored = try StoredColumn(sections[index])
+        guard !ranges[index].isEmpty else { return try checked(Vector(zeros: rows?.count ?? count), of: section) }
+        let stored = try StoredColumn(bytes(of: section))
         guard stored.count == count else { throw DamagedFrame() }
         if stored.codec == .packed, rows != nil { return try checked(stored.unpack(rows: rows), of: section) }
         let all =

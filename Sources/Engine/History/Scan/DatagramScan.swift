@@ -108,14 +108,19 @@ package final class DatagramScan {
         else { return nil }
         let times = agent.uniformTimes(around: first).clamped(to: filter.interval.shifted(by: -filter.offset))
         guard arrivals.allSatisfy({ times.contains($0) }) else { return nil }
-        let sampling = entries.sampling
-        var distinct = DistinctValues<UInt32>()
-        let numbers = Vector(count: sampling.count) { distinct.number(of: sampling[$0], digest: UInt64(sampling[$0])) }
-        let weights: Vector = numbers.firstIndices(of: distinct.all.indices).map { index in
+        func weight(ofEntry index: UInt32) -> UInt32 {
             let entry = entries.entry(Int(index), of: agent.address, offset: filter.offset)
-            return UInt32(clamping: weight(of: entry, agent, part) ?? 0)
+            return UInt32(clamping: self.weight(of: entry, agent, part) ?? 0)
         }
-        return weights.clampedLookUp(numbers)
+        let sampling = entries.sampling
+        let varying = sampling.varyingBits
+        guard varying != 0 else { return Vector(repeating: weight(ofEntry: 0), count: sampling.count) }
+        let shift = UInt32(varying.trailingZeroBitCount)
+        var distinct = TupleNumbering(width: 1)
+        // Small numbers need no hashing.
+        let numbers = distinct.numbers(
+            [Vector(count: sampling.count) { (sampling[$0] & varying) &>> shift }], count: sampling.count)
+        return numbers.firstIndices(of: 0..<distinct.count).map(weight).clampedLookUp(numbers)
     }
 
     private func selectByAgent(

@@ -15,7 +15,7 @@ package struct FixedSum: Sendable, BitwiseCopyable {
     /// - Parameter term: not NaN.
     @inline(__always)
     mutating func add(_ term: Double, times factor: Int = 1) {
-        if let whole = Self.smallInteger(term) { return add((Int128(whole) &* Int128(factor)) << 32) }
+        if let whole = Self.smallInteger(term) { return add(integer: whole, times: factor) }
         let bounded = min(max(term, -FixedSum.termMax), FixedSum.termMax)
         let whole = Int64(bounded)
         let fixed = Int128(whole) << 32 &+ Int128(Int64((bounded - Double(whole)) * 0x1p32))
@@ -31,7 +31,7 @@ package struct FixedSum: Sendable, BitwiseCopyable {
     }
 
     @inline(__always)
-    mutating func add(integer: Int64) { add(Int128(integer) << 32) }
+    mutating func add(integer: Int64, times factor: Int = 1) { add((Int128(integer) &* Int128(factor)) << 32) }
 
     @inline(__always)
     mutating func add(_ other: FixedSum) { add(other.fixed) }

@@ -142,12 +142,12 @@ package final class HistorySnapshot {
             filter.forEach(in: bytes) { body($0, $1, part) }
         } encoded: { frame, encoding, filter, part in
             guard encoding.hasSamples, let consumer else {
-                return try decoder.read(frame, encoding, filter) { body($0, $1, part) }
+                return try decoder.read(frame.bytes, encoding, filter) { body($0, $1, part) }
             }
             if encoding == .parts, let columns = consumer.columns {
                 return try columns(SamplePart(frame, reader: decoder.reader), filter, part)
             }
-            try decoder.readSamples(frame, encoding, filter, consumer.needs) {
+            try decoder.readSamples(frame.bytes, encoding, filter, consumer.needs) {
                 try consumer.rows(decoder.samples, $0, part)
             }
         }
@@ -158,7 +158,7 @@ package final class HistorySnapshot {
     func readFrames(
         _ parts: [Part], agents: Set<IPAddress>?, hashRange: ClosedRange<UInt64>?, isCancelled: () -> Bool,
         uncompressed: (RawSpan, EntryFilter, Part) -> Void,
-        encoded: ([UInt8], FrameEncoding, EntryFilter, Part) throws -> Void
+        encoded: (StoredFrame, FrameEncoding, EntryFilter, Part) throws -> Void
     ) -> Intervals {
         let hashes = agents.map { $0.map(\.stableHash) }
         let ranges = hashes?.map { $0...$0 } ?? hashRange.map { [$0] }
@@ -167,11 +167,14 @@ package final class HistorySnapshot {
         func filter(_ interval: Range<Int64>, _ piece: Piece) -> EntryFilter {
             EntryFilter(interval: interval, offset: piece.offset, agents: agents, hashRange: hashRange)
         }
-        func visit(_ frame: [UInt8], _ encoding: FrameEncoding, _ interval: Range<Int64>, _ piece: Piece) {
+        func visit(_ frame: StoredFrame, _ encoding: FrameEncoding, _ interval: Range<Int64>, _ piece: Piece) {
             guard !isCancelled() else { return }
             let filter = filter(interval, piece)
-            // Any bytes are valid values.
-            if encoding == .uncompressed { return uncompressed(unsafe frame.span.bytes, filter, piece.part) }
+            if encoding == .uncompressed {
+                let bytes = frame.bytes
+                // Any bytes are valid values.
+                return uncompressed(unsafe bytes.span.bytes, filter, piece.part)
+            }
             do { try encoded(frame, encoding, filter, piece.part) } catch { noteUnreadable(interval, piece) }
         }
         func noteUnreadable(_ stored: Range<Int64>, _ piece: Piece) {
@@ -186,13 +189,13 @@ package final class HistorySnapshot {
             slice.withBytes { uncompressed($0, filter(piece.newer, piece), piece.part) }
         }
         while let (chunk, piece) = pendingChunks.popLast(), !isCancelled() {
-            for (_, frame) in chunk.encoded(agentHashes: ranges).frames {
+            for frame in chunk.storedFrames(agentHashes: ranges) {
                 visit(frame, chunk.encoding, chunk.extent.interval.clamped(to: piece.newer), piece)
             }
         }
         for piece in pieces where !piece.older.isEmpty {
             let damaged = disk?.read(piece.part.layer, in: piece.older, agentHashes: ranges, isCancelled: isCancelled) {
-                visit($0, $1, $2, piece)
+                visit(.copy($0), $1, $2, piece)
             }
             for range in damaged?.clamped(to: piece.older).ranges ?? [] { noteUnreadable(range, piece) }
         }

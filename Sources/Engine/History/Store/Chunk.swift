@@ -10,6 +10,8 @@ package final class Chunk: Sendable {
     /// Counts the compactions of its layer.
     package let generation: Int
     package let isPersisted = Atomic(false)
+    /// Identifies its bytes in caches.
+    let id = Int.random(in: .min ... .max)
     private let blocks: [Block], rest: [UInt8]
 
     init(_ chunk: EncodedChunk, generation: Int, in memory: BlockMemory) {
@@ -28,31 +30,35 @@ package final class Chunk: Sendable {
     var byteCount: Int { blocks.count * (blocks.first?.capacity ?? 0) + allocatedBytes }
     var allocatedBytes: Int { rest.count + 256 + frames.count * MemoryLayout<FrameSummary>.stride }
 
-    package var encoded: EncodedChunk { encoded(agentHashes: nil) }
-
-    /// A copy of the frames that may have these agents.
-    func encoded(agentHashes: [ClosedRange<UInt64>]?) -> EncodedChunk {
+    /// A copy of all frames.
+    package var encoded: EncodedChunk {
         var chunk = EncodedChunk(encoding: encoding, extent: extent)
-        var start = 0
-        for frame in frames {
-            if frame.mayContain(agentHashes) { chunk.frames.append((frame, bytes(start..<start + frame.encodedBytes))) }
-            start += frame.encodedBytes
-        }
+        chunk.frames = zip(frames, storedFrames(agentHashes: nil)).map { ($0, $1.bytes) }
         return chunk
     }
 
-    private func bytes(_ range: Range<Int>) -> [UInt8] {
-        var bytes: [UInt8] = []
-        var range = range
-        bytes.reserveCapacity(range.count)
-        for block in blocks {
-            // The buffer is only read during the call.
-            block.withBytes {
-                unsafe $0.extracting(range.clamped(to: 0..<block.capacity)).withUnsafeBytes { unsafe bytes += $0 }
-            }
-            range = range.lowerBound - block.capacity..<range.upperBound - block.capacity
+    /// The frames that may have these agents.
+    func storedFrames(agentHashes: [ClosedRange<UInt64>]?) -> [StoredFrame] {
+        var end = 0
+        return frames.compactMap { frame in
+            end += frame.encodedBytes
+            return frame.mayContain(agentHashes) ? .inChunk(self, end - frame.encodedBytes..<end) : nil
         }
-        bytes += rest[range.clamped(to: rest.indices)]
+    }
+
+    func bytes(_ range: Range<Int>) -> [UInt8] {
+        let size = blocks.first?.capacity ?? 0
+        let restStart = blocks.count * size
+        var bytes: [UInt8] = []
+        var remaining = range
+        bytes.reserveCapacity(range.count)
+        while let start = remaining.first, start < restStart {
+            let inBlock = (start % size..<size).prefix(remaining.count)
+            // The buffer is only read during the call.
+            blocks[start / size].withBytes { unsafe $0.extracting(inBlock).withUnsafeBytes { unsafe bytes += $0 } }
+            remaining.removeFirst(inBlock.count)
+        }
+        if !remaining.isEmpty { bytes += rest[(remaining.lowerBound - restStart)...].prefix(remaining.count) }
         return bytes
     }
 }

@@ -141,7 +141,7 @@ extension HistoryCoordinator {
         let total = tallies.value(0)
         guard total > 0 else { return nil }
         // Without packet sampling there is no variance. The mean then includes the downsampling, which is cautious.
-        let tally = tallies.items[0]
+        let tally = tallies[0]
         return tally.variance > 0 ? tally.variance / total : total / Double(tally.samples)
     }
 }

@@ -13,8 +13,26 @@ struct OriginCode: BitwiseCopyable {
     static var anywhere: OriginCode { OriginCode() }
 }
 
-extension [OriginCode] {
-    var columns: [Vector] { [Vector(count: count) { self[$0].group }, Vector(count: count) { self[$0].index }] }
+/// The origins of some terms.
+struct OriginColumns {
+    var groups: Vector, indices: Vector
+
+    var columns: [Vector] { [groups, indices] }
+
+    func gathered(_ rows: Vector) -> OriginColumns {
+        OriginColumns(groups: groups.gathered(rows), indices: indices.gathered(rows))
+    }
+
+    mutating func set(_ row: Int, to origin: OriginCode) {
+        groups[row] = origin.group
+        indices[row] = origin.index
+    }
+}
+
+extension OriginColumns {
+    init(_ codes: [OriginCode]) { self.init(groups: codes.map { $0.group }, indices: codes.map { $0.index }) }
+    init(groups: Vector) { self.init(groups: groups, indices: Vector(zeros: groups.count)) }
+    init(repeating group: UInt32, count: Int) { self.init(groups: Vector(repeating: group, count: count)) }
 }
 
 /// Unchecked Sendable, and safe: it has one owner at a time, which is its scan and then ``RetainedTotals``.
@@ -56,10 +74,7 @@ final class CellTable: @unchecked Sendable {
     var hasRoom: Bool { 4 * byteCount <= 3 * bytesMax }
     var bytesPerCell: Int { numbering.bytesPerTuple + tallies.bytesPerItem }
 
-    var nonemptyCells: Vector {
-        let items = tallies.items
-        return Vector(indicesBelow: items.count) { items[$0].samples > 0 }
-    }
+    var nonemptyCells: Vector { tallies.nonemptyIndices }
 
     // MARK: Origins
 
@@ -85,15 +100,18 @@ final class CellTable: @unchecked Sendable {
 
     /// The cell of each hit.
     /// - Parameters:
-    ///   - origins: by hit, if the table has any.
+    ///   - origins: by hit; nil if all are `anywhere`.
     ///   - inserts: if false, unknown cells are `TupleNumbering.absent`.
-    func cells(_ keys: KeyColumns, _ origins: [OriginCode], inserts: Bool) -> Vector {
+    func cells(_ keys: KeyColumns, _ origins: OriginColumns?, inserts: Bool) -> Vector {
         func lookUp(_ columns: [Vector], count: Int) -> Vector {
             inserts ? numbering.numbers(columns, count: count) : numbering.find(columns, count: count)
         }
         defer { addTallies() }
         guard hasOrigins else { return keys.map(lookUp) }
-        return lookUp(keys.byHit + origins.columns, count: origins.count)
+        guard let origins else {
+            return keys.map { lookUp($0 + repeatElement(Vector(zeros: $1), count: 2), count: $1) }
+        }
+        return lookUp(keys.byHit + origins.columns, count: keys.hitCount)
     }
 
     /// The same for cells with packed keys.
@@ -105,7 +123,7 @@ final class CellTable: @unchecked Sendable {
             let group = index.withBytes(number) { self.group(origin, name: $0.extracting(first: origin.nameBytes)) }
             return OriginCode(group: group, index: sourceIndex)
         }
-        return cells(keys(of: index), origins, inserts: inserts)
+        return cells(keys(of: index), OriginColumns(origins), inserts: inserts)
     }
 
     func keys(of index: CellIndex) -> KeyColumns {
@@ -130,7 +148,7 @@ final class CellTable: @unchecked Sendable {
 
     private func addTallies() {
         if count > Self.smallCountMax { tallies.reserve(bytesMax / bytesPerCell + SamplePart.sampleCountMax) }
-        tallies.append(count: count - tallies.items.count)
+        tallies.append(count: count - tallies.count)
     }
 
     // MARK: Merging

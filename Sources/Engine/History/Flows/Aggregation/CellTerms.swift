@@ -12,15 +12,15 @@ struct CellTerms {
     /// nil if each hit is a term.
     var hits: Vector?
     var values: HitValues
-    /// Empty if cells have no origins.
-    var origins: [OriginCode] = []
+    /// nil if all are `anywhere`.
+    var origins: OriginColumns?
 
     /// - Parameter positions: nil for all.
     func subset(_ positions: Vector?) -> CellTerms {
         guard let positions, positions.count < values.count else { return self }
         return CellTerms(
             hits: hits?.gathered(positions) ?? positions, values: values.selected(positions),
-            origins: origins.isEmpty ? [] : origins.gathered(positions))
+            origins: origins?.gathered(positions))
     }
 }
 
@@ -31,9 +31,9 @@ extension HitBatch {
     func forEachAgent(of hits: Vector?, _ body: (Int, Range<Int>) -> Void) {
         let agents = datagrams.agentIndices.gathered(datagramOfHit.selected(hits))
         var start = 0
-        for end in agents.indices where end &+ 1 == agents.count || agents[end &+ 1] != agents[end] {
-            body(Int(agents[end]), start..<end + 1)
-            start = end + 1
+        for end in agents.runEnds {
+            body(Int(agents[start]), start..<Int(end))
+            start = Int(end)
         }
     }
 
@@ -61,7 +61,7 @@ struct SourceSelection {
             let agent = batch.datagrams.details(ofAgent: index)
             for position in positions {
                 let hit = hits?[position] ?? UInt32(position)
-                let source = batch.sources[code: hit]
+                let source = batch.sources[Int(hit)]
                 let port = source.isCustomFlow ? SampleSource().dataSource : source.dataSource
                 guard portClasses.allSatisfy({ agent.portClass(port) == $0 }), agent.admits(port) else { continue }
                 if only == nil || only == batch.name(of: source) { selected.append(hit) }
@@ -84,32 +84,37 @@ extension FlowScan {
         case .direction:
             let sources = batch.sources.selected(hits)
             let (ingress, egress) = (table.group(CellOrigin(kind: .ingress)), table.group(CellOrigin(kind: .egress)))
-            terms.origins = Array(count: sources.count) { OriginCode(group: sources[$0].isIngress ? ingress : egress) }
-        case .agent:
-            batch.forEachAgent(of: hits) { agent, positions in
-                let group = table.group(CellOrigin(agent: address(of: batch.datagrams.agents[agent]), kind: .numbered))
-                terms.origins += repeatElement(OriginCode(group: group), count: positions.count)
-            }
+            let groups = sources.kinds.map { $0.isIngress ? ingress : egress }
+            terms.origins = OriginColumns(groups: groups.gathered(sources.kindOfRow))
+        case .agent: terms.origins = OriginColumns(groups: agentGroups(hits, of: batch, in: table))
         case .source, .role: terms.origins = dataSources(hits, of: batch, in: table)
         }
         return grouping == .role ? applyingRoles(to: terms, of: batch) : terms
     }
 
-    private func dataSources(_ hits: Vector?, of batch: HitBatch, in table: CellTable) -> [OriginCode] {
+    private func agentGroups(_ hits: Vector?, of batch: HitBatch, in table: CellTable) -> Vector {
+        var groups = Vector()
+        groups.reserveCapacity(hits?.count ?? batch.count)
+        batch.forEachAgent(of: hits) { agent, positions in
+            let group = table.group(CellOrigin(agent: address(of: batch.datagrams.agents[agent]), kind: .numbered))
+            groups += repeatElement(group, count: positions.count)
+        }
+        return groups
+    }
+
+    private func dataSources(_ hits: Vector?, of batch: HitBatch, in table: CellTable) -> OriginColumns {
         let sources = batch.sources.selected(hits)
-        var origins = [OriginCode](count: sources.count) { OriginCode(index: sources[$0].dataSource.index) }
-        var span = origins.mutableSpan
+        var origins = OriginColumns(groups: agentGroups(hits, of: batch, in: table), indices: sources.indices)
+        let mayRenumber = usesCurrentPorts && batch.datagrams.agents.contains { $0.isRenumbered }
+        guard mayRenumber || !sources.areInterfaces else { return origins }
         batch.forEachAgent(of: hits) { index, positions in
             let agent = batch.datagrams.agents[index]
-            let address = address(of: agent)
             let renumbers = usesCurrentPorts && agent.isRenumbered
-            let interfaces = table.group(CellOrigin(agent: address, kind: .numbered))
             for position in positions {
                 let source = sources[position]
-                span[position].group = interfaces
                 guard renumbers || source.dataSource.classNumber != 0 || source.isCustomFlow else { continue }
                 let renumbering = renumbers ? batch.datagrams.details(ofAgent: index).renumbering : nil
-                span[position] = table.code(of: batch.name(of: source), at: address, renumbering)
+                origins.set(position, to: table.code(of: batch.name(of: source), at: address(of: agent), renumbering))
             }
         }
         return origins
@@ -126,7 +131,7 @@ extension FlowScan {
                 let source = sources[position]
                 let port = source.isCustomFlow ? nil : ports[.numbered(source.dataSource)]
                 let role = (source.isIngress ? port?.ingress : port?.egress) ?? roles.unlisted
-                if role == .edge { merged.origins[position] = .anywhere }
+                if role == .edge { merged.origins?.set(position, to: .anywhere) }
                 if role != .transit { counted.append(UInt32(position)) }
             }
         }

@@ -38,14 +38,13 @@ final class Deduplicator {
         }
     }
 
-    private struct Decision: BitwiseCopyable {
-        /// A custom flow is reported once.
-        var verdict = CountingVerdict.first
-        var isSampledTwice = false
+    /// What applies to a hit, as a number for a column: two flags, and the uncertainty in percent below them.
+    private enum Decision {
+        static let isCounted: UInt32 = 1 << 8, isSampledTwice: UInt32 = 1 << 7, uncertainty: UInt32 = 0x7F
 
-        /// Equal only for equal decisions. A number from 0 to 1 does not need the highest two bits.
-        var code: UInt32 {
-            Float(verdict.uncertainty).bitPattern << 2 | (verdict.isCounted ? 2 : 0) | (isSampledTwice ? 1 : 0)
+        @inline(__always)
+        static func code(_ verdict: CountingVerdict, isDoubled: Bool) -> UInt32 {
+            (verdict.isCounted ? isCounted : 0) | (isDoubled ? isSampledTwice : 0) | UInt32(verdict.uncertainPercent)
         }
     }
 
@@ -68,31 +67,46 @@ final class Deduplicator {
     /// Also adds to the table's margins, if it has any.
     /// - Parameter hits: nil for all.
     func terms(_ hits: Vector?, of batch: HitBatch, in table: CellTable) -> [CellTerms] {
-        let decisions = decisions(hits, of: batch)
+        let decisions = batch.decisions?.selected(hits) ?? decisions(hits, of: batch)
+        let presentBits = decisions.reduce(0, |)
+        let isRate = table.tallies.function == .rate
         var all = CellTerms(hits: hits, values: batch.values.selected(hits))
-        if table.tallies.function == .rate, decisions.contains(where: { $0.isSampledTwice }) {
-            all.values = .numbers(zip(all.values.doubles, decisions).map { $1.isSampledTwice ? $0 / 2 : $0 })
+        if isRate, presentBits & Decision.isSampledTwice != 0 {
+            all.values = .numbers(
+                zip(all.values.doubles, decisions).map { $1 & Decision.isSampledTwice != 0 ? $0 / 2 : $0 })
         }
-        var counted = all.subset(Vector(indicesBelow: decisions.count) { decisions[$0].verdict.isCounted })
-        counted.origins = Array(repeating: .anywhere, count: counted.values.count)
+        let counted = all.subset(decisions.indices(in: Decision.isCounted...UInt32.max))
         guard table.summary.margins != nil else { return [counted] }
-        let uncertain = addMargins(of: all, decisions, batch, in: table)
-        guard table.tallies.function == .rate else { return [counted] }
-        return [counted, uncertain] + (schedule.excessLoss.isEmpty ? [] : [addLoss(of: counted, batch, in: table)])
+        if !isRate { all.values = .integers(Vector(repeating: 1, count: decisions.count)) }
+        table.summary.margins?.add(all: sums(of: all, decisions, batch))
+        var terms = [counted]
+        if presentBits & Decision.uncertainty != 0 { terms.append(addUncertain(of: all, decisions, batch, in: table)) }
+        guard isRate else { return [counted] }
+        if !schedule.excessLoss.isEmpty { terms.append(addLoss(of: counted, batch, in: table)) }
+        return terms
     }
 
-    private func decisions(_ hits: Vector?, of batch: HitBatch) -> [Decision] {
+    /// The decisions for all hits, if an earlier scan has made them.
+    func cachedDecisions(of batch: HitBatch) -> Vector? {
+        guard let rows = batch.cachedRows else { return nil }
+        return rows.cache.column(key(nil, of: batch, rows), of: UInt32.self)?.rows
+    }
+
+    private func decisions(_ hits: Vector?, of batch: HitBatch) -> Vector {
         guard let rows = batch.cachedRows, hits?.isEmpty != true else { return decide(hits, of: batch) }
-        let key = rows.key { hasher in
-            hasher.combine(contentsOf: hits)
-            batch.datagrams.hashAgents(into: &hasher)
+        let key = key(hits, of: batch, rows)
+        if let column = rows.cache.column(key, of: UInt32.self) { return column.rows }
+        let decisions = decide(hits, of: batch)
+        if let column = DerivedColumn(decisions, value: { decisions[$0] }) { rows.cache.insert(column, as: key) }
+        return decisions
+    }
+
+    private func key(_ hits: Vector?, of batch: HitBatch, _ rows: CachedRows) -> Int {
+        rows.key { hasher in
+            hasher.combine(runsOf: hits)
+            hasher.combine(rows.part.agentDigest)
             hashRules(at: batch.datagrams.arrivals, into: &hasher)
         }
-        if let column = rows.cache.column(key, of: Decision.self) { return column.values.gathered(column.valueOfRow) }
-        let decisions = decide(hits, of: batch)
-        let codes = Vector(count: decisions.count) { decisions[$0].code }
-        if let column = DerivedColumn(codes, value: { decisions[$0] }) { rows.cache.insert(column, as: key) }
-        return decisions
     }
 
     /// Leaves out the rules of other times, because the latest ones change often.
@@ -108,8 +122,9 @@ final class Deduplicator {
         }
     }
 
-    private func decide(_ hits: Vector?, of batch: HitBatch) -> [Decision] {
-        var decisions = [Decision](repeating: Decision(), count: hits?.count ?? batch.count)
+    private func decide(_ hits: Vector?, of batch: HitBatch) -> Vector {
+        // A custom flow is reported once.
+        var decisions = Vector(repeating: Decision.isCounted, count: hits?.count ?? batch.count)
         var classes = [(periodEnd: Int64, value: PacketClass)?](repeating: nil, count: batch.packets.count)
         let arrivals = batch.datagrams.arrivals.gathered(batch.datagramOfHit.selected(hits))
         let (sources, groups) = (batch.sources.selected(hits), batch.packets.groupOfHit.selected(hits))
@@ -133,9 +148,9 @@ final class Deduplicator {
                     guard let packet = classes[group]?.value else { continue }
                     let ingressPort = IngressPort(
                         source: source.dataSource, isIngress: source.isIngress, input: source.input)
-                    decisions[position] = Decision(
-                        verdict: rules.verdict(for: packet, at: ingressPort) { identity(position) },
-                        isSampledTwice: hasHairpins && rules.isSampledTwice(at: ingressPort, output: source.output))
+                    decisions[position] = Decision.code(
+                        rules.verdict(for: packet, at: ingressPort) { identity(position) },
+                        isDoubled: hasHairpins && rules.isSampledTwice(at: ingressPort, output: source.output))
                 }
                 remaining = end..<all.upperBound
             }
@@ -143,31 +158,48 @@ final class Deduplicator {
         return decisions
     }
 
-    /// - Returns: the uncertain parts of rates, which go to further cells of their keys.
-    private func addMargins(of all: CellTerms, _ decisions: [Decision], _ batch: HitBatch, in table: CellTable)
-        -> CellTerms
-    {
-        let values = table.tallies.function == .rate ? all.magnitudes : Array(repeating: 1, count: decisions.count)
+    /// The index into a pair of sums. It replaces a branch, which the verdicts would decide at random.
+    @inline(__always)
+    private static func side(_ decision: UInt32) -> Int { decision & Decision.isCounted == 0 ? 0 : 1 }
+
+    /// The sums of the terms that do not count, and of those that do.
+    private func sums(of all: CellTerms, _ decisions: Vector, _ batch: HitBatch) -> InlineArray<2, FixedSum> {
         let (weights, scales) = (batch.weights(of: all.hits), batch.scales.selected(all.hits))
         var sums = InlineArray<2, FixedSum>(repeating: FixedSum())
-        var uncertainSums = sums
-        // Indices instead of branches, which the verdicts would decide at random.
-        func side(_ position: Int) -> Int { decisions[position].verdict.isCounted ? 1 : 0 }
-        let uncertain = Vector(indicesBelow: decisions.count) { position in
-            sums[side(position)].add(values[position] * Double(scales[position]), times: Int(weights[position]))
-            return decisions[position].verdict.uncertainty > 0
+        let factorMax = Double(decisions.count) * Double(scales.largest) * Double(weights.largest)
+        if case .integers(let values) = all.values, Double(values.largest) * factorMax < IntegerTally.sumMax {
+            var (total, counted): (Int64, Int64) = (0, 0)
+            for term in values.indices {
+                let amount = Int64(values[term]) &* Int64(scales[term]) &* Int64(weights[term])
+                total &+= amount
+                counted &+= amount &* Int64(Self.side(decisions[term]))
+            }
+            sums[0].add(integer: total - counted)
+            sums[1].add(integer: counted)
+            return sums
         }
-        let parts = [Double](count: uncertain.count) { index in
-            let position = Int(uncertain[index])
-            let (value, share) = (values[position], decisions[position].verdict.uncertainty)
-            uncertainSums[side(position)].add(value * Double(scales[position]) * share, times: Int(weights[position]))
-            return value * share
+        for (term, value) in all.magnitudes.enumerated() {
+            sums[Self.side(decisions[term])].add(value * Double(scales[term]), times: Int(weights[term]))
         }
-        table.summary.margins?.merge(CountingMargins(all: sums, uncertain: uncertainSums))
+        return sums
+    }
+
+    /// - Returns: the uncertain parts of rates, which go to further cells of their keys.
+    private func addUncertain(of all: CellTerms, _ ofAll: Vector, _ batch: HitBatch, in table: CellTable) -> CellTerms {
+        let positions = Vector(count: ofAll.count) { ofAll[$0] & Decision.uncertainty }.nonzeroIndices
+        let (terms, decisions) = (all.subset(positions), ofAll.selected(positions))
+        let values = terms.magnitudes
+        let (weights, scales) = (batch.weights(of: terms.hits), batch.scales.selected(terms.hits))
+        var sums = InlineArray<2, FixedSum>(repeating: FixedSum())
+        let parts = [Double](count: values.count) { term in
+            let share = Double(decisions[term] & Decision.uncertainty) / 100
+            sums[Self.side(decisions[term])].add(values[term] * Double(scales[term]) * share, times: Int(weights[term]))
+            return values[term] * share
+        }
+        table.summary.margins?.add(uncertain: sums)
         let groups = [CellOrigin.Kind.maybeNew, .maybeRepeated].map { table.group(CellOrigin(kind: $0)) }
-        return CellTerms(
-            hits: all.hits?.gathered(uncertain) ?? uncertain, values: .numbers(parts),
-            origins: Array(count: uncertain.count) { OriginCode(group: groups[side(Int(uncertain[$0]))]) })
+        let origins = OriginColumns(groups: Vector(count: decisions.count) { groups[Self.side(decisions[$0])] })
+        return CellTerms(hits: terms.hits, values: .numbers(parts), origins: origins)
     }
 
     /// - Returns: what the lost datagrams of single agents may add to rates.
@@ -187,8 +219,8 @@ final class Deduplicator {
                     missing: amount * Double(batch.scales[code: hit]), times: Int(weights[position]))
             }
         }
-        let origin = OriginCode(group: table.group(CellOrigin(kind: .maybeNew)))
-        return CellTerms(hits: hits, values: .numbers(lost), origins: Array(repeating: origin, count: hits.count))
+        let origins = OriginColumns(repeating: table.group(CellOrigin(kind: .maybeNew)), count: hits.count)
+        return CellTerms(hits: hits, values: .numbers(lost), origins: origins)
     }
 
     private func period(at time: Int64) -> Period {

@@ -55,6 +55,11 @@ final class FlowCounter {
     /// Whether the rest of the pass is of no use.
     var abandonsPass: Bool { repeatsPass || rows?.isFull == true }
 
+    /// See ``HitBatch/decisions``.
+    func cachedDecisions(of batch: HitBatch) -> Vector? {
+        sources.selectsAll ? deduplicator?.cachedDecisions(of: batch) : nil
+    }
+
     /// False if the agent belongs to another pass, so that its samples need no evaluation.
     func includes(_ agent: AgentIdentity) -> Bool {
         !repeatsPass && passes?.hashes.contains(scan.address(of: agent).stableHash) ?? true

@@ -45,6 +45,7 @@ final class HitsByAgent {
 
     /// - Parameter address: under which an agent's cells are listed.
     func add(_ terms: CellTerms, of batch: HitBatch, address: (AgentIdentity) -> IPAddress) {
+        guard let originOfTerm = terms.origins else { preconditionFailure("BUG: a term without its agent") }
         batch.forEachAgent(of: terms.hits) { agent, positions in
             append(positions, to: Int(address(batch.datagrams.agents[agent]).stableHash >> (64 - Self.bucketBits)))
         }
@@ -52,7 +53,7 @@ final class HitsByAgent {
         retained.append(
             Retained(
                 batch: batch.forTallies, terms: CellTerms(hits: terms.hits, values: terms.values), keys: keyOfTerm,
-                origins: origins.numbers(terms.origins.columns, count: keyOfTerm.count)))
+                origins: origins.numbers(originOfTerm.columns, count: keyOfTerm.count)))
         retainedBytes += batch.count * Self.bytesPerHit + batch.datagrams.count * Self.bytesPerDatagram
     }
 
@@ -76,13 +77,14 @@ final class HitsByAgent {
             for cell in values.indices {
                 let key = keyOfCell[cell]
                 let isBest = best.offer(originOfCell[cell], values[cell], for: key) { table.origin(codes[code: $0]) }
-                if isBest { tallies[Int(key)] = sums.items[cell] }
+                if isBest { tallies[Int(key)] = sums[cell] }
             }
         }
         // Keys are also numbered for headers without a hit.
         let counted = Vector(indicesBelow: keys.count) { tallies[$0].samples > 0 }
         let columns = KeyColumns(columns: (0..<keys.width).map(keys.column), rowCount: keys.count, rowOfHit: counted)
-        let cells = table.cells(columns, codes.gathered(best.candidates.gathered(counted)), inserts: true)
+        let cells = table.cells(
+            columns, OriginColumns(codes).gathered(best.candidates.gathered(counted)), inserts: true)
         for (key, cell) in zip(counted, cells) { table.tallies.add(tallies[code: key], to: Int(cell)) }
         table.summary.discardedSamples += termsOfBucket.reduce(0, +) - table.tallies.sampleCount
     }

@@ -36,7 +36,7 @@ final class SeriesPoints {
     func add(_ all: CellTerms, of batch: HitBatch) {
         let ofAll = series(of: all, batch)
         let counted =
-            ofAll.largest == Self.uncounted ? Vector(indicesBelow: ofAll.count) { ofAll[$0] != Self.uncounted } : nil
+            ofAll.largest == Self.uncounted ? ofAll.indices(in: 0...Self.uncounted - 1) : nil
         let (terms, series) = (all.subset(counted), ofAll.selected(counted))
         guard batch.summaries.isEmpty else { return rowSums.add(terms, of: batch, to: series) }
 
@@ -46,7 +46,7 @@ final class SeriesPoints {
             weights[$0] == 0 ? 0 : UInt32(steps.index(of: arrivals[$0]))
         }
         let datagrams = batch.datagramOfHit.selected(terms.hits)
-        let indices = Vector(count: series.count) { series[$0] &* stepCount &+ stepOfDatagram[code: datagrams[$0]] }
+        let indices = series.combined(with: stepOfDatagram.gathered(datagrams)) { $0 &* stepCount &+ $1 }
         points.add(terms, of: batch, to: indices)
     }
 
@@ -55,19 +55,19 @@ final class SeriesPoints {
     /// Divides the rows of summaries since the last call among the steps that have these times.
     func spreadRows(over times: Intervals) {
         let shares = steps.shares(of: times)
-        for (series, sum) in rowSums.items.enumerated() where sum.samples > 0 {
-            for (step, share) in shares { points.add(sum.part(share), to: series * steps.count + step) }
+        for series in rowSums.nonemptyIndices.map(Int.init) {
+            for (step, share) in shares { points.add(rowSums[series].part(share), to: series * steps.count + step) }
         }
-        rowSums = Tallies(.rate, count: rowSums.items.count)
+        rowSums = Tallies(.rate, count: rowSums.count)
     }
 
     private func series(of terms: CellTerms, _ batch: HitBatch) -> Vector {
         let cells = table.cells(batch.keys.subset(terms.hits), terms.origins, inserts: false)
-        let (seriesOfCell, unlisted) = (seriesOfCell, UInt32(table.count))
-        let series = Vector(count: cells.count) { seriesOfCell[code: min(cells[$0], unlisted)] }
-        guard isByRole else { return series }
+        let unlisted = UInt32(table.count)
+        let series = seriesOfCell.clampedLookUp(cells)
+        guard isByRole, let groups = terms.origins?.groups else { return series }
         return Vector(count: cells.count) {
-            cells[$0] < unlisted || terms.origins[$0].group == OriginCode.anywhere.group ? series[$0] : Self.uncounted
+            cells[$0] < unlisted || groups[$0] == OriginCode.anywhere.group ? series[$0] : Self.uncounted
         }
     }
 }

@@ -5,108 +5,13 @@ internal import FlowLanguage
 internal import Vectors
 internal import Wire
 
-/// The datagram whose samples are being counted.
-struct CountedDatagram {
-    /// Distinguishes it from the previous one; not 0.
-    var number = 0
-    var arrival: Int64 = 0
-    /// Number of datagrams that it represents.
-    var weight = 1
-    var ignoresDownsampling = false
-}
-
-struct Tally: Sendable, BitwiseCopyable {
-    var samples = 0
-    var lastArrival: Int64 = 0
-    /// For rates: the sum of value × sampling rate × weight. For `avg:`: that of value × weight.
-    fileprivate var sum = FixedSum()
-    /// For `avg:`: the sum of the weights. For `last:`: the sample's position in its datagram.
-    fileprivate var weight = 0
-    /// For rates: the estimated variance of the sum. For `min:`, `max:` and `last:`: the value.
-    fileprivate var number = 0.0
-    /// The last datagram that had the flow, and the sum of its samples.
-    fileprivate var datagram = 0, datagramSum = 0.0
-
-    var variance: Double { max(0, number) }
-
-    /// The relative half-width of a rate's 95 % confidence interval, to three decimal places; nil for a sum of zero.
-    var error: Double? {
-        let total = abs(sum.value)
-        // Rounded, because the variance depends on the order of the samples in its last bits.
-        return total > 0 ? (1960 * variance.squareRoot() / total).rounded(.up) / 1000 : nil
-    }
-
-    /// Samples are selected twice: packets with probability 1/N by the agent, and whole datagrams with probability 1/W
-    /// here. The Horvitz-Thompson estimator of the variance then has two terms: W(W-1)y² for a datagram whose samples
-    /// sum to y, and W(1-1/N)x² for a sample that represents x.
-    @inline(__always)
-    fileprivate mutating func addRate(_ value: Double, scale: Double, _ current: CountedDatagram) {
-        let x = min(max(value * scale, -FixedSum.termMax), FixedSum.termMax)
-        let weight = Double(current.weight)
-        sum.add(x, times: current.weight)
-        samples &+= 1
-        lastArrival = max(lastArrival, current.arrival)
-        number += weight * x * (x - (abs(x) < FixedSum.termMax ? value : x / scale))
-        guard current.weight > 1, !current.ignoresDownsampling else { return }
-        if datagram != current.number { (datagram, datagramSum) = (current.number, 0) }
-        number += weight * (weight - 1) * (2 * datagramSum + x) * x
-        datagramSum += x
-    }
-
-    /// The same for the common case: an integer in a datagram with the weight 1.
-    @inline(__always)
-    fileprivate mutating func addInteger(_ value: UInt32, scale: UInt32, arrival: Int64) {
-        let x = Int64(value) &* Int64(scale)
-        sum.add(integer: x)
-        samples &+= 1
-        lastArrival = max(lastArrival, arrival)
-        number += Double(x) * Double(x &- Int64(value))
-    }
-
-    fileprivate mutating func merge(_ other: Tally, _ function: ValueFunction) {
-        guard other.samples > 0 else { return }
-        guard samples > 0 else {
-            self = other
-            return
-        }
-        switch function {
-        case .rate, .avg:
-            sum.add(other.sum)
-            weight &+= other.weight
-            number += other.number
-        case .min: number = min(number, other.number)
-        case .max: number = max(number, other.number)
-        case .last:
-            if (other.lastArrival, other.weight, other.number) > (lastArrival, weight, number) {
-                (weight, number) = (other.weight, other.number)
-            }
-        case .count, .percentile: break
-        }
-        samples &+= other.samples
-        lastArrival = max(lastArrival, other.lastArrival)
-    }
-}
-
-extension Tally {
-    /// Creates the tally of a summary's row.
-    init(_ value: Double, _ term: SummaryTerm, arrival: Int64) {
-        let bounded = min(value, FixedSum.termMax)
-        self.init(samples: term.samples, lastArrival: arrival, number: term.relativeVariance * bounded * bounded)
-        sum.add(bounded)
-    }
-
-    /// The variances of all parts add up to that of the entire rate.
-    func part(_ share: Double) -> Tally {
-        let count = max(1, Int((Double(samples) * share).rounded()))
-        var part = Tally(samples: count, lastArrival: lastArrival, number: number * share)
-        part.sum.add(sum.value * share)
-        return part
-    }
-}
-
 struct Tallies: Sendable {
     let function: ValueFunction
-    private(set) var items: [Tally] = []
+    /// Rates are stored in `integers` until one needs more, and in `items` from then on.
+    private var items: [Tally] = [], integers: [IntegerTally] = []
+    private var hasIntegers: Bool
+    /// At least the sum of all `integers`.
+    private var integerSumBound = 0.0
     /// For `count:`: the smallest hashes of each tally's values, sorted. They give the exact number of distinct values
     /// below `hashesMax`, and an estimate beyond it (Bar-Yossef et al., "Counting distinct elements in a data stream",
     /// 2002).
@@ -117,20 +22,50 @@ struct Tallies: Sendable {
     private(set) var sketchBytes = 0
 
     private static let hashesMax = 1_024
-    private static var prefetchDistance: Int { 16 }
 
     init(_ function: ValueFunction, count: Int = 0) {
         self.function = function
+        hasIntegers = function == .rate
         append(count: count)
     }
 
     /// The size of one tally, without the contents of sketches.
     var bytesPerItem: Int { MemoryLayout<Tally>.stride + (function == .count || function.isPercentile ? 64 : 0) }
-    var sampleCount: Int { items.reduce(0) { $0 &+ $1.samples } }
+    var sampleCount: Int { items.reduce(0) { $0 &+ $1.samples } &+ integers.reduce(0) { $0 &+ $1.samples } }
+    var count: Int { hasIntegers ? integers.count : items.count }
+    var indices: Range<Int> { 0..<count }
 
-    mutating func reserve(_ count: Int) { items.reserveInLargePages(count) }
+    var nonemptyIndices: Vector {
+        guard hasIntegers else { return Vector(indicesBelow: items.count) { items[$0].samples > 0 } }
+        return Vector(indicesBelow: integers.count) { integers[$0].samples > 0 }
+    }
+
+    subscript(index: Int) -> Tally {
+        @inline(__always) get { hasIntegers ? integers[index].widened : items[index] }
+    }
+
+    mutating func reserve(_ count: Int) {
+        if hasIntegers { integers.reserveInLargePages(count) } else { items.reserveInLargePages(count) }
+    }
+
+    /// Call it before a change of `items`.
+    private mutating func widen() {
+        guard exchange(&hasIntegers, with: false) else { return }
+        items.reserveInLargePages(integers.capacity)
+        items += exchange(&integers, with: []).lazy.map { $0.widened }
+    }
+
+    /// - Returns: whether so much can be added to `integers`.
+    private mutating func reserveIntegerSum(_ amount: Double) -> Bool {
+        integerSumBound += amount
+        return hasIntegers && integerSumBound < IntegerTally.sumMax
+    }
 
     mutating func append(count: Int = 1) {
+        if hasIntegers {
+            integers += repeatElement(IntegerTally(), count: count)
+            return
+        }
         items += repeatElement(Tally(), count: count)
         if case .count = function { hashes += repeatElement([], count: count) }
         if case .percentile = function { histograms += repeatElement(ValueHistogram(), count: count) }
@@ -139,8 +74,8 @@ struct Tallies: Sendable {
     /// Renumbers these tallies, and removes all others.
     /// - Parameter indices: in ascending order.
     mutating func retain(_ indices: Vector) {
-        for (position, index) in indices.enumerated() { items[position] = items[code: index] }
-        items.removeLast(items.count - indices.count)
+        if hasIntegers { return integers.retain(indices) }
+        items.retain(indices)
         if !hashes.isEmpty { hashes = indices.map { hashes[Int($0)] } }
         if !histograms.isEmpty { histograms = indices.map { histograms[Int($0)] } }
         sketchBytes = hashes.reduce(0) { $0 + 8 * $1.count } + histograms.reduce(0) { $0 + $1.byteCount }
@@ -166,39 +101,42 @@ struct Tallies: Sendable {
         let (datagrams, scales) = (batch.datagramOfHit.selected(terms.hits), batch.scales.selected(terms.hits))
         let (arrivals, weights) = (batch.datagrams.arrivals, batch.datagrams.weights)
         precondition([datagrams.count, scales.count, terms.values.count].allSatisfy { $0 == indices.count })
-        if case .integers(let values) = terms.values, batch.isUnweighted {
-            let (values, scales, datagrams) = (values.span, scales.span, datagrams.span)
-            // In bounds: checked above.
-            return update(indices) { tally, term in
-                unsafe tally.addInteger(
-                    values[unchecked: term], scale: scales[unchecked: term],
-                    arrival: arrivals[code: datagrams[unchecked: term]])
+        // In bounds: checked above.
+        let (datagramOfTerm, scaleOfTerm) = (datagrams.span, scales.span)
+        if hasIntegers, batch.isUnweighted, let all = terms.values.asIntegers,
+            reserveIntegerSum(Double(all.count) * Double(all.largest) * Double(scales.largest))
+        {
+            let values = all.span
+            return integers.update(indices) { tally, term in
+                unsafe tally.add(
+                    values[unchecked: term], scale: scaleOfTerm[unchecked: term],
+                    arrival: arrivals[code: datagramOfTerm[unchecked: term]])
             }
         }
-        let values = terms.values.doubles
+        widen()
         let (firstNumber, ignoresDownsampling) = (batch.firstDatagramNumber, batch.ignoresDownsampling)
-        update(indices) { tally, term in
-            let datagram = Int(datagrams[term])
-            let current = CountedDatagram(
-                number: firstNumber &+ datagram, arrival: arrivals[datagram], weight: Int(weights[datagram]),
+        @inline(__always) func datagram(of term: Int) -> CountedDatagram {
+            let index = Int(datagrams[term])
+            return CountedDatagram(
+                number: firstNumber &+ index, arrival: arrivals[index], weight: Int(weights[index]),
                 ignoresDownsampling: ignoresDownsampling)
-            tally.addRate(values[term], scale: Double(scales[term]), current)
+        }
+        switch terms.values {
+        case .integers(let values):
+            items.update(indices) { $0.addInteger(values[$1], scale: scales[$1], datagram(of: $1)) }
+        case .numbers(let values):
+            items.update(indices) { $0.addRate(values[$1], scale: Double(scales[$1]), datagram(of: $1)) }
         }
     }
 
-    @inline(__always)
-    private mutating func update(_ indices: Vector, _ body: (inout Tally, _ term: Int) -> Void) {
-        var items = items.mutableSpan
-        for term in indices.indices {
-            let ahead = term &+ Self.prefetchDistance
-            if ahead < indices.count { items.span.prefetch(element: Int(indices[ahead])) }
-            body(&items[Int(indices[term])], term)
-        }
+    mutating func clearRate(_ index: Int) {
+        if hasIntegers { integers[index] = IntegerTally() } else { items[index] = Tally() }
     }
 
-    mutating func clearRate(_ index: Int) { items[index] = Tally() }
-
-    mutating func add(_ rate: Tally, to index: Int) { items[index].merge(rate, .rate) }
+    mutating func add(_ rate: Tally, to index: Int) {
+        widen()
+        items[index].merge(rate, .rate)
+    }
 
     /// For the rows of summaries, and for values with a function.
     private mutating func addOthers(_ terms: CellTerms, of batch: HitBatch, to indices: Vector) {
@@ -250,32 +188,43 @@ struct Tallies: Sendable {
     }
 
     mutating func merge(_ other: Tallies, _ otherIndex: Int, into index: Int) {
-        items[index].merge(other.items[otherIndex], function)
+        if other.hasIntegers, reserveIntegerSum(Double(other.integers[otherIndex].sum)) {
+            return integers[index].merge(other.integers[otherIndex])
+        }
+        widen()
+        items[index].merge(other[otherIndex], function)
         if function == .count { for hash in other.hashes[otherIndex] { insert(hash, at: index) } }
         if case .percentile = function { updateHistogram(index) { $0.merge(other.histograms[otherIndex]) } }
     }
 
     /// Each with the one at its index.
     mutating func merge(_ other: Tallies) {
-        for index in other.items.indices { merge(other, index, into: index) }
+        for index in other.indices { merge(other, index, into: index) }
     }
 
     /// The sum of some rates.
     func sum(_ indices: Vector) -> Tallies {
-        var sum = Tallies(.rate)
-        sum.items = [indices.reduce(into: Tally()) { $0.merge(items[code: $1], .rate) }]
+        let total =
+            hasIntegers
+            ? indices.reduce(into: IntegerTally()) { $0.merge(integers[code: $1]) }.widened
+            : indices.reduce(into: Tally()) { $0.merge(items[code: $1], .rate) }
+        var sum = Tallies(.rate, count: 1)
+        sum.add(total, to: 0)
         return sum
     }
 
-    var values: [Double] {
-        let items = items
-        return function == .rate ? Array(count: items.count) { items[$0].sum.value } : items.indices.map(value)
+    var values: [Double] { values(of: Vector(indicesBelow: count)) }
+
+    func values(of indices: Vector) -> [Double] {
+        guard function == .rate else { return indices.map { value(Int($0)) } }
+        guard hasIntegers else { return Array(count: indices.count) { items[code: indices[$0]].sum.value } }
+        return Array(count: indices.count) { Double(integers[code: indices[$0]].sum) }
     }
 
     /// For rates the total; else the value of the function.
     func value(_ index: Int) -> Double {
         switch function {
-        case .rate: items[index].sum.value
+        case .rate: self[index].sum.value
         case .avg: items[index].sum.value / Double(max(1, items[index].weight))
         case .min, .max, .last: items[index].number
         case .percentile(let percentile): histograms[index].value(at: percentile)
@@ -284,6 +233,34 @@ struct Tallies: Sendable {
                 ? Double(hashes[index].count)
                 : (Double(Tallies.hashesMax - 1) * 0x1p64 / Double(hashes[index][Tallies.hashesMax - 1])).rounded()
         }
+    }
+}
+
+extension Array where Element: BitwiseCopyable {
+    private static var prefetchDistance: Int { 16 }
+    /// A table of this size stays in the processor's cache.
+    private static var cachedBytesMax: Int { 64 << 10 }
+
+    @inline(__always)
+    fileprivate mutating func update(_ indices: Vector, _ body: (inout Element, _ term: Int) -> Void) {
+        precondition(indices.allAre(below: count), "BUG: a term without a tally")
+        let isCached = count * MemoryLayout<Element>.stride <= Self.cachedBytesMax
+        let prefetchEnd = isCached ? 0 : indices.count - Self.prefetchDistance
+        let indices = indices.span
+        var elements = mutableSpan
+        // In bounds: checked above.
+        for term in indices.indices {
+            if term < prefetchEnd {
+                elements.span.prefetch(element: Int(unsafe indices[unchecked: term &+ Self.prefetchDistance]))
+            }
+            unsafe body(&elements[unchecked: Int(indices[unchecked: term])], term)
+        }
+    }
+
+    /// - Parameter indices: in ascending order.
+    fileprivate mutating func retain(_ indices: Vector) {
+        for (position, index) in indices.enumerated() { self[position] = self[code: index] }
+        removeLast(count - indices.count)
     }
 }
 
@@ -304,8 +281,9 @@ extension Tallies: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.write(byte: ValueFunction.simple.firstIndex(of: function).map { UInt8($0) } ?? Tallies.percentileTag)
         if case .percentile(let percentile) = function { writer.write(unsigned: UInt64(percentile.partsPerMillion)) }
-        writer.write(unsigned: UInt64(items.count))
-        for (index, item) in items.enumerated() {
+        writer.write(unsigned: UInt64(count))
+        for index in indices {
+            let item = self[index]
             writer.write(unsigned: UInt64(item.samples))
             guard item.samples > 0 else { continue }
             writer.write(signed: item.lastArrival)
@@ -319,7 +297,9 @@ extension Tallies: WireCodable {
 
     init(from reader: inout WireReader) throws(WireError) {
         let function = try Tallies.function(from: &reader)
-        self.init(function, count: try reader.count())
+        self.init(function)
+        widen()
+        append(count: try reader.count())
         for index in items.indices {
             let samples = try reader.quantity()
             guard samples > 0 else { continue }

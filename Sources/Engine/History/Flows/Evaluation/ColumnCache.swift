@@ -1,8 +1,11 @@
 // Columns that scans have derived from parts: the decisions of `dedup`, and computed keys. They take most of the time
 // of a console query, whose second scan and refreshes need the same ones again.
 //
-// Nothing is ever invalidated. The key of a column is a hash of all its inputs, including the bytes of its part, so any
+// Nothing is ever invalidated. The key of a column is a hash of all its inputs, including the identity of its part, so any
 // change gives another key. `Hasher` has a secret seed, so sources cannot cause collisions.
+//
+// Like the tables of scans, the cache comes on top of the history's budget, and is released at the memory limit. Within
+// the budget, a query would evict samples for good in favor of something that can be computed again.
 
 internal import Labels
 internal import Synchronization
@@ -32,6 +35,10 @@ struct DerivedColumn<Value: Sendable>: Sendable {
 
     // Any bytes are valid values.
     var valueOfRow: Vector { packing.unpack(unsafe bytes.span.bytes, count: count) }
+}
+
+extension DerivedColumn<UInt32> {
+    var rows: Vector { values.gathered(valueOfRow) }
 }
 
 final class ColumnCache: Sendable {
@@ -96,6 +103,7 @@ final class ColumnCache: Sendable {
 /// Some rows of a part whose derived columns are cached.
 struct CachedRows {
     let cache: ColumnCache
+    let part: ScannedPart
     private var hasher = Hasher()
 
     /// Fewer rows are evaluated faster than their part is hashed.
@@ -104,11 +112,12 @@ struct CachedRows {
     init?(_ rows: PartRows, in cache: ColumnCache?) {
         guard let cache, rows.count * Self.samplesPerRowMax >= rows.part.stored.sampleCount else { return nil }
         self.cache = cache
+        part = rows.part
         hasher.combine(rows.part.stored.digest)
         // A correction of the clock shifts all times of a part alike.
         hasher.combine(rows.part.datagrams.arrivals.first)
         hasher.combine(rows.unit)
-        hasher.combine(contentsOf: rows.numbers)
+        hasher.combine(runsOf: rows.numbers)
     }
 
     /// - Parameter addInputs: adds all else on which the column depends.
@@ -120,6 +129,19 @@ struct CachedRows {
 }
 
 extension Hasher {
+    /// Adds a list of rows as its runs of consecutive ones, of which most lists have few.
+    mutating func combine(runsOf rows: Vector?) {
+        let offsets = rows.map { rows in Vector(count: rows.count) { rows[$0] &- UInt32(truncatingIfNeeded: $0) } }
+        combine(repetitive: offsets)
+    }
+
+    /// Adds a column as its runs of equal elements.
+    fileprivate mutating func combine(repetitive values: Vector?) {
+        let ends = values?.runEnds ?? []
+        combine(contentsOf: ends)
+        combine(contentsOf: values?.gathered(ends.map { $0 &- 1 }))
+    }
+
     mutating func combine(contentsOf numbers: [some FixedWidthInteger]?) {
         combine(numbers?.count)
         // The buffer is only read during the call.
@@ -128,10 +150,14 @@ extension Hasher {
 }
 
 extension SelectedDatagrams {
-    /// Adds which switch each datagram belongs to now.
-    func hashAgents(into hasher: inout Hasher) {
-        hasher.combine(contentsOf: agentIndices)
+    /// A hash of the switch to which each datagram belongs now. It is valid within one part.
+    var agentDigest: Int {
+        var hasher = Hasher()
+        // The part implies all recorded addresses.
+        guard agents.contains(where: { $0.currentAddress != $0.address }) else { return hasher.finalize() }
+        hasher.combine(repetitive: agentIndices)
         for agent in agents { hasher.combine(agent.currentAddress) }
+        return hasher.finalize()
     }
 }
 

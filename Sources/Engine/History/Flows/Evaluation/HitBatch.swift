@@ -13,9 +13,11 @@ struct HitBatch {
     /// The sampling rates.
     var scales = Vector()
     /// Only if the counter reads them.
-    var sources: [SampleSource] = []
+    var sources = SampleSources()
     var packets = PacketGroups([])
     var cachedRows: CachedRows?
+    /// The decisions of `dedup`, if they were cached. They replace the sources and packets.
+    var decisions: Vector?
     /// The data sources of custom flows.
     var sourceNames: [String] = []
     /// Empty unless the hits are rows of a summary.
@@ -60,6 +62,16 @@ enum HitValues {
         }
     }
 
+    /// nil unless all values are integers below ``integerLimit``.
+    var asIntegers: Vector? {
+        switch self {
+        case .integers(let all): return all
+        case .numbers(let all):
+            let integers = Vector(count: all.count) { UInt32(clamping: FixedSum.smallInteger(all[$0]) ?? .max) }
+            return integers.allAre(below: Self.integerLimit) ? integers : nil
+        }
+    }
+
     var doubles: [Double] {
         switch self {
         case .integers(let all): Array(count: all.count) { Double(Int32(truncatingIfNeeded: all[$0])) }
@@ -95,6 +107,58 @@ extension SampleSource {
     }
 }
 
+/// The ``SampleSource`` of each of some hits, as columns.
+struct SampleSources {
+    /// The members that have no column. A kind may be listed more than once.
+    struct Kind: BitwiseCopyable {
+        var classNumber: UInt32 = 0
+        let isIngress: Bool
+        var isCustomFlow = false
+    }
+
+    var kinds: [Kind] = []
+    var kindOfRow = Vector(), indices = Vector(), inputs = Vector(), outputs = Vector()
+
+    var areInterfaces: Bool { kinds.allSatisfy { $0.classNumber == 0 && !$0.isCustomFlow } }
+
+    subscript(row: Int) -> SampleSource {
+        @inline(__always) get {
+            let kind = kinds[code: kindOfRow[row]]
+            return SampleSource(
+                dataSource: DataSource(classNumber: kind.classNumber, index: indices[row]), input: inputs[row],
+                output: outputs[row], isIngress: kind.isIngress, isCustomFlow: kind.isCustomFlow)
+        }
+    }
+
+    /// - Parameter rows: nil for all.
+    func selected(_ rows: Vector?) -> SampleSources {
+        SampleSources(
+            kinds: kinds, kindOfRow: kindOfRow.selected(rows), indices: indices.selected(rows),
+            inputs: inputs.selected(rows), outputs: outputs.selected(rows))
+    }
+
+    mutating func scatter(_ other: SampleSources, to rows: Vector) {
+        let firstKind = UInt32(kinds.count)
+        kinds += other.kinds
+        kindOfRow.scatter(other.kindOfRow.map { firstKind + $0 }, to: rows)
+        indices.scatter(other.indices, to: rows)
+        inputs.scatter(other.inputs, to: rows)
+        outputs.scatter(other.outputs, to: rows)
+    }
+}
+
+extension SampleSources {
+    init(_ rows: [SampleSource]) {
+        kinds = rows.map {
+            Kind(classNumber: $0.dataSource.classNumber, isIngress: $0.isIngress, isCustomFlow: $0.isCustomFlow)
+        }
+        kindOfRow = Vector(indicesBelow: rows.count)
+        indices = rows.map { $0.dataSource.index }
+        inputs = rows.map { $0.input }
+        outputs = rows.map { $0.output }
+    }
+}
+
 /// The ``ValueCodes`` of each component of some hits' keys. Hits with the same header may share a row.
 struct KeyColumns {
     var columns: [Vector]
@@ -109,24 +173,20 @@ struct KeyColumns {
     var leastCodes: Vector? {
         let incomplete = columns.filter { $0.zeroCount > 0 }
         guard let first = incomplete.first else { return nil }
-        return incomplete.dropFirst().reduce(first) { a, b in Vector(count: a.count) { min(a[$0], b[$0]) } }
+        return incomplete.dropFirst().reduce(first) { a, b in a.combined(with: b) { min($0, $1) } }
     }
 
     /// The same, but all components of an incomplete key are absent.
     var mergingIncomplete: KeyColumns {
         guard columns.count > 1, let least = leastCodes else { return self }
         let merged = columns.map { codes in
-            Vector(count: rowCount) { least[$0] == ValueCodes.absent ? least[$0] : codes[$0] }
+            least.combined(with: codes) { $0 == ValueCodes.absent ? $0 : $1 }
         }
         return KeyColumns(columns: merged, rowCount: rowCount, rowOfHit: rowOfHit)
     }
 
     /// The positions of the hits that have all components; nil for all.
-    var completePositions: Vector? {
-        guard let least = leastCodes else { return nil }
-        guard let rowOfHit else { return least.nonzeroIndices }
-        return Vector(indicesBelow: rowOfHit.count) { least[code: rowOfHit[$0]] != ValueCodes.absent }
-    }
+    var completePositions: Vector? { leastCodes?.selected(rowOfHit).nonzeroIndices }
 
     /// - Parameter positions: of hits; nil for all.
     func subset(_ positions: Vector?) -> KeyColumns {

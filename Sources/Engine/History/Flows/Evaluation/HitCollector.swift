@@ -9,6 +9,7 @@ final class HitCollector: HitConsumer {
     private let counter: FlowCounter
     private var batch = HitBatch()
     private var values: [Double] = []
+    private var sources: [SampleSource] = []
     private var packets: [PacketIdentity] = []
     /// Packed, because the counter may renumber its codes before it gets this batch.
     private var keys = Buffer(), keyEnds: [Int] = []
@@ -35,7 +36,7 @@ final class HitCollector: HitConsumer {
             source.isCustomFlow = true
             batch.sourceNames.append(name)
         }
-        batch.sources.append(source)
+        sources.append(source)
         batch.datagramOfHit.append(UInt32(batch.datagrams.count - 1))
         values.append(HitBatch.value(of: hit.operand))
         batch.scales.append(hit.scale)
@@ -51,6 +52,7 @@ final class HitCollector: HitConsumer {
         var full = exchange(&batch, with: HitBatch())
         batch.datagrams.append(full.datagrams[full.datagrams.count - 1])
         full.values = .numbers(exchange(&values, with: []))
+        full.sources = SampleSources(exchange(&sources, with: []))
         full.packets = PacketGroups(exchange(&packets, with: []))
         full.keys = KeyColumns(columns: Array(repeating: [], count: counter.cells.keyCount), rowCount: full.count)
         let codes = counter.codes

@@ -63,13 +63,13 @@ struct InputColumns {
         let columnOfShape = columnOfShape(fields, in: rows.part.stored)
         let distinct = Set(columnOfShape)
         if distinct.count == 1, let only = columnOfShape[0] { return try values(of: only, rows) }
-        var result = Vector(repeating: ValueCodes.absent, count: rows.count)
+        var result: Vector?
         for case let column? in distinct {
-            let masks: Vector = columnOfShape.map { $0 == column ? .max : 0 }
-            let (earlier, shapes, values) = (result, try rows.headerColumn(.shape), try values(of: column, rows))
-            result = Vector(count: rows.count) { earlier[$0] | values[$0] & masks[code: shapes[$0]] }
+            let masks = columnOfShape.map { $0 == column ? UInt32.max : 0 }.clampedLookUp(try rows.headerColumn(.shape))
+            let values = try values(of: column, rows)
+            result = result.map { values.choosing(or: $0, by: masks) } ?? values.combined(with: masks) { $0 & $1 }
         }
-        return result
+        return result ?? Vector(repeating: ValueCodes.absent, count: rows.count)
     }
 
     /// The positions of the rows in which the address may have a wanted suffix.

@@ -47,7 +47,7 @@ final class KeyEvaluator {
             hasher.combine(definedKeys)
             hasher.combine(position)
             hasher.combine(usesCurrentPorts)
-            if readsAgent { rows.part.datagrams.hashAgents(into: &hasher) }
+            if readsAgent { hasher.combine(rows.part.agentDigest) }
             if term.readsLabels { hasher.combine(context.labelDigest) }
         }
         if let column = cached.cache.column(key, of: [UInt8].self) {

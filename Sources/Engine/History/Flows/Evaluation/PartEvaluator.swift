@@ -104,10 +104,13 @@ final class PartEvaluator {
         let stored = rows.part.stored
         var hits = HitBatch(datagrams: rows.part.datagrams, datagramOfHit: rows.datagrams, keys: keys, values: values)
         hits.scales = try stored.scales(of: rows.numbers)
-        if counter.readsSources { hits.sources = try stored.sources(of: rows.numbers) }
         if counter.readsPackets {
-            hits.packets = try PacketGroups(rows)
             hits.cachedRows = CachedRows(rows, in: cache)
+            hits.decisions = counter.cachedDecisions(of: hits)
+        }
+        if hits.decisions == nil {
+            if counter.readsSources { hits.sources = try stored.sources(of: rows.numbers) }
+            if counter.readsPackets { hits.packets = try PacketGroups(rows) }
         }
         counter.add(hits)
         return true

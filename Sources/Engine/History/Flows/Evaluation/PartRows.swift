@@ -10,6 +10,7 @@ final class ScannedPart {
     let stored: SamplePart
     let entries: EntryColumns
     let datagrams: SelectedDatagrams
+    private(set) lazy var agentDigest = datagrams.agentDigest
     private lazy var datagramOfSample = Vector(runsEndingAt: entries.itemEnds)
     private var sampleOfHeader: Vector?
     /// The definitions of a scan mostly select the same samples.

@@ -17,25 +17,26 @@ extension SamplePart {
     }
 
     /// Ingress and egress samples alternate at random, so the common case has no branches.
-    func sources(of samples: Vector?) throws -> [SampleSource] {
+    func sources(of samples: Vector?) throws -> SampleSources {
         let kindOfRow = try column(.kind, of: samples)
         let inputs = try column(.input, of: samples)
         let outputs = try column(.output, of: samples)
-        let inputMasks: Vector = kinds.map { $0.sample.flags.contains(.sourceIsInput) ? .max : 0 }
-        let isCommon = kinds.map(\.sample.isAtOwnInterface)
-        var unusual = Vector()
-        var sources = [SampleSource](count: kindOfRow.count) { row in
-            let (input, output, mask) = (inputs[row], outputs[row], inputMasks[code: kindOfRow[row]])
-            let port = input & mask | output & ~mask
-            if !isCommon[code: kindOfRow[row]] || port == 0 || input | output >= Self.ifIndexLimit {
-                unusual.append(UInt32(truncatingIfNeeded: row))
-            }
-            return SampleSource(
-                dataSource: DataSource(classNumber: 0, index: port), input: input, output: output, isIngress: mask != 0)
+        let all = kinds.map(\.sample)
+        let masks = all.map { $0.flags.contains(.sourceIsInput) ? UInt32.max : 0 }.gathered(kindOfRow)
+        let ports = inputs.choosing(or: outputs, by: masks)
+        var sources = SampleSources(
+            kinds: all.map { SampleSources.Kind(isIngress: $0.flags.contains(.sourceIsInput)) }, kindOfRow: kindOfRow,
+            indices: ports, inputs: inputs, outputs: outputs)
+        let isCommon = all.map(\.isAtOwnInterface)
+        let hasCommonKinds = all.allSatisfy { $0.isAtOwnInterface || !$0.isRead(dropped: false) }
+        let hasCommonPorts = ports.zeroCount == 0 && max(inputs.largest, outputs.largest) < Self.ifIndexLimit
+        if hasCommonKinds, hasCommonPorts { return sources }
+        let unusual = Vector(indicesBelow: ports.count) {
+            !isCommon[code: kindOfRow[$0]] || ports[$0] == 0 || inputs[$0] | outputs[$0] >= Self.ifIndexLimit
         }
         guard !unusual.isEmpty else { return sources }
         let corrected = try mapSources(of: samples?.gathered(unusual) ?? unusual) { SampleSource($0.flowSample) }
-        for (row, source) in zip(unusual, corrected) { sources[Int(row)] = source }
+        sources.scatter(SampleSources(corrected), to: unusual)
         return sources
     }
 }

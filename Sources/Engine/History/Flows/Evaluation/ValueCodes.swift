@@ -56,10 +56,7 @@ final class ValueCodes {
         let hasRoom = prefixes.count + dictionary.count <= Self.prefixCountMax
         guard hasRoom, dictionary.count < numbers.count else { return zip(numbers, suffixes).map(code) }
         let firsts = Vector(count: dictionary.count) { code(UInt32($0), suffix: 0) }
-        return Vector(count: numbers.count) {
-            let first = firsts[code: numbers[$0]]
-            return first | suffixes[$0] & min(first, 0xFFFF)
-        }
+        return firsts.clampedLookUp(numbers).combined(with: suffixes) { $0 == Self.absent ? $0 : $0 | $1 & 0xFFFF }
     }
 
     /// - Parameter isWanted: for each 16-bit suffix of an address.

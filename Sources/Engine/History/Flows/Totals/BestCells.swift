@@ -36,7 +36,7 @@ struct BestCells {
                 remaining.append(number)
                 continue
             }
-            let candidate = Candidate(origin: origin, value: tallies.value(number), tally: tallies.items[number])
+            let candidate = Candidate(origin: origin, value: tallies.value(number), tally: tallies[number])
             add(candidate, forKey: keys.insertKey(number, of: cells.index))
         }
         return cells.keeping(remaining)

@@ -45,7 +45,7 @@ struct CellCollection {
     private func candidates(forLargest count: Int) -> CellIndex {
         let least = cells.value(atRank: count) - missingMax
         var listed = CellIndex()
-        for cell in cells.tallies.items.indices where cells.tallies.value(cell) >= least {
+        for cell in cells.tallies.indices where cells.tallies.value(cell) >= least {
             _ = listed.insert(cell, of: cells.index)
         }
         return listed

@@ -39,7 +39,7 @@ struct ChosenCells: Sendable {
     private mutating func choose(_ choice: CellChoice, from table: CellTable, isOnlyHost: Bool) -> Bool {
         if case .all = choice { return false }
         let flows = table.flowCells
-        let values = table.tallies.values.gathered(flows)
+        let values = table.tallies.values(of: flows)
         // A partial sum is a lower bound only without negative values.
         guard isOnlyHost || values.allSatisfy({ $0 >= 0 }) else { return false }
         let isChosen = choice.marks(flows, values, of: table, withTies: isOnlyHost)
@@ -78,8 +78,8 @@ extension CellChoice {
         guard table.summary.margins != nil else { return [] }
         let keys = if case .listed(let listed) = self { table.keys(of: listed) } else { table.keys(of: chosen) }
         let found = [CellOrigin.Kind.maybeRepeated, .maybeNew].flatMap { kind in
-            let origin = OriginCode(group: table.group(CellOrigin(kind: kind)))
-            return table.cells(keys, Array(repeating: origin, count: keys.hitCount), inserts: false)
+            let group = table.group(CellOrigin(kind: kind))
+            return table.cells(keys, OriginColumns(repeating: group, count: keys.hitCount), inserts: false)
         }
         return Set(found).subtracting([TupleNumbering.absent]).ordered()
     }
@@ -97,7 +97,7 @@ extension CellTable {
 extension FlowCells {
     /// The value of the largest flow for a rank of 1; 0 if there are too few flows.
     func value(atRank rank: Int) -> Double {
-        let flows = tallies.items.indices.filter { margins == nil || index.origin($0).kind == .anywhere }
+        let flows = tallies.indices.filter { margins == nil || index.origin($0).kind == .anywhere }
         return flows.map(tallies.value).value(atRank: rank) ?? 0
     }
 }
@@ -173,6 +173,6 @@ extension ChosenCells: WireCodable {
         isFinal = try reader.flag(tag: .isOnlyHost)
         guard let omitted = cells.omitted else { return }
         let areRates = omitted.function == .rate && cells.tallies.function == .rate
-        guard areRates, omitted.items.count == 1 else { throw reader.fault(.badValue) }
+        guard areRates, omitted.count == 1 else { throw reader.fault(.badValue) }
     }
 }
