@@ -92,6 +92,9 @@ package final class AuditLog: Sendable {
     /// The oldest first.
     func entries(fromID id: Int) -> [Entry] { state.withLock { $0 }.entries(fromID: id) }
 
+    /// The ID that the next entry will get.
+    var nextID: Int { state.withLock { $0.nextID } }
+
     /// Successful configuration changes, the latest first, without the users and values that the role `read` may not
     /// see.
     /// - Parameter range: nanoseconds since the Unix epoch.

@@ -6,6 +6,7 @@ internal import JSON
 package import Logging
 package import RecordStorage
 package import Supervision
+internal import Synchronization
 
 package actor AuditStorage: PersistentService {
     private struct Retained {
@@ -22,6 +23,8 @@ package actor AuditStorage: PersistentService {
     /// The IDs of the first entries that were not yet added to `changes`, and not yet written.
     private var unappliedID = 0, unwrittenID = 0
     private var lastWrite: Duration?
+    /// The log's next ID when the job last found all entries written; nil outside a leader term.
+    private let savedID = Mutex<Int?>(nil)
     /// For the next write.
     private var changes: [(id: String, value: JSONValue?)] = []
 
@@ -36,11 +39,15 @@ package actor AuditStorage: PersistentService {
     }
 
     package nonisolated var job: Job {
-        var job = Job("audit-log", every: .milliseconds(250), .leaderOnly) { clock in
+        var job = Job("audit-log", every: .milliseconds(200), .leaderOnly) { clock in
             guard self.isDurable else { return }
             try await clock.withStoreLimit { try await self.save(at: clock.elapsed()) }
         }
-        job.onStandby = { await self.endOutdatedTerm() }
+        job.isIdle = { [self] in !isDurable || savedID.withLock { $0 } == log.nextID }
+        job.onStandby = {
+            self.savedID.withLock { $0 = nil }
+            await self.endOutdatedTerm()
+        }
         job.onStop = { await self.finish() }
         return job
     }
@@ -52,6 +59,7 @@ package actor AuditStorage: PersistentService {
 
     /// - Parameter now: nil to write even if only scripts have made changes.
     func save(at now: Duration?) async throws {
+        savedID.withLock { $0 = nil }
         try await load()
         let entries = log.entries(fromID: unappliedID)
         let isDue = now.flatMap { now in lastWrite.map { now - $0 >= AuditStorage.scriptInterval } } ?? true
@@ -61,6 +69,7 @@ package actor AuditStorage: PersistentService {
             changes += entries.flatMap { [("\($0.id)", $0.stored)] + retain($0) }
         }
         try await flush()
+        savedID.withLock { [unwrittenID] in $0 = unwrittenID }
     }
 
     package func readStored() async throws -> () -> Void {

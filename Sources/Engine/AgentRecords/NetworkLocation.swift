@@ -9,6 +9,8 @@ package struct SwitchPort: Hashable, Comparable, Sendable {
 
     package init(_ agent: IPAddress, _ ifIndex: UInt32) { (self.agent, self.ifIndex) = (agent, ifIndex) }
 
+    package func _rawHashValue(seed: Int) -> Int { agent._rawHashValue(seed: seed ^ Int(ifIndex) << 32) }
+
     package static func < (a: SwitchPort, b: SwitchPort) -> Bool { (a.agent, a.ifIndex) < (b.agent, b.ifIndex) }
 }
 

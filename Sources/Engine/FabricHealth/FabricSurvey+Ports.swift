@@ -34,13 +34,17 @@ extension FabricSurvey {
 
     /// The ports whose packet counts are compared with no others, because they face a host or belong to one.
     package func uncomparedPorts(of agents: [IPAddress]) -> [IPAddress: [UInt32]] {
+        let links = links
         var found: [IPAddress: [UInt32]] = [:]
         for index in agents.compactMap({ inventory.indexOfAgent[$0] }) {
             let device = inventory.devices[index]
-            let edge = device.ports.filter { device.isHost || $0.frames.cannotBeOfLink }.map(\.ifIndex)
+            let ports = device.ports
+            let edge = ports.indices.filter { device.isHost || ports[$0].frames.cannotBeOfLink }.map {
+                ports[$0].ifIndex
+            }
             found[device.agent] = edge.filter { ifIndex in
                 let end = Endpoint(device: index, ifIndex: ifIndex)
-                return linkAt[end] == nil && confirmedLink(at: end) == nil
+                return !links.hasLink(at: end) && !graph.hasConfirmedLink(at: end)
             }
         }
         return found

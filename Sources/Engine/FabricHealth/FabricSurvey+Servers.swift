@@ -9,8 +9,8 @@ extension FabricSurvey {
     func findAttachedServers() -> Set<IPAddress> {
         let devices = inventory.devices
         var owners: [MACAddress: Int] = [:]
-        for (index, device) in devices.enumerated() where !device.isHost && device.hasNICs {
-            for adapter in device.adapters { owners[adapter.mac] = index }
+        for index in devices.indices where !devices[index].isHost && devices[index].hasNICs {
+            for adapter in devices[index].adapters { owners[adapter.mac] = index }
         }
         guard !owners.isEmpty else { return [] }
         var servers: Set<Int> = []

@@ -33,14 +33,14 @@ private struct LinkWindows: Sendable {
     mutating func add(_ new: [LossWindow], at ifIndex: UInt32, isInbound: Bool) {
         let indices = Int32(windows.count)..<Int32(windows.count + new.count)
         directions.append(Direction(ifIndex: ifIndex, isInbound: isInbound, indices: indices))
-        windows += new.map { CompactLossWindow($0, relativeTo: time) }
+        for window in new { windows.append(CompactLossWindow(window, relativeTo: time)) }
     }
 }
 
 private struct DeviceChecks: Sendable {
     /// When its ports were read, and its latest datagram then.
     var read: (time: Int64, arrival: Int64)?
-    var hasRDMA = false
+    var hasRDMA = false, hasLLDP = false
     /// Whether its frames were read ahead of its names and LAGs.
     var isPartlyRead = false
     var revision = (ports: 0, neighbors: 0)
@@ -54,6 +54,8 @@ private struct DeviceChecks: Sendable {
     /// By the ifIndex of the link's first end.
     var losses: [(ifIndex: UInt32, evidence: LossEvidence)] = []
     var wrongCounters: [(ifIndex: UInt32, problem: FabricProblem)] = []
+
+    @inline(__always) var hasFindings: Bool { !losses.isEmpty || !wrongCounters.isEmpty || !imbalances.isEmpty }
 }
 
 package struct FabricSurvey: Sendable {
@@ -127,6 +129,8 @@ package struct FabricSurvey: Sendable {
         return inventory.loadSharingGroups(of: device, links, tiers: tiers, lastArrival: arrival, at: graph.time)
     }
 
+    var devicesWithLLDP: [Int] { checks.indices.filter { checks[$0].hasLLDP } }
+
     /// Indexed like `groups(of:)`.
     func groupRanks(of device: Int) -> [LoadSharingGroup.Rank] { checks[device].groups }
 
@@ -151,6 +155,7 @@ package struct FabricSurvey: Sendable {
         assert(checks.count == devices.count && tiers.count == devices.count, "BUG: results do not match the devices")
         let updated = changes.read.union(changes.sampled)
         for index in changes.read { checks[index].isPartlyRead = false }
+        for index in changes.read { checks[index].hasLLDP = !devices[index].lldpNeighbors.isEmpty }
         for summary in reading.agents {
             guard let index = inventory.indexOfAgent[summary.agent], changes.sampled.contains(index) else { continue }
             checks[index].isPartlyRead = devices[index].revision?.ports != summary.revision?.ports
@@ -195,12 +200,13 @@ package struct FabricSurvey: Sendable {
     }
 
     private mutating func collectResults() {
-        portsDown = checks.indices.flatMap { device in
+        portsDown = checks.indices.filter { !checks[$0].portsDown.isEmpty }.flatMap { device in
             checks[device].portsDown.map { Endpoint(device: device, ifIndex: $0) }
         }
         let starts = Dictionary(problems.map { ($0.id, $0.start) }, uniquingKeysWith: min)
-        measuredLosses = checks.flatMap { $0.losses.map(\.evidence) }
-        problems = checks.flatMap { $0.wrongCounters.map(\.problem) } + checks.flatMap(\.imbalances)
+        let failing = checks.indices.filter { checks[$0].hasFindings }.map { checks[$0] }
+        measuredLosses = failing.flatMap { $0.losses.map(\.evidence) }
+        problems = failing.flatMap { $0.wrongCounters.map(\.problem) } + failing.flatMap(\.imbalances)
         problems += differences.compactMapValues(\.result.problem).ordered { $0.key < $1.key }.map(\.value)
         problems += rails.problems
         for index in problems.indices { problems[index].start = starts[problems[index].id] ?? problems[index].start }
@@ -278,15 +284,20 @@ package struct FabricSurvey: Sendable {
     /// Whether a link is known to have been there since its ports came up. Otherwise its cable may have been moved.
     /// A link that rests on equal counters cannot show a loss.
     func isVerified(_ link: FabricLink) -> Bool {
-        guard let seen = link.evidence.map(\.seen).max() else { return !restsOnCounters(configured: link) }
-        let changes = link.ends.flatMap(inventory.physicalPorts).compactMap(inventory.counters).filter {
-            $0.hasChanged && $0.status == .up
+        guard let seen = link.evidence.lazy.map({ $0.seen }).max() else { return !restsOnCounters(configured: link) }
+        guard link.evidence[0].kind != .inventory, link.evidence[0].kind != .counters else { return false }
+        var hasComeUpSince = false
+        func check(_ poll: PortPoll, _: PortFrames) {
+            if poll.hasChanged, poll.status == .up, poll.statusSince > seen { hasComeUpSince = true }
         }
-        return ![.inventory, .counters].contains(link.evidence[0].kind) && changes.allSatisfy { $0.statusSince <= seen }
+        graph.inventory.forEachPort(of: link.first, check)
+        if let second = link.second { graph.inventory.forEachPort(of: second, check) }
+        return !hasComeUpSince
     }
 
     /// Earlier results remain as far as their ports and links are still the same.
     private mutating func findLoss(_ changes: GraphChanges) {
+        let inventory = inventory
         let silent = changes.reviewed.filter { inventory.devices[$0].isSilent(at: graph.time) }
         for port in changes.relinked.union(silent.flatMap(links.all).map(\.first)) {
             checks[port.device].windows.directions.removeAll { $0.ifIndex == port.ifIndex }
@@ -298,22 +309,26 @@ package struct FabricSurvey: Sendable {
             checks[device].windows = LinkWindows(time: graph.time)
             checks[device].losses = []
             checks[device].wrongCounters = []
-            for link in links.starting(at: device) where !miscabled.contains(link.name) { findLoss(on: link) }
+            for link in links.starting(at: device) where !miscabled.contains(link.name) {
+                findLoss(on: link, in: inventory)
+            }
             // Without the spare capacity.
             checks[device].windows.windows = checks[device].windows.windows.map(\.self)
         }
         losses = losses.filter { $0.value.isRelevant(at: graph.time) }
     }
 
-    private mutating func findLoss(on link: FabricLink) {
+    private mutating func findLoss(on link: FabricLink, in inventory: Inventory) {
         let now = graph.time
-        let inventory = inventory
         guard let second = link.second, isVerified(link) else { return }
-        guard !link.ends.contains(where: { inventory.devices[$0.device].isSilent(at: now) }) else { return }
+        guard !inventory.isSilent(link.first.device, at: now), !inventory.isSilent(second.device, at: now) else {
+            return
+        }
         for (sender, receiver) in [(link.first, second), (second, link.first)] {
             let windows = inventory.lossWindows(from: sender, to: receiver)
             guard !windows.isEmpty else { continue }
             checks[link.first.device].windows.add(windows, at: link.first.ifIndex, isInbound: receiver == link.first)
+            guard !losses.isEmpty || windows.loss != nil else { continue }
             let location = inventory.location(receiver)
             if let loss = windows.loss, inventory.contradicts(loss, from: sender, to: receiver) {
                 losses[location, default: LossHistory()].dismiss(loss)

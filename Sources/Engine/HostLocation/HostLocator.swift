@@ -106,7 +106,13 @@ package struct HostLocator: Sendable {
         return latestFirst(all.filter { $0.distance == least })
     }
 
-    /// The same from the directory, without gateways.
+    /// The access port of an IP address that has only one observation, as most have.
+    package static func accessPort(ofOnly observation: HostObservation, at port: HostPort) -> HostPort? {
+        let isRouted = observation.key.evidence == .routed
+        return HostAttachment(observation: observation, port: port, isBehindRouter: isRouted).isDirect ? port : nil
+    }
+
+    /// The closest attachments in the directory, without gateways.
     package func nearest(in index: ObservationIndex, during interval: Range<Int64>) -> [HostAttachment] {
         let candidates = nearest(index.matching(host, in: interval))
         guard let macs = rivalMACs(of: candidates) else { return candidates }

@@ -120,14 +120,14 @@ package struct HostTable: Sendable {
 
     /// Whether several hosts use it at the same time, as with anycast.
     private func isShared(_ address: IPAddress) -> Bool {
-        guard observations.macs(of: address).count > 1, let latest = latestUse(of: address) else { return false }
+        guard observations.hasSeveralMACs(address), let latest = latestUse(of: address) else { return false }
         let since = max(latest.resumed, latest.last - Self.addressLifetime)
         return usesByOtherHosts(of: address).contains { $0.last >= since }
     }
 
     /// By others than the host that has used it last.
     private func usesByOtherHosts(of address: IPAddress) -> [HostObservation] {
-        guard observations.macs(of: address).count > 1, let latest = latestUse(of: address) else { return [] }
+        guard observations.hasSeveralMACs(address), let latest = latestUse(of: address) else { return [] }
         let owner = agents.owners[latest.key.mac]
         return uses(of: address).filter { use in
             let isSameHost = use.key.mac == latest.key.mac || owner != nil && agents.owners[use.key.mac] == owner
@@ -142,7 +142,7 @@ package struct HostTable: Sendable {
         for observation in new {
             if let previous = observations.extend(with: observation) {
                 // More samples change a host only if they take an address from another, or outdate one of its own.
-                let isContested = observation.key.address.map { observations.macs(of: $0).count > 1 } ?? false
+                let isContested = observation.key.address.map { observations.hasSeveralMACs($0) } ?? false
                 let isReviewDue = observation.last / HostObservation.pause > previous / HostObservation.pause
                 if isContested || isReviewDue { changed.append(observation) }
             } else if observations.isExcess(observation) {

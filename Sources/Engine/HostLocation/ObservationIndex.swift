@@ -31,6 +31,8 @@ package struct ObservationIndex: Sendable {
 
     func macs(of address: IPAddress) -> [MACAddress] { macsOfAddress[address] }
 
+    func hasSeveralMACs(_ address: IPAddress) -> Bool { macsOfAddress.hasSeveral(address) }
+
     /// In no particular order.
     package func matching(_ filter: ObservationFilter, in interval: Range<Int64>) -> [HostObservation] {
         let found: [HostObservation] =
@@ -123,6 +125,10 @@ private struct MACsOfAddresses: Sendable {
     private var v6 = SparseMultimap<IPAddress, MACAddress>()
 
     var addresses: [IPAddress] { v4.keys.map(IPAddress.init(v4:)) + v6.keys }
+
+    func hasSeveral(_ address: IPAddress) -> Bool {
+        address.isIPv6 ? v6.hasSeveral(address) : v4.hasSeveral(UInt32(address.low))
+    }
 
     subscript(address: IPAddress) -> [MACAddress] {
         get { address.isIPv6 ? v6[address] : v4[UInt32(address.low)] }

@@ -106,6 +106,8 @@ struct SparseMultimap<Key: Hashable & Sendable, Value: Sendable>: Sendable {
 
     var keys: [Key] { Array(single.keys) + several.keys }
 
+    func hasSeveral(_ key: Key) -> Bool { several[key] != nil }
+
     subscript(key: Key) -> [Value] {
         get { single[key].map { [$0] } ?? several[key] ?? [] }
         set {

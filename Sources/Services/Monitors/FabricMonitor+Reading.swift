@@ -91,7 +91,8 @@ extension FabricMonitor {
         PortDigests]
     {
         let agents = selection.framesFirst.union(selection.complete)
-        return tracker.portDigests(of: all.filter { agents.contains($0.agent) }, framesFirst: selection.framesFirst)
+        let devices = all.indices.filter { agents.contains(all[$0].agent) }.map { all[$0] }
+        return tracker.portDigests(of: devices, framesFirst: selection.framesFirst)
     }
 
     /// Has the counters of agents that somebody looks at compared more often.

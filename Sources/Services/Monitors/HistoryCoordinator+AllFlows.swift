@@ -15,6 +15,7 @@ extension HistoryCoordinator {
         var query = query
         query.count = HistoryFlowsQuery.countMax
         query.needsOther = false
+        query.refinesDistinctCounts = false
         var remaining = Set(agents).ordered()[...]
         var batchSize = QueryLimits.agentsMax
         var found: [HistoryFlow] = []
@@ -39,10 +40,17 @@ extension [HistoryFlow] {
     var byPort: [SwitchPort: [HistoryFlow]] {
         var found: [SwitchPort: [HistoryFlow]] = [:]
         for flow in self {
-            let fields = flow.key.split(separator: ",").map(String.init)
+            let fields = flow.keyFields
             guard fields.count > 1, let agent = IPAddress(fields[0]), let ifIndex = UInt32(fields[1]) else { continue }
             found[SwitchPort(agent, ifIndex), default: []].append(flow)
         }
         return found
+    }
+}
+
+extension HistoryFlow {
+    /// The fields of a key that consists of addresses and numbers.
+    var keyFields: [String] {
+        Array(key.utf8).split(separator: UInt8(ascii: ",")).map { String(decoding: $0, as: UTF8.self) }
     }
 }

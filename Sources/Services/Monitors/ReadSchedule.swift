@@ -63,7 +63,8 @@ struct ReadSchedule {
         var immediate: [IPAddress] = []
         var waiting: [WaitingAgent] = []
         var framesFirst: Set<IPAddress> = []
-        for device in all where unseen.remove(device.agent) != nil {
+        for index in all.indices where unseen.remove(all[index].agent) != nil {
+            let device = all[index]
             let known = turns[device.agent] ?? Turns()
             let hasOnlyNewHosts = device.revision?.differsOnlyInHosts(from: known.revision) != false
             // Only its changed ports are read, so waiting would save next to nothing.

@@ -22,7 +22,7 @@ public struct PersistentDictionary<Key: Hashable & Sendable, Value: Sendable>: S
                 return
             }
             var parts = [[Entry]](repeating: [], count: 16)
-            for entry in entries { parts[entry.key.hashValue >> shift & 15].append(entry) }
+            for entry in entries { parts[entry.key._rawHashValue(seed: 0) >> shift & 15].append(entry) }
             (self.entries, children) = ([], parts.map { Node($0, shift: shift + 4) })
         }
 
@@ -49,6 +49,11 @@ public struct PersistentDictionary<Key: Hashable & Sendable, Value: Sendable>: S
         func forEach(_ body: (Key, Value) -> Void) {
             for (key, value) in entries { body(key, value) }
             for child in children { child.forEach(body) }
+        }
+
+        @inlinable func collectKeys(into keys: inout [Key]) {
+            for index in entries.indices { keys.append(entries[index].key) }
+            for child in children { child.collectKeys(into: &keys) }
         }
 
         var flattened: [Key: Value] {
@@ -85,7 +90,7 @@ public struct PersistentDictionary<Key: Hashable & Sendable, Value: Sendable>: S
         // Keys of flows read it for each sample, and unspecialized code takes ten times as long.
         @inlinable get {
             var node = root
-            var hash = key.hashValue
+            var hash = key._rawHashValue(seed: 0)
             while !node.children.isEmpty { (node, hash) = (node.children[hash & 15], hash >> 4) }
             return node.value(for: key)
         }
@@ -93,13 +98,20 @@ public struct PersistentDictionary<Key: Hashable & Sendable, Value: Sendable>: S
             let exists = self[key] != nil
             guard exists || newValue != nil else { return }
             count += (newValue == nil ? 0 : 1) - (exists ? 1 : 0)
-            root = count == 0 ? Node([], shift: 0) : root.setting(key, to: newValue, hash: key.hashValue, shift: 0)
+            root =
+                count == 0
+                ? Node([], shift: 0) : root.setting(key, to: newValue, hash: key._rawHashValue(seed: 0), shift: 0)
         }
     }
 
     public var isEmpty: Bool { count == 0 }
     /// In no particular order, like the values.
-    public var keys: [Key] { collect { key, _ in key } }
+    @inlinable public var keys: [Key] {
+        var keys: [Key] = []
+        keys.reserveCapacity(count)
+        root.collectKeys(into: &keys)
+        return keys
+    }
     public var values: [Value] { collect { _, value in value } }
     public var dictionary: [Key: Value] { root.flattened }
 
@@ -130,5 +142,7 @@ extension PersistentDictionary: Equatable where Value: Equatable {
         return keys
     }
 
-    public static func == (a: Self, b: Self) -> Bool { a.count == b.count && a.changedKeys(since: b).isEmpty }
+    public static func == (a: Self, b: Self) -> Bool {
+        a.root === b.root || a.count == b.count && a.changedKeys(since: b).isEmpty
+    }
 }

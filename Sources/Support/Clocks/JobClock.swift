@@ -10,6 +10,9 @@ package struct JobClock: Sendable {
     package let elapsed: @Sendable () -> Duration
     /// Returns early when the task is cancelled.
     package let sleep: @Sendable (Duration) async -> Void
+    /// Sleeps like `sleep`, and may repeat that for a short while without waking the task, as long as it is idle.
+    package private(set) var sleepWhileIdle:
+        @Sendable (Duration, _ isIdle: @escaping @Sendable () -> Bool) async -> Void
     /// Whether the data waits for the running job. The job should then wait for its own effects too, so that results do
     /// not depend on the pace.
     package private(set) var isStepped = false
@@ -21,10 +24,16 @@ package struct JobClock: Sendable {
         self.now = now
         self.elapsed = elapsed
         self.sleep = sleep
+        sleepWhileIdle = { duration, _ in await sleep(duration) }
         dataTime = now
     }
 
-    package static let machine = JobClock(elapsed: { .nanoseconds(monotonicNow) }, sleep: sleepOutsidePool)
+    package static let machine: JobClock = {
+        var clock = JobClock(
+            elapsed: { .nanoseconds(monotonicNow) }, sleep: { await TimerThread.shared.sleep(for: $0) })
+        clock.sleepWhileIdle = { await TimerThread.shared.sleep(for: $0, while: $1) }
+        return clock
+    }()
 
     /// This clock with the data time of the sources.
     package func following(_ sources: StateClock) -> JobClock {

@@ -40,24 +40,3 @@ private final class QueueExecutor: SerialExecutor {
         queue.async { job.runSynchronously(on: self.asUnownedSerialExecutor()) }
     }
 }
-
-private let timerQueue = DispatchQueue(label: "weir-timers")
-
-/// Replaces `Task.sleep`, whose timer fires on the cooperative pool. Returns early when the task is cancelled.
-@Sendable func sleepOutsidePool(for duration: Duration) async {
-    let (expiry, continuation) = AsyncStream.makeStream(of: Never.self)
-    let timer = DispatchSource.makeTimerSource(queue: timerQueue)
-    timer.setEventHandler { continuation.finish() }
-    timer.schedule(deadline: deadline(after: duration))
-    timer.activate()
-    defer { timer.cancel() }
-    for await _ in expiry {}
-}
-
-/// Longer timers end on common ticks, so that the many periodic jobs wake their threads together.
-private func deadline(after duration: Duration) -> DispatchTime {
-    let tick: UInt64 = 10_000_000
-    let exact = DispatchTime.now() + .nanoseconds(Int(max(0, duration.nanoseconds)))
-    guard duration.nanoseconds >= 20 * tick else { return exact }
-    return exact + .nanoseconds(Int(tick - exact.uptimeNanoseconds % tick))
-}

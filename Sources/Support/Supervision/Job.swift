@@ -23,7 +23,8 @@ package struct Job: Sendable {
     package var onStandby: @Sendable () async -> Void = {}
     /// Called after the last run. It waits for work that the runs have left in progress.
     package var onStop: @Sendable () async -> Void = {}
-    /// Whether a run would certainly do nothing. A replay then omits it, and saves the switches between threads.
+    /// Whether a run would certainly do nothing. Most such runs are omitted, which saves the switches between threads.
+    /// The timer thread calls it, so it must not block.
     package var isIdle: @Sendable () -> Bool = { false }
     package var run: @Sendable (JobClock) async throws -> Void
 

@@ -130,10 +130,14 @@ package final class Supervisor: Sendable {
         while !Task.isCancelled {
             await runOnce(index, on: clock)
             let status = change(index) { $0.status }
+            if let pause = job.pause?(status) {
+                await clock.sleepWhileIdle(pause, job.isIdle)
+                continue
+            }
             let wasStable = status.lastDuration ?? .zero >= Supervisor.backoffMax
             backoff =
                 wasStable ? Supervisor.backoffMin : min(max(backoff * 2, Supervisor.backoffMin), Supervisor.backoffMax)
-            await clock.sleep(job.pause?(status) ?? backoff)
+            await clock.sleep(backoff)
         }
     }
 

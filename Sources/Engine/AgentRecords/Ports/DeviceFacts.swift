@@ -72,8 +72,17 @@ package enum InterfaceMedium {
         Array($0.utf8)
     }
 
+    /// Whether a prefix begins with each byte.
+    private static let isInitial = (0...UInt8.max).map { byte in
+        (virtualPrefixes + aggregatePrefixes).contains { $0[0] == byte }
+    }
+
     package init(type: String, name: String) {
         let initial = name.utf8.first
+        if type == "ethernetCsmacd", name != "lo", !Self.isInitial[Int(initial ?? 0)] {
+            self = .cable
+            return
+        }
         func hasPrefix(_ prefix: [UInt8]) -> Bool { prefix.first == initial && name.utf8.starts(with: prefix) }
         if type == "ieee8023adLag" || Self.aggregatePrefixes.contains(where: hasPrefix) {
             self = .aggregate

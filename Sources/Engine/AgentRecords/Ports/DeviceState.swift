@@ -36,6 +36,9 @@ package struct DeviceState: Sendable {
         self.node = node
     }
 
+    /// The LLDP neighbors of all ports.
+    package var lldpNeighbors: [LLDPNeighbor] { ports.indices.compactMap { ports[$0].details?.lldp.first } }
+
     /// For an agent that exports sent PFC frames as received ones, and the reverse.
     package mutating func reversePauses() {
         for index in ports.indices {

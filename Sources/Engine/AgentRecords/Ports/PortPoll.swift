@@ -100,6 +100,22 @@ package struct PacketSeries: Sendable {
         rings?.slots[PacketSeries.index(number, level: level)] ?? Packets()
     }
 
+    /// Adds the packets of consecutive slots to one sum for each.
+    package func addPackets(
+        inSlots numbers: Range<Int64>, level: Int, asSender isSender: Bool,
+        to sums: inout [(sent: Double, received: Double)]
+    ) {
+        guard let rings else { return }
+        for (offset, number) in numbers.enumerated() {
+            let packets = rings.slots[PacketSeries.index(number, level: level)]
+            if isSender {
+                sums[offset].sent += Double(packets.sent)
+            } else {
+                sums[offset].received += Double(packets.received)
+            }
+        }
+    }
+
     /// Dividing by a constant is many times as fast.
     private static func slot(at time: Int64, level: Int) -> Int64 {
         (max(0, time) / slotLength(level: 0)) >> (2 * level)

@@ -86,7 +86,8 @@ package struct LabelRetention: Sendable {
     ) -> [UInt32: LabelSet] {
         lazy var describing = descriptionRules.filter { $0.applies(to: identity) }
         var ports = device.ports.mapValues(\.labels)
-        for (ifIndex, previous) in former.ports {
+        // A port whose labels are the same has nothing to inherit.
+        for (ifIndex, previous) in former.ports where ports[ifIndex] != previous {
             let port = device.ports[ifIndex]
             // The interfaces of containers come and go.
             let isTransient = known.isSettled && previous[ModelLabel.kind.rawValue] == "virtual"

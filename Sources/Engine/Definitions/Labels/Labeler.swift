@@ -7,13 +7,24 @@ package import Labels
 internal import NetworkTopology
 
 /// A device with what rules can match, and its labels so far.
-package struct LabeledDevice: Hashable, Sendable {
-    package struct Port: Hashable, Sendable {
+package struct LabeledDevice: Equatable, Sendable {
+    package struct Port: Equatable, Sendable {
         package var names: [String] = []
         package var description: String?
         package var labels = LabelSet()
 
         package init() {}
+
+        fileprivate func combine(at ifIndex: UInt32, into hasher: inout KeyedHasher) {
+            hasher.combine(UInt64(ifIndex))
+            for name in names { hasher.combine(text: name) }
+            hasher.combine(text: description)
+            let labels = labels.digest { name, value, hasher in
+                hasher.combine(text: name)
+                hasher.combine(text: value)
+            }
+            hasher.combine(hash: labels)
+        }
     }
 
     package let agent: IPAddress
@@ -35,6 +46,19 @@ package struct LabeledDevice: Hashable, Sendable {
         self.agent = agent
         self.names = names
         spellings = Set(names + names.map { HostName($0).label }).ordered() + ["\(agent)"]
+    }
+
+    /// A hash of all properties, which shows whether the device has changed.
+    package var digest: Int {
+        var hasher = Hasher()
+        hasher.combine(agent)
+        hasher.combine(names)
+        hasher.combine(labels)
+        hasher.combine(lags)
+        hasher.combine(hasAllPorts)
+        hasher.combine(hasDescriptions)
+        hasher.combine(ports.digest { $1.combine(at: $0, into: &$2) })
+        return hasher.finalize()
     }
 }
 
@@ -81,6 +105,7 @@ package struct Labeler: Sendable {
 
     /// - Returns: the outcomes of the rules that match.
     package func label(_ device: inout LabeledDevice) -> [String: RuleOutcome] {
+        guard !imported.devices.isEmpty || rules.contains(where: { $0.value.listsSwitch(device) }) else { return [:] }
         let modelLabels = device.ports.mapValues(\.labels)
         for ifIndex in modelLabels.keys { device.ports[ifIndex]?.labels = [:] }
         applyImport(to: &device)

@@ -160,9 +160,10 @@ extension Inventory {
         let ends = switchLinks(of: device, links)
         let isUplink = { (link: (end: Endpoint, peer: Endpoint)) in tiers[link.peer.device] > tiers[device] }
         add("uplinks", isLAG: false, nextHops(ends.filter(isUplink)))
-        let parallel = Dictionary(grouping: ends.filter { !isUplink($0) }, by: \.peer.device).filter {
-            $0.value.count > 1
-        }
+        let others = ends.filter { !isUplink($0) }
+        // Most switches have one link to each neighbor, and need no array for each.
+        let hasParallel = Set(others.lazy.map { Endpoint(device: $0.peer.device, ifIndex: 0) }).count < others.count
+        let parallel = Dictionary(grouping: hasParallel ? others : [], by: \.peer.device).filter { $0.value.count > 1 }
         for (peer, links) in parallel.ordered(by: { $0.key < $1.key }) {
             add(names[peer], isLAG: false, nextHops(links))
         }
@@ -311,7 +312,8 @@ extension Inventory {
         var unsampled = 0.0
         var unlinked = 0.0
         var total = 0.0
-        for (port, isLinked) in zip(ports, isLinked) {
+        for (index, isLinked) in isLinked.enumerated() {
+            let port = (counters: ports[index].counters, frames: ports[index].frames, ifIndex: ports[index].ifIndex)
             let rate = Double(port.counters.inputRate + port.counters.outputRate)
             let end = Endpoint(device: device, ifIndex: port.ifIndex)
             guard rate > 0, lags[end] == nil else { continue }

@@ -4,13 +4,11 @@ package import AgentRecords
 package import Bytes
 
 extension FabricSurvey {
-    /// Whether its status and errors are known.
-    package func hasCounters(_ port: SwitchPort) -> Bool { polls(port).contains { $0.status != .unknown } }
 
     /// The speed and output rate of the port, or of a LAG's members that are up; nil if it is down or unknown. Unit:
     /// bits per second.
     package func load(of port: SwitchPort) -> (speed: Double, output: Double)? {
-        let up = polls(port).filter { $0.status == .up }
+        let up = reportingEnds(of: port).compactMap { inventory.counters($0) }.filter { $0.status == .up }
         let speed = up.reduce(0) { $0 + Double($1.speed) }
         return speed > 0 ? (speed, up.reduce(0) { $0 + Double($1.outputRate) }) : nil
     }
@@ -32,7 +30,9 @@ extension FabricSurvey {
 
     /// The link at a port, unless it leads to a server.
     package func link(at port: SwitchPort) -> (name: String, peer: SwitchPort?)? {
-        guard let link = inventory.endpoint(port.agent, port.ifIndex).flatMap(link(at:)) else { return nil }
+        guard let end = graph.inventory.endpoint(port.agent, port.ifIndex), let link = graph.link(at: end) else {
+            return nil
+        }
         guard let peer = link.peer else { return (link.name, nil) }
         let device = inventory.devices[peer.device]
         return device.isHost ? nil : (link.name, SwitchPort(device.agent, peer.ifIndex))
@@ -55,10 +55,13 @@ extension FabricSurvey {
         ]
     }
 
-    private func polls(_ port: SwitchPort) -> [PortPoll] {
-        guard let end = inventory.endpoint(port.agent, port.ifIndex),
-            !inventory.devices[end.device].isSilent(at: graph.time)
-        else { return [] }
-        return inventory.physicalPorts(end).compactMap(inventory.counters)
+    /// The `members(of:)` a port, unless its agent is silent.
+    package func reportingMembers(of port: SwitchPort) -> [SwitchPort] {
+        reportingEnds(of: port).map { inventory.switchPort($0) }
+    }
+
+    private func reportingEnds(of port: SwitchPort) -> [Endpoint] {
+        guard let end = inventory.endpoint(port.agent, port.ifIndex) else { return [] }
+        return inventory.isSilent(end.device, at: graph.time) ? [] : inventory.physicalPorts(end)
     }
 }

@@ -253,7 +253,7 @@ package struct FabricTracker: Sendable {
     }
 
     private func silentSwitches(_ links: LinkProblems) -> [FabricProblem] {
-        let silent = report.liveness.inventory.switches.filter(\.value.isSilent).keys
+        let silent = report.liveness.inventory.switches.compactMap { $1.isSilent ? $0 : nil }
         return silent.compactMap { report.checkSilence(of: $0, linksDown: links.linksDown[$0] ?? 0).problem }
     }
 

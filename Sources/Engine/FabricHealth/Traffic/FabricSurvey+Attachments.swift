@@ -20,8 +20,8 @@ extension FabricSurvey {
 
     package var lldpNames: [MACAddress: String] {
         var names: [MACAddress: String] = [:]
-        for device in inventory.devices {
-            for neighbor in device.ports.indices.compactMap({ device.ports[$0].lldp }) {
+        for device in devicesWithLLDP {
+            for neighbor in inventory.devices[device].lldpNeighbors {
                 for case let mac? in [neighbor.portMAC, neighbor.chassisMAC] { names[mac] = neighbor.systemName }
             }
         }
@@ -46,15 +46,16 @@ extension FabricSurvey {
             && device.ports.contains { neighbor(of: device.agent, $0.ifIndex) != nil }
     }
 
-    private func hostPort(of key: HostObservation.Key) -> HostPort? {
+    /// The switch port of an observation; nil at a server.
+    package func hostPort(of key: HostObservation.Key) -> HostPort? {
         guard key.source != 0 else { return nil }
         // In a large fabric, a switch may be newer than the survey.
-        guard let source = inventory.endpoint(key.agent, key.source) else {
+        guard let source = graph.inventory.endpoint(key.agent, key.source) else {
             return HostPort(agent: key.agent, ifIndex: key.source, leadsToSwitch: false)
         }
         guard !inventory.devices[source.device].isHost else { return nil }
         // pmacct has one data source for all interfaces, which has an ifIndex but no counters.
-        let isPolled = inventory.counters(source)?.polled ?? 0 > 0
+        let isPolled = graph.inventory.counters(source)?.polled ?? 0 > 0
         let ifIndex = isPolled || key.input == 0 ? key.source : key.input
         let leadsToSwitch = link(at: SwitchPort(key.agent, ifIndex))?.peer != nil
         return HostPort(agent: key.agent, ifIndex: ifIndex, leadsToSwitch: leadsToSwitch)

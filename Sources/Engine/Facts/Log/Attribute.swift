@@ -80,7 +80,7 @@ extension String {
     var lines: [String] { fields(separatedBy: "\n") }
     var nonEmpty: String? { isEmpty ? nil : self }
 
-    init(lines: [String]) { self = lines.joined(separator: "\n") }
+    init(lines: [String]) { self = lines.count == 1 ? lines[0] : lines.joined(separator: "\n") }
     init(labels: LabelSet) { self.init(lines: labels.map { "\($0)=\($1)" }.ordered()) }
 
     /// The value of one label in the text of a set.

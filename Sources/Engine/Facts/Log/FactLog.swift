@@ -7,10 +7,12 @@ package import Wire
 struct Subject: Equatable, Sendable {
     var series: [UInt32: [UInt8]] = [:]
 
-    subscript(attribute: Attribute) -> Series { Series(series[attribute.rawValue] ?? []) }
+    subscript(attribute: Attribute) -> Series { Series(bytes(of: attribute)) }
+
+    func bytes(of attribute: Attribute) -> [UInt8] { series[attribute.rawValue] ?? [] }
 
     subscript(attribute: Attribute, item: String) -> [Fact] {
-        Series(series[attribute.rawValue] ?? [], item: item)[item]
+        Series(bytes(of: attribute)) { $0 == item }[item]
     }
 
     func has(_ attribute: Attribute) -> Bool { series[attribute.rawValue] != nil }

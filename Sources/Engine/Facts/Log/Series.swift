@@ -47,8 +47,9 @@ struct Series: Sendable {
             writer.write(time / millisecond)
             writer.write(unsigned: UInt64(facts.count))
             for (item, value) in facts {
-                writer.write(item)
-                writer.write(value)
+                item.encode(into: &writer)
+                (value != nil).encode(into: &writer)
+                value?.encode(into: &writer)
             }
         }
         return writer.bytes
@@ -56,22 +57,54 @@ struct Series: Sendable {
 }
 
 extension Series {
-    /// Files and messages have been checked already, so a malformed rest is only ignored.
-    /// - Parameter wanted: the only item that is needed; nil for all.
-    init(_ bytes: [UInt8], item wanted: String? = nil) {
-        var reader = WireReader(bytes)
-        try? read(&reader, item: wanted)
-        items = items.mapValues { $0.count == 1 ? $0 : $0.normalized }
+    /// - Parameter isWanted: selects the items that are needed.
+    init(_ bytes: [UInt8], where isWanted: (String) -> Bool = { _ in true }) {
+        var items: [String: [Fact]] = [:]
+        Self.forEachFact(in: bytes) { item, fact in
+            if isWanted(item) { items[item, default: []].append(fact) }
+        }
+        self.init(items: items.mapValues { $0.count == 1 ? $0 : $0.normalized })
     }
 
-    private mutating func read(_ reader: inout WireReader, item wanted: String?) throws {
+    /// Decodes only some ports, and the items that are not ports.
+    init(_ bytes: [UInt8], ports: Set<UInt32>) {
+        self.init(bytes) { item in UInt32(item).map { ports.contains($0) } ?? true }
+    }
+
+    /// The ports at which a series may differ from some values, including those that only one of the two has.
+    /// Finding them takes a fraction of the time for decoding it.
+    static func ports(in bytes: [UInt8], differingFrom values: [UInt32: String], at now: Int64) -> Set<UInt32> {
+        var latest = values.mapValues { _ in (equal: Int64.min, other: Int64.min) }
+        var differing: Set<UInt32> = []
+        forEachFact(in: bytes) { item, fact in
+            guard let ifIndex = UInt32(item) else { return }
+            guard let index = latest.index(forKey: ifIndex) else {
+                differing.insert(ifIndex)
+                return
+            }
+            if fact.value == values[ifIndex], fact.since <= now {
+                latest.values[index].equal = max(latest.values[index].equal, fact.since)
+            } else {
+                latest.values[index].other = max(latest.values[index].other, fact.since)
+            }
+        }
+        for (ifIndex, times) in latest where times.equal <= times.other { differing.insert(ifIndex) }
+        return differing
+    }
+
+    /// Files and messages have been checked already, so a malformed rest is only ignored.
+    private static func forEachFact(in bytes: [UInt8], _ body: (String, Fact) -> Void) {
+        var reader = WireReader(bytes)
+        try? read(&reader, body)
+    }
+
+    private static func read(_ reader: inout WireReader, _ body: (String, Fact) -> Void) throws {
         while reader.remainingCount > 0 {
             let time = min(max(0, try reader.signed()), Self.timeMax) * millisecond
             for _ in 0..<(try reader.count(minimumBytes: 2)) {
                 let item = try reader.text()
-                let value = try reader.value(String?.self)
-                guard wanted == nil || item == wanted else { continue }
-                items[item, default: []].append(Fact(since: time, value: value))
+                let value = try Bool(from: &reader) ? reader.text() : nil
+                body(item, Fact(since: time, value: value))
             }
         }
     }

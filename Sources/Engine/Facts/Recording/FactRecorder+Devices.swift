@@ -14,14 +14,16 @@ extension FactRecorder {
         let device = observed.device
         guard !isFull || log[device.agent].isDevice else { return }
         recordNames(of: observed, since: namesSince, at: now)
-        let ages = PortAges(log[device.agent].only(.names), unobserved: unobservedTimes[device.agent], now: now)
-        recordKinds(of: observed, ages, at: now)
+        let ages = PortAges(log[device.agent], unobserved: unobservedTimes[device.agent], now: now)
+        recordKinds(of: observed, at: now)
 
         /// - Parameter isComplete: whether an empty value means that there is none.
         func record(_ attribute: Attribute, _ values: [UInt32: String?], hasSource: Bool, isComplete: Bool) {
             guard isNewInput(values, hasSource, isComplete, for: attribute, of: device.agent) else { return }
             update(attribute, of: device.agent, at: now) { update in
                 for (ifIndex, value) in values where isComplete || value?.nonEmpty != nil {
+                    // An empty value is recorded only where it replaces another.
+                    if value == nil, update.known.items.isEmpty { continue }
                     let item = String(ifIndex)
                     update.set(
                         item, to: value ?? "", since: ages.renaming(of: item), appeared: ages.appearance(of: item))
@@ -61,9 +63,13 @@ extension FactRecorder {
         let hasAllNames = observed.isComplete && device.hasDescriptions
         var names = device.ports.mapValues(\.names)
         names[0] = device.names
-        guard isNewInput(names, hasAllNames, for: .names, of: device.agent) else { return }
-        update(.names, of: device.agent, at: now) { update in
-            for (ifIndex, current) in names {
+        // The line break records that an item without names exists.
+        let texts = names.mapValues { String(lines: $0).nonEmpty ?? "\n" }
+        guard isNewInput(texts.mapValues { $0 }, hasAllNames, for: .names, of: device.agent) else { return }
+        let changed = Series.ports(in: log[device.agent].bytes(of: .names), differingFrom: texts, at: now)
+        update(.names, of: device.agent, ports: changed, at: now) { update in
+            for ifIndex in changed {
+                guard let current = names[ifIndex] else { continue }
                 let item = String(ifIndex)
                 let known = update.value(of: item)?.lines
                 let hasNoNewName = known.map { current.allSatisfy($0.contains) } ?? false
@@ -71,18 +77,21 @@ extension FactRecorder {
                 // A worker may have reported a renaming that is newer than this observation.
                 let isOutdated: Bool = known != current && update.known[item].last?.since ?? 0 > now + Self.instantMax
                 if isOutdated, update.known[item].timeline[now].lines == current { continue }
-                // The line break records that an item without names exists.
-                update.set(item, to: String(lines: current).nonEmpty ?? "\n", since: since)
+                update.set(item, to: texts[ifIndex], since: since)
             }
         }
     }
 
-    private mutating func recordKinds(of observed: ObservedDevice, _ ages: PortAges, at now: Int64) {
+    private mutating func recordKinds(of observed: ObservedDevice, at now: Int64) {
         let ports = observed.device.ports
         lazy var currentNames = Set(ports.values.flatMap(\.names))
-        update(.kind, of: observed.device.agent, at: now) { update in
-            for (ifIndex, port) in ports {
-                guard let kind = port.labels[ModelLabel.kind.rawValue] else { continue }
+        let agent = observed.device.agent
+        let kinds = ports.compactMapValues { $0.labels[ModelLabel.kind.rawValue] }
+        let changed = Series.ports(in: log[agent].bytes(of: .kind), differingFrom: kinds, at: now)
+        let ages = PortAges(log[agent], ports: changed, unobserved: unobservedTimes[agent], now: now)
+        update(.kind, of: agent, ports: changed, at: now) { update in
+            for ifIndex in changed {
+                guard let kind = kinds[ifIndex] else { continue }
                 let item = String(ifIndex)
                 // The samples that show a kind take a while after each restart.
                 if kind == Kind.unknown, update.value(of: item) ?? Kind.unused != Kind.unused { continue }
@@ -148,16 +157,19 @@ enum Kind {
 
 /// The other attributes of a new or renumbered port are found some time after its name.
 final class PortAges {
-    private let subject: Subject
+    private let encodedNames: [UInt8]
+    /// The only ports that are looked up; nil for all.
+    private let ports: Set<UInt32>?
     private let unobserved: ClosedRange<Int64>?
     private let now: Int64
-    private(set) lazy var names = subject[.names]
+    private(set) lazy var names = ports.map { Series(encodedNames, ports: $0) } ?? Series(encodedNames)
 
     static let delayMax = 10 * minute
 
-    init(_ subject: Subject, unobserved: ClosedRange<Int64>?, now: Int64) {
+    init(_ subject: Subject, ports: Set<UInt32>? = nil, unobserved: ClosedRange<Int64>?, now: Int64) {
         self.unobserved = unobserved.flatMap { now - $0.upperBound < Self.delayMax ? $0 : nil }
-        self.subject = subject
+        encodedNames = subject.bytes(of: .names)
+        self.ports = ports
         self.now = now
     }
 

@@ -49,24 +49,35 @@ package struct FactRecorder: Sendable {
     }
 
     mutating func append(_ series: Series, to attribute: Attribute, of address: IPAddress) {
+        guard !series.items.isEmpty else { return }
         var facts = FactLog()
         facts.append(series.bytes, to: attribute.rawValue, of: address)
         append(facts)
     }
 
+    /// - Parameter ports: the only ones that `body` reads and sets; nil for all.
     mutating func update(
-        _ attribute: Attribute, of address: IPAddress, at now: Int64, _ body: (inout SeriesUpdate) -> Void
+        _ attribute: Attribute, of address: IPAddress, ports: Set<UInt32>? = nil, at now: Int64,
+        _ body: (inout SeriesUpdate) -> Void
     ) {
-        var update = SeriesUpdate(known: log[address][attribute], attribute, now: now)
+        guard ports?.isEmpty != true else { return }
+        let known = ports.map { Series(log[address].bytes(of: attribute), ports: $0) } ?? log[address][attribute]
+        var update = SeriesUpdate(known: known, attribute, now: now)
         body(&update)
         append(update.added, to: attribute, of: address)
     }
 
     /// Most observations change one attribute of a device, so the others need not be decoded.
-    mutating func isNewInput(_ input: some Hashable, _ flags: Bool..., for attribute: Attribute, of agent: IPAddress)
+    mutating func isNewInput(
+        _ values: [UInt32: String?], _ flags: Bool..., for attribute: Attribute, of agent: IPAddress
+    )
         -> Bool
     {
-        let digest = [input.hashValue, flags.hashValue].hashValue
+        let entries = values.digest { ifIndex, value, hasher in
+            hasher.combine(UInt64(ifIndex))
+            hasher.combine(text: value)
+        }
+        let digest = entries ^ flags.hashValue
         return digests[agent, default: [:]].updateValue(digest, forKey: attribute) != digest
     }
 

@@ -1,8 +1,9 @@
 // What the leader knows about a device at one moment.
 
+internal import Bytes
 package import Definitions
 
-package struct ObservedDevice: Hashable, Sendable {
+package struct ObservedDevice: Equatable, Sendable {
     /// It has the labels of the network model, and no others.
     let device: LabeledDevice
     /// The same device with only its imported labels; nil while an import is expected.
@@ -23,4 +24,20 @@ package struct ObservedDevice: Hashable, Sendable {
     package var identity: String?
 
     package init(_ device: LabeledDevice) { self.device = device }
+
+    /// A hash of all properties, which shows whether the device has changed.
+    package var digest: Int {
+        var hasher = Hasher()
+        hasher.combine([device.digest, imported?.digest])
+        hasher.combine([hasImport, hasSNMP, isComplete, hasCurrentPorts])
+        let lags = lags.digest { ifIndex, lag, hasher in
+            hasher.combine(UInt64(ifIndex))
+            hasher.combine(lag.map { UInt64($0) } ?? .max)
+        }
+        hasher.combine(lags)
+        hasher.combine(links)
+        hasher.combine(formerLinks)
+        hasher.combine(identity)
+        return hasher.finalize()
+    }
 }

@@ -94,7 +94,9 @@ struct Suspects {
         let start = isStalled ? job.active.upperBound : job.slowedSince ?? report.time
         let isEarly = !isStalled && suspects.isEmpty && report.time - start < Suspects.rule.wait.length()
         let ports = job.pathPorts(in: report.survey)
-        let checked = ports.filter(report.survey.hasCounters(_:))
+        let checked = ports.filter {
+            report.survey.reportingMembers(of: $0).contains { report.survey.hasCounters(at: $0) }
+        }
         // Without hosts, the fault may be on another rail. And a port's problem ends when a checkpoint leaves it idle
         // for two polls.
         let hasAllRails = job.isWorkload || !job.hosts.isEmpty

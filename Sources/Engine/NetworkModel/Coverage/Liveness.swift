@@ -46,8 +46,9 @@ package struct Liveness: Sendable {
         newestArrival = max(previous, devices.map { min($0.lastArrival, now) }.max() ?? .min)
         listeningSince = min(listeningSince, now)
         for device in devices { note(device, before[device.agent], at: now) }
-        for (agent, record) in inventory.switches {
-            if contacts[agent] == nil {
+        let intervals = inventory.switches.map { (agent: $0, interval: $1.pollingInterval) }
+        for (agent, interval) in intervals {
+            if contacts[agent] == nil, let record = inventory.switches[agent] {
                 var contact =
                     before[agent]
                     ?? Contact(
@@ -60,7 +61,6 @@ package struct Liveness: Sendable {
             }
             // A poll that was due while nobody was heard does not count. This applies once, or an idle network would
             // hide its silence forever.
-            let interval = record.pollingInterval
             if previous > .min, newestArrival - previous > interval, let contact = contacts[agent],
                 contact.unobservableUntil <= contact.lastArrival + interval, contact.lastArrival <= previous
             {

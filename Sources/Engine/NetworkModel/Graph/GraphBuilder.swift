@@ -214,17 +214,18 @@ package struct GraphBuilder: Sendable {
     private mutating func agentsChangedUnread(
         _ devices: [DeviceState], _ polled: [IPAddress: PolledDevice], at now: Int64
     ) -> [IPAddress] {
-        devices.compactMap { device in
-            var version = versions[device.agent] ?? Version()
-            let isSilent = device.isSilent(at: now)
-            let walked = polled[device.agent]?.neighbors.last?.neighbor.seen
+        devices.indices.compactMap { index in
+            let agent = devices[index].agent
+            var version = versions[agent] ?? Version()
+            let isSilent = devices[index].isSilent(at: now)
+            let walked = polled[agent]?.neighbors.last?.neighbor.seen
             guard isSilent != version.isSilent || walked != version.walked else { return nil }
             // Its ports were ignored while it was silent.
             if version.isSilent, !isSilent { version.revision = nil }
             version.isSilent = isSilent
             version.walked = walked
-            versions[device.agent] = version
-            return device.agent
+            versions[agent] = version
+            return agent
         }
     }
 
@@ -333,8 +334,9 @@ package struct GraphBuilder: Sendable {
             }
             if devices[index].hostName == nil { devices[index].hostName = stored.switches[agent]?.hostName }
         }
-        let absent = stored.switches.filter { !agents.contains($0.key) }.map { agent, record in
-            lastKnown(agent)
+        let absent = stored.switches.keys.compactMap { agent -> DeviceState? in
+            guard !agents.contains(agent), let record = stored.switches[agent] else { return nil }
+            return lastKnown(agent)
                 ?? DeviceState(
                     agent: agent, firstArrival: record.firstSeen, lastArrival: record.lastSeen,
                     pollingInterval: record.pollingInterval,

@@ -19,7 +19,11 @@ package struct Endpoint: Hashable, Comparable, Sendable {
 
     package static func < (a: Endpoint, b: Endpoint) -> Bool { (a.device, a.ifIndex) < (b.device, b.ifIndex) }
 
-    package func hash(into hasher: inout Hasher) { hasher.combine(UInt64(deviceIndex) << 32 | UInt64(ifIndex)) }
+    private var bits: UInt64 { UInt64(deviceIndex) << 32 | UInt64(ifIndex) }
+
+    package func hash(into hasher: inout Hasher) { hasher.combine(bits) }
+
+    package func _rawHashValue(seed: Int) -> Int { KeyedHasher.hash(bits, seed: seed) }
 }
 
 package struct Inventory: Sendable {
@@ -76,7 +80,9 @@ package struct Inventory: Sendable {
     /// - Parameter formerLAGs: by member. Some agents omit the LAG while a member is down.
     mutating func updateLAGs(of device: Int, formerLAGs: [UInt32: UInt32]) {
         var found: [Endpoint: [Endpoint]] = [:]
-        for port in devices[device].ports {
+        let ports = devices[device].ports
+        for index in ports.indices where ports[index].details != nil || !formerLAGs.isEmpty {
+            let port = ports[index]
             let former = port.counters.status == .up ? nil : formerLAGs[port.ifIndex]
             guard let lag = port.aggregation?.ifIndex ?? former, lag != port.ifIndex else { continue }
             let member = Endpoint(device: device, ifIndex: port.ifIndex)
@@ -112,6 +118,8 @@ package struct Inventory: Sendable {
         index(of: endpoint).map { devices[endpoint.device].ports[$0].counters }
     }
 
+    package func isSilent(_ device: Int, at now: Int64) -> Bool { devices[device].isSilent(at: now) }
+
     /// The members of a LAG, or else the port itself.
     package func physicalPorts(_ endpoint: Endpoint) -> [Endpoint] { lags[endpoint] ?? [endpoint] }
 
@@ -138,7 +146,9 @@ package struct Inventory: Sendable {
     }
 
     package func location(_ endpoint: Endpoint) -> NetworkLocation {
-        let node = index(of: endpoint).flatMap { devices[endpoint.device].ports[$0].node }
+        let node = index(of: endpoint).flatMap { index in
+            devices[endpoint.device].ports[index].details == nil ? nil : devices[endpoint.device].ports[index].node
+        }
         var location = NetworkLocation(
             agent: devices[endpoint.device].agent, node: node ?? names[endpoint.device], ifIndex: endpoint.ifIndex,
             port: portName(endpoint))
@@ -186,7 +196,7 @@ extension DeviceState {
 
     /// Whether it has missed two polls. Without counters, silence means nothing: an idle switch has no packets to
     /// sample.
-    package func isSilent(at now: Int64) -> Bool {
+    @inline(__always) package func isSilent(at now: Int64) -> Bool {
         pollingInterval > 0 && now - lastArrival > silenceLimit(pollingInterval)
     }
 }

@@ -60,6 +60,13 @@ struct PortReferences: Sendable {
         return entries[entries.range(of: UInt64(port.ifIndex)) { UInt64($0.ifIndex) }]
     }
 
+    /// The target of the last reference at a port.
+    func lastTarget(at port: Endpoint) -> Endpoint? {
+        let end = byDevice[port.device].lowerBound(of: UInt64(port.ifIndex) + 1) { UInt64($0.ifIndex) }
+        guard end > 0, byDevice[port.device][end - 1].ifIndex == port.ifIndex else { return nil }
+        return byDevice[port.device][end - 1].target
+    }
+
     func ports(of device: Int) -> [Endpoint] { byDevice[device].map { Endpoint(device: device, ifIndex: $0.ifIndex) } }
 
     mutating func insert(_ target: Endpoint, at port: Endpoint) {
@@ -100,18 +107,21 @@ package struct LinkTable: Sequence, Sendable {
 
     /// The link at a port or at its LAG.
     package subscript(at port: Endpoint) -> FabricLink? {
-        guard let first = firstEnds[port].last?.target, let index = index(of: first) else { return nil }
+        guard let first = firstEnds.lastTarget(at: port), let index = index(of: first) else { return nil }
         return byDevice[first.device][index]
     }
 
+    /// Whether there is a link at a port or at its LAG.
+    package func hasLink(at port: Endpoint) -> Bool { firstEnds.lastTarget(at: port) != nil }
+
     /// Whether current evidence shows a link at a port or at its LAG.
     func isConfirmed(at port: Endpoint) -> Bool {
-        guard let first = firstEnds[port].last?.target, let index = index(of: first) else { return false }
+        guard let first = firstEnds.lastTarget(at: port), let index = index(of: first) else { return false }
         return !byDevice[first.device][index].isRemembered
     }
 
     /// The ends of the link at a port, without copying its name and evidence.
-    func ends(at port: Endpoint) -> Ends? { firstEnds[port].last.flatMap { ends(startingAt: $0.target) } }
+    func ends(at port: Endpoint) -> Ends? { firstEnds.lastTarget(at: port).flatMap { ends(startingAt: $0) } }
 
     private func ends(startingAt first: Endpoint) -> Ends? {
         index(of: first).map { Ends(first: first, second: byDevice[first.device][$0].second) }
@@ -163,7 +173,7 @@ package struct LinkTable: Sequence, Sendable {
 
     /// The device at the other end of the link at a port or at its LAG.
     func peerDevice(at port: Endpoint) -> Int? {
-        guard let first = firstEnds[port].last?.target else { return nil }
+        guard let first = firstEnds.lastTarget(at: port) else { return nil }
         return first.device == port.device ? ends(startingAt: first)?.second?.device : first.device
     }
 

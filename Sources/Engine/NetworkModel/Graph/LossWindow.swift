@@ -50,7 +50,8 @@ package struct LossWindow: Sendable {
             sent = sent + slot.sent
             lost = lost + slot.sent - slot.received
             peak = max(peak, slot.sent, slot.received)
-            let third = 3 * index / slots.count
+            // The same as `3 * index / slots.count`, whose division takes longer than the rest of the loop.
+            let third = 3 * index < slots.count ? 0 : 3 * index < 2 * slots.count ? 1 : 2
             thirds[third] += slot.sent - slot.received
             sentInThirds[third] += slot.sent
             lengths[third] += Double(slotLength)
@@ -120,18 +121,19 @@ extension LossWindow {
 
 extension Inventory {
     func hasSeries(_ end: Endpoint) -> Bool {
-        !devices[end.device].series.isEmpty || physicalPorts(end).allSatisfy { farSeries[$0] != nil }
+        !devices[end.device].series.isEmpty || lags[end]?.allSatisfy { farSeries[$0] != nil } ?? (farSeries[end] != nil)
     }
 
     /// The loss windows, from the shortest to the longest; empty if the ends cannot be compared.
     package func lossWindows(from sender: Endpoint, to receiver: Endpoint) -> [LossWindow] {
         // Servers count offloaded segments as one packet, and the members of an MLAG lead to different switches.
-        let senders = physicalPorts(sender).compactMap(series)
-        let receivers = physicalPorts(receiver).compactMap(series)
-        guard !devices[sender.device].isHost, !devices[receiver.device].isHost, !senders.isEmpty,
-            senders.count == receivers.count
-        else { return [] }
-        let ports = senders + receivers
+        guard !devices[sender.device].isHost, !devices[receiver.device].isHost else { return [] }
+        var ports: [(series: PacketSeries, polled: Int64)] = []
+        ports.reserveCapacity(2)
+        appendSeries(of: sender, to: &ports)
+        let senderCount = ports.count
+        appendSeries(of: receiver, to: &ports)
+        guard senderCount > 0, ports.count == 2 * senderCount else { return [] }
         let pollingSeconds = Double(ports.reduce(0) { max($0, $1.series.longestInterval) })
         // A port that has only ever reported zeros may not count at all.
         guard ports.allSatisfy({ $0.series.longestInterval > 0 }) else { return [] }
@@ -145,11 +147,8 @@ extension Inventory {
             guard common.count >= LossWindow.lengths[0] else { continue }
             slots.removeAll(keepingCapacity: true)
             slots += repeatElement((sent: 0.0, received: 0.0), count: common.count)
-            for (sender, receiver) in zip(senders, receivers) {
-                for (index, number) in common.enumerated() {
-                    slots[index].sent += Double(sender.series.packets(inSlot: number, level: level).sent)
-                    slots[index].received += Double(receiver.series.packets(inSlot: number, level: level).received)
-                }
+            for index in ports.indices {
+                ports[index].series.addPackets(inSlots: common, level: level, asSender: index < senderCount, to: &slots)
             }
             let length = PacketSeries.slotLength(level: level)
             for count in LossWindow.lengths where count <= slots.count {
@@ -170,7 +169,10 @@ extension Inventory {
                 return share * Double(port.series.packets(inSlot: common.upperBound, level: 0)[keyPath: count])
             }
             slots.append(
-                (senders.reduce(0) { $0 + part($1, \.sent) }, receivers.reduce(0) { $0 + part($1, \.received) }))
+                (
+                    ports[..<senderCount].reduce(0) { $0 + part($1, \.sent) },
+                    ports[senderCount...].reduce(0) { $0 + part($1, \.received) }
+                ))
             windows.append(
                 LossWindow(
                     slots[...], end: end, slotLength: length, pollingSeconds: pollingSeconds,
@@ -179,6 +181,14 @@ extension Inventory {
         // An agent that captures only received packets, as pmacct may, counts none as sent.
         let isUncounted = windows.allSatisfy { $0.sent == 0 } && windows.contains { -$0.lost > $0.detectable }
         return isUncounted ? [] : windows
+    }
+
+    private func appendSeries(of end: Endpoint, to all: inout [(series: PacketSeries, polled: Int64)]) {
+        if let members = lags[end] {
+            all += members.compactMap { series($0) }
+        } else if let own = series(end) {
+            all.append(own)
+        }
     }
 
     /// nil unless its packet counts have just been read.

@@ -14,17 +14,23 @@ extension NetworkGraph {
     }
 
     package func kind(of end: Endpoint) -> PortKind {
-        let device = inventory.devices[end.device]
-        if let stated = statedKinds[device.agent]?[end.ifIndex] { return stated }
-        if inventory.lags[end] != nil || device.facts?.aggregates.contains(end.ifIndex) == true { return .lag }
-        if let peer = peerDevice(end) { return device.isHost || inventory.devices[peer].isHost ? .host : .fabric }
-        if device.facts?.virtualPorts.contains(end.ifIndex) == true { return .virtual }
-        guard let port = inventory[end] else { return .unknown }
-        let isDown = port.counters.status == .down || port.counters.status == .disabled
-        let wasUsed = port.counters.hasChanged || usedPorts[device.agent]?.contains(end.ifIndex) == true
-        if isDown, !wasUsed, links[at: end] == nil { return .unused }
-        let facesServer = port.frames.isPointToPoint && serverAddresses.contains(port.frames.pair.remote)
-        return device.isHost || facesServer || port.frames.comeFromOneHost ? .host : .unknown
+        // Labels call this for every port, so it copies neither the device nor the port.
+        let agent = inventory.devices[end.device].agent
+        let isHost = inventory.devices[end.device].isHost
+        if let stated = statedKinds[agent]?[end.ifIndex] { return stated }
+        if inventory.lags[end] != nil { return .lag }
+        if inventory.devices[end.device].facts?.aggregates.contains(end.ifIndex) == true { return .lag }
+        if let peer = peerDevice(end) { return isHost || inventory.devices[peer].isHost ? .host : .fabric }
+        if inventory.devices[end.device].facts?.virtualPorts.contains(end.ifIndex) == true { return .virtual }
+        guard let index = inventory.index(of: end) else { return .unknown }
+        let poll = inventory.devices[end.device].ports[index].counters
+        if poll.status == .down || poll.status == .disabled {
+            let wasUsed = poll.hasChanged || usedPorts[agent]?.contains(end.ifIndex) == true
+            if !wasUsed, links[at: end] == nil { return .unused }
+        }
+        let frames = inventory.devices[end.device].ports[index].frames
+        let facesServer = frames.isPointToPoint && serverAddresses.contains(frames.pair.remote)
+        return isHost || facesServer || frames.comeFromOneHost ? .host : .unknown
     }
 
     /// Evidence takes precedence over the configuration, which may be miscabled.

@@ -63,6 +63,12 @@ extension StoredInventory {
 extension StoredInventory.Switch {
     private static let formerLinksMax = 256
 
+    /// - Returns: `firstSeen`, for which a second access would copy the record.
+    mutating func noteSeen(at arrival: Int64) -> Int64 {
+        lastSeen = arrival
+        return firstSeen
+    }
+
     mutating func add(_ link: StoredInventory.FormerLink) {
         formerLinks = (formerLinks + [link]).ordered { ($0.until, $0.ifIndex) < ($1.until, $1.ifIndex) }.suffix(
             Self.formerLinksMax)

@@ -114,11 +114,10 @@ package struct StoredInventory: Sendable {
     }
 
     package mutating func note(arrival: Int64, from agent: IPAddress) {
-        guard let index = switches.index(forKey: agent) else { return }
-        switches.values[index].lastSeen = arrival
+        guard let firstSeen = switches[agent]?.noteSeen(at: arrival) else { return }
         // After the clock was set back, the switch would otherwise seem to be its own successor, or a new
         // agent that may yet turn out to be a server.
-        if switches.values[index].firstSeen > arrival {
+        if firstSeen > arrival {
             change(agent) { $0.firstSeen = max(0, arrival - $0.pollingInterval) }
         }
         if let last = written[agent], abs(arrival - last) > StoredInventory.refreshInterval { changed.insert(agent) }
@@ -237,6 +236,7 @@ package struct StoredInventory: Sendable {
     /// Stores the links that the graph has confirmed at some ports, and removes those that they replace.
     mutating func remember(linksAt ports: [Endpoint], of graph: NetworkGraph) {
         let inventory = graph.inventory
+        guard !ports.isEmpty else { return }
         for port in ports { review(linkAt: port, in: graph) }
         var count = linkCount
         for port in ports {

@@ -19,9 +19,11 @@ extension FabricReport {
         guard let state = state(of: device.agent) else { return observed }
         observed.links[0] = state.node
         observed.lags.reserveCapacity(state.ports.count)
-        for port in state.ports where port.counters.polled > 0 || state.sendsOnlySamples {
-            observed.lags.updateValue(nil, forKey: port.ifIndex)
-            observed.links[port.ifIndex] = port.link
+        let sendsOnlySamples = state.sendsOnlySamples
+        for index in state.ports.indices where state.ports[index].counters.polled > 0 || sendsOnlySamples {
+            let ifIndex = state.ports[index].ifIndex
+            observed.lags.updateValue(nil, forKey: ifIndex)
+            if state.ports[index].details != nil { observed.links[ifIndex] = state.ports[index].link }
         }
         for lag in state.facts?.aggregates ?? [] { observed.lags[lag] = lag }
         for (lag, members) in device.lags {

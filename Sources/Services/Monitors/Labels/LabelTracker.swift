@@ -43,6 +43,8 @@ struct LabelTracker {
     private var imported: ImportedLabels?
     private var labeler = Labeler()
     private var records: [IPAddress: Record] = [:]
+    /// The agents whose records have settled inputs.
+    private var settled: Set<IPAddress> = []
     private var retention = LabelRetention()
     private var placements: (revision: Int?, byAgent: [IPAddress: SwitchPlacement]) = (nil, [:])
     /// The devices that the current pass has yet to compare.
@@ -88,6 +90,7 @@ struct LabelTracker {
         if newImport == nil { prefixes.merge(retention.retained(of: table.prefixes)) { $0.inheriting($1) } }
         table.prefixes = PrefixLabels(prefixes.filter { !$0.value.isEmpty })
         records = [:]
+        settled = []
         pending = []
         isCurrent = false
         return true
@@ -99,6 +102,7 @@ struct LabelTracker {
         let generation = facts.loaded?.generation
         guard exchange(&factGeneration, with: generation) != generation else { return }
         records = [:]
+        settled = []
         pending = []
         isCurrent = false
         hasRecordedDepartures = false
@@ -138,6 +142,7 @@ struct LabelTracker {
                 }
                 table.devices[agent] = nil
                 records[agent] = nil
+                settled.remove(agent)
                 placements.byAgent[agent] = nil
             } else {
                 agents.insert(agent)
@@ -146,7 +151,7 @@ struct LabelTracker {
         let takesTurns = survey.portCount > DeviceReader.pageSize
         pending = agents.filter { agent in
             let hasTurn = (agent.stableHash &+ UInt64(pass)).isMultiple(of: Self.passesPerTurn)
-            return !takesTurns || hasTurn || records[agent]?.inputs.isSettled != true
+            return !takesTurns || hasTurn || !settled.contains(agent)
         }
         guard knowsAllAgents, !exchange(&hasRecordedDepartures, with: true) else { return }
         facts?.record { recorder in
@@ -174,8 +179,9 @@ struct LabelTracker {
         device.hasDescriptions = !expectsSNMP || polled != nil
         var observed = report.observe(device)
         var record = Record(
-            inputs: inputs, polled: polled, digest: observed.hashValue, pass: pass, outcomes: previous?.outcomes ?? [:])
+            inputs: inputs, polled: polled, digest: observed.digest, pass: pass, outcomes: previous?.outcomes ?? [:])
         defer { records[agent] = record }
+        if inputs.isSettled { settled.insert(agent) } else { settled.remove(agent) }
         guard record.digest != previous?.digest || inputs.isSettled != previous?.inputs.isSettled else { return }
         observed.hasSNMP = polled != nil
         observed.hasImport = imported?.devices.isEmpty == false
@@ -196,15 +202,17 @@ struct LabelTracker {
 
     private func inputs(of agent: IPAddress, _ report: FabricReport, polled: DeviceNames?, expectsSNMP: Bool) -> Inputs
     {
-        let index = report.survey.inventory.indexOfAgent[agent]
-        let state = index.map { report.survey.inventory.devices[$0] }
-        let stored = report.liveness.inventory.switches[agent]
+        let index = report.survey.graph.inventory.indexOfAgent[agent]
+        let state = index.map { report.survey.graph.inventory.devices[$0] }
+        let stored = report.liveness.inventory.switches[agent].map {
+            (node: $0.node, hostName: $0.hostName, past: $0.past)
+        }
         let reported = [state?.node, state?.hostName, polled?.systemName].compactMap(\.self)
         let isReporting = state?.isSilent(at: report.time) == false
         let wasPolled = state.map { $0.hasPolledAllPorts || $0.lastArrival - $0.firstArrival > Self.settlingTime }
         let hasAllPorts = isReporting && wasPolled == true
         let awaitsName = expectsSNMP && polled == nil && reported.isEmpty
-        let revision = index.map(report.survey.revision)
+        let revision = index.map { report.survey.revision(of: $0) }
         return Inputs(
             portsRevision: revision?.ports, neighborsRevision: revision?.neighbors,
             names: reported.isEmpty ? [stored?.node, stored?.hostName].compactMap(\.self) : reported,
@@ -224,13 +232,22 @@ extension LabeledDevice {
             let state = graph.inventory.devices[index]
             ports.reserveCapacity(state.ports.count)
             if state.isHost { labels[ModelLabel.tier.rawValue] = "host" }
-            for port in state.ports { ports[port.ifIndex, default: Port()].names = port.name.map { [$0] } ?? [] }
+            var last: (kind: PortKind, labels: LabelSet)?
+            func labelsOfPort(_ ifIndex: UInt32) -> LabelSet {
+                let kind = graph.kind(of: Endpoint(device: index, ifIndex: ifIndex))
+                // Neighboring ports are mostly of one kind, and hashing a kind hashes its name.
+                if kind != last?.kind { last = (kind, Self.kindLabels[kind] ?? [:]) }
+                return last?.labels ?? [:]
+            }
+            for position in state.ports.indices {
+                var port = Port()
+                if let name = state.ports[position].name { port.names = [name] }
+                port.labels = labelsOfPort(state.ports[position].ifIndex)
+                ports[state.ports[position].ifIndex] = port
+            }
             for lag in graph.inventory.lagsOfDevice[index] {
                 lags[lag.ifIndex] = graph.inventory.physicalPorts(lag).map(\.ifIndex)
-            }
-            for ifIndex in Array(ports.keys) + lags.keys {
-                let kind = graph.kind(of: Endpoint(device: index, ifIndex: ifIndex))
-                ports[ifIndex, default: Port()].labels = Self.kindLabels[kind] ?? [:]
+                ports[lag.ifIndex, default: Port()].labels = labelsOfPort(lag.ifIndex)
             }
         }
         // Samples may also name ports that are no data sources.

@@ -46,7 +46,8 @@ struct DeviceEvidence: Sendable {
         identities = [EvidenceKey(hashing: device.agent)] + names.compactMap { $0.map(EvidenceKey.init(name:)) }
         identities += (device.adapters.map(\.mac) + [polled?.chassisMAC].compactMap(\.self)).map { EvidenceKey($0) }
         guard !device.isHost else { return }
-        for port in device.ports {
+        for index in device.ports.indices where device.ports[index].details != nil {
+            let port = device.ports[index]
             if let lacp = port.lacp { identities.append(EvidenceKey(hashing: [lacp.local, lacp.remote])) }
             if let systems = port.lagSystems { identities.append(EvidenceKey(hashing: systems)) }
         }
@@ -79,7 +80,9 @@ struct DeviceEvidence: Sendable {
     /// nil if nothing has changed.
     func change(since old: DeviceEvidence) -> Change? {
         guard digest == old.digest, listsPortAddresses == old.listsPortAddresses else {
-            return Change(ports: nil, keys: old.keys + keys, added: keys, vacated: old.keys)
+            let (before, after) = (old.keys, keys)
+            guard before != after else { return Change(ports: nil, keys: after) }
+            return Change(ports: nil, keys: before + after, added: after, vacated: before)
         }
         guard receptions != old.receptions else { return nil }
         var change = Change(ports: [], keys: listsPortAddresses ? identities : [])
@@ -117,8 +120,10 @@ struct DeviceEvidence: Sendable {
         hasher.combine(device.hasPolledAllPorts)
         hasher.combine(discovery.stored.switches[device.agent]?.lagOfMember)
         var mayBeRecabled = false
-        for port in device.ports {
-            let isRecent = Self.isRecent(port.counters, discovery)
+        for index in device.ports.indices {
+            let isRecent = Self.isRecent(device.ports[index].counters, discovery)
+            guard isRecent || device.ports[index].details != nil else { continue }
+            let port = device.ports[index]
             func combine(seen: Int64) {
                 hasher.combine(discovery.isCurrent(seen, port.counters))
                 if isRecent { hasher.combine(seen) }
@@ -164,15 +169,18 @@ extension LLDPNeighbor {
 extension DeviceState {
     /// A hash of what the graph is built from: names, ports and their status, LAGs and configured links.
     var outline: Int {
-        var hasher = Hasher()
-        hasher.combine([hostName, node])
-        hasher.combine([isHost, pollingInterval > 0])
-        for port in ports {
-            hasher.combine(port.ifIndex)
-            hasher.combine(port.name)
-            hasher.combine(port.counters.statusSince)
-            if let link = port.link { hasher.combine(link) }
-            if let aggregation = port.aggregation { hasher.combine(aggregation) }
+        var hasher = KeyedHasher()
+        hasher.combine(text: hostName)
+        hasher.combine(text: node)
+        hasher.combine(isHost ? 1 : 0)
+        hasher.combine(pollingInterval > 0 ? 1 : 0)
+        for index in ports.indices {
+            hasher.combine(UInt64(ports[index].ifIndex))
+            hasher.combine(text: ports[index].name)
+            hasher.combine(UInt64(bitPattern: ports[index].counters.statusSince))
+            guard ports[index].details != nil else { continue }
+            if let link = ports[index].link { hasher.combine(text: link) }
+            if let aggregation = ports[index].aggregation { hasher.combine(hash: aggregation.hashValue) }
         }
         return hasher.finalize()
     }

@@ -21,6 +21,8 @@ struct DiscoveredLinks: Sendable {
     private(set) var examinedPorts = 0
     /// These are indexed like the inventory's `devices`. Proposals are ordered by their origin.
     private var evidence: [DeviceEvidence] = [], findings: [LinkSearch.Findings] = []
+    /// Whether any proposal of each device waits for packet counts.
+    private var hasUnconfirmed: [Bool] = []
     private var index = EvidenceIndex()
     /// The origins of the proposals that point to each port.
     private var origins = PortReferences()
@@ -39,7 +41,7 @@ struct DiscoveredLinks: Sendable {
     }
 
     var devicesWithUnconfirmedLinks: [Int] {
-        findings.indices.filter { findings[$0].proposals.contains { $0.isUnconfirmed } }
+        hasUnconfirmed.indices.filter { hasUnconfirmed[$0] }
     }
 
     /// The ports whose packet counts decide about the links of some devices.
@@ -148,9 +150,11 @@ struct DiscoveredLinks: Sendable {
     private mutating func replaceEvidence(of device: Int, with current: DeviceEvidence) -> DeviceEvidence.Change? {
         guard let change = current.change(since: evidence[device]) else { return nil }
         // Another of its addresses or names may have the same key.
-        let present = change.vacated.isEmpty ? [] : current.keys.map(\.bits).sorted()
-        for key in change.vacated where !present.includes(key.bits) { index.remove(key, of: device) }
-        for key in change.added { index.insert(key, of: device) }
+        let present = EvidenceKeySet(change.vacated.isEmpty ? [] : current.keys)
+        for key in change.vacated where !present.contains(key) { index.remove(key, of: device) }
+        // The index is not in the cache, and has most of the keys of a device that has changed entirely.
+        let indexed = EvidenceKeySet(change.ports == nil ? change.vacated : [])
+        for key in change.added where !indexed.contains(key) { index.insert(key, of: device) }
         changedKeys += change.keys
         evidence[device] = current
         return change
@@ -161,6 +165,7 @@ struct DiscoveredLinks: Sendable {
         let old = findings[device].proposals
         let new = proposals.sorted { $0.origin < $1.origin }
         findings[device].proposals = new
+        hasUnconfirmed[device] = new.contains { $0.isUnconfirmed }
         let differing = old.missing(in: new) + new.missing(in: old)
         for proposal in differing {
             origins.remove(proposal.origin, at: proposal.target)
@@ -192,6 +197,7 @@ struct DiscoveredLinks: Sendable {
                 return UnresolvedPort(end: end, neighbor: neighbor, mirror: old.mirror.flatMap { shift($0) })
             }
         }
+        hasUnconfirmed = findings.map { $0.proposals.contains { $0.isUnconfirmed } }
         return orphans.compactMap { shift($0) }
     }
 }

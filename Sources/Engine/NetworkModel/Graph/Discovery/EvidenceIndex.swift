@@ -18,6 +18,8 @@ struct EvidenceKey: Hashable, Sendable {
 
     init(hashing value: some Hashable) { bits = UInt32(truncatingIfNeeded: value.hashValue) }
     init(name: String) { self.init(hashing: HostName(name).label) }
+
+    func _rawHashValue(seed: Int) -> Int { KeyedHasher.hash(UInt64(bits), seed: seed) }
 }
 
 /// A set that is tested much more often than it has members.
@@ -26,11 +28,13 @@ struct EvidenceKeySet {
     private var slots: [UInt32]
     /// One bit for each key modulo its size, which rules out most other keys and fits in the cache.
     private var filter: [UInt64]
+    private let hasZero: Bool
     let isEmpty: Bool
 
     init(_ members: [EvidenceKey]) {
         func powerOfTwo(above count: Int) -> Int { 1 << (Int.bitWidth - count.leadingZeroBitCount) }
         isEmpty = members.isEmpty
+        hasZero = members.contains { $0.bits == 0 }
         filter = Array(repeating: 0, count: powerOfTwo(above: members.count / 4))
         slots = Array(repeating: 0, count: powerOfTwo(above: 2 * members.count))
         for key in members {
@@ -39,10 +43,10 @@ struct EvidenceKeySet {
         }
     }
 
-    /// A false match of the key 0 is only one more collision.
     @inline(__always) func contains(_ key: EvidenceKey) -> Bool {
         let word = filter[Int(key.bits >> 6) & (filter.count - 1)]
-        return word &>> UInt64(key.bits) & 1 == 1 && slots[slot(of: key)] == key.bits
+        guard word &>> UInt64(key.bits) & 1 == 1 else { return false }
+        return key.bits == 0 ? hasZero : slots[slot(of: key)] == key.bits
     }
 
     private func slot(of key: EvidenceKey) -> Int {
@@ -68,9 +72,9 @@ struct EvidenceIndex: Sendable {
     }
 
     mutating func insert(_ key: EvidenceKey, of device: Int) {
-        if var devices = sharers.removeValue(forKey: key) {
-            devices.replaceSubrange(devices.range(of: UInt64(device)) { UInt64($0) }, with: [device])
-            sharers[key] = devices
+        if let index = sharers.index(forKey: key) {
+            let range = sharers.values[index].range(of: UInt64(device)) { UInt64($0) }
+            if range.isEmpty { sharers.values[index].insert(device, at: range.lowerBound) }
         } else if let other = owners.updateValue(UInt32(device), forKey: key), other != device {
             owners[key] = nil
             sharers[key] = [Int(other), device].ordered()
@@ -78,9 +82,10 @@ struct EvidenceIndex: Sendable {
     }
 
     mutating func remove(_ key: EvidenceKey, of device: Int) {
-        if var devices = sharers.removeValue(forKey: key) {
-            devices.removeSubrange(devices.range(of: UInt64(device)) { UInt64($0) })
-            if !devices.isEmpty { sharers[key] = devices }
+        if let index = sharers.index(forKey: key) {
+            let range = sharers.values[index].range(of: UInt64(device)) { UInt64($0) }
+            sharers.values[index].removeSubrange(range)
+            if sharers.values[index].isEmpty { sharers.remove(at: index) }
         } else if owners[key] == UInt32(device) {
             owners[key] = nil
         }

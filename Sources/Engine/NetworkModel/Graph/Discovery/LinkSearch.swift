@@ -60,7 +60,9 @@ struct LinkSearch {
         for (ifIndex, neighbor) in discovery.polled[inventory.devices[device].agent]?.neighbors ?? [] {
             search(neighbor, kind: .lldpMIB, at: Endpoint(device: device, ifIndex: ifIndex))
         }
-        for port in inventory.devices[device].ports {
+        let ports = inventory.devices[device].ports
+        for index in ports.indices where ports[index].details != nil {
+            let port = ports[index]
             let end = Endpoint(device: device, ifIndex: port.ifIndex)
             if let lldp = port.lldp, discovery.isCurrent(lldp.seen, port.counters) {
                 search(lldp, kind: .lldp, at: end)

@@ -51,6 +51,7 @@ extension StoredInventory {
         for device in devices {
             let earlier = unsettled.removeValue(forKey: device.agent)
             guard let record = switches[device.agent], !device.isSilent(at: now) else { continue }
+            guard !PortNames.areRecorded(in: record, of: device, topology) else { continue }
             let names = PortNames(device, topology)
             let changes = names.changes(from: record, since: earlier?.since)
             if let since = changes.firstPoll {
@@ -122,6 +123,26 @@ struct PortNames {
             }
             holders[name] = index
         }
+    }
+
+    /// The common case: each stored name is at its ifIndex and at no other, and each port in use has its name stored.
+    fileprivate static func areRecorded(in record: StoredInventory.Switch, of device: DeviceState, _ topology: Topology)
+        -> Bool
+    {
+        let configured = topology.ports(of: device.agent, hostName: device.hostName)
+        let ports = device.ports
+        var recordedCount = 0
+        var unusedNames: Set<String> = []
+        for index in ports.indices where ports[index].counters.status != .unknown {
+            guard let name = ports[index].name, configured?.isFixed(ports[index].ifIndex) != true else { continue }
+            if record.portNames[ports[index].ifIndex] == name {
+                recordedCount += 1
+                continue
+            }
+            guard ports[index].counters.status != .up, ports[index].link == nil else { return false }
+            unusedNames.insert(name)
+        }
+        return recordedCount == record.portNames.count && unusedNames.isDisjoint(with: record.portNames.values)
     }
 
     private func holder(of name: String) -> PortState? { holders[name].map { device.ports[$0] } }
