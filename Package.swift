@@ -188,11 +188,13 @@ let package = Package(
         module(
             "Engine/HostScans",
             [
-                "AgentCoverage", "AgentRecords", "Bytes", "FlowLanguage", "History", "HostLocation", "Packets", "QueryScope", "SFlow",
-                "Vectors", "Wire",
+                "AgentCoverage", "AgentRecords", "Bytes", "FlowLanguage", "History", "HostLocation", "Labels", "Packets", "QueryScope",
+                "SFlow", "Vectors", "Wire",
             ], pure),
         module("Engine/SamplingScans", ["AgentCoverage", "AgentRecords", "Bytes", "History", "QueryScope", "SFlow", "Wire"], pure),
-        module("Engine/RDMAScans", ["Bytes", "History", "Packets", "QueryScope", "SFlow", "Wire"], pure + busy + quicklyOptimized),
+        module(
+            "Engine/RDMAScans", ["Bytes", "FlowLanguage", "History", "Packets", "QueryScope", "SFlow", "Wire"],
+            pure + busy + quicklyOptimized),
         module("Engine/HistoryMessages", ["CountingScans", "History", "HostScans", "RDMAScans", "SamplingScans", "Wire"], pure + cold),
         module(
             "Engine/FabricHealth",

@@ -1,11 +1,16 @@
-// The scans for hosts, counting evidence and RDMA find the same in the columns of parts as in the original datagrams.
+// The scans for hosts, counting evidence, RDMA and summaries find the same in the columns of parts as in datagrams.
 
+import AgentRecords
 import Bytes
 import DatagramBuilding
+import FlowLanguage
 import HostLocation
+import Labels
+import NetworkTopology
 import PacketBuilding
 import QueryScope
 import SeededRandom
+import SFlow
 import Synchronization
 import Testing
 
@@ -24,7 +29,9 @@ private struct Traffic {
         let words = [any(0, 7, 5000), 0, 9, 0]
         let switching = Framed(1001) { record in for word in words { record.u32(UInt32(word)) } }
         let routing = Framed(1002) { record in for word in [1, 1, 24, 24] as [UInt32] { record.u32(word) } }
-        let records = [[], [switching], [routing, switching]][any(0, 1, 2)]
+        let time = UInt64(start + Int64(number / 2) * second - 1_000)
+        let timestamp = Framed(FlowLayoutID.extendedTimestamp.layout.tag.format) { $0.u64(time) }
+        let records = [[], [switching], [routing, timestamp, switching]][any(0, 1, 2)]
         return .packetSample(
             number, frame(mayTunnel: true), length: 1000, port: UInt32(any(1, 2, 3)), input: UInt32(any(1, 3)),
             records: records, isDiscard: random.chance(16))
@@ -80,12 +87,92 @@ private struct Traffic {
 
     @Test func theTrafficTakesBothPaths() {
         var (columnar, general) = (0, 0)
-        _ = DatagramScan(selection, histories(seed: 1)[1], for: .datagrams).run { columns in
-            columns.forEachDatagram { _, _ in columnar += 1 }
-        } general: { _, _ in
-            general += 1
-        }
+        _ = DatagramScan(selection, histories(seed: 1)[1], for: .datagrams).run(
+            columns: { $0.forEachDatagram { _, _ in columnar += 1 } }, general: { _, _ in general += 1 })
         #expect(columnar > 40 && general > 40)
+    }
+
+    /// The size of a batch is no multiple of the samples in a datagram.
+    @Test(arguments: [1, 2]) func batchesHaveEachChosenSampleOnceAndEntireDatagrams(oneIn: Int) {
+        let history = RecordedHistory()
+        let (datagramCount, samplesEach) = (1_500, 30)
+        let packet = ethernet(0x0800, ipv4(6, tcp(1000, 443)))
+        for number in 0..<datagramCount {
+            let samples = (1...samplesEach).map { offset -> Framed in
+                let id = UInt32(number * samplesEach + offset)
+                return .packetSample(id, packet, length: 1000, input: id)
+            }
+            let datagram = Datagram(
+                agent: IPAddress(v4: 1), sequence: UInt32(number + 1), uptime: UInt32(number + 1), samples)
+            history.ingest(datagram.bytes, at: start + 10 * second + Int64(number) * 1_000_000)
+        }
+        history.store.compact()
+        var (largestPart, largestBatch) = (0, 0)
+        var inputs: [Int] = []
+        var datagramSizes: [Int] = []
+        _ = DatagramScan(selection, history.context, for: .framesOnce).run { all in
+            let chosen = all.subset(stride(from: 0, to: all.count, by: oneIn).map { UInt32($0) })
+            largestPart = max(largestPart, chosen.count)
+            return chosen
+        } columns: { batch in
+            largestBatch = max(largestBatch, batch.count)
+            inputs += try batch.samples().map { Int($0.input.value) }
+            batch.forEachDatagram { datagramSizes.append($1.count) }
+        } general: { _, _ in
+            Issue.record("a common datagram was decoded")
+        }
+        #expect(largestPart > largestBatch)
+        #expect((4_096..<4_096 + samplesEach).contains(largestBatch))
+        #expect(inputs.sorted() == Array(stride(from: 1, through: datagramCount * samplesEach, by: oneIn)))
+        #expect(datagramSizes == Array(repeating: samplesEach / oneIn, count: datagramCount))
+    }
+
+    @Test(arguments: 1...UInt64(2)) func deliveries(seed: UInt64) throws {
+        var labels = LabelTable()
+        for (agent, kind) in zip(1...UInt32(3), ["host", "unknown", "fabric"]) {
+            labels.devices[IPAddress(v4: agent)] = DeviceLabels(name: kind, labels: [:], ports: [2: ["kind": kind]])
+        }
+        func read(_ store: HistoryStore) throws -> [Delivery] {
+            let context = ScanContext(
+                store: store, environment: FlowEnvironment(seed: 1), topology: .empty, routes: nil, labels: labels
+            ) { false }
+            return try DeliveriesRequest(selection: selection).respond(context).result
+        }
+        let stores = histories(seed: seed).map(\.store)
+        let found = try stores.map(read)
+        #expect(Set(found[0].map(\.port)) == [SwitchPort(IPAddress(v4: 1), 2), SwitchPort(IPAddress(v4: 2), 2)])
+        #expect(found[1].map { "\($0)" }.sorted() == found[0].map { "\($0)" }.sorted())
+        let located = try #require(found[0].first).address
+        labels.hosts[located] = LabelTable.AccessPort(agent: IPAddress(v4: 1), ifIndex: 2)
+        #expect(Set(try read(stores[1]).map(\.address)) == Set(found[0].map(\.address)).subtracting([located]))
+    }
+
+    @Test func aPortWithManyDestinationsHasNoDeliveries() {
+        var destinations = PortDestinations { _ in true }
+        destinations.begin(IPAddress(v4: 1))
+        for time in [2, 3, 1] as [Int64] {
+            for port in [8, 9] as [UInt32] {
+                for host in 1...port { destinations.add(IPAddress(v4: host), output: port, at: time) }
+            }
+        }
+        #expect(destinations.deliveries.count == 8)
+        #expect(destinations.deliveries.allSatisfy { $0.port.ifIndex == 8 && $0.time == 3 })
+    }
+
+    @Test(arguments: 1...UInt64(4)) func summaries(seed: UInt64) {
+        let store = histories(seed: seed)[1].store
+        func rows(restoringAll: Bool) -> [String] {
+            let reducer = SampleReducer(SummaryTable(rowsMax: 1_000, seed: 1), recorded: ListeningTimes(store))
+            var consumer = reducer.consumer
+            if restoringAll { consumer.columns = nil }
+            let snapshot = HistorySnapshot(store, inStoredTime: true)
+            let parts = snapshot.parts(of: snapshot.levels(in: start..<start + 300 * second, for: .frames), level: 0)
+            _ = snapshot.read(parts, agents: nil, isCancelled: { false }, samples: consumer) { _, _, _ in }
+            return reducer.table.rows.enumerated().map { "\(Array(reducer.table.index.key($0))) \($1)" }
+        }
+        let restored = rows(restoringAll: true)
+        #expect(restored.count > 100)
+        #expect(rows(restoringAll: false) == restored)
     }
 
     @Test(arguments: 1...UInt64(4)) func hosts(seed: UInt64) {

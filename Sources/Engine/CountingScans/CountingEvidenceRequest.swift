@@ -28,11 +28,9 @@ struct CountingEvidenceRequest: HistoryRequest {
         var report = ScanReport()
         report.summaries = readSummaries(context) { collector.add($0, sample: $1) }
         for part in selection.betweenSummaries {
-            let scanned = DatagramScan(part, context, for: .framesOnce).run {
-                try collector.add($0)
-            } general: {
-                collector.add($0.entry, $1, of: $0.agent, weight: $0.weight)
-            }
+            let scanned = DatagramScan(part, context, for: .framesOnce).run(
+                columns: { try collector.add($0) },
+                general: { collector.add($0.entry, $1, of: $0.agent, weight: $0.weight) })
             report.merge(scanned)
         }
         collector.evidence.seal()

@@ -52,7 +52,7 @@ struct JobMeasurement {
         for (index, sums) in try await scan.traffic(pass) where jobs.indices.contains(index) {
             jobs[index]?.traffic.fill(sums)
             jobs[index]?.ports = Set(
-                sums.ports.lazy.filter { $0.ifIndex != 0 }.map { SwitchPort($0.agent, $0.ifIndex) })
+                sums.ports.filter { $0.ifIndex != 0 }.map { SwitchPort($0.agent, $0.ifIndex) })
             jobs[index]?.collisionSampling = HashCollisions.Sampling(
                 samples: sums.lastMinuteSamples, nics: batch[index].nics.count, scan)
         }
@@ -159,7 +159,7 @@ struct JobMeasurement {
     private func lastCheckpoint(_ external: [Int], training: Range<Int>) -> Int64? {
         let width = 5 * binsPerSecond
         var counts = [Double](repeating: 0, count: external.count / width + 1)
-        for (bin, count) in external.enumerated() { counts[bin / width] += Double(count) }
+        for (bin, count) in external.enumerated() where count > 0 { counts[bin / width] += Double(count) }
         let baseline = Array(counts[training.lowerBound / width...training.upperBound / width]).median ?? 0
         return counts.lastIndex { $0 >= 3 * baseline + 6 }.map { scan.bins.time(of: ($0 + 1) * width) }
     }

@@ -52,6 +52,7 @@ package struct JobTraffic: Sendable {
         hasTimestamps = 2 * sums.stampedSamples > samples
         bursts.bytes = sums.bursts.map(Float.init)
         trend.points = sums.trend
+        outputs.reserveCapacity(sums.ports.count { $0.sentBytes != nil })
         for port in sums.ports {
             if let bytes = port.sentBytes { outputs[SwitchPort(port.agent, port.ifIndex), default: 0] += bytes }
         }

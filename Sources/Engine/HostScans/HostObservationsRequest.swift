@@ -22,9 +22,12 @@ struct HostObservationsRequest: HistoryRequest {
     static let countMax = 500_000
 
     func respond(_ context: ScanContext) -> Scanned<[HostObservation]> {
-        var collector = ObservationCollector(counted: counted, serverMACs: Set(serverMACs))
+        let servers = ServerMACs(serverMACs)
+        var collector = ObservationCollector(counted: counted, serverMACs: servers)
         var samples = SamplesAhead(count: 64)
         var report = DatagramScan(selection, context, for: .framesOnce).run {
+            $0.subset(try $0.rowsWithHosts(servers))
+        } columns: {
             try collector.add($0)
         } general: {
             collector.add($0, $1, &samples)
@@ -46,10 +49,34 @@ extension HostObservationsRequest {
     }
 }
 
-private struct ObservationCollector: FlowSampleVisitor {
+private struct ServerMACs {
+    private var all = Numbering<UInt64>()
 
+    init(_ macs: [UInt64]) { for mac in macs { _ = all.number(mac) } }
+
+    var isEmpty: Bool { all.count == 0 }
+
+    func contains(_ bits: UInt64) -> Bool { all.find(bits) != nil }
+}
+
+extension SampleColumns {
+    private static let isUnrouted = (0...UInt8.max).map { HostObservation.Evidence(ttl: $0) != .routed }
+
+    /// The rows whose frames are not in transit between two routers.
+    fileprivate func rowsWithHosts(_ servers: ServerMACs) throws -> Vector {
+        let (ttls, isUnrouted) = (try numbers(.ttl), Self.isUnrouted)
+        guard !servers.isEmpty else { return ttls.indices(selecting: isUnrouted) }
+        let (sources, destinations) = (try macAddresses(.sourceMAC), try macAddresses(.destinationMAC))
+        return Vector(indicesBelow: ttls.count) {
+            isUnrouted[code: ttls[$0] & 0xFF] || servers.contains(sources[$0].bits)
+                || servers.contains(destinations[$0].bits)
+        }
+    }
+}
+
+private struct ObservationCollector: FlowSampleVisitor {
     private let counted: Range<Int64>
-    private let serverMACs: Set<UInt64>
+    private let serverMACs: ServerMACs
     private(set) var observations = DistinctObservations()
 
     // The current datagram and sample.
@@ -63,32 +90,19 @@ private struct ObservationCollector: FlowSampleVisitor {
     private var reportedVLAN: UInt16?
 
     private static let ethernet: UInt32 = 1
-    private static let isUnrouted = (0...UInt8.max).map { HostObservation.Evidence(ttl: $0) != .routed }
 
-    init(counted: Range<Int64>, serverMACs: Set<UInt64>) {
+    init(counted: Range<Int64>, serverMACs: ServerMACs) {
         self.counted = counted
         self.serverMACs = serverMACs
     }
 
-    mutating func add(_ all: SampleColumns) throws {
-        let columns = all.subset(try rowsWithHosts(in: all))
+    mutating func add(_ columns: SampleColumns) throws {
         let samples = try columns.samples()
         let frames = try FrameAddresses.read(columns, withDestinations: !serverMACs.isEmpty)
-        let vlans = try columns.firstWords(ofRecord: .extendedSwitch)
+        let vlans = try columns.words(at: 0, ofRecord: .extendedSwitch)
         columns.forEachDatagram { datagram, rows in
             begin(datagram)
             for row in rows { add(samples[row], frames[row], reportedVLAN: FrameAddresses.vlan(vlans[row])) }
-        }
-    }
-
-    /// The rows whose frames are not in transit between two routers.
-    private func rowsWithHosts(in columns: SampleColumns) throws -> Vector {
-        let (ttls, isUnrouted) = (try columns.numbers(.ttl), Self.isUnrouted)
-        guard !serverMACs.isEmpty else { return ttls.indices(selecting: isUnrouted) }
-        let (sources, destinations) = (try columns.macAddresses(.sourceMAC), try columns.macAddresses(.destinationMAC))
-        return Vector(indicesBelow: ttls.count) {
-            isUnrouted[code: ttls[$0] & 0xFF] || serverMACs.contains(sources[$0].bits)
-                || serverMACs.contains(destinations[$0].bits)
         }
     }
 
@@ -105,16 +119,9 @@ private struct ObservationCollector: FlowSampleVisitor {
         guard let header = try? DatagramHeader(bytes, udpSource: datagram.entry.agent) else { return }
         begin(datagram)
         inferred.read(payload)
-        samples.removeAll()
         // Inferred sampling rates are matched to the samples in order, so none can be skipped then.
-        guard inferred.isEmpty, let indices = samples.read(bytes, header) else {
-            return decodeSamples(bytes, header, into: &self)
-        }
-        for index in indices where samples[index].kind != .counter {
-            if samples[index].kind == .plainFlow, isInTransit(bytes.extracting(samples.flow(index).packetRange)) {
-                continue
-            }
-            decodeSample(bytes, at: Int(samples[index].offset), into: &self)
+        samples.decodeFlowSamples(bytes, header, into: &self) {
+            !$0.inferred.isEmpty || !$0.isInTransit(bytes.extracting($1.packetRange))
         }
     }
 
@@ -188,5 +195,7 @@ private struct ObservationCollector: FlowSampleVisitor {
 }
 
 extension RequestTypes {
-    package static let hosts: [any HistoryRequest.Type] = [HostObservationsRequest.self, PrimaryAddressesRequest.self]
+    package static let hosts: [any HistoryRequest.Type] = [
+        HostObservationsRequest.self, PrimaryAddressesRequest.self, DeliveriesRequest.self,
+    ]
 }

@@ -15,7 +15,7 @@ struct RDMARequest: HistoryRequest {
 
     func respond(_ context: ScanContext) -> Scanned<[RDMASample]> {
         var samples: [RDMASample] = []
-        var report = context.readRDMASamples(of: selection) {
+        var (report, _) = context.readRDMASamples(of: selection, withSequenceNumbers: true) {
             if samples.count < RDMARequest.samplesMax { samples += $0 }
         }
         report.isTruncated = samples.count >= RDMARequest.samplesMax

@@ -130,11 +130,11 @@ struct PortComparison {
         guard input.total[1].isFinite || output.total[1].isFinite else { return }
         let middle = Double(poll.interval.lowerBound - bounds.lowerBound) + Double(poll.interval.count) / 2
         let index = min(max(0, Int(middle / Double(bounds.count) * Double(windows.count))), windows.count - 1)
-        windows[index] =
-            windows[index]
-            + Window(
-                start: poll.interval.lowerBound, end: poll.interval.upperBound, seconds: seconds, input: input,
-                output: output)
+        windows[index].start = min(windows[index].start, poll.interval.lowerBound)
+        windows[index].end = max(windows[index].end, poll.interval.upperBound)
+        windows[index].seconds += seconds
+        windows[index].input = windows[index].input + input
+        windows[index].output = windows[index].output + output
     }
 
     /// - Parameters:

@@ -38,8 +38,6 @@ struct SamplingRequest: HistoryRequest {
 
     static let number: UInt8 = 7
     static let protocolVersion = 5
-    /// A batch of ``SamplingRotation`` fits, even if its last agent has the most ports that one can have.
-    private static let portsMax = 32_768
 
     func respond(_ context: ScanContext) -> Scanned<[SamplingVerdict]> {
         var collector = SampleCollector()
@@ -61,8 +59,7 @@ struct SamplingRequest: HistoryRequest {
                 guard port.ifIndex == point.ifIndex, point.interval.upperBound <= recorded?.upperBound ?? .min else {
                     continue
                 }
-                guard collector.ports.count < SamplingRequest.portsMax || collector.ports[port] != nil else { continue }
-                collector.ports[port, default: PortComparison()].add(point, within: bounds)
+                collector.add(point, of: port, within: bounds)
             }
         }
         let scan = DatagramScan(selection, context, for: .datagrams)
@@ -102,51 +99,80 @@ private struct SubAgentSequence {
 }
 
 private struct SampleCollector: FlowSampleVisitor {
-    var ports: [PortID: PortComparison] = [:]
-    private var sequences: [IPAddress: [UInt32: SubAgentSequence]] = [:]
+    private struct Agent {
+        var ifIndexes = Numbering<UInt64>(), ports: [PortComparison] = []
+        var subAgents = Numbering<UInt64>(), sequences: [SubAgentSequence] = []
+    }
+
+    /// The agents that have polls.
+    private var addresses = Numbering<IPAddress>(), agents: [Agent] = []
+    private var portCount = 0
     // Of the current datagram.
-    private var agent = IPAddress(v4: 0), arrival: Int64 = 0, weight = 1, number = 0
+    private var agent = 0, arrival: Int64 = 0, weight = 1, number = 0
     private var inferred = InferredSamples()
     // Of the current sample.
     private var sample: FlowSample?
     private var frameLength: UInt32 = 0
 
+    /// A batch of ``SamplingRotation`` fits, even if its last agent has the most ports that one can have.
+    private static let portsMax = 32_768
     private static let subAgentsPerAgentMax = 256
 
     init() {}
 
     var verdicts: [SamplingVerdict] {
-        let lossFactors = sequences.mapValues { $0.values.map(\.lossFactor).max() ?? 1 }
-        return ports.compactMap { port, comparison in
-            comparison.verdict(for: port, lossFactor: lossFactors[port.agent] ?? 1)
+        zip(addresses.values, agents).flatMap { address, agent in
+            let lossFactor = agent.sequences.map(\.lossFactor).max() ?? 1
+            return zip(agent.ifIndexes.values, agent.ports).compactMap { ifIndex, comparison in
+                comparison.verdict(for: PortID(agent: address, ifIndex: UInt32(ifIndex)), lossFactor: lossFactor)
+            }
         }
+    }
+
+    mutating func add(_ poll: PortPoint, of port: PortID, within bounds: Range<Int64>) {
+        let countMax = portCount < Self.portsMax ? Int.max : 0
+        guard let agent = addresses.number(port.agent, countMax: countMax) else { return }
+        if agent == agents.count { agents.append(Agent()) }
+        guard let index = agents[agent].ifIndexes.number(UInt64(port.ifIndex), countMax: countMax) else { return }
+        if index == agents[agent].ports.count {
+            agents[agent].ports.append(PortComparison())
+            portCount += 1
+        }
+        agents[agent].ports[index].add(poll, within: bounds)
     }
 
     mutating func add(_ entry: Entry, _ payload: RawSpan, weight: Int) {
         let bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
         guard let header = try? DatagramHeader(bytes, udpSource: entry.agent) else { return }
-        begin(entry, subAgent: header.subAgent, sequenceNumber: header.sequenceNumber, weight: weight)
+        guard begin(entry, subAgent: header.subAgent, sequenceNumber: header.sequenceNumber, weight: weight) else {
+            return
+        }
         inferred.read(payload)
         decodeSamples(bytes, header, into: &self)
     }
 
     mutating func add(_ datagram: CompactEntry, _ table: SampleTable, weight: Int) {
-        begin(datagram.entry, subAgent: datagram.subAgent, sequenceNumber: datagram.sequenceNumber, weight: weight)
+        guard
+            begin(datagram.entry, subAgent: datagram.subAgent, sequenceNumber: datagram.sequenceNumber, weight: weight)
+        else { return }
         for index in datagram.items {
             let row = table[index]
             if row.isRead(dropped: false) { add(row.flowSample, frameLength: row.frameLength) }
         }
     }
 
-    private mutating func begin(_ entry: Entry, subAgent: UInt32, sequenceNumber: UInt32, weight: Int) {
-        agent = entry.agent
+    /// - Returns: whether the agent has any polls.
+    private mutating func begin(_ entry: Entry, subAgent: UInt32, sequenceNumber: UInt32, weight: Int) -> Bool {
+        guard let known = addresses.find(entry.agent) else { return false }
+        agent = known
         arrival = entry.arrival
         self.weight = weight
         number += 1
-        guard sequences[agent]?.count ?? 0 < Self.subAgentsPerAgentMax || sequences[agent]?[subAgent] != nil else {
-            return
+        if let index = agents[agent].subAgents.number(UInt64(subAgent), countMax: Self.subAgentsPerAgentMax) {
+            if index == agents[agent].sequences.count { agents[agent].sequences.append(SubAgentSequence()) }
+            agents[agent].sequences[index].add(sequenceNumber, weight: weight)
         }
-        sequences[entry.agent, default: [:]][subAgent, default: SubAgentSequence()].add(sequenceNumber, weight: weight)
+        return true
     }
 
     mutating func beginFlowSample(_ sample: FlowSample) -> Bool {
@@ -167,7 +193,8 @@ private struct SampleCollector: FlowSampleVisitor {
     private mutating func add(_ sample: FlowSample, frameLength: UInt32) {
         // Samples without a header are events, such as the state of a TCP connection.
         guard frameLength > 0, !sample.isACLTriggered, let ifIndex = sample.port else { return }
-        ports[PortID(agent: agent, ifIndex: ifIndex)]?.add(
+        guard let index = agents[agent].ifIndexes.find(UInt64(ifIndex)) else { return }
+        agents[agent].ports[index].add(
             sample, frameLength: frameLength, at: arrival, weight: weight, datagram: number)
     }
 }

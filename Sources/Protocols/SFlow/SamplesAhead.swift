@@ -101,3 +101,21 @@ public struct SamplesAhead: ~Copyable {
     @inline(__always)
     public func flow(_ index: Int) -> FastPathSample { plain[index] }
 }
+
+extension SamplesAhead {
+    /// Decodes a datagram for a visitor that needs only some of its flow samples. The visitor may still get others.
+    /// - Parameter isWanted: decides about the samples of the fast path.
+    @inlinable
+    @inline(__always)
+    public mutating func decodeFlowSamples<Visitor: DatagramVisitor>(
+        _ datagram: RawSpan, _ header: DatagramHeader, into visitor: inout Visitor,
+        where isWanted: (inout Visitor, FastPathSample) -> Bool
+    ) {
+        removeAll()
+        guard let indices = read(datagram, header) else { return decodeSamples(datagram, header, into: &visitor) }
+        for index in indices where self[index].kind != .counter {
+            if self[index].kind == .plainFlow, !isWanted(&visitor, flow(index)) { continue }
+            decodeSample(datagram, at: Int(self[index].offset), into: &visitor)
+        }
+    }
+}

@@ -6,34 +6,46 @@ internal import FabricHealth
 internal import FlowLanguage
 internal import History
 internal import HostLocation
+internal import HostScans
+internal import Labels
 internal import PacketCounting
 internal import QueryScope
 
 struct DeliverySearch {
-    private struct Delivery {
-        let address: IPAddress
-        let port: SwitchPort
-        let time: Int64
-    }
-
     let history: HistoryCoordinator
     let survey: FabricSurvey
 
     /// A port delivers to the end of a tunnel, so this is the outer address.
     static let addressKey = PacketKey.destination.required(readsTunnels: false)
     private static let rowsMax = 64_000
-    /// A port with more leads to a network.
-    private static let addressesPerPortMax = 8
-    /// In this time. Unit: nanoseconds.
+    /// What `unlabeledDeliveries` selects, for workers of earlier releases.
+    private static let unlabeledFilter = "label:outputifindex:kind=host,unknown&label:[\(addressKey)]:kind=null"
+    /// The time in which the destinations of a port are counted. Unit: nanoseconds.
     private static let window: Int64 = 300_000_000_000
     /// Those of an MLAG.
     private static let portsPerAddressMax = 2
 
     /// The latest first.
     func attachments(where filter: String, in interval: Range<Int64>) async throws -> [HostAttachment] {
-        let byPort = Dictionary(grouping: try await deliveries(where: filter, in: interval), by: \.port)
-        let ports = try await withFewDestinations(byPort.keys.filter(survey.deliversToHost), until: interval.upperBound)
-        let toHosts = byPort.filter { ports.contains($0.key) && $0.value.count <= Self.addressesPerPortMax }
+        try await attachments(among: deliveries(where: filter, in: interval), until: interval.upperBound)
+    }
+
+    /// The attachments of the hosts without labels, the latest first.
+    /// - Parameter located: the hosts that have a port, whose labels may not have reached the workers yet.
+    func unlabeledAttachments(in interval: Range<Int64>, except located: AccessPorts) async throws -> [HostAttachment] {
+        let found: [Delivery]
+        do {
+            found = try await history.unlabeledDeliveries(in: interval)
+        } catch HistoryError.unsupported {
+            found = try await deliveries(where: Self.unlabeledFilter, in: interval)
+        }
+        return try await attachments(among: found.filter { located[$0.address] == nil }, until: interval.upperBound)
+    }
+
+    private func attachments(among deliveries: [Delivery], until end: Int64) async throws -> [HostAttachment] {
+        let byPort = Dictionary(grouping: deliveries.filter { !PacketIdentity.isMulticast($0.address) }, by: \.port)
+        let ports = try await withFewDestinations(byPort.keys.filter(survey.deliversToHost), until: end)
+        let toHosts = byPort.filter { ports.contains($0.key) && $0.value.count <= Delivery.addressesPerPortMax }
         let byAddress = Dictionary(grouping: toHosts.values.joined(), by: \.address)
         return byAddress.values.filter { $0.count <= Self.portsPerAddressMax }.flatMap(\.self)
             .ordered { ($1.time, $0.port) < ($0.time, $1.port) }
@@ -48,7 +60,7 @@ struct DeliverySearch {
         query.usesCurrentPorts = true
         query.mode = .sum
         let counts = try await history.allFlows(query, at: ports.map(\.agent)).byPort
-        return Set(ports.filter { counts[$0]?[0].total ?? 0 <= Double(Self.addressesPerPortMax) })
+        return Set(ports.filter { counts[$0]?[0].total ?? 0 <= Double(Delivery.addressesPerPortMax) })
     }
 
     private func deliveries(where filter: String, in interval: Range<Int64>) async throws -> [Delivery] {
@@ -61,10 +73,8 @@ struct DeliverySearch {
         query.count = Self.rowsMax
         query.needsOther = false
         return try await history.flows(query).flows.compactMap { flow in
-            let values = flow.key.split(separator: ",").map(String.init)
-            guard values.count == 3, let address = IPAddress(values[0]), !PacketIdentity.isMulticast(address) else {
-                return nil
-            }
+            let values = flow.keyFields
+            guard values.count == 3, let address = IPAddress(values[0]) else { return nil }
             guard let agent = IPAddress(values[1]), let ifIndex = UInt32(values[2]) else { return nil }
             return Delivery(address: address, port: SwitchPort(agent, ifIndex), time: flow.lastArrival)
         }

@@ -27,6 +27,8 @@ package actor HostMonitor {
         var hasAllAgents = false
         /// Whether the last refresh was too expensive to repeat for each request.
         var isLarge = false
+        /// Whether the job may skip its next run, because the last refresh of a large directory found almost nothing new.
+        var maySkipRun = false
     }
 
     private let queries: QueryCoordinator
@@ -45,7 +47,7 @@ package actor HostMonitor {
     /// How far a new leader reads back: at all, and with the full budget.
     private static let backlog = 900 * second, exactBacklog = 300 * second
     /// Bounds the size of a response.
-    private static let slice = (min: 5 * second, max: 20 * second)
+    private static let slice = (min: 5 * second, max: 25 * second)
     private static let expiryPeriod = 300 * second
     /// Datagrams beyond a rate are downsampled: a sample per port every five seconds, but at least about 20,000 and at
     /// most 100,000 samples/s.
@@ -54,6 +56,9 @@ package actor HostMonitor {
     private static let smallNetwork = 5_000
     /// Beyond this number of observations, only the job refreshes, unless it is this far behind.
     private static let hugeNetwork = 50_000, jobLagMax = 60 * second
+    /// Most of the cost of a refresh is per host, not per sample. A directory with so many observations, of which at most
+    /// one in so many is new, is therefore refreshed only in every other run.
+    private static let settled = (observationsMin: 20_000, oneNewIn: 1_000)
 
     package init(queries: QueryCoordinator, fabric: FabricMonitor, workloads: CurrentWorkloads) {
         self.queries = queries
@@ -70,9 +75,13 @@ package actor HostMonitor {
     }
 
     private func run() async throws {
+        if exchange(&state.maySkipRun, with: false), lag < 2 * Self.period.nanoseconds { return }
         let yieldsToDiscovery = await fabric.schedule.isReadingNewAgents && fabric.isCatchingUp
         if await fabric.hasPolled, !yieldsToDiscovery, !fabric.yieldsToIngest { try await refresh() }
     }
+
+    /// The time whose samples have yet to be read.
+    private var lag: Int64 { queries.now.nanoseconds - (state.covered?.upperBound ?? 0) }
 
     private func reset() async { try? await refreshes.run(false) { await self.clear() } }
     private func clear() { state = State() }
@@ -98,7 +107,6 @@ package actor HostMonitor {
 
     /// Brings the directory and `hostaddress:` up to date for a request, as far as that is cheap.
     package func catchUp() async {
-        let lag = queries.now.nanoseconds - (state.covered?.upperBound ?? 0)
         if state.table.observations.count > Self.hugeNetwork, lag < Self.jobLagMax { return }
         if state.isLarge, let lastRequested, lastRequested.duration(to: .now) < Self.period { return }
         lastRequested = .now
@@ -175,7 +183,10 @@ package actor HostMonitor {
             state.lastExpiry = end
         }
         do {
+            let known = state.table.observations.count
             try await readSamples(until: end)
+            let isSettled = state.table.observations.count - known <= known / Self.settled.oneNewIn
+            state.maySkipRun = isSettled && known >= Self.settled.observationsMin
         } catch HistoryError.disabled {
             return
         } catch HistoryError.busy, is HostUnavailable {

@@ -16,13 +16,22 @@ struct HopRoles {
     /// The ports to which each NIC is cabled, as far as they sample.
     private(set) var attachments: [IPAddress: [SwitchPort]] = [:]
 
+    /// A connection may be seen at two switches for this long when it fails over.
+    private static let failoverBins = 2 * binsPerSecond
+
     init(_ scan: RDMAScan, _ survey: FabricSurvey, _ hosts: GPUHosts) async throws {
         let candidates = try await scan.entryCandidates()
-        let sourceCounts = Dictionary(candidates.values.lazy.flatMap(\.points).map { ($0, $1) }, uniquingKeysWith: max)
         var numbering = Numbering<SamplingPoint>()
-        let points = sourceCounts.map { point, sources in
-            _ = numbering.number(point)
-            return EntryPoints.Point(
+        var sourceCounts: [Int] = []
+        for own in candidates.values {
+            for (point, sources) in own.points {
+                let number = numbering.number(point)
+                if number == sourceCounts.count { sourceCounts.append(0) }
+                sourceCounts[number] = max(sourceCounts[number], sources)
+            }
+        }
+        let points = zip(numbering.values, sourceCounts).map { point, sources in
+            EntryPoints.Point(
                 input: point.port, distance: Int(point.distance), isIngress: point.isIngress, sourceCount: sources)
         }
         let entries = EntryPoints(points) {
@@ -52,7 +61,8 @@ struct HopRoles {
 
     /// The ports of a dual-homed NIC carry different connections. Switches that carry the same ones are on one path.
     private static func withoutRepeats(_ points: [SamplingPoint], _ connections: [ConnectionSpan]) -> [SamplingPoint] {
-        guard points.count > 1 else { return points }
+        // Short connections cannot overlap for long enough.
+        guard points.count > 1, connections.contains(where: { $0.bins.count > failoverBins }) else { return points }
         var agents = Set(points.map(\.agent))
         let byAgent = Dictionary(grouping: connections.filter { agents.contains($0.agent) }, by: \.agent)
         var counted: [UInt64: [ClosedRange<Int>]] = [:]
@@ -60,7 +70,7 @@ struct HopRoles {
         func isRepeat(_ span: ConnectionSpan) -> Bool {
             let isSprayed = span.queuePair == 0
             let overlaps = counted[span.id, default: []].map { $0.clamped(to: span.bins).count }
-            return !isSprayed && overlaps.contains { $0 > 2 * binsPerSecond }
+            return !isSprayed && overlaps.contains { $0 > failoverBins }
         }
         for (agent, spans) in byAgent.ordered(by: { ($1.value.count, $0.key) < ($0.value.count, $1.key) }) {
             if 2 * spans.count(where: isRepeat) > spans.count(where: { $0.samples > 1 }) {

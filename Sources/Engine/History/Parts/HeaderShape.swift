@@ -1,6 +1,7 @@
 // Where a stable header has the fields that parts store in columns: in its first two Ethernet, VLAN, IP, and TCP or UDP
 // headers. The second ones are usually those inside a tunnel.
 
+internal import Bytes
 internal import FlowLanguage
 internal import Packets
 internal import Vectors
@@ -26,7 +27,7 @@ struct HeaderBits: BitwiseCopyable {
     var shift: UInt32 = 0
 }
 
-struct HeaderShape: Hashable, BitwiseCopyable {
+struct HeaderShape: Hashable, NumberingKey, BitwiseCopyable {
     /// Headers that share their columns.
     private enum Family: Int {
         case ethernet, vlan, ip, transport
@@ -103,7 +104,12 @@ struct HeaderShape: Hashable, BitwiseCopyable {
     }
 
     var words: Vector { outer.halves + inner.halves + layerKinds.halves }
-    var digest: UInt64 { outer &+ 3 &* inner &+ layerKinds }
+    @inline(always)
+    func addWords(to hasher: inout KeyedHasher) {
+        hasher.combine(outer)
+        hasher.combine(inner)
+        hasher.combine(layerKinds)
+    }
 
     func has(_ layer: LayerKind) -> Bool { LayerKindSet(rawValue: layerKinds).contains(layer) }
 
@@ -120,6 +126,11 @@ struct HeaderShape: Hashable, BitwiseCopyable {
             (header(.ip, depth: $0) == nil) == (header(.transport, depth: $0) == nil)
         }
         return hasPorts && LayerKind.allCases.allSatisfy { !has($0) || Self.commonLayers.contains($0) }
+    }
+
+    /// The IP and transport headers, the outermost first, with their offsets in the stable header.
+    var ipAndTransportHeaders: [(kind: LayerKind, offset: Int)] {
+        Self.depths.flatMap { [header(.ip, depth: $0), header(.transport, depth: $0)] }.compactMap { $0 }
     }
 
     /// The depth of the innermost IP header; nil if there is none, or if MPLS labels have a TTL too.

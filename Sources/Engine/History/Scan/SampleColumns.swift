@@ -15,6 +15,11 @@ package struct SampleColumns {
 
     private var stored: SamplePart { rows.part.stored }
 
+    package var count: Int { rows.count }
+
+    /// The number of datagrams that the scan selects in the entire part.
+    package var datagramsInPart: Int { rows.part.datagrams.count - rows.part.datagrams.weights.zeroCount }
+
     /// A batch has entire datagrams.
     fileprivate func forEachBatch(_ body: (SampleColumns) throws -> Void) rethrows {
         let datagrams = rows.datagrams
@@ -40,6 +45,47 @@ package struct SampleColumns {
         }
     }
 
+    /// Calls `body` with each run of rows that have the same agent.
+    package func forEachAgent(_ body: (ScannedAgent, Range<Int>) -> Void) {
+        let all = rows.part.datagrams
+        let agents = all.agentIndices.gathered(rows.datagrams)
+        var start = 0
+        for end in agents.indices where end + 1 == agents.count || agents[end + 1] != agents[end] {
+            body(all.details(ofAgent: Int(agents[end])), start..<end + 1)
+            start = end + 1
+        }
+    }
+
+    package func arrivals() -> [Int64] { rows.part.datagrams.arrivals.gathered(rows.datagrams) }
+
+    /// The sequence numbers of the samples' datagrams. Each call decodes those of the entire part.
+    package func sequenceNumbers() throws -> Vector {
+        try stored.entries(withHeaders: true).sequenceNumbers.gathered(rows.datagrams)
+    }
+
+    /// The positions of the packets that have any of these layers.
+    package func positions(withAnyOf layers: [LayerKind]) throws -> Vector {
+        let isWanted = stored.shapes.map { layers.contains(where: $0.has) }
+        return isWanted.contains(true) ? try rows.headerColumn(.shape).indices(selecting: isWanted) : []
+    }
+
+    /// Reads header fields that have no column. Packets of one length and TTL share a result if they differ only in
+    /// other columns, such as addresses and ports, so `transform` must not depend on those.
+    /// - Parameter transform: gets the body of a `sampled_header` record.
+    package func mapTemplates<Result>(_ transform: (RawSpan) -> Result) throws -> (distinct: [Result], ofRow: Vector) {
+        let inputs = try [
+            rows.headerColumn(.template), rows.headerColumn(.shape), rows.column(.frameLength), numbers(.ttl),
+            numbers(.ttl, depth: 1),
+        ]
+        var groups = TupleNumbering(width: inputs.count)
+        let groupOfRow = groups.numbers(inputs, count: count)
+        let representatives = try rows.samples(at: groupOfRow.firstIndices(of: 0..<groups.count))
+        let table = SampleTable()
+        try stored.load(representatives, into: table, withHeaders: true, withRecords: false)
+        var record = Buffer()
+        return (representatives.indices.map { table.withHeaderRecord($0, in: &record, transform) }, groupOfRow)
+    }
+
     /// With only their data sources, interfaces and sampling rates.
     package func samples() throws -> [FlowSample] { try stored.mapSources(of: rows.numbers) { $0.flowSample } }
 
@@ -50,6 +96,13 @@ package struct SampleColumns {
 
     package func ipAddresses(_ attribute: PacketField.Attribute, depth: Int = 0) throws -> [IPAddress] {
         try addresses(FieldColumn(attribute: attribute, depth: depth)) { $0.ipAddress($1, suffix: $2) }
+    }
+
+    package func innermostAddresses(_ attribute: PacketField.Attribute) throws -> [IPAddress] {
+        let (outer, depths) = (try ipAddresses(attribute), try depths())
+        guard depths.largest > 0 else { return outer }
+        let inner = try ipAddresses(attribute, depth: 1)
+        return Array(count: count) { depths[$0] == 0 ? outer[$0] : inner[$0] }
     }
 
     package func macAddresses(_ attribute: PacketField.Attribute) throws -> [MACAddress] {
@@ -71,8 +124,8 @@ package struct SampleColumns {
         return stored.kinds.map { $0.hasAny(of: wanted) }.gathered(try rows.column(.kind))
     }
 
-    /// The first word of each sample's last record with this layout; 0 without one.
-    package func firstWords(ofRecord layout: FlowLayoutID) throws -> Vector {
+    /// A word of each sample's last record with this layout; 0 without one.
+    package func words(at index: Int, ofRecord layout: FlowLayoutID) throws -> Vector {
         let isPresent = try hasRecord(layout)
         guard isPresent.contains(true) else { return Vector(zeros: rows.count) }
         let dictionary = try stored.dictionary(.records)
@@ -80,17 +133,18 @@ package struct SampleColumns {
         let tag = layout.layout.tag.rawValue
         return dictionary.bytes.withBytes { bytes in
             Vector(count: numbers.count) { row in
-                isPresent[row] ? Self.firstWord(tagged: tag, in: bytes.extracting(dictionary[Int(numbers[row])])) : 0
+                isPresent[row]
+                    ? Self.word(at: index, tagged: tag, in: bytes.extracting(dictionary[Int(numbers[row])])) : 0
             }
         }
     }
 
     /// - Parameter records: their number, and the tag, length and body of each.
-    private static func firstWord(tagged tag: UInt32, in records: RawSpan) -> UInt32 {
+    private static func word(at index: Int, tagged tag: UInt32, in records: RawSpan) -> UInt32 {
         var word: UInt32 = 0
         var start = 4
         while let length = try? records.uint32(at: start + 4) {
-            if (try? records.uint32(at: start)) == tag { word = (try? records.uint32(at: start + 8)) ?? 0 }
+            if (try? records.uint32(at: start)) == tag { word = (try? records.uint32(at: start + 8 + 4 * index)) ?? 0 }
             start += 8 + Int(length)
         }
         return word
@@ -113,10 +167,11 @@ package struct SampleColumns {
 extension DatagramScan {
     /// Reads the flow samples. The samples of one datagram all go to the same closure.
     /// - Parameters:
-    ///   - layers: samples with any of these go to `general`, although their headers are common.
+    ///   - choose: gets all samples of a part, and returns those that `columns` gets in batches.
     ///   - general: gets the datagrams that are not in parts, or have other samples; see ``RecordedDatagram``.
     package func run(
-        decoding layers: [LayerKind] = [], columns: @escaping (SampleColumns) throws -> Void,
+        choosing choose: @escaping (SampleColumns) throws -> SampleColumns = { $0 },
+        columns: @escaping (SampleColumns) throws -> Void,
         general: @escaping (ScannedDatagram, RawSpan) -> Void
     ) -> ScanReport {
         func restore(_ table: SampleTable, _ entries: [CompactEntry], _ part: HistorySnapshot.Part) throws {
@@ -130,9 +185,9 @@ extension DatagramScan {
         let table = SampleTable()
         let consumer = HistorySnapshot.SampleConsumer(needs: RowNeeds(), rows: restore) { stored, filter, part in
             let scanned = try ScannedPart(stored) { self.select($0, filter, of: part) }
-            let paths = try scanned.paths { $0.isCommon && !layers.contains(where: $0.has) }
+            let paths = try scanned.paths()
             let rows = try scanned.columnarSamples(byDatagram: paths.byDatagram, byKind: paths.byKind)
-            try SampleColumns(rows: rows).forEachBatch(columns)
+            try choose(SampleColumns(rows: rows)).forEachBatch(columns)
             guard paths.byDatagram.contains(.general) else { return }
             let rest = try stored.entries(withHeaders: true).selected(by: filter) { paths.byDatagram[$0] == .general }
             try stored.load(rest, into: table, RowNeeds()) { try restore(table, $0, part) }
@@ -142,14 +197,14 @@ extension DatagramScan {
 }
 
 extension ScannedPart {
-    fileprivate func paths(
-        isColumnar: (HeaderShape) -> Bool
-    ) throws -> (byDatagram: [EvaluationPath], byKind: [EvaluationPath]) {
+    fileprivate func paths() throws -> (byDatagram: [EvaluationPath], byKind: [EvaluationPath]) {
         let byKind: [EvaluationPath] = stored.kinds.map { $0.sample.isRead(dropped: false) ? .columnar : .skipped }
         var byDatagram: [EvaluationPath] = datagrams.weights.map { $0 == 0 ? .skipped : .columnar }
+        let isUncommon = stored.shapes.map { !$0.isCommon }
+        guard isUncommon.contains(true) else { return (byDatagram, byKind) }
         let all = PartRows(.samples, of: self)
         // A sample without a header, or with an unusual one, has the empty shape.
-        let others = all.subset(try all.headerColumn(.shape).indices(selecting: stored.shapes.map { !isColumnar($0) }))
+        let others = all.subset(try all.headerColumn(.shape).indices(selecting: isUncommon))
         let general = others.subset(try others.column(.kind).indices(selecting: byKind.map { $0 == .columnar }))
         for datagram in general.datagrams where byDatagram[code: datagram] != .skipped {
             byDatagram[Int(datagram)] = .general

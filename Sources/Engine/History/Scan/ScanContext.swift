@@ -21,7 +21,7 @@ package struct ScanContext: Sendable {
     let deviceNames: DeviceDirectory
     let workloads: WorkloadTable, hasLoadedWorkloads: Bool
     /// nil until the leader has sent them.
-    let labels: LabelTable?
+    package let labels: LabelTable?
     let profiles: [IPAddress: AgentProfile]
     let numberings: [IPAddress: [FormerNumbering]]
     let parallelism: ScanParallelism

@@ -5,11 +5,15 @@ internal import Packets
 internal import SFlow
 
 final class SampleReducer {
+    private typealias Packet = (length: Double, ephemeralPort: UInt16)
+
     private(set) var table: SummaryTable
     private let recorded: ListeningTimes
     private let stack = LayerStack()
     private var restored = Buffer()
     private var reduced = Buffer()
+    /// By shape, while a part is read; nil for the shapes whose samples must be restored.
+    private var layouts: [SummaryHeader.Layout?] = []
 
     /// In a draw, a verbatim sample weighs as much as a packet of this size.
     private static let nominalBytes = 512.0
@@ -25,8 +29,16 @@ final class SampleReducer {
     }
 
     var consumer: HistorySnapshot.SampleConsumer {
-        HistorySnapshot.SampleConsumer(needs: RowNeeds(records: FlowLayoutSet())) {
+        let needs = RowNeeds(records: FlowLayoutSet())
+        let frame = SampleTable()
+        return HistorySnapshot.SampleConsumer(needs: needs) {
             self.add($1, of: $0, level: $2.level)
+        } columns: { stored, filter, part in
+            self.layouts = stored.shapes.map(SummaryHeader.Layout.init)
+            defer { self.layouts = [] }
+            try stored.load(stored.entries(withHeaders: false).selected(by: filter), into: frame, needs) {
+                self.add($0, of: frame, level: part.level)
+            }
         }
     }
 
@@ -44,9 +56,7 @@ final class SampleReducer {
     private func add(sample index: Int, of frame: SampleTable, in datagram: CompactEntry, weight: Double) {
         let sample = frame[index]
         guard sample.isRead(dropped: false) else { return }
-        restored.removeAll()
-        frame.restoreSample(index, sequenceNumber: 0, to: &restored)
-        let packet = restored.withBytes { reduce(sample, restored: $0) }
+        let packet = reduceCommon(index, of: frame) ?? restoreAndReduce(index, of: frame)
         let scale = Double(sample.scale)
         let bytes = (packet?.length ?? Self.nominalBytes) * scale
         // See `Tally.addRate`. In the worst case, a query counts all samples of the datagram. The sampling rate of a
@@ -62,6 +72,25 @@ final class SampleReducer {
         row.flags.formUnion(.isVerbatim)
         row.frames = weight
         restored.withBytes { table.add(row, sample: $0, of: datagram.entry.agent, stack) }
+    }
+
+    /// Sets `reduced`, unless the sample has an uncommon header, or records that may add to it.
+    private func reduceCommon(_ index: Int, of frame: SampleTable) -> Packet? {
+        let sample = frame[index]
+        guard !layouts.isEmpty, sample.isCommon, sample.frameLength > 0 else { return nil }
+        guard !sample.flags.contains(.hasRecords), let header = frame.headerOfSample?[index] else { return nil }
+        guard let layout = layouts[Int(frame.headers.shapes[Int(header)])] else { return nil }
+        let range = frame.headers.strings[Int(header)].range
+        let port = frame.headers.bytes.withBytes {
+            SummaryHeader.reduce(sample, stable: $0.extracting(range), layout, to: &reduced)
+        }
+        return (Double(sample.frameLength), port)
+    }
+
+    private func restoreAndReduce(_ index: Int, of frame: SampleTable) -> Packet? {
+        restored.removeAll()
+        frame.restoreSample(index, sequenceNumber: 0, to: &restored)
+        return restored.withBytes { reduce(frame[index], restored: $0) }
     }
 
     /// Whether a record describes a layer that the dissected header lacks, so that keys read it there.
@@ -86,7 +115,7 @@ final class SampleReducer {
 
     /// Sets `reduced`.
     /// - Returns: nil unless the packet header has all summarized fields.
-    private func reduce(_ sample: CompactSample, restored bytes: RawSpan) -> (length: Double, ephemeralPort: UInt16)? {
+    private func reduce(_ sample: CompactSample, restored bytes: RawSpan) -> Packet? {
         let start = sample.flags.contains(.isACLTriggered) ? Self.aclBytes : 0
         let record = bytes.extracting(droppingFirst: start + SummaryHeader.recordOffset)
         guard sample.flags.contains(.hasHeader), let header = try? SampledHeader.read(record) else { return nil }

@@ -32,7 +32,45 @@ package enum SummaryHeader {
     ) {
         output.removeAll()
         output.append(zeros: packetOffset)
-        let length = appendLayers(of: packet, stack, to: &output)
+        appendLayers(of: packet, stack, to: &output)
+        finish(sample, headerProtocol: headerProtocol, in: &output)
+    }
+
+    /// What the reduction needs to know about a common ``HeaderShape``. Offsets are those in the packet.
+    struct Layout {
+        fileprivate let layers: [(kind: LayerKind, offset: Int)]
+        fileprivate let portsOffset: Int, lengthMax: Int
+
+        init?(_ shape: HeaderShape) {
+            layers = shape.ipAndTransportHeaders.map { ($0.kind, $0.offset - StableHeader.prefixBytes) }
+            guard shape.isCommon, let transport = layers.last, layers.allSatisfy({ $0.offset >= 0 }) else { return nil }
+            portsOffset = transport.offset
+            if transport.kind == .tcp {
+                lengthMax = transport.offset + 20
+            } else {
+                let hasOmittedLayer = LayerKind.allCases.contains { shape.has($0) && omittedLayers.contains($0) }
+                lengthMax = hasOmittedLayer ? transport.offset + 8 : .max
+            }
+        }
+    }
+
+    /// Reduces a sample by the shape of its ``StableHeader``, which saves restoring and dissecting it.
+    /// - Returns: the ephemeral port, or 0.
+    static func reduce(_ sample: CompactSample, stable: RawSpan, _ layout: Layout, to output: inout Buffer) -> UInt16 {
+        let packet = stable.extracting(droppingFirst: StableHeader.prefixBytes).extracting(first: layout.lengthMax)
+        output.removeAll()
+        output.append(zeros: packetOffset)
+        output.append(bytes: packet)
+        for (kind, offset) in layout.layers {
+            mask(kind, at: packetOffset + offset, length: packet.byteCount - offset, in: &output)
+        }
+        finish(sample, headerProtocol: UInt32((try? stable.uint8(at: 0)) ?? 0), in: &output)
+        return ephemeralPort(of: packet, at: clientPortOffset(in: packet, portsOffset: layout.portsOffset))
+    }
+
+    /// Writes the fields that precede the packet.
+    private static func finish(_ sample: CompactSample, headerProtocol: UInt32, in output: inout Buffer) {
+        let length = output.count - packetOffset
         output.pad(to: 4)
         func put(_ word: UInt32, at offset: Int) { output[offset] = word.bigEndian }
         put(Tag.expandedFlowSample, at: 0)
@@ -52,8 +90,7 @@ package enum SummaryHeader {
         put(UInt32(length), at: packetOffset - 4)
     }
 
-    /// - Returns: their length.
-    private static func appendLayers(of packet: RawSpan, _ stack: LayerStack, to output: inout Buffer) -> Int {
+    private static func appendLayers(of packet: RawSpan, _ stack: LayerStack, to output: inout Buffer) {
         var end = 0
         for index in 0..<stack.count where !omittedLayers.contains(stack[index].kind) {
             let layer = stack[index]
@@ -64,7 +101,6 @@ package enum SummaryHeader {
             end = next
             mask(layer.kind, at: packetOffset + Int(layer.offset), length: length, in: &output)
         }
-        return end
     }
 
     private static func mask(_ kind: LayerKind, at start: Int, length: Int, in bytes: inout Buffer) {
@@ -98,14 +134,21 @@ package enum SummaryHeader {
         guard let index = (0..<stack.count).last(where: { LayerKindSet.withPorts.contains(stack[$0].kind) }) else {
             return nil
         }
-        let start = Int(stack[index].offset)
-        guard stack[index].length >= 4, let destination = try? packet.uint16(at: start + 2) else { return nil }
+        return stack[index].length >= 4 ? clientPortOffset(in: packet, portsOffset: Int(stack[index].offset)) : nil
+    }
+
+    private static func clientPortOffset(in packet: RawSpan, portsOffset start: Int) -> Int? {
+        guard let destination = try? packet.uint16(at: start + 2) else { return nil }
         return destination < SummaryInputs.ephemeralPortMin ? start : start + 2
     }
 
     /// 0 if the packet has none.
     static func ephemeralPort(of packet: RawSpan, _ stack: LayerStack) -> UInt16 {
-        let port = clientPortOffset(in: packet, stack).flatMap { try? packet.uint16(at: $0) } ?? 0
+        ephemeralPort(of: packet, at: clientPortOffset(in: packet, stack))
+    }
+
+    private static func ephemeralPort(of packet: RawSpan, at offset: Int?) -> UInt16 {
+        let port = offset.flatMap { try? packet.uint16(at: $0) } ?? 0
         return port >= SummaryInputs.ephemeralPortMin ? port : 0
     }
 

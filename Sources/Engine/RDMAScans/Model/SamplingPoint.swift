@@ -3,16 +3,15 @@
 package import Bytes
 package import Wire
 
-package struct SamplingPoint: Hashable, Sendable {
+package struct SamplingPoint: NumberingKey {
     package let agent: IPAddress
     package let input: UInt32
     /// See `RDMAPacket.distance`.
     package let distance: UInt16
     package let isIngress: Bool
 
-    // Called for each sample, and faster than the synthesized one.
-    package func hash(into hasher: inout Hasher) {
-        hasher.combine(agent.stableHash)
+    package func addWords(to hasher: inout KeyedHasher) {
+        agent.addWords(to: &hasher)
         hasher.combine(UInt64(input) << 16 | UInt64(distance))
     }
 }
@@ -33,26 +32,24 @@ extension SamplingPoint: WireCodable {
 
 /// The sources whose packets count at each point of a switch.
 struct FirstHops {
-    /// By point, in ascending order.
-    private var sources: [[Int]]
+    private var pairs = Numbering<UInt64>()
 
     /// By switch.
     static func all(_ points: [IPAddress: [SamplingPoint]], in window: SampleWindow) -> [FirstHops] {
-        var sources: [SamplingPoint: [Int]] = [:]
+        var all = [FirstHops](repeating: FirstHops(), count: window.switches.count)
         for (source, points) in window.numbered(points, default: []).enumerated() {
-            for point in points { sources[point, default: []].append(source) }
+            for point in points {
+                guard let index = window.index(of: point.agent) else { continue }
+                guard let number = window.switches[index].points.find(point) else { continue }
+                _ = all[index].pairs.number(pair(source: source, point: number))
+            }
         }
-        return window.switches.map { FirstHops(sources: $0.points.values.map { sources[$0] ?? [] }) }
+        return all
     }
 
     func contains(_ sample: SwitchSamples.Sample) -> Bool {
-        let point = Int(sample.point)
-        var (low, high) = (0, sources[point].count)
-        while low < high {
-            let middle = (low + high) / 2
-            if sources[point][middle] == sample.key.source { return true }
-            if sources[point][middle] < sample.key.source { low = middle + 1 } else { high = middle }
-        }
-        return false
+        pairs.find(Self.pair(source: sample.key.source, point: Int(sample.point))) != nil
     }
+
+    private static func pair(source: Int, point: Int) -> UInt64 { UInt64(source << 16 | point) }
 }

@@ -32,7 +32,7 @@ package struct CollisionPass: RDMAPass {
         let leaves = window.numbered(leaves, default: [])
         let periodic = Set(periodic)
         var found: [IPAddress: SharedOutputs] = [:]
-        for one in window.switches {
+        for one in window.switches where one.mayShareOutput {
             let traffic = RecentTraffic(one, flows, scope.bins)
             var shared = SharedOutputs()
             shared.outputs = traffic.sharedOutputs(periodic: periodic, addresses: window.addresses)
@@ -55,6 +55,21 @@ package struct CollisionPass: RDMAPass {
 }
 
 extension SwitchSamples {
+    /// Whether two inputs have enough samples at one output. Counting them is far cheaper than `RecentTraffic`.
+    fileprivate var mayShareOutput: Bool {
+        var pairs = Numbering<UInt64>()
+        var counts: [Int] = []
+        var outputsWithInput: Set<UInt32> = []
+        for sample in samples where sample.isData {
+            let output = outputs[sample.output].ifIndex
+            let pair = pairs.number(UInt64(points[sample.point].input) << 32 | UInt64(output))
+            if pair == counts.count { counts.append(0) }
+            counts[pair] += 1
+            if counts[pair] == CollisionPass.samplesMin, !outputsWithInput.insert(output).inserted { return true }
+        }
+        return false
+    }
+
     fileprivate func uplinks(leaves: [[IPAddress]]) -> Set<UInt32> {
         func isRemote(_ nic: Int) -> Bool { !leaves[nic].isEmpty && !leaves[nic].contains(agent) }
         var found: Set<UInt32> = []

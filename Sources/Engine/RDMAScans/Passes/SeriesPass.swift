@@ -25,7 +25,7 @@ struct SeriesPass: RDMAPass {
 
     func run(on window: SampleWindow, _ scope: PassScope) -> [Int: JobSeries] {
         let flows = AssignedFlows(jobs, in: window, scope.bins)
-        var series = [DenseSeries](repeating: DenseSeries(), count: Self.jobsMax(scope.bins))
+        var series = [SeriesSums](repeating: SeriesSums(), count: Self.jobsMax(scope.bins))
         for one in window.switches {
             flows.forEach(at: one) { flow in
                 if series.indices.contains(flow.source) { series[flow.source].add(flow, at: one, scope.bins) }
@@ -42,23 +42,33 @@ extension SeriesPass {
     init(from reader: inout WireReader) throws(WireError) { jobs = try reader.value() }
 }
 
-private struct DenseSeries {
-    private(set) var bins: [JobSeries.Bin] = []
+private struct SeriesSums {
+    /// A bin for each of the first samples. Small jobs would not repay a bin for each time.
+    private(set) var sparse: [JobSeries.Bin] = []
+    /// All bins, for the further samples.
+    private(set) var dense: [JobSeries.Bin] = []
     private(set) var stampedSamples = 0
 
+    private static let sparseCountMax = 512
+
     mutating func add(_ flow: AssignedFlows.Flow, at one: SwitchSamples, _ axis: TimeBins) {
-        if bins.isEmpty { bins = JobSeries().bins(axis) }
         for index in flow.samples {
             let sample = one.samples[index]
             guard sample.isData, let bin = axis.bin(absolute: sample.bin) else { continue }
             let weight = 1 &<< UInt32(sample.level)
             if flow.source == flow.destination {
-                bins[bin].add(JobSeries.Bin(bytes: one.bytes(of: sample), samples: 1, weight: weight))
+                add(JobSeries.Bin(bytes: one.bytes(of: sample), samples: 1, weight: weight, index: UInt32(bin)), axis)
                 if sample.hasTimestamp { stampedSamples += 1 }
             } else {
-                bins[bin].add(JobSeries.Bin(externalWeight: weight))
+                add(JobSeries.Bin(externalWeight: weight, index: UInt32(bin)), axis)
             }
         }
+    }
+
+    private mutating func add(_ bin: JobSeries.Bin, _ axis: TimeBins) {
+        guard sparse.count == Self.sparseCountMax else { return sparse.append(bin) }
+        if dense.isEmpty { dense = JobSeries().bins(axis) }
+        dense[Int(bin.index)].add(bin)
     }
 }
 
@@ -84,9 +94,10 @@ package struct JobSeries: PassResult {
 
     package init() {}
 
-    fileprivate init(_ dense: DenseSeries) {
-        occupied = dense.bins.filter { $0.samples > 0 || $0.externalWeight > 0 }
-        stampedSamples = dense.stampedSamples
+    fileprivate init(_ sums: SeriesSums) {
+        occupied = sums.dense.filter { $0.samples > 0 || $0.externalWeight > 0 }
+        stampedSamples = sums.stampedSamples
+        add(sums.sparse)
     }
 
     /// Including the empty ones.
@@ -97,12 +108,16 @@ package struct JobSeries: PassResult {
     }
 
     package mutating func merge(_ other: JobSeries) {
-        let all = (occupied + other.occupied).sorted { $0.index < $1.index }
+        add(other.occupied)
+        stampedSamples += other.stampedSamples
+    }
+
+    private mutating func add(_ bins: [Bin]) {
+        let all = (occupied + bins).sorted { $0.index < $1.index }
         occupied = []
         for bin in all {
             if occupied.last?.index == bin.index { occupied[occupied.count - 1].add(bin) } else { occupied.append(bin) }
         }
-        stampedSamples += other.stampedSamples
     }
 
     package func encode(into writer: inout WireWriter) {

@@ -47,7 +47,7 @@ package struct TrafficPass: RDMAPass {
         var sums = layouts.map(TrafficSums.init)
         for (one, firstHops) in zip(window.switches, FirstHops.all(firstHops, in: window)) {
             let egressDestinations = one.egressDestinations(lastHops)
-            var ports = [PortSums](repeating: PortSums(), count: layouts.count)
+            var ports = PortSums()
             flows.forEach(at: one) { flow in
                 let job = flow.source >= 0 ? flow.source : flow.destination
                 guard sums.indices.contains(job) else { return }
@@ -56,9 +56,11 @@ package struct TrafficPass: RDMAPass {
                     lastHops[destination].includes(point) && point.isIngress != egressDestinations.contains(destination)
                 let hop = (isFirst: firstHops.contains(flow.first), isLast: isLast)
                 let bytes = sums[job].add(flow, at: one, as: hop, scope.bins, isReported: isReported)
-                if flow.source == flow.destination { ports[job].add(flow.first, of: one, bytes: bytes) }
+                if flow.source == flow.destination {
+                    ports.add(bytes, of: job, from: point, to: one.outputs[flow.first.output].ifIndex)
+                }
             }
-            for job in ports.indices where !ports[job].isEmpty { sums[job].ports += ports[job].list(of: one) }
+            ports.append(of: one.agent, to: &sums)
         }
         return Dictionary(uniqueKeysWithValues: zip(0..., sums))
     }
@@ -103,40 +105,35 @@ extension SwitchSamples {
     }
 }
 
-/// The ports that one job uses at one switch.
+/// The ports that the jobs use at one switch.
 private struct PortSums {
-    private var usesPoint: [Bool] = []
-    /// Bytes by output; nil without samples.
-    private var ingress: [Double?] = [], egress: [Double?] = []
+    /// The job above the ifIndex.
+    private var keys = Numbering<UInt64>()
+    /// The bytes that each port has sent, by the direction of their samples; nil without samples.
+    private var sent: [(ingress: Double?, egress: Double?)] = []
 
-    var isEmpty: Bool { usesPoint.isEmpty }
-
-    mutating func add(_ sample: SwitchSamples.Sample, of one: SwitchSamples, bytes: Double) {
-        if isEmpty {
-            usesPoint = Array(repeating: false, count: one.points.count)
-            ingress = Array(repeating: nil, count: one.outputs.count)
-            egress = ingress
-        }
-        usesPoint[Int(sample.point)] = true
-        let output = Int(sample.output)
-        if one.points[sample.point].isIngress {
-            ingress[output] = (ingress[output] ?? 0) + bytes
+    mutating func add(_ bytes: Double, of job: Int, from point: SamplingPoint, to output: UInt32) {
+        _ = number(of: point.input, job: job)
+        let port = number(of: output, job: job)
+        if point.isIngress {
+            sent[port].ingress = (sent[port].ingress ?? 0) + bytes
         } else {
-            egress[output] = (egress[output] ?? 0) + bytes
+            sent[port].egress = (sent[port].egress ?? 0) + bytes
         }
     }
 
-    func list(of one: SwitchSamples) -> [TrafficSums.Port] {
-        func byPort(_ sums: [Double?]) -> [UInt32: Double] {
-            var ports: [UInt32: Double] = [:]
-            for case (let output, let bytes?) in zip(one.outputs.values, sums) {
-                ports[output.ifIndex, default: 0] += bytes
-            }
-            return ports
+    func append(of agent: IPAddress, to jobs: inout [TrafficSums]) {
+        for (key, bytes) in zip(keys.values, sent) {
+            // A switch that samples both directions sees each packet twice.
+            let port = TrafficSums.Port(
+                agent: agent, ifIndex: UInt32(truncatingIfNeeded: key), sentBytes: bytes.egress ?? bytes.ingress)
+            jobs[Int(key >> 32)].ports.append(port)
         }
-        // A switch that samples both directions sees each packet twice.
-        let sent = byPort(ingress).merging(byPort(egress)) { $1 }
-        let inputs = zip(one.points.values, usesPoint).compactMap { $1 ? $0.input : nil }
-        return Set(inputs).union(sent.keys).map { TrafficSums.Port(agent: one.agent, ifIndex: $0, sentBytes: sent[$0]) }
+    }
+
+    private mutating func number(of ifIndex: UInt32, job: Int) -> Int {
+        let number = keys.number(UInt64(job) << 32 | UInt64(ifIndex))
+        if number == sent.count { sent.append((nil, nil)) }
+        return number
     }
 }

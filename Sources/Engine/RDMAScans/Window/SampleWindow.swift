@@ -12,7 +12,7 @@ struct SampleWindow: Sendable {
     private(set) var macs: [NearestMAC] = []
     private(set) var coverage = WindowCoverage()
     private(set) var count = 0
-    private var agents = Numbering<IPAddress>(), latestSwitch = 0
+    private var agents = Numbering<IPAddress>()
     /// By shard: the times that need not be read again.
     private var finalTimes: [Intervals] = []
     private var clockOffset: Int64?
@@ -47,10 +47,13 @@ struct SampleWindow: Sendable {
     func numbered<Value>(_ values: [IPAddress: Value], default absent: Value) -> [Value] {
         var result = [Value](repeating: absent, count: addresses.count)
         for (address, value) in values {
-            if let number = addresses.numbers[address] { result[number] = value }
+            if let number = addresses.find(address) { result[number] = value }
         }
         return result
     }
+
+    /// The index in `switches`.
+    func index(of agent: IPAddress) -> Int? { agents.find(agent) }
 
     /// The reverse of ``numbered(_:default:)``.
     func byAddress<Value>(_ values: [Value], where isIncluded: (Value) -> Bool) -> [IPAddress: Value] {
@@ -79,12 +82,12 @@ struct SampleWindow: Sendable {
         for first in stride(from: 0, to: bins.count, by: Self.sliceBins) {
             let slice = unread.clamped(to: bins.time(of: first)..<min(end, bins.time(of: first + Self.sliceBins)))
             guard let bounds = slice.bounds else { continue }
-            let report = context.readRDMASamples(of: slice) { samples in
-                datagrams += 1
+            let read = context.readRDMASamples(of: slice) { samples in
                 for sample in samples { add(sample) }
             }
             guard !context.isCancelled() else { return false }
-            coverage.note(report, of: bounds)
+            datagrams += read.datagrams
+            coverage.note(read.report, of: bounds)
             finalTimes = zip(finalTimes, slice.times).map { $0.union($1.intersection(settled)) }
             if datagrams > Self.datagramsPerUpdate, settled.contains(bounds.upperBound) { return false }
         }
@@ -132,11 +135,8 @@ struct SampleWindow: Sendable {
     }
 
     private mutating func switchIndex(of agent: IPAddress) -> Int? {
-        // The samples of a datagram come in a row.
-        if latestSwitch < agents.count, agents[latestSwitch] == agent { return latestSwitch }
         guard let index = agents.number(agent, countMax: Self.switchesMax) else { return nil }
         if index == switches.count { switches.append(SwitchSamples(agent: agent)) }
-        latestSwitch = index
         return index
     }
 

@@ -29,10 +29,15 @@ struct ConnectionKey: Equatable {
 }
 
 struct SwitchSamples: Sendable {
-    struct Output: Hashable {
+    struct Output: NumberingKey {
         let ifIndex: UInt32
         /// What a sample of level 0 represents.
         let packets: Double
+
+        func addWords(to hasher: inout KeyedHasher) {
+            hasher.combine(UInt64(ifIndex))
+            hasher.combine(packets.bitPattern)
+        }
     }
 
     struct Sample {

@@ -36,6 +36,7 @@ struct AccessPortSearch {
         if exchange(&tierRevision, with: survey.tierRevision) != survey.tierRevision { partialPassesLeft = 0 }
         if pending.isEmpty, nextPass <= .now { await beginPass(in: directory) }
         if await directory.awaitsMissedSamples { partialPassesLeft = 0 }
+        guard !pending.isEmpty else { return }
         let slice = Array(pending.suffix(Self.sliceLength))
         pending.removeLast(slice.count)
         // Releases the capacity.
@@ -50,25 +51,26 @@ struct AccessPortSearch {
 
     /// Waits for the end of a pass, after which the hosts that send have their ports.
     mutating func addReceivingHosts(by search: DeliverySearch, at now: Int64) async {
-        if pending.isEmpty { pending = await receiving.update(by: search, at: now) }
+        if pending.isEmpty { pending = await receiving.update(by: search, except: ports, at: now) }
     }
 
     private mutating func beginPass(in directory: HostMonitor) async {
-        let known = ports.addresses
+        let knownCount = ports.count
         let covered = await directory.covered
-        let isLarge = known.count > Self.addressesPerSecond
+        let isLarge = knownCount > Self.addressesPerSecond
         if isLarge, partialPassesLeft > 0, let readUntil, readUntil <= covered?.upperBound ?? 0 {
             let new = await directory.read { $0.observations.addresses(newSince: readUntil - Self.lateness) }
             pending = unsettled.filter { !new.contains($0) } + new
             partialPassesLeft -= 1
         } else {
             pending =
-                known + (await directory.read { [ports] in $0.observations.addresses.filter { ports[$0] == nil } })
+                ports.addresses
+                + (await directory.read { [ports] in $0.observations.addresses.filter { ports[$0] == nil } })
             partialPassesLeft = Self.partialPassesPerComplete
         }
         unsettled = []
         readUntil = covered?.upperBound
-        nextPass = .now + .seconds(max(known.count, pending.count) / Self.addressesPerSecond)
+        nextPass = .now + .seconds(max(knownCount, pending.count) / Self.addressesPerSecond)
     }
 }
 
@@ -82,8 +84,13 @@ extension FabricSurvey {
             return (facesHost ? 0 : 1, port.agent, port.ifIndex)
         }
         let observations = table.observations.matching(.address(address), in: 0..<historyTimeMax)
-        let best = locator(of: .address(address)).nearest(in: table.observations, during: 0..<historyTimeMax)
-            .accessPorts.min { rank($0) < rank($1) }
+        let best: HostPort?
+        if observations.count == 1 {
+            best = hostPort(of: observations[0].key).flatMap { HostLocator.accessPort(ofOnly: observations[0], at: $0) }
+        } else {
+            let nearest = locator(of: .address(address)).nearest(in: table.observations, during: 0..<historyTimeMax)
+            best = nearest.accessPorts.min { rank($0) < rank($1) }
+        }
         let port = best.map { LabelTable.AccessPort(agent: $0.agent, ifIndex: $0.ifIndex) }
         return (
             port,

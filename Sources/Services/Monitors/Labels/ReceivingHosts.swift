@@ -13,8 +13,6 @@ struct ReceivingHosts {
     /// Whether the last search was expensive and found no host.
     private var wasWasted = false
 
-    /// An address has the labels of its port, so each host is read only until it is found.
-    private static let filter = "label:outputifindex:kind=host,unknown&label:[\(DeliverySearch.addressKey)]:kind=null"
     /// Unit of both: nanoseconds.
     private static let window: Int64 = 300_000_000_000
     /// A host is then located again, because it may have moved.
@@ -24,6 +22,8 @@ struct ReceivingHosts {
     private static let shortWindow = Duration.seconds(75)
     /// A search that takes longer is expensive.
     private static let cheapTimeMax = Duration.milliseconds(150)
+    /// A search among more ports is expensive however fast the machine is.
+    private static let cheapPortsMax = 20_000
     private static let hostsMax = 500_000
     /// Searches take at most one part in so many of the time.
     private static let pauseFactor = 200
@@ -33,8 +33,9 @@ struct ReceivingHosts {
         found[address].map { LabelTable.AccessPort(agent: $0.port.agent, ifIndex: $0.port.ifIndex) }
     }
 
+    /// An address has the labels of its port, so each host is reported only until it is found.
     /// - Returns: the addresses whose ports have changed.
-    mutating func update(by search: DeliverySearch, at now: Int64) async -> [IPAddress] {
+    mutating func update(by search: DeliverySearch, except located: AccessPorts, at now: Int64) async -> [IPAddress] {
         let begin = ContinuousClock.now
         guard nextSearch <= begin, now > 0, now != readUntil else { return [] }
         let wasLastWasted = wasWasted
@@ -46,11 +47,12 @@ struct ReceivingHosts {
         let window = wasWasted ? Self.shortWindow.nanoseconds : Self.window
         let start = max(0, now - window, readUntil < now ? readUntil : 0)
         // After an error, the next search reads these times again.
-        guard let attachments = try? await search.attachments(where: Self.filter, in: start..<now + 1) else {
+        guard let attachments = try? await search.unlabeledAttachments(in: start..<now + 1, except: located) else {
             return []
         }
         readUntil = now
-        wasWasted = attachments.isEmpty && begin.duration(to: .now) > Self.cheapTimeMax
+        let isExpensive = search.survey.portCount > Self.cheapPortsMax || begin.duration(to: .now) > Self.cheapTimeMax
+        wasWasted = attachments.isEmpty && isExpensive
         var changed = Array(
             found.filter { _, one in
                 abs(now - one.time) > Self.lifetime
