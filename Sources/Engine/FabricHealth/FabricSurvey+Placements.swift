@@ -19,11 +19,13 @@ extension FabricSurvey {
         let neighbors = inventory.switchNeighbors(links)
         let switches = tiers.indices.filter { tiers[$0] != .max && !devices[$0].isHost }
         // An idle leaf is as far from hosts as a superspine, but is cabled like the other leaves.
-        let leafCablings = Set(switches.filter { tiers[$0] == 0 }.map { Set(neighbors[$0]) })
+        let cablings = neighbors.map(Self.distinct)
+        let leafCablings = Set(switches.filter { tiers[$0] == 0 }.map { cablings[$0] })
         var found = [SwitchPlacement?](repeating: nil, count: devices.count)
         for device in switches {
             let upperTier: SwitchPlacement.Tier = tiers[device] == 1 ? .spine : .superspine
-            let isLeaf = isCabling(Set(neighbors[device]), likeOneOf: leafCablings)
+            let isLeaf =
+                tiers[device] == 0 || leafCablings.contains(cablings[device]) || isCabledLikeLeaf(device, cablings)
             found[device] = SwitchPlacement(tier: isLeaf ? .leaf : upperTier)
         }
         let pods = Self.components(of: switches.filter { found[$0]?.tier != .superspine }, neighbors)
@@ -43,23 +45,33 @@ extension FabricSurvey {
     }
 
     /// Whether a switch has most of the neighbors of a leaf, and no others. Some uplinks may not be discovered yet.
-    private func isCabling(_ cabling: Set<Int>, likeOneOf leafCablings: Set<Set<Int>>) -> Bool {
-        if leafCablings.contains(cabling) { return true }
-        return leafCablings.contains { leaf in
-            guard 2 * cabling.count > leaf.count, cabling.isSubset(of: leaf) else { return false }
+    /// - Parameter cablings: the distinct neighbors of each device, in ascending order.
+    private func isCabledLikeLeaf(_ device: Int, _ cablings: [[Int]]) -> Bool {
+        let own = cablings[device]
+        guard let neighbor = own.first else { return false }
+        // Such a leaf is cabled to each of its neighbors, so those of one are the only candidates.
+        return cablings[neighbor].contains { leaf in
+            guard tiers[leaf] == 0, 2 * own.count > cablings[leaf].count else { return false }
+            guard own.allSatisfy({ cablings[leaf].contains($0) }) else { return false }
             // A core above one pod differs from its leaves only by their MLAG peers.
-            return leaf.subtracting(cabling).allSatisfy { tiers[$0] != 0 }
+            return cablings[leaf].allSatisfy { tiers[$0] != 0 || own.contains($0) }
         }
     }
 
+    private static func distinct(_ devices: [Int]) -> [Int] {
+        let all = devices.ordered()
+        return all.indices.filter { $0 == 0 || all[$0] != all[$0 - 1] }.map { all[$0] }
+    }
+
     private static func components(of devices: [Int], _ neighbors: [[Int]]) -> [[Int]] {
-        var unvisited = Set(devices)
+        var isUnvisited = Array(repeating: false, count: neighbors.count)
+        for device in devices { isUnvisited[device] = true }
         var components: [[Int]] = []
-        for first in devices where unvisited.remove(first) != nil {
+        for first in devices where exchange(&isUnvisited[first], with: false) {
             var members = [first]
             var next = 0
             while next < members.count {
-                members += neighbors[members[next]].compactMap { unvisited.remove($0) }
+                members += neighbors[members[next]].filter { exchange(&isUnvisited[$0], with: false) }
                 next += 1
             }
             components.append(members)

@@ -124,9 +124,12 @@ package struct FabricSurvey: Sendable {
     }
 
     /// The groups of one device. They are derived on demand, because they are larger than its ports.
-    package func groups(of device: Int) -> [LoadSharingGroup] {
+    package func groups(of device: Int) -> [LoadSharingGroup] { groups(of: device, isNamed: true) }
+
+    private func groups(of device: Int, isNamed: Bool) -> [LoadSharingGroup] {
         let arrival = checks[device].read?.arrival ?? inventory.devices[device].lastArrival
-        return inventory.loadSharingGroups(of: device, links, tiers: tiers, lastArrival: arrival, at: graph.time)
+        return inventory.loadSharingGroups(
+            of: device, links, tiers: tiers, lastArrival: arrival, isNamed: isNamed, at: graph.time)
     }
 
     var devicesWithLLDP: [Int] { checks.indices.filter { checks[$0].hasLLDP } }
@@ -257,9 +260,10 @@ package struct FabricSurvey: Sendable {
             devices.formUnion(updateTiers().prefix(Self.regroupedDevicesMax))
         }
         for device in devices.ordered() {
-            let groups = groups(of: device)
-            checks[device].groups = groups.map(\.rank)
-            checks[device].imbalances = groups.compactMap(\.problem)
+            let ranks = groups(of: device, isNamed: false).map(\.rank)
+            let isImbalanced = ranks.contains { $0.imbalanced > 0 }
+            checks[device].groups = ranks
+            checks[device].imbalances = isImbalanced ? groups(of: device).compactMap(\.problem) : []
             checks[device].hasOutdatedGroups = false
         }
     }

@@ -390,6 +390,7 @@ package actor FabricMonitor: PersistentService {
         let limit = isCatchingUp ? Self.recordsPerWrite.catchingUp : Self.recordsPerWrite.usual
         let changes = tracker.takeInventoryChanges(limit: isCollectorRecordDue ? .max : limit)
         isCollectorRecordDue = false
+        guard isDurable else { return }
         try await storage.write(changes, collector: tracker.collectorRecord, at: elapsed)
     }
 

@@ -67,7 +67,7 @@ package struct LoadSharingGroup: Sendable {
     /// - Parameter former: the highest utilization of an earlier imbalance. A serious one is over once it is clearly
     ///   no longer serious.
     fileprivate func check(since start: Int64, former: Double = 0) -> CheckResult {
-        let lowest = members.map(\.utilization).min() ?? 0
+        let lowest = members.lazy.map { $0.utilization }.min() ?? 0
         let harmless = former >= Self.serious ? Self.serious * 0.75 : Self.reported
         let limit = max(harmless, 2 * lowest)
         if members.allSatisfy({ $0.isSettled && max($0.rate, $0.previousRate) / $0.speed < limit }) {
@@ -125,9 +125,11 @@ package struct LoadSharingGroup: Sendable {
 typealias UnlinkedShares = (fromHosts: Double, unsampled: Double, all: Double)
 
 extension Inventory {
-    /// - Parameter lastArrival: the device's latest datagram when its ports were read.
+    /// - Parameters:
+    ///   - lastArrival: the device's latest datagram when its ports were read.
+    ///   - isNamed: whether members get their locations and peers, which takes most of the time.
     func loadSharingGroups(
-        of device: Int, _ links: LinkTable, tiers: [Int], lastArrival: Int64, at now: Int64
+        of device: Int, _ links: LinkTable, tiers: [Int], lastArrival: Int64, isNamed: Bool = true, at now: Int64
     ) -> [LoadSharingGroup] {
         var groups: [LoadSharingGroup] = []
         func add(_ name: String, isLAG: Bool, _ ends: [Endpoint]) {
@@ -136,7 +138,7 @@ extension Inventory {
             let ends = ends.ordered()
             let up = (hasLACP ? ends.filter(isDistributing) : ends).filter { !upPorts($0).isEmpty }
             let measured = up.compactMap { end in
-                member(end, peer: links.peer(of: end), lastArrival: lastArrival).map { (end: end, member: $0) }
+                member(end, namedBy: isNamed ? links : nil, lastArrival: lastArrival).map { (end: end, member: $0) }
             }
             guard let busiest = measured.map(\.member).max(by: { $0.rate < $1.rate }) else { return }
             // LACP has said which members are in use, and a router's next hop is idle whenever no flow is hashed to it.
@@ -234,15 +236,17 @@ extension Inventory {
     }
 
     /// nil unless it is up, with a known rate and speed.
-    private func member(_ end: Endpoint, peer: Endpoint?, lastArrival: Int64) -> LoadSharingGroup.Member? {
+    private func member(_ end: Endpoint, namedBy links: LinkTable?, lastArrival: Int64) -> LoadSharingGroup.Member? {
         let up = upPorts(end)
         func sum(_ value: (PortPoll) -> Float) -> Double { up.reduce(0) { $0 + Double(value($1)) } }
         let rate = sum(\.outputRate)
         let speed = sum(\.speed)
         guard speed > 0, rate.isFinite else { return nil }
         return LoadSharingGroup.Member(
-            location: location(end), peer: peer.map { location($0) },
-            ifIndexes: [end.ifIndex] + (lags[end] ?? []).map(\.ifIndex),
+            location: links == nil
+                ? NetworkLocation(agent: devices[end.device].agent, node: "", ifIndex: end.ifIndex) : location(end),
+            peer: links?.peer(of: end).map { location($0) },
+            ifIndexes: links == nil ? [] : [end.ifIndex] + (lags[end] ?? []).map(\.ifIndex),
             rate: rate, previousRate: sum(\.previousOutputRate), inputRate: sum(\.inputRate), speed: speed,
             polled: up.lazy.map(\.polled).max() ?? 0,
             isSettled: up.allSatisfy { poll in

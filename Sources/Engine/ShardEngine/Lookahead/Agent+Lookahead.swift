@@ -58,6 +58,13 @@ extension Agent {
         tables[place].rows.prefetchFirst()
         tables[place].numbers.prefetchFirst()
     }
+
+    /// Prefetches the texts of a table's first row.
+    func prefetchTexts(_ key: StructureTable.Key) {
+        guard let place = table(key) else { return }
+        tables[place].rows.prefetchHeader()
+        tables[place].texts.prefetchFirst()
+    }
 }
 
 extension StructureTable {

@@ -12,7 +12,7 @@ package struct AgentParts: Sendable {
     /// Only the agent itself.
     package static let none = AgentParts()
 
-    /// The fabric observations and the number of data sources.
+    /// The fabric observations, the host name and the number of data sources.
     package static let fabric = AgentParts(hasFabric: true)
 
     private init(hasFabric: Bool = false) { self.hasFabric = hasFabric }
@@ -36,6 +36,9 @@ extension [(agent: Uncounted<Agent>, shard: Int)] {
         if parts.hasFabric {
             for (agent, _) in self { agent.prefetch(byteCount: Agent.polledBytes) }
             forEachAgent { $0.prefetchName(of: 0) }
+            forEachAgent { $0.prefetchTables() }
+            let hostNames = MetricName.hostName.columns[0].table
+            forEachAgent { $0.prefetchTexts(hostNames) }
         }
         if !parts.tables.isEmpty {
             forEachAgent { $0.prefetchTables() }

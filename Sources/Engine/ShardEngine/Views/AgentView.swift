@@ -6,7 +6,7 @@ package import MetricCatalogue
 internal import SFlow
 
 extension MetricName {
-    fileprivate static let hostName = MetricName("host_name")
+    static let hostName = MetricName("host_name")
     static let interfaceName = MetricName("ifname")
     fileprivate static let guestName = MetricName("vir_host_name")
 }
@@ -160,6 +160,14 @@ package struct AgentView {
     /// The agent's host name: host_name of data source 2.1, or of the first data source that has one, or else its sysName.
     /// Not inlined: it is 9 kB of code.
     @inline(never) package var hostName: String? {
+        // The leader polls it for every agent, and nearly all have one row with it.
+        if let (table, column) = soleTable(of: .hostName), agent.tables[table].rows.count == 1,
+            case .text(let text) = shard.catalogue.storage(of: MetricName.hostName.columns[column])
+        {
+            guard agent.tables[table].rows[0].isVisible(asOf: instant.nanoseconds, expiry: expiry) else { return nil }
+            let name = agent.tables[table].texts[text]
+            return name.isEmpty ? nil : name
+        }
         var first: (source: SourceName, name: String)?
         forEachReading(of: .hostName) { source, reading in
             guard case .text(let name) = reading.value else { return }

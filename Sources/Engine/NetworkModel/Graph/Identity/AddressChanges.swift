@@ -221,6 +221,7 @@ extension StoredInventory {
 
     private mutating func noteReusedAddresses(_ devices: [DeviceState]) {
         let current = currentAddresses
+        guard !current.isEmpty else { return }
         for device in devices {
             guard let agent = current[device.agent] else { continue }
             change(agent) { record in
