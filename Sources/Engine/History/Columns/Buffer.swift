@@ -95,6 +95,11 @@ package struct Buffer: ~Copyable {
         unsafe BufferView(base: address(offset, count * MemoryLayout<Value>.size), count: count)
     }
 
+    @inline(always)
+    func view<Value>(_ bytes: Range<Int>) -> BufferView<Value> {
+        view(from: bytes.lowerBound, count: bytes.count / MemoryLayout<Value>.size)
+    }
+
     /// Replaces the bytes by a table of zeros.
     @inline(always)
     mutating func reset<Value>(to count: Int, of type: Value.Type) -> BufferView<Value> {
@@ -152,6 +157,11 @@ struct BufferView<Value: BitwiseCopyable> {
     subscript(index: Int) -> Value {
         @inline(always) get { unsafe address(index).loadUnaligned(as: Value.self) }
         @inline(always) nonmutating set { unsafe address(index).storeBytes(of: newValue, as: Value.self) }
+    }
+
+    /// The values must be aligned.
+    func append(to array: inout [Value]) {
+        unsafe array += UnsafeBufferPointer(start: base.assumingMemoryBound(to: Value.self), count: count)
     }
 
     @inline(always)

@@ -5,7 +5,7 @@
 internal import Bytes
 
 /// A row of the first table.
-struct StringFormat: Hashable, BitwiseCopyable {
+struct StringFormat: NumberingKey, BitwiseCopyable {
     /// Chosen by the writer; less than `kindCount`.
     var kind: UInt32 = 0
     var length: UInt32
@@ -15,6 +15,11 @@ struct StringFormat: Hashable, BitwiseCopyable {
 
     /// Strings are padded to a multiple of 8 bytes.
     var width: Int { (Int(length) &+ 7) & -8 }
+
+    @inline(always)
+    func addWords(to hasher: inout KeyedHasher) {
+        hasher.combine(UInt64(high: kind, low: length))
+    }
 }
 
 /// Which strings each table has.
@@ -45,13 +50,12 @@ struct DictionaryLayout: ~Copyable {
         let all = formats.view(of: StringFormat.self)
         let tableOf = tableOfString.reset(to: count, of: UInt32.self)
         let unsorted = numbers.reset(to: count, of: UInt32.self)
-        var seen = DistinctValues<StringFormat>()
+        var seen = Numbering<StringFormat>()
         for number in all.indices {
-            let format = all[number]
-            tableOf[number] = seen.number(of: format, digest: UInt64(high: format.kind, low: format.length))
+            tableOf[number] = UInt32(seen.number(all[number]))
             unsorted[number] = UInt32(truncatingIfNeeded: number)
         }
-        let distinct = seen.all
+        let distinct = seen.values
         let ends = numbers.sort(keyCount: distinct.count, scratch: &scratch) { (number: UInt32) in
             Int(tableOf[Int(number)])
         }

@@ -21,7 +21,7 @@ struct PendingString: BitwiseCopyable {
     var range: Range<Int> { start..<start &+ Int(format.length) }
 
     @inline(always)
-    fileprivate func words(in buffer: borrowing Buffer) -> BufferView<UInt64> {
+    func words(in buffer: borrowing Buffer) -> BufferView<UInt64> {
         buffer.view(from: start, count: format.width >> 3)
     }
 }

@@ -13,7 +13,7 @@ internal import SFlow
 
 struct StableHeader: ~Copyable {
     /// Several headers, of which the last begins at `origin`.
-    private(set) var bytes = Buffer()
+    var bytes = Buffer()
     private var origin = 0
     /// Where the last header has its fields, and a number that is equal for headers of the same structure.
     private(set) var shape = HeaderShape()

@@ -1,4 +1,4 @@
-// Moves fields between stable headers and columns. A block is small enough to stay in the processor's cache while one
+// Restores stable headers from their columns. A block is small enough to stay in the processor's cache while one
 // column after the other passes over it.
 
 internal import Vectors
@@ -26,22 +26,7 @@ struct HeaderBlock: ~Copyable {
         shapes.removeAll(keepingCapacity: true)
     }
 
-    /// Returns a field of each header, and leaves zeros there.
-    /// - Parameter bitsByShape: within their headers.
-    mutating func extract(_ bitsByShape: [HeaderBits]) -> Vector {
-        guard bitsByShape.contains(where: { $0.mask != 0 }) else { return Vector(zeros: count) }
-        let (strings, shapes) = (strings, shapes)
-        return Vector(count: count) { row in
-            let bits = bitsByShape[code: shapes[row]]
-            guard bits.mask != 0 else { return 0 }
-            let offset = strings[row].start &+ bits.offset
-            let word = UInt32(bigEndian: bytes[offset])
-            bytes[offset] = (word & ~bits.mask).bigEndian
-            return (word & bits.mask) &>> bits.shift
-        }
-    }
-
-    /// The inverse of ``extract(_:)``.
+    /// Adds a field to each template.
     mutating func insert(_ bitsByShape: [HeaderBits], _ values: @autoclosure () throws -> Vector) throws {
         guard bitsByShape.contains(where: { $0.mask != 0 }) else { return }
         let (strings, shapes, values) = (strings, shapes, try values())

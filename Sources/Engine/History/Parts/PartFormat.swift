@@ -4,6 +4,7 @@
 // The sections of `PartSection` follow each other, each preceded by its size as an unsigned LEB128 number. Eight zeros
 // end the part. Counters, sequence numbers of samples, and samples and records that no key reads are left out.
 
+internal import Bytes
 internal import FlowLanguage
 internal import SFlow
 internal import Vectors
@@ -73,7 +74,7 @@ enum PartSection {
 }
 
 /// The fields of a ``CompactSample`` that have few combinations.
-struct SampleKind: Hashable, BitwiseCopyable {
+struct SampleKind: NumberingKey, BitwiseCopyable {
     private let flagsAndFormats: UInt32, sourceClass: UInt32, samplingRate: UInt32
     private let lowLayouts: UInt64, highLayouts: UInt64
 
@@ -113,7 +114,13 @@ struct SampleKind: Hashable, BitwiseCopyable {
 
     func hasAny(of records: FlowLayoutSet) -> Bool { lowLayouts & records.low | highLayouts & records.high != 0 }
 
-    var digest: UInt64 { UInt64(high: samplingRate &+ sourceClass, low: flagsAndFormats) &+ lowLayouts }
+    @inline(always)
+    func addWords(to hasher: inout KeyedHasher) {
+        hasher.combine(UInt64(high: samplingRate, low: flagsAndFormats))
+        hasher.combine(UInt64(sourceClass))
+        hasher.combine(lowLayouts)
+        hasher.combine(highLayouts)
+    }
 }
 
 extension UInt64 {

@@ -33,6 +33,7 @@ struct PartWriter {
             if allowance >= 0 { sections[index] = encodings.fastest }
         }
         var part: [UInt8] = []
+        part.reserveCapacity(sections.reduce(BitPacking.paddingBytes) { $0 + $1.count + MemoryLayout<UInt32>.size })
         for section in sections {
             part.append(leb128: section.count)
             part += section

@@ -27,10 +27,10 @@ struct SampleEncoder: DatagramVisitor, ~Copyable {
 
     private var waiting = Slab<Waiting>()
     private var entries = EntryTable()
-    /// A word for each `SampleColumn` of each sample.
-    private var rows = Buffer()
+    private var columns = ColumnBuilder(columnCount: SampleColumn.allCases.count)
+    private var scratch = Buffer()
     private(set) var count = 0
-    private var kinds = DistinctValues<SampleKind>()
+    private var kinds = Numbering<SampleKind>()
     private var headers = DictionaryWriter<HeaderState>()
     private var splitter = HeaderSplitter()
     private var allRecords = DictionaryWriter<Void>()
@@ -67,28 +67,22 @@ struct SampleEncoder: DatagramVisitor, ~Copyable {
     mutating func finish(with writer: ColumnWriter) -> [UInt8] {
         insertWaiting()
         var part = PartWriter(writer)
-        let headerOfSample = column(.header)
+        let headerOfSample = columns.values(of: SampleColumn.header.rawValue)
         let sharesHeaders = Double(headers.count) < Self.distinctShareMax * Double(count)
         part.add(.counts, [UInt32(count), UInt32(sharesHeaders ? headers.count : count)])
-        part.add(.kinds, kinds.all.flatMap(\.words))
+        part.add(.kinds, kinds.values.flatMap(\.words))
         part.add(.entries) { entries.move(to: $0) }
         if sharesHeaders { part.add(.sample(.header), headerOfSample) }
-        for one in SampleColumn.allCases where one != .header {
-            part.add(.sample(one), column(one), predictedBy: sharesHeaders ? headerOfSample : nil)
+        for one in SampleColumn.allCases where one != .header && !columns.isZero(one.rawValue) {
+            part.add(.sample(one), columns.values(of: one.rawValue), predictedBy: sharesHeaders ? headerOfSample : nil)
         }
-        splitter.move(rows: sharesHeaders ? nil : headerOfSample, to: &part, scratch: &rows)
-        part.add(.records) { allRecords.move(to: $0, scratch: &rows) }
-        rows.removeAll()
+        splitter.move(rows: sharesHeaders ? nil : headerOfSample, to: &part, scratch: &scratch)
+        part.add(.records) { allRecords.move(to: $0, scratch: &scratch) }
+        columns.removeAll()
         headers.removeAll()
-        kinds = DistinctValues()
+        kinds = Numbering()
         count = 0
         return part.finish()
-    }
-
-    private func column(_ column: SampleColumn) -> Vector {
-        let words = rows.view(of: UInt32.self)
-        let (width, offset) = (SampleColumn.allCases.count, column.rawValue)
-        return Vector(count: count) { words[$0 &* width &+ offset] }
     }
 
     /// - Returns: false if the sample has to be decoded.
@@ -168,7 +162,7 @@ struct SampleEncoder: DatagramVisitor, ~Copyable {
         let (offset, isNew) = headers.insert(next.header, in: header.bytes, value: HeaderState())
         var row = next.sample
         if isNew {
-            let hasShape = splitter.append(next.header, in: header.bytes, shape: next.shape)
+            let hasShape = splitter.append(next.header, in: &header.bytes, shape: next.shape)
             if !hasShape || row.flags.contains(.hasUnusualHeader) { headers[offset].value.flags = .hasUnusualHeader }
         }
         row.flags.formUnion(headers[offset].value.flags)
@@ -180,10 +174,25 @@ struct SampleEncoder: DatagramVisitor, ~Copyable {
         }
         row.elideSourceIndex()
         let kind = SampleKind(row, records: next.layouts)
-        rows.prefetch(rows.count &+ 512)
-        rows.append((headers[offset].number, kinds.number(of: kind, digest: kind.digest)))
-        rows.append((row.frameLength, row.sourceIndex, row.input, row.output, row.stripped))
-        rows.append((row.drops, row.poolOrReason, row.packetSequence, headers[offset].value.records))
+        row.records = headers[offset].value.records
+        append(row, header: headers[offset].number, kind: UInt32(kinds.number(kind)))
+    }
+
+    @inline(always)
+    private mutating func append(_ sample: CompactSample, header: UInt32, kind: UInt32) {
+        let row = columns.nextRow()
+        @inline(always) func set(_ column: SampleColumn, _ value: UInt32) { row.set(column.rawValue, to: value) }
+        set(.header, header)
+        set(.kind, kind)
+        set(.frameLength, sample.frameLength)
+        set(.sourceIndex, sample.sourceIndex)
+        set(.input, sample.input)
+        set(.output, sample.output)
+        set(.stripped, sample.stripped)
+        set(.drops, sample.drops)
+        set(.poolOrReason, sample.poolOrReason)
+        set(.packetSequence, sample.packetSequence)
+        set(.records, sample.records)
     }
 
     // MARK: DatagramVisitor
