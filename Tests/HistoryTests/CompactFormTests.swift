@@ -130,7 +130,10 @@ extension RecordedHistory {
         let unreadable = HistorySnapshot(store).readPorts(parts, metrics: metrics, agents: nil, hashRange: nil) {
             false
         } _: { columns, _ in
-            columns.forEachPoint { point, _ in
+            let points = columns.groups.flatMap { group in
+                group.rows.map { columns.point($0, during: columns.interval($0, of: group)) }
+            }
+            for point in points {
                 let bits = metrics.flatMap { [point.means[$0], point.maxima[$0]] }.map { Int64($0.bitPattern) }
                 found.append([Int64(point.ifIndex), point.interval.lowerBound, point.interval.upperBound] + bits)
             }

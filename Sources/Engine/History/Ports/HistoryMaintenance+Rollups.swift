@@ -36,55 +36,47 @@ extension HistoryMaintenance {
         }
     }
 
+    private var partitionPortsMax: Int {
+        max(Self.partitionPortsMin, store.workingBytes / 2 / RollupTable.bytesPerPort)
+    }
+
     private func rollUp(_ part: HistorySnapshot.Part) {
-        AgentPartition.all.forEach { partition in
-            guard let rollups = rollups(of: part, hashes: partition.hashes, mayFail: partition.canSplit) else {
-                return false
-            }
-            write(rollups, to: part.layer + 1, arrival: part.interval.upperBound - 1)
-            return true
+        // A partition that overflows is read again, so each one gets a fifth of spare room.
+        let partitionCount = 1 + exchange(&rolledPortCount, with: 0) / (partitionPortsMax / 5 * 4)
+        for partition in AgentPartition.all(count: partitionCount) {
+            partition.forEach { rollUp(part, of: $0) }
         }
+    }
+
+    /// - Returns: false if the partition has too many ports.
+    private func rollUp(_ part: HistorySnapshot.Part, of partition: AgentPartition) -> Bool {
+        guard let rollups = rollups(of: part, hashes: partition.hashes, mayFail: partition.canSplit) else {
+            return false
+        }
+        write(rollups, to: part.layer + 1, arrival: part.interval.upperBound - 1)
+        rolledPortCount += rollups.count
+        return true
     }
 
     /// - Parameter mayFail: whether to return nil if there are too many ports, instead of leaving some out.
-    private func rollups(of part: HistorySnapshot.Part, hashes: ClosedRange<UInt64>, mayFail: Bool) -> [Rollup]? {
-        // The index needs about 64 bytes per port.
-        let countMax = max(
-            HistoryMaintenance.partitionPortsMin, store.workingBytes / 2 / (MemoryLayout<Rollup>.stride + 64))
-        var rollups: [Rollup] = []
-        var indices: [NumberedPort: Int] = [:]
+    private func rollups(of part: HistorySnapshot.Part, hashes: ClosedRange<UInt64>, mayFail: Bool) -> RollupTable? {
         let (numberings, timeline) = store.state.withLock { ($0.profiles.numberings, $0.metadata.timeline) }
         let offset = timeline.span(at: part.interval.lowerBound).offset
+        var table = RollupTable(countMax: partitionPortsMax, numberings: numberings, offset: offset)
         var hasFailed = false
-        var next = 0
-        rollups.reserveCapacity(countMax)
         let snapshot = HistorySnapshot(store, inStoredTime: true)
         _ = snapshot.readPorts([part], agents: nil, hashRange: hashes, isCancelled: { hasFailed }) { columns, _ in
-            columns.forEachPoint { point, agent in
-                let key = NumberedPort(point, of: agent, numberings[agent] ?? [], offset: offset)
-                // Agents poll their ports in the same order each time.
-                let isNext = rollups.indices.contains(next) && rollups[next].key == key
-                if let index = isNext ? next : indices[key] {
-                    next = index + 1
-                    return rollups[index].add(point)
-                }
-                guard rollups.count < countMax else {
-                    hasFailed = mayFail
-                    return
-                }
-                indices[key] = rollups.count
-                rollups.append(Rollup(key: key, interval: point.interval))
-                rollups[rollups.count - 1].add(point)
-            }
+            table.add(columns)
+            hasFailed = mayFail && table.hasOmittedPorts
         }
-        return hasFailed ? nil : rollups
+        return hasFailed ? nil : table
     }
 
-    private func write(_ rollups: [Rollup], to layer: Int, arrival: Int64) {
-        for (agent, indices) in Dictionary(grouping: rollups.indices, by: { rollups[$0].key.port.agent }) {
+    private func write(_ rollups: RollupTable, to layer: Int, arrival: Int64) {
+        for (agent, indices) in rollups.indicesByAgent {
             // Small entries fill blocks well.
             for start in stride(from: 0, to: indices.count, by: 16) {
-                let points = indices[start...].prefix(16).map { rollups[$0].point }
+                let points = indices[start...].prefix(16).map(rollups.point)
                 let bytes = points.reduce(0) { $0 + $1.byteCount(isRollup: true) }
                 recorder.append(Entry(arrival: arrival, agent: agent, payloadBytes: bytes), to: layer) { output in
                     for point in points { point.write(to: &output, arrival: arrival, isRollup: true) }
@@ -99,41 +91,5 @@ extension Timeline {
     func end(ofStep length: Int64, at time: Int64) -> Int64 {
         let span = span(at: time)
         return min(time + length - max(0, time - span.offset) % length, span.end)
-    }
-}
-
-/// Within one step, an ifIndex may have belonged to several ports.
-private struct NumberedPort: Hashable {
-    let port: PortID
-    /// The numberings at the start and the end of a point.
-    let first: UInt8, last: UInt8
-
-    /// - Parameter offset: the point's time minus the clock's.
-    init(_ point: PortPoint, of agent: IPAddress, _ former: [FormerNumbering], offset: Int64) {
-        func numbering(at time: Int64) -> UInt8 { UInt8(clamping: former.count { $0.until <= time - offset }) }
-        port = PortID(agent: agent, ifIndex: point.ifIndex)
-        first = numbering(at: point.start)
-        last = numbering(at: point.interval.upperBound)
-    }
-}
-
-private struct Rollup {
-    let key: NumberedPort
-    var interval: Range<Int64>
-    var sums = PortPoint.Values.zero, weights = PortPoint.Values.zero, maxima = PortPoint.Values(repeating: -.infinity)
-
-    var point: PortPoint {
-        PortPoint(ifIndex: key.port.ifIndex, interval: interval, means: sums / weights, maxima: maxima)
-    }
-
-    mutating func add(_ point: PortPoint) {
-        interval =
-            min(interval.lowerBound, point.interval.lowerBound)..<max(interval.upperBound, point.interval.upperBound)
-        let weight = Float(point.interval.count) / 1e9
-        for metric in 0..<PortPoint.metricCount where !point.means[metric].isNaN {
-            sums[metric] += point.means[metric] * weight
-            weights[metric] += weight
-            maxima[metric] = max(maxima[metric], point.maxima[metric])
-        }
     }
 }

@@ -78,13 +78,6 @@ struct PollColumns {
     }
 
     @inline(__always)
-    func forEachPoint(_ body: (PortPoint, _ agent: IPAddress) -> Void) {
-        for group in groups {
-            for row in group.rows { body(point(row, during: interval(row, of: group)), group.agent) }
-        }
-    }
-
-    @inline(__always)
     private mutating func append(_ point: PortPoint, of entry: Entry) {
         ifIndexes.append(point.ifIndex)
         durations.append(UInt32(Int64(point.interval.count) / PortPoint.millisecond))

@@ -9,11 +9,16 @@ package final class HistoryMaintenance {
     let recorder: Recorder
     private let pins: PinCopier
     private var usage: UsageRecorder
+    private var lastAgeCheck: Int64 = 0
+    /// The number of ports in the latest rollup.
+    var rolledPortCount = 0
 
     /// Datagrams from other ingest nodes may be this much older than the newest one.
     private static let lateness = 3 * second
     /// A slow layer is compacted after this time, which bounds its journal on disk.
     private static let pendingAgeMax = 600 * second
+    /// A check reads from every pending block.
+    private static let ageCheckInterval = 5 * second
 
     package init(_ store: HistoryStore) {
         self.store = store
@@ -31,6 +36,8 @@ package final class HistoryMaintenance {
         for tier in Layer.portSteps.indices.dropFirst() { rollUp(tier, until: settled) }
         pins.run(settled: settled, now: now, isLast: isLast)
         usage.run(until: settled)
+        guard now - lastAgeCheck >= HistoryMaintenance.ageCheckInterval else { return }
+        lastAgeCheck = now
         store.compact { $0.contains { now - ($0.firstArrival ?? now) > HistoryMaintenance.pendingAgeMax } }
     }
 }
