@@ -44,10 +44,16 @@ extension FlowKeys {
         }
     }
 
-    /// The sources of all keys, in the order of the keys.
+    /// The sources of all keys, ordered by their records.
     private static let probes: [Probe] = all.enumerated().flatMap { place, key in
         key.origins.map { Probe(place: place, origin: $0) }
-    }
+    }.ordered { $0.layout ?? .max < $1.layout ?? .max }
+
+    /// The ranges of `probes` with the same record.
+    private static let groups: [(layout: UInt8?, probes: Range<Int>)] = {
+        let starts = probes.indices.filter { $0 == 0 || probes[$0].layout != probes[$0 - 1].layout }
+        return zip(starts, starts.dropFirst() + [probes.count]).map { (probes[$0].layout, $0..<$1) }
+    }()
 
     /// Adds the keys that have a value in the sample; keys that are in the set already are skipped. Field names of named flows
     /// are not in the table and so not included; see the flow itself for them.
@@ -59,11 +65,14 @@ extension FlowKeys {
         let range = facts.headerRange
         guard range.upperBound <= datagram.byteCount else { return }
         let header = datagram.extracting(range)
-        for probe in probes where !set.contains(probe.place) {
-            if let layout = probe.layout, !facts.has(layout) { continue }
-            match.scratch.text.removeAll()
-            let value = facts.read(probe.origin, occurrence: 0, datagram, header, &match.scratch.text)
-            if !value.isNull { set.insert(probe.place) }
+        let probes = probes
+        for group in groups {
+            if let layout = group.layout, !facts.has(layout) { continue }
+            for index in group.probes where !set.contains(probes[index].place) {
+                match.scratch.text.removeAll()
+                let value = facts.read(probes[index].origin, occurrence: 0, datagram, header, &match.scratch.text)
+                if !value.isNull { set.insert(probes[index].place) }
+            }
         }
     }
 }

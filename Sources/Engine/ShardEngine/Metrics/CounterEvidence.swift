@@ -35,7 +35,7 @@ struct CounterEvidence {
 
     /// Records the step of a counter.
     mutating func note(_ step: CounterStep, of kind: ColumnRule.Plausibility) {
-        if kind == .octets { octets = step }
+        if case .octets = kind { octets = step }
         if case .fall = step { hasFallen = true }
     }
 

@@ -58,7 +58,7 @@ struct CounterReading {
     static func read(
         _ step: CompiledStructure.NumberStep, _ body: RawSpan, at offset: Int
     ) -> CounterReading? {
-        if step.origin == .counter64 {
+        if case .counter64 = step.origin {
             return (try? body.uint64(at: offset)).map { CounterReading(value: $0, is32Bit: false) }
         }
         return (try? body.uint32(at: offset)).map { CounterReading(value: UInt64($0), is32Bit: true) }

@@ -114,14 +114,16 @@ extension StructureTable {
     func counter(_ step: CompiledStructure.NumberStep, in row: Int) -> UInt64 {
         let word = Int(step.counterWord)
         let first = UInt64(counterWords[row, word])
-        return step.origin == .counter32 ? first : first << 32 | UInt64(counterWords[row, word + 1])
+        // `==` would be a call into the catalogue's module.
+        if case .counter32 = step.origin { return first }
+        return first << 32 | UInt64(counterWords[row, word + 1])
     }
 
     /// Stores the lower 32 or 64 bits of the value, according to the counter's width.
     @inline(always)
     private mutating func setCounter(_ value: UInt64, _ step: CompiledStructure.NumberStep, in row: Int) {
         let word = Int(step.counterWord)
-        if step.origin == .counter32 {
+        if case .counter32 = step.origin {
             counterWords[row, word] = UInt32(truncatingIfNeeded: value)
         } else {
             counterWords[row, word] = UInt32(truncatingIfNeeded: value >> 32)
