@@ -9,10 +9,14 @@ import SeededRandom
 import SFlow
 import Synchronization
 import Testing
+import Vectors
 import Wire
 
 @testable import History
 @testable import PacketCounting
+
+private let localPacket = PacketIdentity(
+    from: IPAddress(v4: 0x0A01_0001), to: IPAddress(v4: 1), ttl: 64, tunnelTTL: nil)
 
 extension SeededGenerator {
     fileprivate mutating func pick<Value>(_ values: [Value]) -> Value {
@@ -88,7 +92,7 @@ extension SeededGenerator {
     fileprivate mutating func rules() -> CountingRules {
         var rules = CountingRules()
         let verdicts: [CountingVerdict] = [.first, .repeated, .probablyFirst, .probablyRepeated]
-        let packet = PacketIdentity(from: IPAddress(v4: 0x0A01_0001), to: IPAddress(v4: 1), ttl: 64, tunnelTTL: nil)
+        let packet = localPacket
         rules.localNetworks = [packet.sourceNetwork]
         if chance(2) { rules.foreignSubnets = [packet.sourceSubnet] }
         rules.byClass = rules.byClass.map { _ in pick(verdicts) }
@@ -136,7 +140,9 @@ extension RecordedHistory {
         return expected.flows.reduce(expected.other?.samples ?? 0) { $0 + $1.samples }
     }
 
-    private var chunks: [Chunk] { store.state.withLock { $0.layers[DatagramForm.compact.layers].flatMap(\.chunks) } }
+    fileprivate var chunks: [Chunk] {
+        store.state.withLock { $0.layers[DatagramForm.compact.layers].flatMap(\.chunks) }
+    }
     fileprivate var partBytes: [[UInt8]] { chunks.flatMap(\.encoded.frames).map(\.bytes) }
     fileprivate var parts: [SamplePart] {
         get throws { try partBytes.map { try SamplePart($0, reader: ColumnReader()) } }
@@ -156,11 +162,35 @@ extension RecordedHistory {
         rules.periods = [0..<start + 50 * second, start + 50 * second..<start + 150 * second].map {
             CountingPeriod($0, random.rules())
         }
+        // Scans group packets by subnet only if some rules need that.
+        let subnets = seed % 2 == 0 ? [] : Set([localPacket.sourceSubnet])
+        rules.periods = rules.periods.map { period in
+            var own = period.rules
+            if subnets.isEmpty || period.interval.lowerBound > 0 { own.foreignSubnets = subnets }
+            return CountingPeriod(period.interval, own)
+        }
         var nonemptyCount = 0
         for _ in 0..<60 where try await history.expectGeneralResult(random.query(rules: rules)) > 0 {
             nonemptyCount += 1
         }
         #expect(nonemptyCount > 25)
+    }
+
+    /// Sections are copied from their chunk, and single rows are read without their column.
+    @Test(arguments: seeds(1)) func singleRowsEqualThoseOfEntireColumns(seed: UInt64) throws {
+        var random = SeededGenerator(seed: seed)
+        let frames = RecordedHistory(&random, datagrams: 120).chunks.flatMap { $0.storedFrames(agentHashes: nil) }
+        for frame in frames {
+            let entire = try SamplePart(frame.bytes, reader: ColumnReader())
+            let sparse = try SamplePart(frame, reader: ColumnReader())
+            for column in SampleColumn.allCases where entire.sampleCount > 0 {
+                let all = try entire.column(column, of: nil)
+                for _ in 0..<3 {
+                    let row = random.pick(Vector(indicesBelow: all.count))
+                    #expect(try sparse.column(column, of: [row]) == [all[code: row]])
+                }
+            }
+        }
     }
 
     @Test(arguments: seeds(3)) func rulesOfAnAgentGiveTheSameVerdicts(seed: UInt64) {

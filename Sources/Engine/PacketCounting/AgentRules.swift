@@ -3,7 +3,7 @@
 package import Bytes
 
 /// What the rules read of a packet apart from its source address. It follows from the source's /24 or /64 prefix, the
-/// TTLs, and whether the destination is a multicast group.
+/// TTLs, and whether the destination is a multicast group. Without `foreignSubnets`, the /16 or /48 prefix is enough.
 package struct PacketClass: Sendable, BitwiseCopyable {
     fileprivate let origin: TrafficClass.Origin, tunnel: TrafficClass.Tunnel
     fileprivate let isMulticast: Bool

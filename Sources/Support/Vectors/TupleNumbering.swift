@@ -45,6 +45,11 @@ public struct TupleNumbering: Sendable {
         return Vector(count: count) { elements[$0 &* width &+ column] }
     }
 
+    /// One element of each of some tuples.
+    public func column(_ column: Int, of numbers: Vector) -> Vector {
+        Vector(count: numbers.count) { self[Int(numbers[$0]), column] }
+    }
+
     /// The numbers of the rows' tuples; new ones are inserted.
     /// - Parameter columns: `width` vectors of `rowCount` elements.
     public mutating func numbers(_ columns: [Vector], count rowCount: Int) -> Vector {
@@ -70,7 +75,7 @@ public struct TupleNumbering: Sendable {
 
     /// Renumbers these distinct tuples by their order, and removes all others.
     public mutating func retain(_ numbers: Vector) {
-        let columns = (0..<width).map { column($0).gathered(numbers) }
+        let columns = (0..<width).map { column($0, of: numbers) }
         self = TupleNumbering(width: width)
         reserve(numbers.count)
         _ = self.numbers(columns, count: numbers.count)
@@ -222,6 +227,15 @@ public struct TupleNumbering: Sendable {
             table[slot] = used
         }
         slots = larger
+    }
+}
+
+extension Vector {
+    /// Like `map`, but with one call for each distinct element.
+    public func mapDistinct(_ transform: (UInt32) -> UInt32) -> Vector {
+        var distinct = TupleNumbering(width: 1)
+        let numbers = distinct.numbers([self], count: count)
+        return distinct.column(0).map(transform).gathered(numbers)
     }
 }
 

@@ -48,19 +48,38 @@ struct StoredColumn {
     /// For the other codecs.
     /// - Parameter keys: of the prediction.
     func decompress(with reader: ColumnReader, keys: Vector?) throws -> Vector {
-        var body = body
-        var values = Vector(repeating: UInt32(try body.number()), count: count)
-        let sizes = try (0..<4).map { _ in try body.number() }
-        for (byte, size) in sizes.enumerated() where size > 0 {
-            values.insert(plane: try body.take(size).withBytes { try reader.decompress($0, count: count) }, at: byte)
-        }
+        let values = try planes(with: reader).values(of: nil)
         guard codec == .predicted else { return try lookUp(values) }
         guard let keys, keys.count == count else { throw DamagedFrame() }
         return try lookUp(values.restored(predictedBy: keys))
     }
 
-    private func lookUp(_ codes: Vector) throws -> Vector {
+    /// The first step of ``decompress(with:keys:)``.
+    func planes(with reader: ColumnReader) throws -> BytePlanes {
+        var body = body
+        var planes = BytePlanes(constant: UInt32(try body.number()), count: count)
+        let sizes = try (0..<4).map { _ in try body.number() }
+        for (byte, size) in sizes.enumerated() where size > 0 {
+            planes.varying.append((byte, try body.take(size).withBytes { try reader.decompress($0, count: count) }))
+        }
+        return planes
+    }
+
+    func lookUp(_ codes: Vector) throws -> Vector {
         dictionary.isEmpty ? codes : dictionary.clampedLookUp(try codes.checked(below: dictionary.count))
+    }
+}
+
+/// The decompressed bytes of a column. Joining them often takes longer than decompressing them.
+struct BytePlanes {
+    fileprivate let constant: UInt32, count: Int
+    fileprivate var varying: [(byte: Int, plane: [UInt8])] = []
+
+    /// - Parameter rows: nil for all.
+    func values(of rows: Vector?) -> Vector {
+        var values = Vector(repeating: constant, count: rows?.count ?? count)
+        for (byte, plane) in varying { values.insert(plane: plane.selected(rows), at: byte) }
+        return values
     }
 }
 

@@ -12,6 +12,8 @@ package final class SamplePart {
     private var sections = [SectionReader?](repeating: nil, count: PartSection.count)
     private let reader: ColumnReader
     private var decoded = [Vector?](repeating: nil, count: PartSection.count)
+    /// The compressed columns of which only a few rows were needed, and only once.
+    private var planes: [Int: BytePlanes] = [:]
     private var dictionaries: [Int: ByteDictionary] = [:]
 
     /// A part ends with the datagram that reaches this number of samples.
@@ -21,6 +23,8 @@ package final class SamplePart {
     static let shapeCountMax = 256
     /// The longest size of a section, and how much is read to find sizes: many sections are empty.
     private static let sizeBytesMax = 5, windowBytes = 64
+    /// One in so many rows are few.
+    private static let sparseRatio = 32
 
     /// - Parameter reader: may be shared with other parts.
     init(_ frame: StoredFrame, reader: ColumnReader) throws {
@@ -119,10 +123,16 @@ package final class SamplePart {
         let stored = try StoredColumn(bytes(of: section))
         guard stored.count == count else { throw DamagedFrame() }
         if stored.codec == .packed, rows != nil { return try checked(stored.unpack(rows: rows), of: section) }
+        let earlier = planes.removeValue(forKey: index)
+        if stored.codec == .compressed, earlier == nil, let rows, rows.count * Self.sparseRatio < count {
+            let own = try stored.planes(with: reader)
+            planes[index] = own
+            return try checked(stored.lookUp(own.values(of: rows)), of: section)
+        }
         let all =
             switch stored.codec {
             case .packed: try stored.unpack(rows: nil)
-            case .compressed: try stored.decompress(with: reader, keys: nil)
+            case .compressed: try stored.lookUp((earlier ?? stored.planes(with: reader)).values(of: nil))
             case .predicted: try stored.decompress(with: reader, keys: predictionKeys(of: section))
             }
         decoded[index] = try checked(all, of: section)

@@ -136,7 +136,7 @@ final class CellTable: @unchecked Sendable {
     }
 
     func keys(of cells: Vector) -> KeyColumns {
-        let columns = (0..<keyCount).map { column in cells.map { numbering[Int($0), column] } }
+        let columns = (0..<keyCount).map { numbering.column($0, of: cells) }
         return KeyColumns(columns: columns, rowCount: cells.count)
     }
 
@@ -171,16 +171,9 @@ final class CellTable: @unchecked Sendable {
     }
 
     private func translate(column: Int, of cells: Vector, in other: CellTable) -> Vector {
-        let foreign = cells.map { other.numbering[Int($0), column] }
-        guard column <= keyCount else { return foreign }
-        var distinct = TupleNumbering(width: 1)
-        let numbers = distinct.numbers([foreign], count: foreign.count)
-        return distinct.column(0).map { code in
-            guard column < keyCount else { return UInt32(groups.insert(Int(code), of: other.groups)) }
-            packed.removeAll()
-            other.codes.append(code, to: &packed)
-            return packed.withBytes(codes.code)
-        }.gathered(numbers)
+        let foreign = other.numbering.column(column, of: cells)
+        if column < keyCount { return codes.translate(foreign, of: other.codes) }
+        return column == keyCount ? foreign.mapDistinct { UInt32(groups.insert(Int($0), of: other.groups)) } : foreign
     }
 
     // MARK: Exporting

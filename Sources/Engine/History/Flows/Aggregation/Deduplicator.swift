@@ -48,6 +48,8 @@ final class Deduplicator {
         }
     }
 
+    /// Whether any rules distinguish the subnets of a network.
+    let readsSubnets: Bool
     private let schedule: CountingSchedule
     private let isFiltered: Bool
     /// The most recent one last.
@@ -62,6 +64,7 @@ final class Deduplicator {
     init(_ schedule: CountingSchedule, isFiltered: Bool) {
         self.schedule = schedule
         self.isFiltered = isFiltered
+        readsSubnets = (schedule.periods + schedule.windows).contains { !$0.rules.foreignSubnets.isEmpty }
     }
 
     /// Also adds to the table's margins, if it has any.

@@ -49,6 +49,7 @@ final class FlowCounter {
     /// Whether batches need these members.
     var readsSources: Bool { cells.hasOrigins || !sources.selectsAll }
     var readsPackets: Bool { deduplicator != nil }
+    var readsSubnets: Bool { deduplicator?.readsSubnets ?? false }
     /// Whether hits may lack a component of their key. Adding them to a spare cell is faster than removing them.
     var skipsIncompleteKeys: Bool { series == nil && rows == nil && !readsSources && cells.tallies.function == .rate }
 
@@ -59,6 +60,8 @@ final class FlowCounter {
     func cachedDecisions(of batch: HitBatch) -> Vector? {
         sources.selectsAll ? deduplicator?.cachedDecisions(of: batch) : nil
     }
+
+    var includesAllAgents: Bool { !repeatsPass && passes.map { $0.hashes == 0...UInt64.max } ?? true }
 
     /// False if the agent belongs to another pass, so that its samples need no evaluation.
     func includes(_ agent: AgentIdentity) -> Bool {

@@ -20,12 +20,13 @@ struct PacketGroups {
         identity = { packets[$0] }
     }
 
-    init(_ samples: PartRows) throws {
+    /// - Parameter bySubnet: whether the rules distinguish the subnets of a network. Without that there are few groups.
+    init(_ samples: PartRows, bySubnet: Bool) throws {
         let headers = samples.fewerHeaders
         let rowOfHit = headers == nil ? nil : try samples.headers()
         let packets = try PacketColumns(headers ?? samples)
-        var groups = TupleNumbering(width: 2)
-        groupOfHit = groups.numbers(packets.classInputs, count: packets.count).selected(rowOfHit)
+        let groups = packets.groups(bySubnet: bySubnet)
+        groupOfHit = groups.ofRow.selected(rowOfHit)
         count = groups.count
         identity = { packets.identity(of: Int(rowOfHit?[$0] ?? UInt32($0))) }
     }
@@ -47,42 +48,42 @@ private final class IPColumns {
         ttl = try rows.headerColumn(.field(FieldColumn(attribute: .ttl, depth: depth))).checked(below: 256)
     }
 
-    /// With the source's prefix, this has all that a class depends on: its subnet, the TTL and a bit for multicast.
+    /// The source's prefix, and its subnet if that is needed.
+    func sourceNetworks(bySubnet: Bool) -> Vector {
+        bySubnet ? sourcePrefix.combined(with: sourceSuffix) { $0 << 8 | $1 >> 8 & 0xFF } : sourcePrefix
+    }
+
+    /// With the source's network, this has all that a class depends on: the TTL, and a bit for multicast above it.
     var classBits: Vector {
-        let (suffixes, ttl, prefixes) = (sourceSuffix, ttl, destinationPrefix)
         let multicast = Vector(count: destinations.count) {
-            PacketIdentity.isMulticast(destinations.ipAddress(UInt32($0), suffix: 0)) ? 1 << 16 : 0
+            PacketIdentity.isMulticast(destinations.ipAddress(UInt32($0), suffix: 0)) ? 1 << 8 : 0
         }
-        return Vector(count: ttl.count) { suffixes[$0] & 0xFF00 | ttl[$0] | multicast[code: prefixes[$0]] }
+        return multicast.gathered(destinationPrefix).combined(with: ttl) { $0 | $1 }
     }
 }
 
 private final class PacketColumns {
-    let count: Int
-    /// Two columns that are equal for packets of one class.
-    private(set) var classInputs: [Vector]
     private let depthOfRow: Vector
     private let outer: IPColumns
     private var inner: IPColumns?
-    /// The packets of the rows that need their entire header, by their first class input.
-    private var restored: [PacketIdentity] = []
+    /// The rows that need their entire header, and their packets.
+    private var restoredRows = Vector(), restored: [PacketIdentity] = []
 
     /// Replaces the depth of those rows.
     private static let needsHeader = UInt32.max
-    private static let tunnelBit: UInt32 = 1 << 17
+    /// The class bits of a packet in a tunnel also have these.
+    private static let tunnelBit: UInt32 = 1 << 9, tunnelTTLShift: UInt32 = 10
 
     init(_ rows: PartRows) throws {
         let depthOfShape = rows.part.stored.shapes.map { $0.innermostIPDepth.map { UInt32($0) } ?? Self.needsHeader }
-        count = rows.count
         depthOfRow = depthOfShape.gathered(try rows.headerColumn(.shape))
         outer = try IPColumns(rows, depth: 0)
-        classInputs = [outer.sourcePrefix, outer.classBits]
-        if depthOfShape.contains(1) { try readTunnels(rows) }
+        if depthOfShape.contains(1) { inner = try IPColumns(rows, depth: 1) }
         if depthOfShape.contains(Self.needsHeader) { try restoreHeaders(rows) }
     }
 
     func identity(of row: Int) -> PacketIdentity {
-        guard depthOfRow[row] != Self.needsHeader else { return restored[code: classInputs[0][row]] }
+        guard depthOfRow[row] != Self.needsHeader else { return restored[restoredRows.partitionPoint { $0 < row }] }
         let tunneled = depthOfRow[row] == 1 ? inner : nil
         let ip = tunneled ?? outer
         return PacketIdentity(
@@ -91,14 +92,20 @@ private final class PacketColumns {
             tunnelTTL: tunneled == nil ? nil : UInt8(outer.ttl[row]))
     }
 
-    private func readTunnels(_ rows: PartRows) throws {
-        let ip = try IPColumns(rows, depth: 1)
-        let positions = depthOfRow.indices(equalTo: 1)
-        let (bits, tunnelTTL) = (ip.classBits.gathered(positions), outer.ttl.gathered(positions))
-        let combined = Vector(count: positions.count) { bits[$0] | Self.tunnelBit | tunnelTTL[$0] << 24 }
-        classInputs[0].scatter(ip.sourcePrefix.gathered(positions), to: positions)
-        classInputs[1].scatter(combined, to: positions)
-        inner = ip
+    /// Each restored packet is a group of its own.
+    func groups(bySubnet: Bool) -> (ofRow: Vector, count: Int) {
+        var networks = outer.sourceNetworks(bySubnet: bySubnet)
+        var bits = outer.classBits
+        if let inner {
+            let masks = Vector(count: depthOfRow.count) { [depthOfRow] in depthOfRow[$0] == 1 ? .max : 0 }
+            let tunneled = inner.classBits.combined(with: outer.ttl) { $0 | Self.tunnelBit | $1 << Self.tunnelTTLShift }
+            networks = inner.sourceNetworks(bySubnet: bySubnet).choosing(or: networks, by: masks)
+            bits = tunneled.choosing(or: bits, by: masks)
+        }
+        var numbering = TupleNumbering(width: 2)
+        var groups = numbering.numbers([networks, bits], count: bits.count)
+        groups.scatter(restored.indices.map { UInt32(numbering.count + $0) }, to: restoredRows)
+        return (groups, numbering.count + restored.count)
     }
 
     private func restoreHeaders(_ rows: PartRows) throws {
@@ -108,7 +115,6 @@ private final class PacketColumns {
         var record = Buffer()
         try rows.part.stored.load(rows.samples(at: positions), into: table, withHeaders: true, withRecords: false)
         restored = positions.indices.map { table.withHeaderRecord($0, in: &record, stack.identify) }
-        classInputs[0].scatter(Vector(indicesBelow: positions.count), to: positions)
-        classInputs[1].scatter(Vector(repeating: .max, count: positions.count), to: positions)
+        restoredRows = positions
     }
 }

@@ -66,16 +66,19 @@ final class PartEvaluator {
         return usesCurrentPorts && agent.isRenumbered ? .general : .columnar
     }
 
+    private func pathsByAgent(of datagrams: SelectedDatagrams) -> [Path] {
+        let (identities, weights, agents) = (datagrams.agents, datagrams.weights, datagrams.agentIndices)
+        let translatesPorts = usesCurrentPorts && identities.contains { $0.isRenumbered }
+        if counter.includesAllAgents, !translatesPorts {
+            return [Path](count: weights.count) { weights[$0] == 0 ? .skipped : .columnar }
+        }
+        let pathOfAgent = [Path](count: identities.count) { path(of: identities[$0]) }
+        return [Path](count: weights.count) { weights[$0] == 0 ? .skipped : pathOfAgent[code: agents[$0]] }
+    }
+
     /// The samples of a datagram stay together, because variances and `last:` depend on that.
     private func pathOfDatagram(in part: ScannedPart, _ pathOfKind: [Path]) throws -> [Path] {
-        let identities = part.datagrams.agents
-        let pathOfAgent = [Path](count: identities.count) { path(of: identities[$0]) }
-        let (weights, agents) = (part.datagrams.weights, part.datagrams.agentIndices)
-        let takesAll = weights.zeroCount == 0 && pathOfAgent.allSatisfy { $0 == .columnar }
-        var paths =
-            takesAll
-            ? [Path](repeating: .columnar, count: weights.count)
-            : [Path](count: weights.count) { weights[$0] == 0 ? .skipped : pathOfAgent[code: agents[$0]] }
+        var paths = pathsByAgent(of: part.datagrams)
         guard pathOfKind.contains(.general) else { return paths }
         let kinds = try part.stored.column(.kind, of: nil)
         let unusual = kinds.indices(selecting: pathOfKind.map { $0 == .general })
@@ -110,7 +113,7 @@ final class PartEvaluator {
         }
         if hits.decisions == nil {
             if counter.readsSources { hits.sources = try stored.sources(of: rows.numbers) }
-            if counter.readsPackets { hits.packets = try PacketGroups(rows) }
+            if counter.readsPackets { hits.packets = try PacketGroups(rows, bySubnet: counter.readsSubnets) }
         }
         counter.add(hits)
         return true

@@ -64,6 +64,19 @@ final class ValueCodes {
         Vector(indicesBelow: codes.count) { codes[$0] >= firstOther || isWanted[code: codes[$0] & 0xFFFF] }
     }
 
+    /// The codes that the values of another dictionary have in this one.
+    func translate(_ foreign: Vector, of other: ValueCodes) -> Vector {
+        // While there is room for all prefixes, addresses and numbers retain their last 16 bits.
+        let hasRoom = prefixes.count + other.prefixes.count < Self.prefixCountMax
+        let suffixes = foreign.map { hasRoom && $0 < Self.firstOther ? $0 & 0xFFFF : 0 }
+        let firsts = foreign.combined(with: suffixes) { $0 ^ $1 }.mapDistinct { first in
+            scratch.removeAll()
+            other.append(first, to: &scratch)
+            return scratch.withBytes(code)
+        }
+        return firsts.combined(with: suffixes) { $0 | $1 }
+    }
+
     /// Appends the packed component.
     func append(_ code: UInt32, to key: inout Buffer) {
         if code >= Self.firstOther {
