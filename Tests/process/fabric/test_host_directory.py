@@ -49,3 +49,17 @@ def test_location_outlasts_the_samples(directory):
         wait_equal("the history has no sample", lambda: largest(server), [])
         [location] = server.json("/fabric/host/json?address=10.1.0.1")["locations"]
         check("one sample locates the host", location["attached"] and location["location"]["port"] == "swp3", location)
+
+
+def test_a_host_that_only_receives_has_the_labels_of_its_port(directory):
+    """Port 2 delivers to one silent address, and port 3 to a network."""
+    net = Network()
+    for seconds in (0, 20, 40):
+        net.switches("leaf", seconds=seconds)
+    for port in (2, 3):
+        net.receive("leaf", port, frame(port, 99, 64, (f"10.{port}.0.1", "10.1.0.1")), 1)
+    for port, host in [(2, 10), *((3, host) for host in range(10, 19))]:
+        net.receive("leaf", 1, frame(1, 99, 64, ("10.1.0.1", f"10.{port}.0.{host}")), port, times=range(1, 40, 2))
+    with replayed(net.write(directory / "silent.pcap")) as server:
+        query = "/history/flows/ALL/json?keys=ipdestination&filter=label:ipdestination:kind=host&aggMode=sum"
+        wait_equal("labeled", lambda: {flow["key"] for flow in server.json(query)["flows"]}, {"10.1.0.1", "10.2.0.10"})
