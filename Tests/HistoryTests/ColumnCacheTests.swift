@@ -27,6 +27,8 @@ private struct ChangingNetwork {
     private var facts = PastFacts()
 
     private static let agents = [IPAddress(v4: 1), IPAddress(v4: 2)]
+    /// The last two are an unknown and the internal interface.
+    private static let inputs: [UInt32] = [1, 1, 2, 3, 0, 0x3FFF_FFFF]
     private static let hostCount: UInt32 = 3
     private static let firstHost: UInt32 = 0x0A00_0000
 
@@ -54,8 +56,9 @@ private struct ChangingNetwork {
                 var packet = ipv4(17, udp(1_000 + Int(number(below: 3)), 2))
                 packet.replaceSubrange(12..<16, with: [10, 0, 0, UInt8(number(below: Self.hostCount))])
                 samples.append(
-                    .packetSample(6 * datagramCount + index, ethernet(0x0800, packet), length: 100 + number(below: 900))
-                )
+                    .packetSample(
+                        6 * datagramCount + index, ethernet(0x0800, packet), length: 100 + number(below: 900),
+                        input: Self.inputs[Int(index)]))
             }
             let agent = Self.agents[Int(datagramCount % 2)]
             let datagram = Datagram(agent: agent, sequence: datagramCount, uptime: 1_000 * datagramCount, samples)
@@ -80,9 +83,15 @@ private struct ChangingNetwork {
         case .labels:
             let prefix = try #require(AddressPrefix(address, length: 32))
             labels.prefixes = PrefixLabels([prefix: ["pod": name()]])
+            let ports: [UInt32: LabelSet] = random.chance(2) ? [2: ["pod": name()]] : [:]
+            let device = DeviceLabels(name: "leaf", labels: ["pod": name()], ports: ports)
+            labels.devices[Self.agents[0]] = device
         case .pastLabels:
             var devices: [IPAddress: PortTimelines<String?>] = [:]
-            for agent in Self.agents { devices[agent] = PortTimelines(device: changing(from: name(), to: name())) }
+            let ports: [UInt32: Dated<String?>] = random.chance(2) ? [2: Dated(name())] : [:]
+            for agent in Self.agents {
+                devices[agent] = PortTimelines(device: changing(from: name(), to: name()), ports: ports)
+            }
             facts.labels["pod"] = DatedLabel(devices: devices, prefixes: nil)
         case .accessPorts:
             let ports = Self.agents.map { LabelTable.AccessPort(agent: $0, ifIndex: 1) }

@@ -129,6 +129,18 @@ private struct HistoryPair {
         #expect(count > 30)
     }
 
+    @Test func keysThatChooseAmongTerms() async throws {
+        let keys = [
+            "null:[if:[or:ipprotocol:ip6nexthdr]:17:udpsourceport:[or:tcpsourceport:udpsourceport]]:-",
+            "or:[if:ipprotocol:17:[null:vlan:7]:ipttl.9]:[if:[range:tcpdestinationport:0:100]:true:ipsource:tcpflags]",
+            "null:[or:[mask:ipsource:24]:ibbtopname:vlan]:3",
+            "if:vlan:3:stack:ip6source",
+            "if:ipttl:64:frames:ipsource",
+        ]
+        let count = try await HistoryPair().expectSameResults(keys.map { HistoryFlowsQuery(keys: $0) })
+        #expect(count == keys.count)
+    }
+
     @Test func valuesFiltersAndSeries() async throws {
         let values = [
             "frames", "bps", "avg:bytes", "avg:ipttl", "count:ipdestination", "count:bytes", "p90:bytes", "last:ipttl",

@@ -34,9 +34,10 @@ import Testing
         for poll in 0..<Int64(120) {
             let percent: Float = (50..<50 + count).contains(poll) ? 1_000 : 10
             let interval = (0..<30 * second).shifted(by: 30 * second * poll)
-            sums.add(
-                PortRates(octets: (percent * 1.25e6, 0), utilizations: (percent, 0)), to: port, during: interval,
-                counted: interval)
+            let run = UsagePolls.Run(start: 0, end: 1, from: interval.lowerBound, until: interval.upperBound)
+            let polls = UsagePolls(
+                octets: ([percent * 1.25e6], [0]), utilizations: ([percent], [0]), ports: [UInt32(port)], runs: [run])
+            sums.add(polls, during: interval)
         }
         var hours: [PortHour] = []
         sums.finish(port, as: 1, into: &hours) { isVirtual }

@@ -66,6 +66,8 @@ package actor CountingMonitor: PersistentService {
     private var searches: [UnsampledSearch] = []
     /// The time for which the job has last prepared the rules.
     private var prepared: Int64?
+    /// The data time of the job's previous run.
+    private var previousRun: Int64?
     /// Past windows that the job skips. One with a gap cannot be reused, and would be inferred with every run.
     private var unreusableWindows: [Range<Int64>] = []
     /// One at a time, which bounds the memory. nil stands for an update of the timeline.
@@ -265,8 +267,7 @@ package actor CountingMonitor: PersistentService {
         var job = Job("counting-rules", every: Self.period, .leaderOnly) { clock in
             try await self.load()
             do {
-                // The time of a fast replay runs ahead of its workers.
-                if !self.isReplay(), !self.fabric.yieldsToIngest, await self.fabric.hasPolled {
+                if await self.beginRun(), !self.fabric.yieldsToIngest, await self.fabric.hasPolled {
                     try await self.prepare()
                 }
             } catch is HistoryError {
@@ -277,6 +278,15 @@ package actor CountingMonitor: PersistentService {
         }
         job.onStandby = { await self.endOutdatedTerm() }
         return job
+    }
+
+    /// Returns whether the job may prepare rules. The time of a fast replay runs ahead of its workers until it stands
+    /// still, and then only a huge fabric gains from them.
+    private func beginRun() async -> Bool {
+        let now = dataTime
+        let standsStill = exchange(&previousRun, with: now) == now
+        guard isReplay() else { return true }
+        return await fabric.report.survey.portCount > FabricMonitor.hugeFabric && standsStill
     }
 
     private func prepare() async throws {

@@ -49,6 +49,12 @@ extension Array where Element: BitwiseCopyable {
         return low
     }
 
+    /// Prefetches an element of up to 64 bytes. Not an access: any index is allowed.
+    @inlinable @inline(__always)
+    public func prefetch(element index: Int) { span.prefetch(element: index) }
+}
+
+extension Array {
     /// Reserves room in large pages, which saves most page faults and TLB misses of a table with many megabytes.
     public mutating func reserveInLargePages(_ count: Int) {
         guard count > capacity else { return }
@@ -65,10 +71,6 @@ extension Array where Element: BitwiseCopyable {
         larger += self
         self = larger
     }
-
-    /// Prefetches an element of up to 64 bytes. Not an access: any index is allowed.
-    @inlinable @inline(__always)
-    public func prefetch(element index: Int) { span.prefetch(element: index) }
 }
 
 private let largePageBytes: UInt = 2 << 20

@@ -51,7 +51,10 @@ struct PastLabeler: Equatable, Sendable {
         }
 
         var fallback = device.retainedLabels.compactMapValues { $0.label(name) }
-        for (ifIndex, labels) in current?.ports ?? [] { fallback[ifIndex] = labels[name] }
+        // Most labels are those of devices, whose ports need not be listed.
+        if let current, !fallback.isEmpty || current.portSets.contains(where: { $0[name] != nil }) {
+            for (ifIndex, labels) in current.ports { fallback[ifIndex] = labels[name] }
+        }
         if let current { fallback[0] = current.labels[name] }
         if let value = fallback.removeValue(forKey: 0), ofDevice == Dated(nil) { ofDevice = Dated(value) }
         for (ifIndex, value) in fallback where ofPorts[ifIndex, default: Dated(nil)] == Dated(nil) {

@@ -17,6 +17,8 @@ package struct FlowTerm: Sendable {
     package private(set) var readsPacket = false
     /// Samples with these records can have a key that their packet lacks. The inputs do not cover them.
     package private(set) var fallbackRecords = FlowLayoutSet()
+    /// The name of the label, if the term is only that label of the sample's input or output port.
+    package let portLabel: String?
     let expression: Int32
     /// The index of each field in the program's names, and in `inputs`.
     private(set) var bindings: [(name: Int, input: Int)] = []
@@ -26,6 +28,7 @@ package struct FlowTerm: Sendable {
         let op = program.ops[Int(expression)]
         isField = program.fields(of: op) != nil
         isHostOfField = op.code == .hostAddress && program.operands(of: op).allSatisfy { program.fields(of: $0) != nil }
+        portLabel = program.portLabel(of: op)
         add(op, of: program)
     }
 
@@ -75,6 +78,57 @@ package struct FlowTerm: Sendable {
     }
 }
 
+/// A key that only chooses among the values of other terms. Each of those has far fewer distinct inputs than all
+/// together: the service of a packet depends on its protocol and both ports.
+package indirect enum TermChoice: Sendable {
+    case term(FlowTerm)
+    /// `or:`
+    case first([TermChoice])
+    /// `if:`
+    case conditional(Condition, TermChoice, otherwise: TermChoice)
+    /// `null:`
+    case withDefault(TermChoice, DefaultValue)
+
+    package struct Condition: Sendable {
+        package let subject: FlowTerm
+        /// The position of the matching values in the program's indexes.
+        let index: Int
+    }
+
+    package struct DefaultValue: Sendable {
+        /// The position in the program's literals.
+        let literal: Int
+    }
+
+    fileprivate init(_ expression: Int32, of program: Program) {
+        let term = FlowTerm(expression, of: program)
+        let op = program.ops[Int(expression)]
+        func operand(_ index: Int) -> Int32 { program.operands[Int(op.firstOperand) + index] }
+        func choice(_ index: Int) -> TermChoice { TermChoice(operand(index), of: program) }
+        guard term.inputs.count > 1, !term.isField else {
+            self = .term(term)
+            return
+        }
+        switch op.code {
+        case .or: self = .first((0..<Int(op.operandCount)).map(choice))
+        case .null: self = .withDefault(choice(0), DefaultValue(literal: Int(op.table)))
+        case .conditional:
+            let condition = Condition(subject: FlowTerm(operand(0), of: program), index: Int(op.table))
+            self = .conditional(condition, choice(1), otherwise: choice(2))
+        default: self = .term(term)
+        }
+    }
+
+    package var terms: [FlowTerm] {
+        switch self {
+        case .term(let term): [term]
+        case .first(let all): all.flatMap(\.terms)
+        case .conditional(let condition, let first, let second): [condition.subject] + first.terms + second.terms
+        case .withDefault(let choice, _): choice.terms
+        }
+    }
+}
+
 /// One comparison of a filter. Those that follow it have lower indices.
 package struct FilterTerm: Sendable {
     package enum Step: Equatable, Sendable {
@@ -105,6 +159,8 @@ package struct FilterTerm: Sendable {
 
 package struct FlowTerms: Sendable {
     package let keys: [FlowTerm]
+    /// The same keys, divided as far as they are choices.
+    package let keyChoices: [TermChoice]
     package let value: FlowTerm
     package let comparisons: [FilterTerm]
     package let firstStep: FilterTerm.Step
@@ -112,6 +168,7 @@ package struct FlowTerms: Sendable {
     package init(_ flow: CompiledFlow) {
         let program = flow.program
         keys = program.keys.map { FlowTerm($0, of: program) }
+        keyChoices = program.keys.map { TermChoice($0, of: program) }
         value = FlowTerm(flow.value.expression, of: program)
         comparisons = program.tests.map { FilterTerm($0, of: program) }
         firstStep = FilterTerm.Step(program.filterEntry)
@@ -123,6 +180,15 @@ package struct FlowTerms: Sendable {
 extension Program {
     fileprivate func operands(of op: Op) -> [Op] {
         operands[Int(op.firstOperand)...].prefix(Int(op.operandCount)).map { ops[Int($0)] }
+    }
+
+    fileprivate func portLabel(of op: Op) -> String? {
+        if op.code == .null { return operands(of: op).first.flatMap(portLabel) }
+        guard op.isPortLabel, let port = operands(of: op).first, port.code == .key else { return nil }
+        switch port.origin {
+        case .sample(.inputIfIndex), .sample(.outputIfIndex): return names[Int(op.table)]
+        default: return nil
+        }
     }
 
     /// Where else a key is read if it is absent.

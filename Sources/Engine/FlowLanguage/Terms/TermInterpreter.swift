@@ -48,7 +48,15 @@ package final class TermInterpreter {
 
     /// Calls `body` with the packed component, which is empty if the key is absent.
     package func withKey<Result>(_ term: FlowTerm, in sample: RawSpan, _ body: (RawSpan) -> Result) -> Result {
-        let value = value(of: term, in: sample)
+        withPacked(value(of: term, in: sample), body)
+    }
+
+    package func withKey<Result>(_ value: TermChoice.DefaultValue, _ body: (RawSpan) -> Result) -> Result {
+        scratch.text.removeAll()
+        return withPacked(scratch.text.appendLabel(flow.program.literals[value.literal]), body)
+    }
+
+    private func withPacked<Result>(_ value: Value, _ body: (RawSpan) -> Result) -> Result {
         packed.removeAll()
         packed.pack(value, text: scratch.text)
         return packed.withBytes(body)
@@ -62,6 +70,11 @@ package final class TermInterpreter {
 
     package func isTrue(_ comparison: FilterTerm, in sample: RawSpan) -> Bool {
         flow.isTrue(comparison.test, facts, sample, sample.extracting(headerRange(in: sample)), &scratch)
+    }
+
+    package func isTrue(_ condition: TermChoice.Condition, in sample: RawSpan) -> Bool {
+        let value = value(of: condition.subject, in: sample)
+        return !value.isNull && flow.label(of: value, in: flow.program.indexes[condition.index], &scratch) != nil
     }
 
     private func value(of term: FlowTerm, in sample: RawSpan) -> Value {

@@ -148,6 +148,7 @@ struct FlowQueryRun {
             seconds: coverage.seconds)
         result.lacksPayload = needsPayload && !plan.excluded.isEmpty
         result.step = query.step
+        result.isFinest = !plan.canBeRefined
         result.summaryThreshold = compiled.valueMax(ofBytes: report.summaries.threshold)
         result.sources = FlowSources(plan)
         result.sources.isProrated = report.summaries.isProrated

@@ -113,6 +113,8 @@ package struct HistoryFlows: Sendable {
     package var matchesOnlyRepeats = false
     /// The coarsest downsampling of the datagrams that were read.
     package var oneIn = 1
+    /// Whether all retained datagrams were read, so that a query of fewer agents would find no more.
+    package var isFinest = false
     /// Whether there were too many keys to count them all. The listed totals are exact, but a larger flow may be
     /// missing.
     package var isTruncated = false

@@ -1,5 +1,7 @@
 // Adds up the polls of ports during an hour. Each port has a number, and no object of its own.
 
+internal import Vectors
+
 /// The part of a poll that usage needs.
 struct PortRates {
     /// Unit: bytes per second.
@@ -24,13 +26,54 @@ struct PortRates {
     static func capacity(megabits: Float) -> Float? { megabits >= credibleMegabitsMin ? 2 * megabits * 1e6 / 8 : nil }
 }
 
+/// Polls of any ports, as columns.
+struct UsagePolls {
+    /// Consecutive rows with the same interval, as the polls of one datagram mostly are.
+    struct Run: BitwiseCopyable {
+        let start: Int, end: Int
+        let from: Int64, until: Int64
+    }
+
+    let octets: (input: [Float], output: [Float]), utilizations: (input: [Float], output: [Float])
+    /// The number of each row's port, or ``noPort`` if it does not count.
+    var ports: Vector
+    var runs: [Run] = []
+
+    static var noPort: UInt32 { .max }
+}
+
 struct HourSums: ~Copyable {
+    /// The part of a poll that falls into one slot. Unit: seconds.
+    private struct Overlap {
+        let start: Double, seconds: Double
+        let isCoarse: Bool
+
+        @inline(__always)
+        init(of counted: Range<Int64>, polled: Range<Int64>, withSlotAt time: Int64) {
+            let from = max(0, counted.lowerBound - time)
+            start = Double(from) / 1e9
+            seconds = Double(min(PortHour.slotLength, counted.upperBound - time) - from) / 1e9
+            isCoarse = polled.upperBound - polled.lowerBound > HourSums.fineLengthMax
+        }
+    }
+
     private struct Slot {
         var input = 0.0, output = 0.0
         var seconds = 0.0, coarseSeconds = 0.0
         var hasRejectedPoll = false
         /// In seconds of the slot: the bounds of its polls, and the sum of their middles, weighted by their lengths.
         var first = PortHour.slotSeconds, last = 0.0, moment = 0.0
+
+        @inline(__always)
+        mutating func add(input inputRate: Float, output outputRate: Float, during overlap: Overlap) {
+            input += Double(inputRate) * overlap.seconds
+            output += Double(outputRate) * overlap.seconds
+            seconds += overlap.seconds
+            first = min(first, overlap.start)
+            last = max(last, overlap.start + overlap.seconds)
+            moment += (overlap.start + overlap.seconds / 2) * overlap.seconds
+            if overlap.isCoarse { coarseSeconds += overlap.seconds }
+        }
 
         /// Where the polls begin, or where they resume after a gap within the slot.
         var coverageStart: Double {
@@ -69,8 +112,8 @@ struct HourSums: ~Copyable {
     init(hour: Range<Int64>, counted: Range<Int64>, expectedPorts: Int = 0) {
         self.hour = hour
         countedSlots = Self.slots(of: hour, overlapping: counted)
-        ports.reserveCapacity(expectedPorts)
-        slots.reserveCapacity(expectedPorts * countedSlots.count)
+        ports.reserveInLargePages(expectedPorts)
+        slots.reserveInLargePages(expectedPorts * countedSlots.count)
     }
 
     var portCount: Int { ports.count }
@@ -92,20 +135,42 @@ struct HourSums: ~Copyable {
     @inline(__always)
     private func index(of slot: Int, at port: Int) -> Int { port * countedSlots.count + slot - countedSlots.lowerBound }
 
-    /// - Parameter counted: the part of the poll's interval that is wanted, which may be empty.
-    @inline(__always)
-    mutating func add(_ rates: PortRates, to port: Int, during interval: Range<Int64>, counted: Range<Int64>) {
-        guard PortHour.Rates.isPlausible(rates.input), PortHour.Rates.isPlausible(rates.output) else { return }
-        // The speed may have lasted into the next poll.
-        let length = interval.upperBound - interval.lowerBound
-        let lasting = interval.lowerBound..<interval.upperBound + min(length, PortHour.slotLength)
-        Self.note(rates, in: Self.slots(of: hour, overlapping: lasting), of: &ports[port])
-        let isExcessive = rates.larger > PortRates.capacity(megabits: rates.megabits) ?? .infinity
-        if isExcessive, excessive[port, default: []].count <= Self.excessiveMax {
-            excessive[port, default: []].append((rates, interval, counted))
-        } else {
-            count((rates, interval, counted), at: port)
+    /// - Parameter wanted: the times that count. Other polls only show the speed.
+    mutating func add(_ polls: consuming UsagePolls, during wanted: Range<Int64>) {
+        var numbers = exchange(&polls.ports, with: [])
+        noteSpeeds(of: polls, &numbers, during: wanted)
+        count(polls, numbers, during: wanted)
+    }
+
+    /// Also removes the port numbers of the polls that do not count, or not yet.
+    @inline(never)
+    private mutating func noteSpeeds(of polls: UsagePolls, _ allNumbers: inout Vector, during wanted: Range<Int64>) {
+        let hour = hour
+        var numbers = allNumbers.mutableSpan
+        var allPorts = exchange(&self.ports, with: [])
+        var ports = allPorts.mutableSpan
+        for run in polls.runs {
+            // The speed may have lasted into the next poll.
+            let lasting = run.from..<run.until + min(run.until - run.from, PortHour.slotLength)
+            let slots = Self.slots(of: hour, overlapping: lasting)
+            for row in run.start..<run.end where numbers[row] != UsagePolls.noPort {
+                let port = Int(numbers[row])
+                let rates = PortRates(
+                    octets: (polls.octets.input[row], polls.octets.output[row]),
+                    utilizations: (polls.utilizations.input[row], polls.utilizations.output[row]))
+                guard PortHour.Rates.isPlausible(rates.input), PortHour.Rates.isPlausible(rates.output) else {
+                    numbers[row] = UsagePolls.noPort
+                    continue
+                }
+                Self.note(rates, in: slots, of: &ports[port])
+                let isExcessive = rates.larger > PortRates.capacity(megabits: rates.megabits) ?? .infinity
+                guard isExcessive, excessive[port, default: []].count <= Self.excessiveMax else { continue }
+                let interval = run.from..<run.until
+                excessive[port, default: []].append((rates, interval, interval.clamped(to: wanted)))
+                numbers[row] = UsagePolls.noPort
+            }
         }
+        self.ports = allPorts
     }
 
     @inline(__always)
@@ -115,27 +180,29 @@ struct HourSums: ~Copyable {
         for slot in slots { port.megabits[slot] = max(port.megabits[slot], rates.megabits) }
     }
 
-    @inline(__always)
-    private mutating func count(_ poll: Poll, at port: Int) {
-        for slot in Self.slots(of: hour, overlapping: poll.counted) {
-            let start = hour.lowerBound + Int64(slot) * PortHour.slotLength
-            let index = index(of: slot, at: port)
-            Self.add(poll, to: &slots[index], startingAt: start)
+    @inline(never)
+    private mutating func count(_ polls: UsagePolls, _ numbers: Vector, during wanted: Range<Int64>) {
+        let (hour, countedSlots) = (hour, countedSlots)
+        var slots = self.slots.mutableSpan
+        for run in polls.runs {
+            let counted = (run.from..<run.until).clamped(to: wanted)
+            for slot in Self.slots(of: hour, overlapping: counted) {
+                let start = hour.lowerBound + Int64(slot) * PortHour.slotLength
+                let overlap = Overlap(of: counted, polled: run.from..<run.until, withSlotAt: start)
+                for row in run.start..<run.end where numbers[row] != UsagePolls.noPort {
+                    let index = Int(numbers[row]) * countedSlots.count + slot - countedSlots.lowerBound
+                    slots[index].add(input: polls.octets.input[row], output: polls.octets.output[row], during: overlap)
+                }
+            }
         }
     }
 
-    @inline(__always)
-    private static func add(_ poll: Poll, to slot: inout Slot, startingAt time: Int64) {
-        let from = max(0, poll.counted.lowerBound - time)
-        let start = Double(from) / 1e9
-        let seconds = Double(min(PortHour.slotLength, poll.counted.upperBound - time) - from) / 1e9
-        slot.input += Double(poll.rates.input) * seconds
-        slot.output += Double(poll.rates.output) * seconds
-        slot.seconds += seconds
-        slot.first = min(slot.first, start)
-        slot.last = max(slot.last, start + seconds)
-        slot.moment += (start + seconds / 2) * seconds
-        if poll.interval.upperBound - poll.interval.lowerBound > fineLengthMax { slot.coarseSeconds += seconds }
+    private mutating func count(_ poll: Poll, at port: Int) {
+        for slot in Self.slots(of: hour, overlapping: poll.counted) {
+            let start = hour.lowerBound + Int64(slot) * PortHour.slotLength
+            let overlap = Overlap(of: poll.counted, polled: poll.interval, withSlotAt: start)
+            slots[index(of: slot, at: port)].add(input: poll.rates.input, output: poll.rates.output, during: overlap)
+        }
     }
 
     /// Whether the counter has jumped, as when a used port joins a LAG whose counters are sums. If many polls are

@@ -64,7 +64,7 @@ struct PortHourBuilder {
         _ columns: PollColumns, during wanted: Range<Int64>, to sums: inout HourSums,
         _ byAgent: inout [IPAddress: PolledAgent]
     ) {
-        let rates = PollRates(columns)
+        var polls = UsagePolls(columns)
         var start = 0
         while start < columns.groups.count {
             // Frames have the polls of an agent in a row.
@@ -73,10 +73,11 @@ struct PortHourBuilder {
                 (start..<columns.groups.count).first { columns.groups[$0].agent != address } ?? columns.groups.count
             let known = byAgent[address]
             let agent = known ?? PolledAgent(succession(of: address))
-            agent.add(start..<end, of: columns, rates, during: wanted, to: &sums)
+            agent.number(start..<end, of: columns, &polls.ports, in: &sums)
             if known == nil, !agent.sequence.ports.isEmpty { byAgent[address] = agent }
             start = end
         }
+        sums.add(polls, during: wanted)
     }
 
     private func succession(of agent: IPAddress) -> PortSuccession {
@@ -84,20 +85,25 @@ struct PortHourBuilder {
     }
 }
 
-/// The columns that usage needs.
-private struct PollRates {
-    let input: [Float], output: [Float]
-    private let inputUtilization: [Float], outputUtilization: [Float]
-
-    init(_ columns: PollColumns) {
+extension UsagePolls {
+    /// The ports have no numbers yet.
+    fileprivate init(_ columns: PollColumns) {
+        var runs: [Run] = []
+        runs.reserveCapacity(columns.groups.count)
+        for group in columns.groups {
+            var start = group.rows.lowerBound
+            while start < group.rows.upperBound {
+                let interval = columns.interval(start, of: group)
+                var end = start + 1
+                while end < group.rows.upperBound, columns.interval(end, of: group) == interval { end += 1 }
+                runs.append(Run(start: start, end: end, from: interval.lowerBound, until: interval.upperBound))
+                start = end
+            }
+        }
         // Positions in `PortReading.metrics`.
-        (input, output) = (columns.means[0], columns.means[1])
-        (inputUtilization, outputUtilization) = (columns.means[4], columns.means[5])
-    }
-
-    @inline(__always)
-    subscript(row: Int) -> PortRates {
-        PortRates(octets: (input[row], output[row]), utilizations: (inputUtilization[row], outputUtilization[row]))
+        self.init(
+            octets: (columns.means[0], columns.means[1]), utilizations: (columns.means[4], columns.means[5]),
+            ports: Vector(repeating: Self.noPort, count: columns.ifIndexes.count), runs: runs)
     }
 }
 
@@ -116,23 +122,26 @@ private final class PolledAgent {
 
     init(_ succession: PortSuccession) { self.succession = succession }
 
+    /// Sets the port number of each row of these groups.
     @inline(never)
-    func add(
-        _ groups: Range<Int>, of columns: PollColumns, _ rates: PollRates, during wanted: Range<Int64>,
-        to sums: inout HourSums
-    ) {
+    func number(_ groups: Range<Int>, of columns: PollColumns, _ allNumbers: inout Vector, in sums: inout HourSums) {
         let isRenumbered = !succession.changes.isEmpty
+        var numbers = allNumbers.mutableSpan
+        // A local variable stays in registers.
+        var sequence = exchange(&self.sequence, with: PortSequence())
         for index in groups {
             let group = columns.groups[index]
             for row in group.rows {
-                let (ifIndex, poll) = (columns.ifIndexes[row], columns.interval(row, of: group))
-                guard let generation = isRenumbered ? generation(of: ifIndex, during: poll) : 0 else { continue }
+                let ifIndex = columns.ifIndexes[row]
+                let generation = isRenumbered ? generation(of: ifIndex, during: columns.interval(row, of: group)) : 0
+                guard let generation else { continue }
                 let port = sequence.number(of: UInt64(high: ifIndex, low: generation)) {
                     sums.portCount < PortHourBuilder.portsMax ? sums.addPort() : nil
                 }
-                if let port { sums.add(rates[row], to: port, during: poll, counted: poll.clamped(to: wanted)) }
+                if let port { numbers[row] = UInt32(truncatingIfNeeded: port) }
             }
         }
+        self.sequence = sequence
     }
 
     /// nil for a poll across a renumbering, which mixes two ports.

@@ -2,6 +2,7 @@
 
 internal import Bytes
 internal import QueryScope
+internal import Vectors
 internal import Wire
 
 struct PortTallies: Sendable {
@@ -39,8 +40,8 @@ struct PortTallies: Sendable {
         var all = PortTallies()
         if scan.selection.agents == .all, scan.filter.list == nil {
             // Pages that stay unused take no memory, and growing would copy all.
-            all.ports.reserveCapacity(countMax)
-            all.tallies.reserveCapacity(countMax * steps.count)
+            all.ports.reserveInLargePages(countMax)
+            all.tallies.reserveInLargePages(countMax * steps.count)
         }
         let stepCount = steps.count
         var report = ScanReport()

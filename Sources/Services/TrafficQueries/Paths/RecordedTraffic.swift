@@ -157,7 +157,10 @@ package struct RecordedTraffic {
         try await scanPaths(filters: [filter])
         let hops = hops(matching: filter)
         var trace = PathTrace(try await pathSamples(hops, at: .all), ends: ends) { survey.neighbor(of: $0, $1) }
-        let isDownsampled = recorded?.oneIn ?? 1 > 1
+        // A trace cannot restore the samples that the history has deleted.
+        let hasReadAll = scanned.filter { $0.definition.filter == filter }
+            .allSatisfy { $0.result.isFinest && !$0.result.isTruncated }
+        let isDownsampled = recorded?.oneIn ?? 1 > 1 && !hasReadAll
         let limit = branchesMax ?? .max
         let coarse = try await drops(filter: filter)
         var needsTracing: Bool { isDownsampled && !trace.frontier.isEmpty && trace.samples.count <= limit }

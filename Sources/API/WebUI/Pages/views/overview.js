@@ -70,9 +70,10 @@ refresh(byId('traffic'), async (signal) => {
       `; downsampled, so points vary by about ${Math.round(100 * result.pointError)} %`,
   );
   render(byId('explore'), element('a', { href: pageURL('flows') }, 'conversations'));
-  await talkers.show(result);
-  firstChart.resolve();
-  if (isByPod) await pods.show(await topFlows(podsQuery, signal));
+  await Promise.all([
+    talkers.show(result).then(firstChart.resolve),
+    isByPod && topFlows(podsQuery, signal).then((byPod) => pods.show(byPod)),
+  ]);
   showCurl([
     ['Incidents', 'incidents/json'],
     ['Top talkers', flowsPath({ ...talkersQuery, mode: result.mode })],

@@ -6,6 +6,7 @@ internal import Vectors
 
 final class KeyEvaluator {
     private let evaluator: TermEvaluator<UInt32>
+    private let choices: ChoiceEvaluator?
     private let context: TermContext
     private let code: (_ component: RawSpan) -> UInt32
     /// nil unless the key depends only on fields, ports and labels.
@@ -27,6 +28,7 @@ final class KeyEvaluator {
             return fits ? codes.code(of: component) : Self.needsGeneralPath
         }
         evaluator = TermEvaluator(term, context) { [code] in context.interpreter.withKey(term, in: $0, code) }
+        choices = ChoiceEvaluator(ofKey: terms.keyChoices[position], context, code: code)
         cache = term.inputs.allSatisfy(\.isHeaderOrPort) && !term.readsOtherTables ? context.cache : nil
         definedKeys = flow.scan.definition.keys
         usesCurrentPorts = flow.scan.usesCurrentPorts
@@ -42,7 +44,7 @@ final class KeyEvaluator {
         let readsAgent = term.inputs.contains(.agent)
         // The key of a column lacks the translation of ifIndexes.
         let mayTranslate = readsAgent && rows.part.datagrams.agents.contains(where: \.isRenumbered)
-        guard !mayTranslate, let cached = CachedRows(rows, in: cache) else { return try evaluator.evaluate(rows) }
+        guard !mayTranslate, let cached = CachedRows(rows, in: cache) else { return try compute(rows) }
         let key = cached.key { hasher in
             hasher.combine(definedKeys)
             hasher.combine(position)
@@ -54,9 +56,15 @@ final class KeyEvaluator {
             // Any bytes are valid values.
             return column.values.map { code(unsafe $0.span.bytes) }.gathered(column.valueOfRow)
         }
-        let codes = try evaluator.evaluate(rows)
+        let codes = try compute(rows)
         if codes.largest != Self.needsGeneralPath { store(codes, as: key) }
         return codes
+    }
+
+    private func compute(_ rows: PartRows) throws -> Vector {
+        guard let choices else { return try evaluator.evaluate(rows) }
+        guard dependsOnlyOnHeader, let headers = rows.fewerHeaders else { return try choices.evaluate(rows) }
+        return try choices.evaluate(headers).selected(rows.headers())
     }
 
     /// Codes are valid only within a scan, so the cache gets their components.

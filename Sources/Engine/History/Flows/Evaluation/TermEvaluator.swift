@@ -50,6 +50,12 @@ final class TermContext {
         return hasher.finalize()
     }
 
+    /// Whether all ports have the value of their device, as is usual for `pod` and `site`.
+    fileprivate func isLabelOfDevices(_ name: String) -> Bool {
+        if let past = facts?.labels[name] { return past.devices.values.allSatisfy { $0.groups.isEmpty } }
+        return labels.devices.values.allSatisfy { device in device.portSets.allSatisfy { $0[name] == nil } }
+    }
+
     func dependsOnlyOnHeader(_ term: FlowTerm) -> Bool { term.dependsOnlyOnHeader && factChanges.isEmpty }
 
     /// Sets the interpreter to each of these rows in turn, and calls `body` with its sample.
@@ -112,6 +118,8 @@ final class TermEvaluator<Result: BitwiseCopyable> {
     private var isChanging = Vector()
     private var byTime: TermEvaluator?
     private let readsTime: Bool
+    /// Whether all interfaces of an agent have the same result. A large fabric has few samples for each of them.
+    private lazy var ignoresIfIndex = term.portLabel.map(context.isLabelOfDevices) ?? false
     private var retainedBytes = 0 { didSet { context.retainedBytes += retainedBytes - oldValue } }
 
     init(
@@ -131,7 +139,7 @@ final class TermEvaluator<Result: BitwiseCopyable> {
         if dependsOnlyOnHeader, let headers = rows.fewerHeaders {
             return try evaluate(headers).selected(rows.headers())
         }
-        var columns = try term.inputs.flatMap { try context.inputs.columns(of: $0, rows) }
+        var columns = try term.inputs.flatMap { try self.columns(of: $0, rows) }
         if readsTime {
             let arrivals = rows.part.datagrams.arrivals.gathered(rows.datagrams)
             columns.append(arrivals.map { time in UInt32(context.factChanges.partitionPoint { $0 <= time }) })
@@ -156,6 +164,16 @@ final class TermEvaluator<Result: BitwiseCopyable> {
             try correct(&found, at: isChanging.gathered(numbers).indices(equalTo: 1), of: rows)
         }
         return found
+    }
+
+    private func columns(of input: TermInput, _ rows: PartRows) throws -> [Vector] {
+        let columns = try context.inputs.columns(of: input, rows)
+        guard input == .input || input == .output, ignoresIfIndex else { return columns }
+        // From this value on, a sample names no interface, and so has no label.
+        let internalInterface: UInt32 = 0x3FFF_FFFF
+        return columns.map { ports in
+            Vector(count: ports.count) { ports[$0] < internalInterface ? min(ports[$0], 1) : ports[$0] }
+        }
     }
 
     private func correct(_ found: inout [Result], at positions: Vector, of rows: PartRows) throws {
