@@ -1,8 +1,10 @@
 // Columns return what was stored, and tuples are numbered as by a dictionary.
 
+import FlowLanguage
 import SeededRandom
 import Testing
 import Vectors
+import Wire
 
 @testable import History
 

@@ -50,6 +50,31 @@ struct FilterEvaluator {
     }
 
     private func finalStates(of rows: PartRows) throws -> Vector {
+        guard let candidates = try candidates(among: rows) else { return try compare(rows) }
+        var states = Vector(repeating: Self.rejected, count: rows.count)
+        if !candidates.isEmpty { states.scatter(try compare(rows.subset(candidates)), to: candidates) }
+        return states
+    }
+
+    /// The positions of the rows that may pass a filter which begins with alternative addresses, as that of a host
+    /// does; nil for other filters. Nearly all rows would otherwise go through each of those comparisons.
+    private func candidates(among rows: PartRows) throws -> Vector? {
+        var alternatives: [(fields: [PacketField], isWanted: [Bool])] = []
+        var state = firstState
+        while state != Self.rejected {
+            guard state != Self.accepted else { return nil }
+            let comparison = comparisons[Int(state)]
+            guard let isWanted = comparison.isWantedSuffix else { return nil }
+            guard case .field(let fields) = comparison.evaluator.term.inputs[0] else { return nil }
+            alternatives.append((fields, isWanted))
+            state = comparison.onFalse
+        }
+        guard alternatives.count > 1 else { return nil }
+        let found = try alternatives.map { try inputs.candidates($0.fields, endingWith: $0.isWanted, rows) }
+        return rows.union(of: found)
+    }
+
+    private func compare(_ rows: PartRows) throws -> Vector {
         var states = try nextStates(of: rows, after: comparisons[Int(firstState)])
         for index in (0..<firstState).reversed() {
             let positions = states.indices(equalTo: index)

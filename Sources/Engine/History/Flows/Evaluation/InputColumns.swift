@@ -79,10 +79,7 @@ struct InputColumns {
         let found = try columns.map { column in
             try rows.headerColumn(.field(column)).indices(selecting: isWanted)
         }
-        guard found.count > 1 else { return found.first ?? [] }
-        var marks = Vector(zeros: rows.count)
-        for position in found.joined() { marks[Int(position)] = 1 }
-        return marks.indices(equalTo: 1)
+        return rows.union(of: found)
     }
 
     private func columnOfShape(_ fields: [PacketField], in part: SamplePart) -> [FieldColumn?] {

@@ -94,6 +94,15 @@ final class PartRows {
         return PartRows(unit, numbers?.gathered(positions) ?? positions, of: part)
     }
 
+    /// The positions that are in any of these lists, in ascending order like them.
+    func union(of lists: [Vector]) -> Vector {
+        let lists = lists.filter { !$0.isEmpty }
+        guard lists.count > 1 else { return lists.first ?? [] }
+        var marks = Vector(zeros: count)
+        for position in lists.joined() { marks[Int(position)] = 1 }
+        return marks.indices(equalTo: 1)
+    }
+
     /// The header of each row; nil if the rows are all headers, in order.
     func headers() throws -> Vector? {
         if let knownHeaders { return knownHeaders }
