@@ -20,7 +20,7 @@ TIERS = ["Support", "Protocols", "Engine", "Cluster", "Services", "API", "weir"]
 # Modules without side effects: their input is bytes and times, their output is state and answers. They import only each other.
 PURE_TIER = "Engine"
 PURE_ELSEWHERE = {"BGP", "Bytes", "Diagnosis", "ExactStatistics", "JSON", "Membership", "Packets", "SFlow", "Timestamps", "Vectors", "Wire"}
-PURE_IMPORTS = {"CPrefetch", "CZstd", "Synchronization"}
+PURE_IMPORTS = {"CPrefetch", "CVectors", "CZstd", "Synchronization"}
 PURE_SCOPED_IMPORTS = {"Glibc.exp", "Glibc.log", "Glibc.pow", "Glibc.sqrt"}
 # Types of the standard library that have files with extensions here.
 STANDARD_TYPES = {"Array", "RawSpan", "Sequence"}

@@ -49,6 +49,12 @@ import Vectors
         let definition = FlowDefinition(keys: [key], value: "bytes", filter: filter)
         var scan = FlowScan(definition: definition, grouping: .source, isEdge: false, isCore: false, source: nil)
         scan.keptCell = kept
+        return try cells(of: history, scan, countMax: countMax, shared: shared)
+    }
+
+    private func cells(of history: RecordedHistory, _ scan: FlowScan, countMax: Int, shared: [Int] = []) throws
+        -> FlowCells
+    {
         let times = Intervals(start..<start + second)
         var selection = Selection(agents: .all, times: Array(repeating: times, count: Self.shardCount))
         selection.sharedShards = shared
@@ -112,6 +118,28 @@ import Vectors
         }
         let cells = try cells(of: history(of: samples), key: key, countMax: 24, keeping: nil)
         #expect(cells.isTruncated && cells.value(atRank: 1) == 90_000 && cells.value(atRank: 2) == 1_000)
+    }
+
+    /// Port 80 without a VLAN and VLAN 80 without a port have the same packed key.
+    @Test func incompleteKeysDoNotCollideWhenTheDictionaryIsRenumbered() throws {
+        let history = RecordedHistory()
+        let incomplete = [
+            ethernet(0x0800, ipv4(6, tcp(80, 2))), ethernet(0x8100, vlan(80, 0x0800, ipv4(17, udp(1, 2)))),
+        ]
+        for number in 1...UInt32(400) {
+            var packet = ipv4(6, tcp(1, 2))
+            packet[12...13] = [UInt8(number >> 8), UInt8(number & 255)]
+            let frames = incomplete + repeatElement(ethernet(0x8100, vlan(7, 0x0800, packet)), count: 3)
+            let samples = zip((5 * number)..., frames).map { Framed.packetSample($0, $1, length: 100 + number) }
+            history.ingest(Datagram(sequence: number, uptime: number, samples).bytes, at: start + Int64(number))
+        }
+        history.store.compact()
+        let text = "concat:\(String(repeating: "x", count: 50)):ipsource:ipdestination"
+        let definition = FlowDefinition(keys: [text, "tcpsourceport", "vlan"], value: "avg:bytes")
+        let scan = FlowScan(definition: definition, grouping: .none, isEdge: false, isCore: false, source: nil)
+        for countMax in [50, 100, 200, 400] {
+            #expect(try cells(of: history, scan, countMax: countMax).value(atRank: 1) == 500)
+        }
     }
 
     @Test func aFilterThatMatchesNothingStaysWithinTheLimit() throws {

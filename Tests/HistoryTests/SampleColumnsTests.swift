@@ -159,6 +159,18 @@ private struct Traffic {
         #expect(destinations.deliveries.allSatisfy { $0.port.ifIndex == 8 && $0.time == 3 })
     }
 
+    @Test func otherPortsReuseTheEntriesOfAClosedOne() {
+        var destinations = PortDestinations { _ in true }
+        destinations.begin(IPAddress(v4: 1))
+        let hostsOfPort: [ClosedRange<UInt32>] = [1...2, 11...19, 21...26, 31...35]
+        for (port, hosts) in zip(UInt32(0)..., hostsOfPort) {
+            for host in hosts { destinations.add(IPAddress(v4: host), output: port, at: 1) }
+        }
+        let found = destinations.deliveries.map { [$0.port.ifIndex, UInt32(truncatingIfNeeded: $0.address.low)] }
+        let expected = [0, 2, 3].flatMap { port in hostsOfPort[port].map { [UInt32(port), $0] } }
+        #expect(found.count == expected.count && Set(found) == Set(expected))
+    }
+
     @Test(arguments: 1...UInt64(4)) func summaries(seed: UInt64) {
         let store = histories(seed: seed)[1].store
         func rows(restoringAll: Bool) -> [String] {

@@ -32,7 +32,8 @@ extension HistoryCoordinator {
     /// The hosts of interest have few samples, and most others cost only one lookup.
     private static let deliveriesCostMax = 4 * ScanPlan.costMax
 
-    /// The deliveries to addresses without the label `kind`, by the ports that may face a host and have few destinations.
+    /// The deliveries to addresses without the label `kind`, by the ports that may face a host and have few
+    /// destinations.
     package func unlabeledDeliveries(in interval: Range<Int64>) async throws -> [Delivery] {
         let survey = SurveyRequest(agents: .all, interval: interval, reading: .datagrams)
         let plan = try await plan(survey, isExact: false, costMax: Self.deliveriesCostMax)

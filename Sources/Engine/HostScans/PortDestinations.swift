@@ -25,9 +25,11 @@ struct PortDestinations {
     private var portKeys = Numbering<UInt64>()
     private var ports: [Port] = []
     private var destinations: [Destination] = []
+    /// The entries of closed ports, which others can use.
+    private var unused: [Int32] = []
 
-    /// The limit of each table. Forged samples must not fill the memory.
-    private static let countMax = 1 << 20
+    /// Of agents and ports, and of their destinations. Forged samples must not fill the memory.
+    private static let countMax = 1 << 20, destinationCountMax = 1 << 21
 
     /// - Parameter isCandidate: is called once for each port.
     init(isCandidate: @escaping (SwitchPort) -> Bool) { self.isCandidate = isCandidate }
@@ -37,11 +39,9 @@ struct PortDestinations {
         var all: [Delivery] = []
         for (key, port) in zip(portKeys.values, ports) where port.isOpen {
             let output = SwitchPort(agents[key >> 32], UInt32(truncatingIfNeeded: key))
-            var index = port.newest
-            for _ in 0..<port.count {
+            for index in entries(of: port) {
                 let destination = destinations[Int(index)]
                 all.append(Delivery(address: destination.address, port: output, time: destination.time))
-                index = destination.next
             }
         }
         return all
@@ -63,13 +63,29 @@ struct PortDestinations {
             }
             index = Int(destinations[index].next)
         }
-        guard port.count < Delivery.addressesPerPortMax, destinations.count < Self.countMax else {
+        let destination = Destination(address: address, next: port.newest, time: time)
+        guard port.count < Delivery.addressesPerPortMax, let newest = store(destination) else {
+            unused += entries(of: port)
             ports[number].isOpen = false
             return
         }
         ports[number].count += 1
-        ports[number].newest = Int32(destinations.count)
-        destinations.append(Destination(address: address, next: port.newest, time: time))
+        ports[number].newest = newest
+    }
+
+    private func entries(of port: Port) -> some Sequence<Int32> {
+        sequence(first: port.newest) { [destinations] in destinations[Int($0)].next }.prefix(Int(port.count))
+    }
+
+    /// - Returns: its index; nil if the table is full.
+    private mutating func store(_ destination: Destination) -> Int32? {
+        if let index = unused.popLast() {
+            destinations[Int(index)] = destination
+            return index
+        }
+        guard destinations.count < Self.destinationCountMax else { return nil }
+        destinations.append(destination)
+        return Int32(destinations.count - 1)
     }
 
     private mutating func openPort(_ ifIndex: UInt32) -> Int? {

@@ -27,7 +27,7 @@ package actor HostMonitor {
         var hasAllAgents = false
         /// Whether the last refresh was too expensive to repeat for each request.
         var isLarge = false
-        /// Whether the job may skip its next run, because the last refresh of a large directory found almost nothing new.
+        /// Whether the last refresh of a large directory found almost nothing new.
         var maySkipRun = false
     }
 
@@ -56,8 +56,8 @@ package actor HostMonitor {
     private static let smallNetwork = 5_000
     /// Beyond this number of observations, only the job refreshes, unless it is this far behind.
     private static let hugeNetwork = 50_000, jobLagMax = 60 * second
-    /// Most of the cost of a refresh is per host, not per sample. A directory with so many observations, of which at most
-    /// one in so many is new, is therefore refreshed only in every other run.
+    /// Most of the cost of a refresh is per host, not per sample. A directory with so many observations, of which at
+    /// most one in so many is new, is therefore refreshed only in every other run.
     private static let settled = (observationsMin: 20_000, oneNewIn: 1_000)
 
     package init(queries: QueryCoordinator, fabric: FabricMonitor, workloads: CurrentWorkloads) {
@@ -67,14 +67,16 @@ package actor HostMonitor {
     }
 
     package nonisolated var job: Job {
-        var job = Job("hosts", every: Self.period, [.leaderOnly, .followsData]) { _ in
-            try await self.run()
+        var job = Job("hosts", every: Self.period, [.leaderOnly, .followsData]) { clock in
+            try await self.run(on: clock)
         }
         job.onStandby = { await self.reset() }
         return job
     }
 
-    private func run() async throws {
+    private func run(on clock: JobClock) async throws {
+        // Any run may be a replay's last, and the one after it must read the rest.
+        defer { if clock.isStepped { state.maySkipRun = false } }
         if exchange(&state.maySkipRun, with: false), lag < 2 * Self.period.nanoseconds { return }
         let yieldsToDiscovery = await fabric.schedule.isReadingNewAgents && fabric.isCatchingUp
         if await fabric.hasPolled, !yieldsToDiscovery, !fabric.yieldsToIngest { try await refresh() }
@@ -186,7 +188,7 @@ package actor HostMonitor {
             let known = state.table.observations.count
             try await readSamples(until: end)
             let isSettled = state.table.observations.count - known <= known / Self.settled.oneNewIn
-            state.maySkipRun = isSettled && known >= Self.settled.observationsMin
+            state.maySkipRun = isSettled && known >= Self.settled.observationsMin && !awaitsMissedSamples
         } catch HistoryError.disabled {
             return
         } catch HistoryError.busy, is HostUnavailable {

@@ -4,7 +4,6 @@ package import AgentRecords
 package import Bytes
 
 extension FabricSurvey {
-
     /// The speed and output rate of the port, or of a LAG's members that are up; nil if it is down or unknown. Unit:
     /// bits per second.
     package func load(of port: SwitchPort) -> (speed: Double, output: Double)? {

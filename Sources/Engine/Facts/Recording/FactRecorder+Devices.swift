@@ -65,7 +65,7 @@ extension FactRecorder {
         names[0] = device.names
         // The line break records that an item without names exists.
         let texts = names.mapValues { String(lines: $0).nonEmpty ?? "\n" }
-        guard isNewInput(texts.mapValues { $0 }, hasAllNames, for: .names, of: device.agent) else { return }
+        guard isNewInput(texts, hasAllNames, for: .names, of: device.agent) else { return }
         let changed = Series.ports(in: log[device.agent].bytes(of: .names), differingFrom: texts, at: now)
         update(.names, of: device.agent, ports: changed, at: now) { update in
             for ifIndex in changed {

@@ -14,10 +14,10 @@ struct HeaderBlock: ~Copyable {
     var count: Int { strings.count }
 
     @inline(__always)
-    mutating func append(_ range: Range<Int>, of source: borrowing Buffer, kind: UInt32 = 0) {
+    mutating func append(_ range: Range<Int>, of source: borrowing Buffer) {
         let start = bytes.count
         bytes.append(range, of: source)
-        strings.append(PendingString(from: start, of: &bytes, kind: kind))
+        strings.append(PendingString(from: start, of: &bytes))
     }
 
     mutating func removeAll() {

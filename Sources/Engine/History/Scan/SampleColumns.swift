@@ -38,22 +38,13 @@ package struct SampleColumns {
     /// Calls `body` with each datagram that has any of the samples, and with their rows.
     package func forEachDatagram(_ body: (ScannedDatagram, Range<Int>) -> Void) {
         let (indices, all) = (rows.datagrams, rows.part.datagrams)
-        var start = 0
-        for end in indices.indices where end + 1 == indices.count || indices[end + 1] != indices[end] {
-            body(all[Int(indices[end])], start..<end + 1)
-            start = end + 1
-        }
+        indices.forEachRun { body(all[$0], $1) }
     }
 
     /// Calls `body` with each run of rows that have the same agent.
     package func forEachAgent(_ body: (ScannedAgent, Range<Int>) -> Void) {
         let all = rows.part.datagrams
-        let agents = all.agentIndices.gathered(rows.datagrams)
-        var start = 0
-        for end in agents.indices where end + 1 == agents.count || agents[end + 1] != agents[end] {
-            body(all.details(ofAgent: Int(agents[end])), start..<end + 1)
-            start = end + 1
-        }
+        all.agentIndices.gathered(rows.datagrams).forEachRun { body(all.details(ofAgent: $0), $1) }
     }
 
     package func arrivals() -> [Int64] { rows.part.datagrams.arrivals.gathered(rows.datagrams) }
@@ -193,6 +184,18 @@ extension DatagramScan {
             try stored.load(rest, into: table, RowNeeds()) { try restore(table, $0, part) }
         }
         return run(samples: consumer, general)
+    }
+}
+
+extension Vector {
+    /// Calls `body` with the value and the positions of each run of equal elements.
+    @inline(__always)
+    func forEachRun(_ body: (Int, Range<Int>) -> Void) {
+        var start = 0
+        for end in runEnds {
+            body(Int(self[start]), start..<Int(end))
+            start = Int(end)
+        }
     }
 }
 

@@ -22,8 +22,6 @@ struct ReceivingHosts {
     private static let shortWindow = Duration.seconds(75)
     /// A search that takes longer is expensive.
     private static let cheapTimeMax = Duration.milliseconds(150)
-    /// A search among more ports is expensive however fast the machine is.
-    private static let cheapPortsMax = 20_000
     private static let hostsMax = 500_000
     /// Searches take at most one part in so many of the time.
     private static let pauseFactor = 200
@@ -51,8 +49,7 @@ struct ReceivingHosts {
             return []
         }
         readUntil = now
-        let isExpensive = search.survey.portCount > Self.cheapPortsMax || begin.duration(to: .now) > Self.cheapTimeMax
-        wasWasted = attachments.isEmpty && isExpensive
+        wasWasted = attachments.isEmpty && begin.duration(to: .now) > Self.cheapTimeMax
         var changed = Array(
             found.filter { _, one in
                 abs(now - one.time) > Self.lifetime

@@ -29,12 +29,7 @@ extension HitBatch {
     /// - Parameter hits: nil for all.
     @inline(__always)
     func forEachAgent(of hits: Vector?, _ body: (Int, Range<Int>) -> Void) {
-        let agents = datagrams.agentIndices.gathered(datagramOfHit.selected(hits))
-        var start = 0
-        for end in agents.runEnds {
-            body(Int(agents[start]), start..<Int(end))
-            start = Int(end)
-        }
+        datagrams.agentIndices.gathered(datagramOfHit.selected(hits)).forEachRun(body)
     }
 
     fileprivate func name(of source: SampleSource) -> SourceName {

@@ -111,8 +111,9 @@ final class FlowCounter {
         if let series { return series.add(terms, of: batch) }
 
         if let firstAttempt { return firstAttempt.add(terms, of: batch, address: scan.address) }
-        let keys = batch.keys.subset(terms.hits)
-        let indices = cells.cells(skipsIncompleteKeys ? keys.mergingIncomplete : keys, terms.origins, inserts: true)
+        // Rows without a hit can get a cell too, and different incomplete keys could have the same packed form.
+        let keys = batch.keys.subset(terms.hits).mergingIncomplete
+        let indices = cells.cells(keys, terms.origins, inserts: true)
         cells.tallies.add(terms, of: batch, to: indices)
         if skipsIncompleteKeys { cells.clearCellWithoutKey() }
     }

@@ -1,8 +1,8 @@
 // Columns that scans have derived from parts: the decisions of `dedup`, and computed keys. They take most of the time
 // of a console query, whose second scan and refreshes need the same ones again.
 //
-// Nothing is ever invalidated. The key of a column is a hash of all its inputs, including the identity of its part, so any
-// change gives another key. `Hasher` has a secret seed, so sources cannot cause collisions.
+// Nothing is ever invalidated. The key of a column is a hash of all its inputs, including the identity of its part,
+// so any change gives another key. `Hasher` has a secret seed, so sources cannot cause collisions.
 //
 // Like the tables of scans, the cache comes on top of the history's budget, and is released at the memory limit. Within
 // the budget, a query would evict samples for good in favor of something that can be computed again.

@@ -5,7 +5,7 @@ internal import Vectors
 
 extension SamplePart {
     /// Interfaces from this number on may be internal ones.
-    private static var ifIndexLimit: UInt32 { 0x3FFF_FFFF }
+    static var ifIndexLimit: UInt32 { 0x3FFF_FFFF }
 
     /// - Parameter samples: flow samples; nil for all.
     func scales(of samples: Vector?) throws -> Vector {

@@ -169,10 +169,9 @@ final class TermEvaluator<Result: BitwiseCopyable> {
     private func columns(of input: TermInput, _ rows: PartRows) throws -> [Vector] {
         let columns = try context.inputs.columns(of: input, rows)
         guard input == .input || input == .output, ignoresIfIndex else { return columns }
-        // From this value on, a sample names no interface, and so has no label.
-        let internalInterface: UInt32 = 0x3FFF_FFFF
+        // Unknown and internal interfaces have no labels, so they remain distinct from the others.
         return columns.map { ports in
-            Vector(count: ports.count) { ports[$0] < internalInterface ? min(ports[$0], 1) : ports[$0] }
+            Vector(count: ports.count) { ports[$0] < SamplePart.ifIndexLimit ? min(ports[$0], 1) : ports[$0] }
         }
     }
 
