@@ -5,6 +5,7 @@ import Bytes
 import DatagramBuilding
 import FlowLanguage
 import PacketBuilding
+import PacketCounting
 import Packets
 import SFlow
 import SeededRandom
@@ -216,7 +217,9 @@ private struct HistoryPair {
         let padding = Framed(4_000) { $0.fixed(zeros(8_000)) }
         for number in 1...UInt32(16_000) {
             let port = Int(number % 4 == 0 ? number % 40 : 100 + number % 1_000)
-            let sample = Framed.packetSample(number, ethernet(0x0800, ipv4(6, tcp(port, 2))), length: 100)
+            var packet = ipv4(6, tcp(port, 2))
+            packet[14...15] = [UInt8(number >> 8), UInt8(number & 255)]
+            let sample = Framed.packetSample(number, ethernet(0x0800, packet), length: 100)
             let datagram = Datagram(sequence: number, uptime: number, [sample, padding])
             history.ingest(datagram.bytes, at: start + Int64(number) * second / 1_000)
             if number % 500 == 0 { history.store.compact() }
@@ -225,6 +228,11 @@ private struct HistoryPair {
         let coordinator = RecordedHistory.coordinator([history], format: .tagged)
         let result = try await coordinator.flows(HistoryFlowsQuery(keys: "tcpsourceport"))
         #expect(result.oneIn == 1 && result.flows.prefix(10).map(\.total) == Array(repeating: 400_000, count: 10))
+        // Each source has one sample. Only counting rules could make a finer level show more.
+        #expect(try await coordinator.flows(HistoryFlowsQuery(keys: "ipsource", mode: .sum)).oneIn == 4)
+        var deduplicated = HistoryFlowsQuery(keys: "ipsource", mode: .dedup)
+        deduplicated.schedule = CountingSchedule(always: .countingAll)
+        #expect(try await coordinator.flows(deduplicated).oneIn == 1)
     }
 
     /// Only compact frames are searched for addresses, so the originals are the reference.

@@ -140,8 +140,13 @@ package actor HostMonitor {
             (recording.oneIn, recording.isTruncated) = quality
             return (known, recording)
         }
+        var isFirstScan = true
         let searched = try await locator.locate(in: interval) { filter, interval in
             let found = try await queries.history.hostObservations(filter, in: interval)
+            // Only a scan finds damage. Later ones may cover fewer agents or a part of the interval.
+            if exchange(&isFirstScan, with: false) {
+                (recording.gaps, recording.seconds) = (found.gaps, found.seconds)
+            }
             recording.oneIn = max(recording.oneIn, found.oneIn)
             recording.isTruncated = recording.isTruncated || found.isTruncated
             return found.all

@@ -89,6 +89,12 @@ def test_truncated_segment(directory):
             check("and so is the rate", abs(flow["rate"] / 32e6 - 1) < 0.01, flow)
             missing = sum(gap["to"] - gap["from"] for gap in gaps) / 1000
             check("it is not recorded time", abs(result["recordedSeconds"] + missing - SECONDS) < 0.01, result)
+        host = server.json(f"/fabric/host/json?address=198.51.100.1&{INTERVAL}")["history"]
+        equal(
+            "a search for a host is incomplete",
+            (host["complete"], host["recordedSeconds"]),
+            (False, result["recordedSeconds"]),
+        )
         edge = server.json(
             f"/history/flows/ALL/json?from={gaps[0]['from'] - 260}&to={gaps[0]['from'] + 9740}&step=10s"
         )["flows"][0]

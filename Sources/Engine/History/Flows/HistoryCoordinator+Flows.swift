@@ -196,7 +196,8 @@ struct FlowQueryRun {
         if function == .count, query.refinesDistinctCounts { return plan.refinedForDistinctCounts(scan.report) }
         guard function == .rate else { return nil }
         let largest = FlowRanking(scan.cells, mode: mode, count: min(query.count, ScanPlan.accurateFlowCount)).top
-        return plan.refined(forLargest: largest.map { scan.cells.tallies[$0.cell] }, scan.report)
+        let rates = largest.map { scan.cells.tallies[$0.cell] }
+        return plan.refined(forLargest: rates, scan.report, hasCountingRules: mode == .dedup)
     }
 
     private func flow(_ series: Int, of points: Tallies, divisor: Double, _ coverage: Coverage) -> HistoryFlow {

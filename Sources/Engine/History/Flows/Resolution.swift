@@ -22,15 +22,23 @@ extension ScanPlan {
     }
 
     /// For the largest rates, if downsampling has made one of them inaccurate; nil as above.
-    /// - Parameter report: of the scan that has counted them.
-    func refined(forLargest rates: [Tally], _ report: ScanReport) -> ScanPlan? {
+    /// - Parameters:
+    ///   - report: of the scan that has counted them.
+    ///   - hasCountingRules: these may have been inferred from this very level, which then counts far fewer samples
+    ///     than a random subset would.
+    func refined(forLargest rates: [Tally], _ report: ScanReport, hasCountingRules: Bool) -> ScanPlan? {
         // Chance seldom leaves a flow less than a quarter of its expected samples.
         let improvable = rates.filter {
             4 * Double($0.samples) * Double(report.coarsest) >= Double(Self.accurateSamples)
         }
-        guard let error = improvable.compactMap(\.error).max() else { return nil }
+        guard improvable.isEmpty else { return refined(for: improvable, costMax: Self.accuracyBudget(after: report)) }
+        return hasCountingRules ? refined(for: rates, costMax: Self.filteredCostMax) : nil
+    }
+
+    private func refined(for rates: [Tally], costMax: Int) -> ScanPlan? {
+        guard let error = rates.compactMap(\.error).max() else { return nil }
         let excess = error / Self.errorMax
-        return refined(byFactor: excess * excess, costMax: Self.accuracyBudget(after: report))
+        return refined(byFactor: excess * excess, costMax: costMax)
     }
 
     /// The finest affordable plan, because a count of distinct values cannot be scaled up; nil as above.
