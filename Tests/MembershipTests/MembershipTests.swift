@@ -176,6 +176,18 @@ import Testing
         }
     }
 
+    /// As in a rolling restart that stops a worker before the copies of the previous one have been replaced.
+    @Test func lastCopiesLeaveADrainingWorkerFirst() throws {
+        var members = Self.make(1024, replicas: 2, minWorkers: 4)
+        for name in ["a", "b", "c", "d"] { try members.join(Self.join(name), host: "10.0.0.1", connection: 1, now: 0) }
+        members.adopt(try Self.next(&members, at: 0))
+        Self.hear(&members, ["b", "c", "d"], at: 3 * Self.second, draining: ["b"])
+        let map = try Self.next(&members, at: 3 * Self.second)
+        let lastCopies = map.owners.filter { $0.replica == nil && $0.primary.map { map.workers[$0].name } == "b" }
+        #expect(lastCopies.count > Membership.movesMaximum)
+        #expect(lastCopies.count { $0.incoming != nil } == Membership.movesMaximum)
+    }
+
     @Test func aDrainingWorkersShardsMoveWithWhatTheyHave() throws {
         var members = try Self.three()
         Self.hear(&members, ["a", "b", "c"], at: Self.second, draining: ["c"])

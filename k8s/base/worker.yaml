@@ -9,7 +9,7 @@ spec:
   # How many: the autoscaler's business below. A number here would be put back by every `kubectl apply`.
   serviceName: weir-worker
   podManagementPolicy: Parallel
-  # A worker is ready as soon as it has shards; its replicas are whole a little later. Between two of a rolling update.
+  # Workers of release 0.4 and earlier report readiness before their shards have arrived, which matters in a rollback.
   minReadySeconds: 15
   selector:
     matchLabels: { app.kubernetes.io/name: weir, app.kubernetes.io/component: worker }
@@ -65,7 +65,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # Whether it has shards.
+          # Whether its shards have arrived, so that a rolling update or an eviction may stop the next worker.
           readinessProbe:
             httpGet: { path: /readyz, port: cluster }
             periodSeconds: 2

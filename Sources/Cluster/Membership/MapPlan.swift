@@ -128,18 +128,32 @@ struct MapPlan {
         }
     }
 
-    /// Starts new copies: first for shards on draining workers, then for shards without a replica, then for the others.
+    /// Why a shard needs a new copy, from the most to the least urgent reason.
+    private enum Urgency: Comparable {
+        /// A draining worker exits at its deadline, whether or not its shards have moved.
+        case lastCopyIsDraining
+        case copyIsDraining
+        case lacksReplica
+        case misplaced
+    }
+
+    private func urgency(of owners: ShardMap.Owners) -> Urgency {
+        let areDraining: [Bool] = [owners.primary, owners.replica].compactMap(\.self).map { inputs.isDraining[$0] }
+        if !areDraining.contains(false) { return .lastCopyIsDraining }
+        if areDraining.contains(true) { return .copyIsDraining }
+        return areDraining.count < old.replicas ? .lacksReplica : .misplaced
+    }
+
+    /// Starts new copies, the most urgent first.
     private mutating func bringIn() {
         var room = room
         guard room > 0 else { return }
-        let missing = map.owners.indices.compactMap { shard -> (urgency: Int, shard: Int, place: Int)? in
+        let missing = map.owners.indices.compactMap { shard -> (urgency: Urgency, shard: Int, place: Int)? in
             let owners = map.owners[shard]
             guard owners.incoming == nil,
                 let place = wanted[shard].first(where: { $0 != owners.primary && $0 != owners.replica })
             else { return nil }
-            let leaves = [owners.primary, owners.replica].contains { $0.map { inputs.isDraining[$0] } ?? false }
-            let lacks = old.replicas > 1 && owners.replica == nil
-            return (leaves ? 0 : lacks ? 1 : 2, shard, place)
+            return (urgency(of: owners), shard, place)
         }
         for next in missing.ordered(by: { ($0.urgency, $0.shard) < ($1.urgency, $1.shard) }) where room > 0 {
             map.owners[next.shard].incoming = next.place

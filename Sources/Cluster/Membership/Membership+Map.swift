@@ -56,7 +56,7 @@ extension Membership {
         inputs.uneven = short.shards.subtracting(short.lately)
         inputs.lacking = present.map { short.lacking[$0.incarnation] ?? ShardSet() }
         let candidates = Set(zip(inputs.present, inputs.isDraining).filter { !$1 }.map(\.0.name))
-        if map.owners.allSatisfy({ $0.incoming == nil }),
+        if !map.hasHandovers,
             let better = balance.overrides(for: map, candidates: candidates, now: now)
         {
             inputs.overrides = better
@@ -159,7 +159,7 @@ extension Membership {
     /// the moves would lose their datagrams. A draining worker cannot wait for them: it would exit with the state of its shards.
     package func ingestNodesBlockingMoves(now: Int64) -> [String] {
         let workers = alive(.worker, now: now)
-        guard map.owners.contains(where: { $0.incoming != nil }),
+        guard map.hasHandovers,
             !workers.contains(where: { $0.heartbeat.isDraining && map.hasShards($0.worker) })
         else { return [] }
         // By name: a process that another one has replaced can never join again.

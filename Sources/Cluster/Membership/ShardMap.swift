@@ -63,6 +63,9 @@ package struct ShardMap: Hashable, Sendable {
     /// Each worker with the shards that it answers for; workers without any are left out.
     package var primaries: [(worker: Worker, shards: ShardSet)] { grouped(\.primary) }
 
+    /// Whether any shard is being copied to a worker.
+    package var hasHandovers: Bool { owners.contains { $0.incoming != nil } }
+
     /// Shards without an owner.
     package var orphans: ShardSet { ShardSet(owners.indices.filter { owners[$0].primary == nil }) }
 

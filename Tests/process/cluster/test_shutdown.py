@@ -1,7 +1,11 @@
-"""A coordinator keeps serving for a while after SIGTERM, if it is configured to."""
+"""What the nodes of a cluster do between SIGTERM and their exit."""
 
+import re
+import signal
+
+import pytest
 from weirtest import equal, wait_until
-from weirtest.clusters import Coordinator
+from weirtest.clusters import Coordinator, clustered
 
 
 def test_shutdown_delay(directory):
@@ -13,3 +17,15 @@ def test_shutdown_delay(directory):
         equal("and then stops", coordinator.wait_exit(30), 0)
     finally:
         coordinator.kill()
+
+
+@pytest.mark.parametrize(("replicas", "last_copies"), [(1, "16"), (2, "0")])
+def test_worker_reports_an_unfinished_handover(replicas, last_copies):
+    with clustered(workers=replicas, replicas=replicas, options=["--shards", 16]) as cluster:
+        worker = cluster.workers[0]
+        wait_until("the worker has its shards", lambda: worker.probe("/readyz") == 200)
+        cluster.front.signal(signal.SIGSTOP)
+        equal("exit status", worker.terminate(60), 0)
+        warnings = [line for line in worker.errors if "Shard handover timed out" in line]
+        counts = [dict(re.findall(r"(\w+)=(\d+)", line)) for line in warnings]
+        equal("warnings", counts, [{"shards": "16", "withoutAnotherCopy": last_copies}])

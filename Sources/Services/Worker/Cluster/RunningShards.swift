@@ -62,6 +62,7 @@ final class RunningShards: Sendable {
     /// Notified when `epoch` has changed.
     let mapChanges = ChangeSignal()
     var epoch: UInt64 { state.withLock { $0.ownership.epoch } }
+    var isReady: Bool { state.withLock { $0.ownership.isReady } }
     /// Number of datagrams accepted.
     var datagramCount: UInt64 { state.withLock { $0.datagrams } }
     /// Samples in the statistics of the shards that other workers have counted.
@@ -180,6 +181,13 @@ final class RunningShards: Sendable {
 
     /// Shards that this worker answers for.
     var answered: ShardSet { state.withLock { $0.ownership.primary } }
+
+    /// The number of shards whose complete state this worker has, and of those that no other worker has.
+    var remainingShardCounts: (all: Int, lastCopies: Int) {
+        let ownership: Ownership = state.withLock { $0.ownership }
+        let shards: [Int] = ownership.complete.shards
+        return (shards.count, shards.count { ownership.map?.owners[$0].replica == nil })
+    }
 
     /// Whether this worker may give a shard's complete state to another worker.
     func gives(_ shard: Int) -> Bool { state.withLock { $0.ownership.gives(shard) } }

@@ -39,6 +39,8 @@ package enum ShardVerdict: Sendable {
     case agrees
     /// Datagrams that the old owner has counted have not arrived here yet.
     case early
+    /// A newer map has cancelled or restarted the move.
+    case cancelled
     /// The states differ: the attempt has failed, and the shard is empty again.
     case differs(String)
 }
@@ -247,7 +249,7 @@ extension ShardExecutor {
     package func compare(_ shard: Int, with check: ShardCheck, _ form: SnapshotForm = .fifth, wasLost: Bool = false) async -> ShardVerdict {
         let place = shard / executorCount
         return await work { [self] owned in
-            guard owned.coming[place]?.restored != nil else { return .differs("the shard is no longer expected") }
+            guard owned.coming[place]?.restored != nil else { return .cancelled }
             guard owned.coming[place]?.reaches(check.positions) == true else { return .early }
             owned.count(owned.coming[place]?.take(upTo: check.positions) ?? [], of: place)
             owned.shards[place].settle(advanced: check.advanced, swept: check.swept)

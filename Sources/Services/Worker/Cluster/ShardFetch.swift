@@ -117,6 +117,7 @@ final class ShardFetch: Sendable {
         switch verdict {
         case .agrees: break
         case .early: throw ShardRefusal("datagrams that the owner of shard \(shard) has processed did not reach this worker")
+        case .cancelled: throw ShardRefusal("shard \(shard) is no longer expected")
         case .differs(let why):
             // This should not happen as long as both owners receive all datagrams, so log it.
             logger.warning("Shard replicas diverged", metadata: ["shard": "\(shard)", "reason": "\(why)"])

@@ -257,16 +257,26 @@ extension WorkerNode: EventSink {
 // MARK: Shutdown
 
 extension WorkerNode {
-    /// Whether this worker has received its shards.
-    package var isServing: Bool { running.map { $0.epoch > 0 } ?? false }
+    /// Whether the handovers that followed this worker's start have finished. A rolling restart stops the next worker
+    /// then, so every shard must have its copies again.
+    package var isReady: Bool { running?.isReady ?? false }
 
     /// Asks the leader to move the shards to others, and waits until that is done and all events are reported, or `limit` has passed.
     package func drain(atMost limit: Duration) async {
         // A worker that never joined has no shards to move.
-        guard running != nil else { return }
+        guard let running else { return }
         drain()
         let deadline = ContinuousClock.now + limit
         await release.wait(atMost: limit) { isReleased }
+        if !isReleased { warnOfRemainingShards(running) }
         await state.withLock { $0.link }?.waitUntilReported(atMost: deadline - .now)
+    }
+
+    private func warnOfRemainingShards(_ running: RunningShards) {
+        let (shards, lastCopies): (Int, Int) = running.remainingShardCounts
+        guard shards > 0 else { return }
+        logger.warning(
+            "Shard handover timed out; the live state of shards without another copy is lost",
+            metadata: ["shards": "\(shards)", "withoutAnotherCopy": "\(lastCopies)"])
     }
 }

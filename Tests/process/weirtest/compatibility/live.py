@@ -117,12 +117,15 @@ def rolling_upgrade_failures(release: Release, work: pathlib.Path) -> Iterator[s
         if not eventually(cluster.responds_completely, 60):
             yield f"the released cluster itself is incomplete: {cluster.last_response}"
             return
+        stop_seconds: dict[str, int] = {}
         for name in UPGRADE_ORDER:
+            began = time.monotonic()
             cluster.nodes[name].terminate(90)
+            stop_seconds[name] = round(time.monotonic() - began)
             cluster.start(name, weir())
             if not eventually(cluster.responds_completely, 40):
                 yield f"after {name} was replaced: {cluster.last_response}"
                 return
             time.sleep(UPGRADE_PAUSE_SECONDS)
             if lost := cluster.json("/cluster/json")["lostShards"]:
-                yield f"after {name} was replaced: {lost} shards were lost"
+                yield f"after {name} was replaced: {lost} shards were lost; seconds to stop: {stop_seconds}"
