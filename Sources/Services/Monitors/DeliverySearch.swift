@@ -13,7 +13,8 @@ internal import QueryScope
 
 struct DeliverySearch {
     let history: HistoryCoordinator
-    let survey: FabricSurvey
+    /// A survey that is retained during a long scan becomes a second copy of all ports, so it is fetched when needed.
+    let survey: @Sendable () async -> FabricSurvey
 
     /// A port delivers to the end of a tunnel, so this is the outer address.
     static let addressKey = PacketKey.destination.required(readsTunnels: false)
@@ -44,7 +45,8 @@ struct DeliverySearch {
 
     private func attachments(among deliveries: [Delivery], until end: Int64) async throws -> [HostAttachment] {
         let byPort = Dictionary(grouping: deliveries.filter { !PacketIdentity.isMulticast($0.address) }, by: \.port)
-        let ports = try await withFewDestinations(byPort.keys.filter(survey.deliversToHost), until: end)
+        let hostPorts: [SwitchPort] = byPort.keys.filter(await survey().deliversToHost)
+        let ports = try await withFewDestinations(hostPorts, until: end)
         let toHosts = byPort.filter { ports.contains($0.key) && $0.value.count <= Delivery.addressesPerPortMax }
         let byAddress = Dictionary(grouping: toHosts.values.joined(), by: \.address)
         return byAddress.values.filter { $0.count <= Self.portsPerAddressMax }.flatMap(\.self)
@@ -59,8 +61,10 @@ struct DeliverySearch {
         var query = HistoryFlowsQuery(definition, agents: .all, interval: max(0, end - Self.window)..<end)
         query.usesCurrentPorts = true
         query.mode = .sum
-        let counts = try await history.allFlows(query, at: ports.map(\.agent)).byPort
-        return Set(ports.filter { counts[$0]?[0].total ?? 0 <= Double(Delivery.addressesPerPortMax) })
+        let crowded: [HistoryFlow] = try await history.allFlows(query, at: ports.map(\.agent)) {
+            $0.total > Double(Delivery.addressesPerPortMax)
+        }
+        return Set(ports).subtracting(crowded.byPort.keys)
     }
 
     private func deliveries(where filter: String, in interval: Range<Int64>) async throws -> [Delivery] {

@@ -10,8 +10,12 @@ extension HistoryCoordinator {
     private static let denseBatchSize = 128
 
     /// Divides the agents until each result fits. Empty without the history.
-    /// - Parameter query: each of its rows must belong to one agent. Its `agents` and `count` are replaced.
-    func allFlows(_ query: HistoryFlowsQuery, at agents: [IPAddress]) async throws -> [HistoryFlow] {
+    /// - Parameters:
+    ///   - query: each of its rows must belong to one agent. Its `agents` and `count` are replaced.
+    ///   - isIncluded: is applied to each partial result, so that the other rows never accumulate.
+    func allFlows(
+        _ query: HistoryFlowsQuery, at agents: [IPAddress], where isIncluded: (HistoryFlow) -> Bool = { _ in true }
+    ) async throws -> [HistoryFlow] {
         var query = query
         query.count = HistoryFlowsQuery.countMax
         query.needsOther = false
@@ -28,7 +32,7 @@ extension HistoryCoordinator {
                 batchSize = min(batch.count / 2, Self.denseBatchSize)
                 continue
             }
-            found += rows
+            found += rows.filter(isIncluded)
             remaining.removeFirst(batch.count)
         }
         return found

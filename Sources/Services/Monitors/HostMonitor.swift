@@ -153,7 +153,7 @@ package actor HostMonitor {
         }
         let lacksPort = !searched.contains { $0.isDirect }
         if !isAttached, lacksPort, case .address(let address) = host {
-            let search = DeliverySearch(history: queries.history, survey: survey)
+            let search = DeliverySearch(history: queries.history, survey: { survey })
             let deliveries = try await search.attachments(
                 where: "\(DeliverySearch.addressKey)=\(address)", in: interval)
             // Its own packets at such a switch show a router in between.
@@ -182,9 +182,7 @@ package actor HostMonitor {
         let end = min(max(0, queries.now.nanoseconds), historyTimeMax - 1) + 1
         let hasClockSteppedBack = end < (state.covered?.upperBound ?? 0) - Self.overlap
         if hasClockSteppedBack { clear() }
-        let survey = await fabric.report.survey
-        state.table.update(agents: survey.hostAgents, lldpNames: survey.lldpNames, at: end)
-        state.hasAllAgents = survey.isComplete
+        updateAgents(from: await fabric.report.survey, at: end)
         if end - state.lastExpiry >= Self.expiryPeriod {
             state.table.removeExpired(at: end)
             state.lastExpiry = end
@@ -217,6 +215,11 @@ package actor HostMonitor {
             _ = try await read(max(oldest, min(missedFrom, end) - Self.overlap)..<end, after: covered)
             state.missedFrom = nil
         }
+    }
+
+    private func updateAgents(from survey: FabricSurvey, at time: Int64) {
+        state.table.update(agents: survey.hostAgents, lldpNames: survey.lldpNames, at: time)
+        state.hasAllAgents = survey.isComplete
     }
 
     /// - Parameter covered: the times that have been read before.

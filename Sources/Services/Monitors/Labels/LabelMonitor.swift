@@ -163,13 +163,14 @@ package actor LabelMonitor: PersistentService {
             await fabric.follow(recorded: recorded)
         }
         let polled = await polledNames()
-        let report = await fabric.report
         var search = accessPorts
         if !fabric.isCatchingUp, !fabric.yieldsToIngest {
-            await search.advance(in: hosts, report.survey)
-            await search.addReceivingHosts(
-                by: DeliverySearch(history: queries.history, survey: report.survey), at: report.time)
+            await search.advance(in: hosts, fabric.report.survey)
+            let deliveries = DeliverySearch(history: queries.history) { [fabric] in await fabric.report.survey }
+            let time: Int64 = await fabric.report.time
+            await search.addReceivingHosts(by: deliveries, at: time)
         }
+        let report = await fabric.report
         let primaryAddresses = await hosts.publishedAddresses
         guard persistence.term == term else { return }
         accessPorts = search

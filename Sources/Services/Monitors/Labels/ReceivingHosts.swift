@@ -50,10 +50,11 @@ struct ReceivingHosts {
         }
         readUntil = now
         wasWasted = attachments.isEmpty && begin.duration(to: .now) > Self.cheapTimeMax
+        let survey: FabricSurvey = await search.survey()
         var changed = Array(
             found.filter { _, one in
                 abs(now - one.time) > Self.lifetime
-                    || search.survey.neighbor(of: one.port.agent, one.port.ifIndex) != nil
+                    || survey.neighbor(of: one.port.agent, one.port.ifIndex) != nil
             }.keys)
         for address in changed { found[address] = nil }
         for one in attachments.reversed() where found.count < Self.hostsMax {
