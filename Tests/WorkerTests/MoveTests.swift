@@ -194,6 +194,20 @@ private final class LaggingWorker {
         }
     }
 
+    @Test(arguments: [nil, 3] as [UInt64?])
+    func aMoveThatANewerMapEndsOrRestartsIsNoDivergence(restartedIn epoch: UInt64?) async throws {
+        let old = LaggingWorker(shards: 1), new = LaggingWorker(shards: 1)
+        defer { for worker in [old, new] { worker.pool.stop() } }
+        await new.pool.expect([0: 2])
+        let (from, to) = (old.pool.executor(of: 0), new.pool.executor(of: 0))
+        _ = try await to.restore(0, since: 2, await from.state(of: 0)).get()
+        if let epoch { await new.pool.expect([0: epoch]) } else { await new.pool.drop(ShardSet([0])) }
+        guard case .cancelled = await to.compare(0, with: await from.check(of: 0)) else {
+            Issue.record("the move has ended")
+            return
+        }
+    }
+
     @Test func whatDoesNotFitIsRefusedAndLeavesNothing() async throws {
         let old = LaggingWorker(shards: 1), new = LaggingWorker(shards: 1)
         defer { for worker in [old, new] { worker.pool.stop() } }

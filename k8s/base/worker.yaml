@@ -65,7 +65,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # Whether its shards have arrived, so that a rolling update or an eviction may stop the next worker.
+          # Whether the handovers after its start have finished, so that a rolling update or an eviction may stop the next worker.
           readinessProbe:
             httpGet: { path: /readyz, port: cluster }
             periodSeconds: 2

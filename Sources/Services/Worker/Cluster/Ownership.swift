@@ -42,8 +42,6 @@ struct Ownership: Sendable {
     private(set) var retained = ShardSet()
     /// For shards that have left: the epoch since which the next owner receives their datagrams.
     private var handedOverSince: [Int: UInt64] = [:]
-    /// Whether any map so far had this worker and no handovers. Later handovers do not reset it.
-    private(set) var isReady: Bool = false
 
     /// - Parameter incarnation: this worker process's.
     init(incarnation: UInt64) { self.incarnation = incarnation }
@@ -69,8 +67,6 @@ struct Ownership: Sendable {
         toldFilled = ShardSet(toldFilled.shards.filter(filled.contains))
         retained = retained.union(change.given).subtracting(change.fed)
         closeOff()
-        let isMember: Bool = map.workers.contains { $0.incarnation == incarnation }
-        if isMember, !map.hasHandovers { isReady = true }
     }
 
     /// Once a shard's state may be copied to another worker, refuse datagrams sent under older maps: the copy would miss them.

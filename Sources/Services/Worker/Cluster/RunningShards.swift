@@ -62,7 +62,6 @@ final class RunningShards: Sendable {
     /// Notified when `epoch` has changed.
     let mapChanges = ChangeSignal()
     var epoch: UInt64 { state.withLock { $0.ownership.epoch } }
-    var isReady: Bool { state.withLock { $0.ownership.isReady } }
     /// Number of datagrams accepted.
     var datagramCount: UInt64 { state.withLock { $0.datagrams } }
     /// Samples in the statistics of the shards that other workers have counted.

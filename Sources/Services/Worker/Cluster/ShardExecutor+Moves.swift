@@ -249,7 +249,10 @@ extension ShardExecutor {
     package func compare(_ shard: Int, with check: ShardCheck, _ form: SnapshotForm = .fifth, wasLost: Bool = false) async -> ShardVerdict {
         let place = shard / executorCount
         return await work { [self] owned in
-            guard owned.coming[place]?.restored != nil else { return .cancelled }
+            guard owned.coming[place]?.restored != nil else {
+                let hasOverflowed: Bool = owned.coming[place]?.missing.numbers.isEmpty == false
+                return hasOverflowed ? .differs("more datagrams arrived during the transfer than can be buffered") : .cancelled
+            }
             guard owned.coming[place]?.reaches(check.positions) == true else { return .early }
             owned.count(owned.coming[place]?.take(upTo: check.positions) ?? [], of: place)
             owned.shards[place].settle(advanced: check.advanced, swept: check.swept)

@@ -49,6 +49,7 @@ package final class WorkerNode: Sendable {
     private let supervisor: Supervisor
     let logger: Logger
     private let state = Mutex(State())
+    private let readiness: Mutex<Readiness>
     private let release = ChangeSignal(), welcome = ChangeSignal()
 
     private struct State {
@@ -79,6 +80,7 @@ package final class WorkerNode: Sendable {
         self.parts = parts
         self.supervisor = supervisor
         self.logger = logger
+        readiness = Mutex(Readiness(incarnation: parts.incarnation))
     }
 
     /// Sets the link for reporting events. Must be called once, before the link runs.
@@ -120,6 +122,7 @@ extension WorkerNode: MemberDuties {
         case .map(let map):
             guard let running else { return }
             for bytes in await running.adopt(map) { state.withLock { $0.link }?.report(bytes) }
+            readiness.withLock { $0.note(map, at: .now) }
             state.withLock { $0.fetch }?.wakeUp()
         case .definitions(let version, let document): await adopt(version, document)
         case .settled(let epoch):
@@ -257,9 +260,13 @@ extension WorkerNode: EventSink {
 // MARK: Shutdown
 
 extension WorkerNode {
-    /// Whether the handovers that followed this worker's start have finished. A rolling restart stops the next worker
-    /// then, so every shard must have its copies again.
-    package var isReady: Bool { running?.isReady ?? false }
+    /// The result of the readiness probe.
+    package func checkReadiness() -> Bool {
+        if readiness.withLock({ $0.endOverdueWait(at: .now) }) {
+            logger.warning("Reporting readiness although shard handovers have not finished; check `handovers` in /cluster/json")
+        }
+        return readiness.withLock { $0.isReady }
+    }
 
     /// Asks the leader to move the shards to others, and waits until that is done and all events are reported, or `limit` has passed.
     package func drain(atMost limit: Duration) async {

@@ -44,7 +44,7 @@ struct WorkerCommand {
             memoryMax: memoryMax(settings), catalogue: .standard, peers: peers, adoptDefinitions: definitions.adopt)
         parts.history = try historyService(settings, logger: logger)
         let node = WorkerNode(parts, supervisor: supervisor, logger: logger)
-        let cluster = try ClusterPort(settings, role: "worker", streams: node, peers: peers, logger: logger) { node.isReady }
+        let cluster = try ClusterPort(settings, role: "worker", streams: node, peers: peers, logger: logger) { node.checkReadiness() }
         let port = try await cluster.start()
 
         let join = Join(
