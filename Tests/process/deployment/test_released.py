@@ -48,7 +48,7 @@ def test_public_capture(release, directory):
     equal("differences", uncorrected(replay_differences(release, fabric(directory), directory)), [])
 
 
-# A stopping worker has 20 seconds of real time for its handover, which takes about 2 seconds of CPU time here.
+# A stopping worker has 20 seconds of real time for its handover, which takes about 2 seconds on two idle cores.
 @pytest.mark.load_sensitive
 @mixed_with(RELEASES)
 def test_rolling_upgrade(release, directory):
