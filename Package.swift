@@ -219,7 +219,7 @@ let package = Package(
 
         module(
             "Services/HistoryStorage",
-            ["Bytes", "Clocks", "CZlib", "DataFiles", "Datagrams", "History", "ObjectStorage", "RDMAScans", "Wire", logging],
+            ["Bytes", "Clocks", "CVectors", "CZlib", "DataFiles", "Datagrams", "History", "ObjectStorage", "RDMAScans", "Wire", logging],
             common + requests),
         module("Services/FlowExport", ["Bytes", "DataFiles", "Datagrams", "FlowLanguage", "Resolver", "ShardEngine"], pure),
         module(
@@ -451,7 +451,7 @@ let package = Package(
         .testTarget(
             name: "HistoryTests",
             dependencies: [
-                "AgentCoverage", "AgentRecords", "Bytes", "Capture", "CountingAnalysis", "CountingScans", "DataFiles", "DatagramBuilding",
+                "AgentCoverage", "AgentRecords", "Bytes", "Capture", "CountingAnalysis", "CountingScans", "CZlib", "DataFiles", "DatagramBuilding",
                 "FlowLanguage", "History", "HistoryStorage", "HostLocation", "HostScans", "Labels", "NetworkModel", "NetworkTopology",
                 "ObjectStorage", "PacketBuilding", "PacketCounting", "Packets", "Queries", "QueryScope", "RDMAScans", "SamplingScans",
                 "SeededRandom", "SFlow", "ShardEngine", "Vectors", "Wire", "Workloads", logging,

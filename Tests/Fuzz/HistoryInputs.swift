@@ -1,6 +1,6 @@
 // The files of a history directory, and requests to a worker's history. Each target replaces one part of an intact
-// directory, which is then opened, queried and maintained. Checksums are computed here, because the fuzzer cannot guess
-// them.
+// directory, which is then opened, queried, merged and maintained. Checksums are computed here, because the fuzzer
+// cannot guess them.
 
 import Bytes
 import CountingScans
@@ -60,6 +60,8 @@ func fuzzHistoryFrame(_ input: [UInt8]) {
     let changes = stride(from: 0, to: 24, by: 3).map { (Int(input[$0]) << 8 | Int(input[$0 + 1]), input[$0 + 2]) }
     let frame = chunk.frames[0].bytes
     chunk.frames[0].bytes = chunk.encoding == .parts ? changed(part: frame, changes) : changed(frame: frame, changes)
+    let changesSectionIndex = chunk.encoding == .parts && input[0] >= 192
+    if changesSectionIndex { chunk.frames[0].bytes = frame + changed(indexOf: frame, changes) }
     HistoryFiles(segment: BatchHeader.batch(of: chunk), layer: Int(input[24]) % Layer.count).use()
 }
 
@@ -78,6 +80,12 @@ private func changed(frame: [UInt8], _ changes: [Change]) -> [UInt8] {
     // The long columns follow the compressed head.
     let headBytes = frame[..<4].reversed().reduce(0) { (size: Int, byte: UInt8) -> Int in size << 8 | Int(byte) }
     return writer.finish() + Array(frame.dropFirst(8 + headBytes))
+}
+
+private func changed(indexOf part: [UInt8], _ changes: [Change]) -> [UInt8] {
+    let index = SectionIndex.appended(to: part, ifAtLeast: 0).suffix(SectionIndex.byteCount)
+    let table = changed(bytes: Array(index.dropLast(8)), changes)
+    return table + checksumBytes(table) + index.suffix(4)
 }
 
 /// The high byte of a position selects the section.
@@ -179,7 +187,7 @@ private struct HistoryFiles {
             index.metadata.summaries.advance(tier, to: recorded.upperBound, adding: Intervals(recorded))
         }
         let extent = Extent(interval: recorded, bytes: segment.count, exemptLevels: 0)
-        index.segments[layer] = [Segment(number: 1, extent: extent, fileBytes: segment.count, batchCount: 1)]
+        index.segments[layer] = [Segment(number: 1, extent: extent, fileBytes: segment.count, batchCount: 2)]
         contents = ["index": versioned(index.wireBytes), "1.segment": segment]
     }
 
@@ -201,6 +209,11 @@ private struct HistoryFiles {
             store.setShardCount(1)
             store.beginOwnership([0], .original)
             body(store)
+            writer.mergePolicy.fileBytesMin = 0
+            if let merge = writer.nextMerge(), let outputs = try? merge.run() {
+                try writer.install(outputs, of: merge)
+                body(store)
+            }
             let recorder = Recorder(store)
             recorder.clock.note(arrival: recorded.upperBound + 600 * second)
             recorder.clock.note(processed: .max)

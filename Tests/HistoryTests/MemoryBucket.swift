@@ -122,12 +122,13 @@ final class BucketProcess {
     init(
         _ objects: MemoryBucket, files: [String: [UInt8]] = [:], cacheBytes: Int = 0, retention: Int64? = nil,
         override: Int? = nil,
-        clockError: Int64 = 0, begin: (HistoryStore) -> Void = { $0.beginOwnershipOfAllShards() }
+        clockError: Int64 = 0, diskMax: Int = 4 << 20,
+        begin: (HistoryStore) -> Void = { $0.beginOwnershipOfAllShards() }
     ) throws {
         let directory = try DataDirectory(path: path, shared: true)
         for (name, bytes) in files { try directory.create(name).writeAll(bytes) }
         writer = try SegmentWriter(
-            path: path, bytesMax: 4 << 20, writesPayload: true, store: history.store, logger: silentLogger)
+            path: path, bytesMax: diskMax, writesPayload: true, store: history.store, logger: silentLogger)
         begin(history.store)
         bucket = objects.attach(
             history.store, writer, cacheBytes: cacheBytes, retention: retention, override: override,

@@ -21,6 +21,7 @@ import Wire
             for _ in 0..<8 { try simulation.step() }
             #expect(try await simulation.verify(needsPayload: round == 2) > 0)
         }
+        #expect(simulation.mergeCount > 0)
     }
 
     @Test(arguments: seeds(getenv("SCENARIOS").flatMap { UInt64(String(cString: $0)) } ?? 8))

@@ -1,6 +1,7 @@
-// Random sequences of writes, crashes, failing writes, damage, expiry and clock steps against a model. Every datagram
-// is returned once, accounted for by downsampling, or inside a reported gap; and without damage, what was flushed is in
-// no gap. With a bucket, uploads fail at any request, and the loss of the disk costs nothing that was uploaded.
+// Random sequences of writes, merges, crashes, failing writes, damage, expiry and clock steps against a model. Every
+// datagram is returned once, accounted for by downsampling, or inside a reported gap; and without damage, what was
+// flushed is in no gap. With a bucket, uploads fail at any request, and the loss of the disk costs nothing that was
+// uploaded.
 
 import Bytes
 import DataFiles
@@ -38,6 +39,8 @@ final class Simulation {
     private var objects: MemoryBucket?
     private var bucket: HistoryBucket?
     private var uploaded: Set<UInt32> = []
+    private var runningMerge: (merge: SegmentMerge, outputs: [SegmentMerge.Output])?
+    private(set) var mergeCount = 0
 
     convenience init(seed: UInt64) throws {
         try self.init(seed: seed, writesPayload: seed % 2 == 0, diskMax: seed % 3 == 0 ? 128 << 10 : 1 << 30)
@@ -64,6 +67,7 @@ final class Simulation {
     /// Continues in a copy of the files: a task of the last query may still hold the lock of the directory.
     private func restart(with contents: [String: [UInt8]]? = nil) throws {
         let contents = try contents ?? files()
+        runningMerge = nil
         for name in fileNames(in: path) { remove("\(path)/\(name)") }
         rmdir(path)
         let directory = try DataDirectory(path: path, shared: true)
@@ -75,6 +79,9 @@ final class Simulation {
             try SegmentWriter(
                 path: path, bytesMax: diskMax, writesPayload: writesPayload, store: history.store, logger: logger)
         )
+        process?.writer.mergeSmallSegments(rows: 16...128)
+        process?.writer.mergePolicy.spanMax = 150 * tick
+        try #require(!fileNames(in: path).contains { $0.hasPrefix("merging") })
         history.store.beginOwnershipOfAllShards()
         if let process { bucket = objects?.attach(history.store, process.writer, uploadsPayload: writesPayload) }
         unflushed = []
@@ -128,6 +135,25 @@ final class Simulation {
         try restart(with: contents)
     }
 
+    /// A merge lasts for one step, so anything can happen to its source meanwhile.
+    private func continueMerging() throws {
+        let writer = try #require(process).writer
+        if let (merge, outputs) = exchange(&runningMerge, with: nil) {
+            let before = try files()
+            let action = Int.random(in: 0..<6, using: &random)
+            log.append("merge \(action)")
+            let blocked = "\(path)/\(random.pick(SegmentIndex.fileNames)).new"
+            if action == 0 { mkdir(blocked, 0o700) }
+            if (try? writer.install(outputs, of: merge)) != nil { mergeCount += 1 }
+            rmdir(blocked)
+            // A crash before the index is replaced, or before the source is deleted.
+            if action == 1 { return try restart(with: before.merging(files()) { old, _ in old }) }
+            if action == 2 { return try restart(with: before.merging(files()) { _, new in new }) }
+        }
+        // Its source may be damaged.
+        if let merge = writer.nextMerge(), let outputs = try? merge.run() { runningMerge = (merge, outputs) }
+    }
+
     /// As on a full disk, one of the next files cannot be written.
     private func flushAndFail(_ writer: SegmentWriter) {
         let next = (fileNames(in: path).compactMap(Segment.number).max() ?? 0) + .random(in: 1...3, using: &random)
@@ -165,6 +191,7 @@ final class Simulation {
     }
 
     func step() throws {
+        try continueMerging()
         let (history, writer) = try #require(process)
         let action = Int.random(in: 0..<20, using: &random)
         try write(history)

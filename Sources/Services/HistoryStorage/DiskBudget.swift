@@ -9,6 +9,8 @@ struct DiskBudget {
     private var peakBytes: Int
 
     private static let blockBytes = 4 << 10
+    /// Even a small flush begins a block in many files, which exceeds the reserve of a tiny disk.
+    private static let flushBytes = 32 * blockBytes, flushesPerDiskMin = 8
 
     /// - Parameter bytes: the size of the history.
     init(_ directory: DataDirectory, bytes: Int) { (self.directory, peakBytes) = (directory, bytes) }
@@ -22,10 +24,19 @@ struct DiskBudget {
     /// - Parameter bytes: its current size.
     func limit(at bytes: Int, fileCount: Int) -> Int {
         guard let space = directory.space else { return .max }
-        let reserve = DiskBudget.reserve(of: space.total)
+        let flushRoom = min(Self.flushBytes, space.total / Self.flushesPerDiskMin)
+        let reserve = max(Self.reserve(of: space.total), flushRoom)
+        let besideOthers = max(peakBytes, bytes, bytes + space.free - reserve)
         // Earlier releases filled their disk completely. Each file takes up to one block more than its size.
-        return min(
-            max(peakBytes, bytes + space.free - reserve), space.total - reserve - fileCount * DiskBudget.blockBytes)
+        let alone = space.total - reserve - fileCount * Self.blockBytes - otherFileBytes
+        return min(besideOthers, alone)
+    }
+
+    /// The room that the history takes besides its segments.
+    private var otherFileBytes: Int {
+        let names = SegmentIndex.fileNames + DetailFile.allCases.flatMap(\.fileNames)
+        let sizes = names.compactMap { FileIdentity(path: "\(directory.path)/\($0)")?.sizeBytes }
+        return sizes.reduce(0) { $0 + ($1 / Self.blockBytes + 1) * Self.blockBytes }
     }
 
     mutating func note(bytes: Int) { peakBytes = max(peakBytes, bytes) }

@@ -53,6 +53,7 @@ package final class HistoryService: Sendable {
     private let clock: StateClock
     private let maintenance: Mutex<Maintenance>
     private let summaries: SummaryThread?
+    private let merges: MergeThread?
     private let stopping = Semaphore(), stopped = Semaphore()
     private let compactions = DeferringQueue<Void>()
     private let logger: Logger
@@ -77,12 +78,13 @@ package final class HistoryService: Sendable {
         }
         (self.store, self.logger) = (store, logger)
         scans = ScanThreads(processMemoryMax: configuration.processMemoryMax, cores: configuration.executors)
+        let period = configuration.retention.map { Int64($0) * 1_000_000_000 }
         var writer: SegmentWriter?
         if let path = configuration.directory {
             do {
                 writer = try SegmentWriter(
                     path: path, bytesMax: configuration.diskMax, writesPayload: configuration.writesPayload,
-                    store: store, threads: pool("weir-history"), logger: logger)
+                    store: store, threads: pool("weir-history"), retention: period, logger: logger)
             } catch  where !configuration.requiresDirectory {
                 logger.error(
                     "Failed to open the history directory; the history is in memory only",
@@ -91,7 +93,6 @@ package final class HistoryService: Sendable {
             }
         }
         (isPersistent, clock) = (writer != nil, configuration.clock)
-        let period = configuration.retention.map { Int64($0) * 1_000_000_000 }
         let retention = period.map(Retention.init)
         if var settings = configuration.bucket, let writer {
             settings.openBytesMax = max(settings.openBytesMax, configuration.memoryMax / 8)
@@ -106,7 +107,9 @@ package final class HistoryService: Sendable {
         }
         maintenance = Mutex(Maintenance(tasks: HistoryMaintenance(store), writer: writer, retention: retention))
         summaries = isPersistent ? SummaryThread(store, threads: pool("weir-summaries")) : nil
+        merges = isPersistent ? MergeThread(store, scans: scans, logger: logger) : nil
         maintenance.withLock { _ = expire(&$0) }
+        merges?.start(mergeWriter)
         startThread(named: "weir-compaction") { [self] in
             while compactions.take(interval: .zero) != nil { store.compactIfFull() }
             // The last write must not overlap with a compaction.
@@ -119,9 +122,18 @@ package final class HistoryService: Sendable {
         }
     }
 
+    private var mergeWriter: MergeThread.Writer {
+        MergeThread.Writer { [self] spared in
+            maintenance.withLock { $0.writer?.nextMerge(except: spared) }
+        } install: { [self] outputs, merge in
+            try maintenance.withLock { try $0.writer?.install(outputs, of: merge) }
+        }
+    }
+
     /// Writes what is left and ends the threads. Blocks.
     package func stop() {
         summaries?.stop()
+        merges?.stop()
         compactions.close()
         stopped.wait()
         if uploads?.upload(within: HistoryService.stopWaitMax) == false {
@@ -133,6 +145,8 @@ package final class HistoryService: Sendable {
     /// Uploads everything, so that others can serve it from the moment that this process stops responding. Blocks.
     package func handOver() {
         guard let uploads else { return }
+        // Its result would have to be uploaded too.
+        merges?.stop()
         maintenance.withLock { $0.writer?.flush(isLast: true) }
         _ = uploads.upload(within: HistoryService.handoverWaitMax)
     }

@@ -26,8 +26,10 @@ struct Retention {
     }
 
     /// Deleting copies the oldest segment of each layer, so it is done only twenty times per period, or every hour.
+    static func deletionInterval(period: Int64) -> Int64 { min(period / 20, 3_600_000_000_000) }
+
     mutating func isDeletionDue(at now: Int64) -> Bool {
-        guard lastDeletion.map({ abs(now - $0) >= min(period / 20, 3_600_000_000_000) }) ?? true else { return false }
+        guard lastDeletion.map({ abs(now - $0) >= Self.deletionInterval(period: period) }) ?? true else { return false }
         lastDeletion = now
         return true
     }

@@ -150,6 +150,8 @@ package final class ScanThreads: Sendable {
         }
     }
 
+    var isSuspended: Bool { state.withLock { $0.isSuspended } }
+
     package func resume() { state.withLock { $0.isSuspended = false } }
 }
 

@@ -6,6 +6,8 @@ struct SegmentFile {
     struct Batch {
         let header: BatchHeader
         let offset: Int
+
+        func offset(of frame: Frame) -> Int { offset + BatchHeader.byteCount + header.tableBytes + frame.offset }
     }
 
     private let file: SegmentBytes
@@ -34,18 +36,27 @@ struct SegmentFile {
 
     func bytes(of batch: Batch) throws -> [UInt8] { try bytes(batch.header.batchBytes, at: batch.offset) }
 
-    func frames(of batch: Batch) throws -> [Frame] {
-        try Frame.all(in: bytes(batch.header.tableBytes, at: batch.offset + BatchHeader.byteCount), of: batch.header)
+    func table(of batch: Batch) throws -> [UInt8] {
+        try bytes(batch.header.tableBytes, at: batch.offset + BatchHeader.byteCount)
     }
+
+    func frames(of batch: Batch) throws -> [Frame] { try Frame.all(in: table(of: batch), of: batch.header) }
 
     /// The frame in the encoding of its batch.
     func contents(of frame: Frame, in batch: Batch) throws -> [UInt8] {
-        let stored = try bytes(
-            frame.summary.encodedBytes,
-            at: batch.offset + BatchHeader.byteCount + batch.header.tableBytes + frame.offset)
+        let stored = try bytes(frame.summary.encodedBytes, at: batch.offset(of: frame))
         guard let expected = frame.checksum else { return try decompressed(stored, count: frame.summary.bytes) }
         guard checksum(stored) == expected else { throw DamagedSegment() }
         return stored
+    }
+
+    /// - Parameter bySection: whether to read of a part only what `body` uses.
+    func read(_ frame: Frame, in batch: Batch, bySection: Bool, _ body: (StoredFrame) -> Void) throws {
+        guard bySection, let part = try PartOnDisk(frame, in: batch, of: self) else {
+            return body(.copy(try contents(of: frame, in: batch)))
+        }
+        body(.onDisk(part))
+        if let failure = part.failure { throw failure }
     }
 
     func bytes(_ count: Int, at offset: Int) throws -> [UInt8] {

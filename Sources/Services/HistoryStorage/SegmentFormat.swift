@@ -5,7 +5,7 @@
 //              (32 bits each), interval of the arrivals (2 × 64 bits), CRC-32 of the header so far
 //     table    for each frame: first and last agent hash (64 bits each), size of the frame and of its entries, number
 //              of agents, CRC-32 of the frame (32 bits each)
-//     frames
+//     frames   a large part ends with a `SectionIndex`
 //
 // "WHS0" is a checkpoint, whose only frame is an index file. "WHS1" is what format 1 wrote: its frames are zlib streams
 // (RFC 1950), and its table lacks the last two numbers. All numbers are big-endian.
@@ -49,16 +49,35 @@ struct BatchHeader {
     static func batch(
         _ frames: [(summary: FrameSummary, bytes: [UInt8])], _ encoding: FrameEncoding?, _ interval: Range<Int64>
     ) -> [UInt8] {
-        var table: [UInt8] = []
-        for (summary, bytes) in frames {
-            for hash in [summary.hashes.lowerBound, summary.hashes.upperBound] { table.append(bigEndian: hash) }
-            for number in [bytes.count, summary.bytes, summary.agentCount] { table.append(bigEndian: UInt32(number)) }
-            table.append(bigEndian: checksum(bytes))
-        }
-        let header = BatchHeader(
-            encoding: encoding, frameCount: frames.count, framesBytes: frames.reduce(0) { $0 + $1.bytes.count },
-            tableChecksum: checksum(table), interval: interval)
-        return frames.reduce(into: header.bytes + table) { $0 += $1.bytes }
+        var builder = BatchBuilder(encoding, interval)
+        let stored = frames.map { builder.add($0.summary, $0.bytes) }
+        return stored.reduce(into: builder.headerAndTable, +=)
+    }
+}
+
+struct BatchBuilder {
+    private var header: BatchHeader
+    private var table: [UInt8] = []
+
+    init(_ encoding: FrameEncoding?, _ interval: Range<Int64>) {
+        header = BatchHeader(encoding: encoding, interval: interval)
+    }
+
+    /// - Returns: the frame as it is stored.
+    mutating func add(_ summary: FrameSummary, _ frame: [UInt8]) -> [UInt8] {
+        let bytes = header.encoding == .parts ? SectionIndex.appended(to: frame) : frame
+        for hash in [summary.hashes.lowerBound, summary.hashes.upperBound] { table.append(bigEndian: hash) }
+        for number in [bytes.count, summary.bytes, summary.agentCount] { table.append(bigEndian: UInt32(number)) }
+        table.append(bigEndian: checksum(bytes))
+        header.frameCount += 1
+        header.framesBytes += bytes.count
+        return bytes
+    }
+
+    var headerAndTable: [UInt8] {
+        var header = header
+        header.tableChecksum = checksum(table)
+        return header.bytes + table
     }
 }
 
@@ -116,8 +135,6 @@ struct Frame {
 struct DamagedSegment: Error, CustomStringConvertible {
     var description: String { "the data is damaged or missing" }
 }
-
-func checksum(_ bytes: [UInt8]) -> UInt32 { UInt32(truncatingIfNeeded: crc32(0, bytes, uInt(bytes.count))) }
 
 func decompressed(_ bytes: [UInt8], count expected: Int) throws -> [UInt8] {
     var count = uLong(expected)

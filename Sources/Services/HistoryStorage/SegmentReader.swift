@@ -50,11 +50,13 @@ struct SegmentReader: DiskSnapshot {
 
     func read(
         _ layer: Int, in interval: Range<Int64>, agentHashes: [ClosedRange<UInt64>]?, isCancelled: () -> Bool,
-        _ body: ([UInt8], FrameEncoding, Range<Int64>) -> Void
+        _ body: (StoredFrame, FrameEncoding, Range<Int64>) -> Void
     ) -> Intervals {
         var unreadable = Intervals()
         for segment in index.segments[layer] where segment.extent.interval.overlaps(interval) && !isCancelled() {
             let wanted = interval.clamped(to: segment.extent.interval)
+            // A bucket returns entire objects anyway. Once damage is known, all queries must agree on its gap.
+            let readsSections = damage?.numbers.contains(segment.number) == false
             let rest = segment.forEachBatch(of: layer, in: files) { file, batch, encoding in
                 let times = batch.header.interval.clamped(to: wanted)
                 guard !times.isEmpty else { return true }
@@ -64,8 +66,9 @@ struct SegmentReader: DiskSnapshot {
                 }
                 do {
                     for frame in try file.frames(of: batch) where frame.summary.mayContain(agentHashes) {
+                        if isCancelled() { break }
                         do {
-                            body(try file.contents(of: frame, in: batch), encoding, times)
+                            try file.read(frame, in: batch, bySection: readsSections) { body($0, encoding, times) }
                         } catch {
                             note(error)
                         }

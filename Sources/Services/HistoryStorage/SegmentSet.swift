@@ -41,6 +41,7 @@ struct SegmentSet {
         directory = try DataDirectory(path: path)
         damage = DirectoryDamage(path: directory.path, logger: logger)
         files = SegmentFiles(directory, damage: damage)
+        MergeFile.removeAll(in: directory)
         index = try SegmentIndex.recover(directory, logger: logger)
         budget = DiskBudget(directory, bytes: index.fileBytes)
         sizes = SegmentSizes(capacity: min(bytesMax, budget.totalBytes))
@@ -160,9 +161,46 @@ struct SegmentSet {
             failure = error
         }
         publish(self, failure)
-        // A full disk may have room for the index only afterwards.
-        for number in evicted + (failure == nil ? replaced : []) { try? directory.remove(Segment.name(number)) }
-        (evicted, replaced) = ([], failure == nil ? [] : replaced)
+        let deleted = exchange(&evicted, with: []) + (failure == nil ? exchange(&replaced, with: []) : [])
+        for number in deleted { try? directory.remove(Segment.name(number)) }
+        // A full disk may have room for the index only now. The old one would report those files as missing.
+        if failure != nil, !deleted.isEmpty { commit(publish: publish) }
+    }
+
+    // MARK: Merging
+
+    func openSegment(of sequence: SegmentSequence) -> Segment? {
+        index.segments[sequence.layer].last { $0.number == open[sequence]?.number }
+    }
+
+    /// The newest segment comes first: it is queried most, and retained longest.
+    func nextMerge(by policy: MergePolicy, except spared: Set<Int>) -> SegmentMerge? {
+        let spared = spared.union(open.values.map(\.number)).union(damage.numbers)
+        let merges = Layer.samples.compactMap { layer in
+            index.segments[layer].last { policy.isDue($0, at: index.until) && !spared.contains($0.number) }.map {
+                SegmentMerge(layer: layer, source: $0, files: files, directory: directory, limits: policy.limits)
+            }
+        }
+        return merges.max { $0.source.extent.interval.upperBound < $1.source.extent.interval.upperBound }
+    }
+
+    /// Replaces the source of a merge, unless it has been removed meanwhile.
+    mutating func install(_ outputs: [SegmentMerge.Output], of merge: SegmentMerge) throws {
+        let (layer, source) = (merge.layer, merge.source.number)
+        guard let position = index.segments[layer].firstIndex(where: { $0.number == source }) else { return }
+        let merged = outputs.map {
+            Segment(number: takeNumber(), extent: $0.extent, fileBytes: $0.file.byteCount, batchCount: 1)
+        }
+        // With their numbers in the index, recovery deletes the files instead of preserving them as damaged.
+        try index.write(to: directory)
+        do {
+            for (output, segment) in zip(outputs, merged) { try directory.rename(output.file.name, to: segment.name) }
+        } catch {
+            evicted += merged.map(\.number)
+            throw error
+        }
+        index.segments[layer].insert(contentsOf: merged, at: position)
+        removeReplaced([source], of: layer)
     }
 
     // MARK: Removing
@@ -230,6 +268,8 @@ struct SegmentSet {
             let time = index.metadata.expiry(of: layer, at: time)
             for segment in index.segments[layer]
             where segment.extent.interval.lowerBound < time && !spared.contains(segment.number) {
+                // A single batch, such as that of a merge, can only expire with its segment.
+                guard segment.batchCount > 1 else { continue }
                 let copy = try copy(segment, of: layer, from: time)
                 if copy.fileBytes > 0,
                     let position = index.segments[layer].firstIndex(where: { $0.number == segment.number })

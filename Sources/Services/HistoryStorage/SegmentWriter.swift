@@ -20,6 +20,7 @@ final class SegmentWriter {
 
     /// As at the start. It is checked even without a bucket, since one may be used again later.
     let claim: ArchiveClaim
+    var mergePolicy: MergePolicy
     private let store: HistoryStore
     private let writesPayload: Bool
     private let logger: Logger
@@ -37,17 +38,20 @@ final class SegmentWriter {
     /// The coverage is written as a whole, so a larger one is written less often.
     private static let coverageBytesPerFlush = 64 << 10
     private static let flushesPerCheckpoint = 15
+    /// Old segments are evicted only after a write, and no later flush follows the last one.
+    private static let lastAttemptsMax = 8
 
     /// Continues the history that the directory has. Throws if the directory cannot be used at all.
     init(
         path: String, bytesMax: Int, writesPayload: Bool, store: HistoryStore, threads: any ParallelWork = SerialWork(),
-        logger: Logger
+        retention: Int64? = nil, logger: Logger
     ) throws {
         encoder = ParallelEncoder(threads)
         self.store = store
         self.writesPayload = writesPayload
         self.logger = logger
         segments = try SegmentSet(path: path, bytesMax: bytesMax, logger: logger)
+        mergePolicy = MergePolicy(segments.sizes, retention: retention, workingBytes: store.workingBytes)
         claim = try ArchiveClaim(in: segments.directory, index: segments.index)
         let damaged = store.restore(segments.reader(error: nil), logger: logger) { try $0.read(from: directory) }
         segments.damage.note(lost: damaged)
@@ -74,7 +78,12 @@ final class SegmentWriter {
     /// - Parameter expiry: a time of the clock, to delete what the store has expired by then.
     func flush(isLast: Bool = false, expiry: Int64? = nil) {
         let damage = segments.damage
-        damage.writing.withLock { _ in flushExclusively(isLast: isLast, expiry: expiry) }
+        for _ in 0..<(isLast ? Self.lastAttemptsMax : 1) {
+            let missing = segments.index.missing
+            damage.writing.withLock { _ in flushExclusively(isLast: isLast, expiry: expiry) }
+            let mayHaveMadeRoom = segments.index.missing != missing
+            guard hasFailed, mayHaveMadeRoom else { return }
+        }
     }
 
     private func flushExclusively(isLast: Bool, expiry: Int64?) {
@@ -98,7 +107,7 @@ final class SegmentWriter {
             segments.expireSegments(before: time)
             segments.expireRenamed(before: expiry)
             attempt { () throws(StoreError) in
-                try segments.expireBatches(before: time, sparing: Set(journals.flatMap(\.numbers)))
+                try segments.expireBatches(before: time, sparing: journalNumbers)
             }
             reportExpiry(bytes: bytesBefore - segments.index.fileBytes)
         }
@@ -107,9 +116,32 @@ final class SegmentWriter {
         attempt(writeProfiles)
         attempt(writeFacts)
         attempt { () throws(StoreError) in try writeCoverage(isDue: isLast || expiry != nil) }
+        commit(after: failure, including: unsaved.layers.map(\.lost))
+    }
+
+    private func commit(after failure: StoreError?, including lost: [Intervals] = []) {
         segments.commit { committed, indexFailure in
             report(failure ?? indexFailure)
-            store.publish(committed.reader(error: error), including: unsaved.layers.map(\.lost))
+            store.publish(committed.reader(error: error), including: lost)
+        }
+    }
+
+    private var journalNumbers: Set<Int> { Set(journals.flatMap(\.numbers)) }
+
+    func nextMerge(except spared: Set<Int> = []) -> SegmentMerge? {
+        hasFailed ? nil : segments.nextMerge(by: mergePolicy, except: spared.union(journalNumbers))
+    }
+
+    /// Does nothing while writing fails. The merge is then repeated later.
+    func install(_ outputs: [SegmentMerge.Output], of merge: SegmentMerge) throws {
+        guard !hasFailed else { return }
+        let damage = segments.damage
+        try damage.writing.withLock { _ in
+            try segments.install(outputs, of: merge)
+            segments.index.serial += 1
+            var failure: StoreError?
+            do throws(StoreError) { try writeCheckpoint(isDue: false) } catch { failure = error }
+            commit(after: failure)
         }
     }
 
@@ -187,7 +219,13 @@ final class SegmentWriter {
     private var groupBytesMax: Int { min(sizes.segmentBytes, store.workingBytes) / 4 }
 
     private func write(group: [Chunk], to layer: Int) throws(StoreError) {
-        try segments.append(group.map(\.encoded), to: SegmentSet.SegmentSequence(layer: layer))
+        let sequence = SegmentSet.SegmentSequence(layer: layer)
+        let chunks = group.map(\.encoded)
+        if Layer.samples.contains(layer), let window = segments.openSegment(of: sequence) {
+            let added = chunks.dropFirst().reduce(chunks[0].extent) { $0.adding($1.extent) }
+            if mergePolicy.isComplete(window, before: added) { segments.close(sequence) }
+        }
+        try segments.append(chunks, to: sequence)
         for chunk in group {
             chunk.isPersisted.store(true, ordering: .relaxed)
             if chunk.generation == journals[layer].generation {

@@ -5,7 +5,7 @@
 #include <immintrin.h>
 
 #define AVX2 __attribute__((target("avx2,popcnt")))
-#define IF_SUPPORTED(call) (__builtin_cpu_supports("avx2") ? (call) : 0)
+#define IF_SUPPORTED(call) (__builtin_cpu_supports("avx2") && __builtin_cpu_supports("pclmul") ? (call) : 0)
 
 enum {
     LANES = 8,
@@ -131,6 +131,28 @@ AVX2 static size_t find_selected(const uint32_t *values, size_t count, const boo
     return row;
 }
 
+/// x^n modulo the polynomial of CRC-32 for n = 512 + 32 and 512 - 32, bit-reflected and shifted left by one. Multiplying
+/// the halves of a block by them moves it 64 bytes towards the end without changing the checksum.
+static const long long FOLD_LOW = 0x154442BD4, FOLD_HIGH = 0x1C6E41596;
+
+__attribute__((target("pclmul"))) static size_t fold_crc32(const uint8_t *bytes, size_t count, uint8_t *remainder) {
+    if (count < CVECTORS_CRC_BYTES) return 0;
+    enum { BLOCKS = CVECTORS_CRC_BYTES / sizeof(__m128i) };
+    __m128i blocks[BLOCKS], factors = _mm_set_epi64x(FOLD_HIGH, FOLD_LOW);
+    __builtin_memcpy(blocks, bytes, sizeof blocks);
+    blocks[0] ^= _mm_cvtsi32_si128(-1);
+    size_t end = sizeof blocks;
+    for (; end + sizeof blocks <= count; end += sizeof blocks) {
+        for (size_t index = 0; index < BLOCKS; index++) {
+            __m128i low = _mm_clmulepi64_si128(blocks[index], factors, 0x00);
+            __m128i high = _mm_clmulepi64_si128(blocks[index], factors, 0x11);
+            blocks[index] = low ^ high ^ _mm_loadu_si128((const void *)(bytes + end + index * sizeof(__m128i)));
+        }
+    }
+    __builtin_memcpy(remainder, blocks, sizeof blocks);
+    return end;
+}
+
 #else
 #pragma clang diagnostic ignored "-Wunused-parameter"
 #define IF_SUPPORTED(call) 0
@@ -155,4 +177,8 @@ size_t cvectors_find_range(const uint32_t *values, size_t count, uint32_t first,
 size_t cvectors_find_selected(const uint32_t *values, size_t count, const bool *table, size_t table_count, uint32_t *rows,
                               size_t *found) {
     return IF_SUPPORTED(find_selected(values, count, table, table_count, rows, found));
+}
+
+size_t cvectors_fold_crc32(const uint8_t *bytes, size_t count, uint8_t *remainder) {
+    return IF_SUPPORTED(fold_crc32(bytes, count, remainder));
 }

@@ -125,8 +125,7 @@ package final class DataDirectory: Sendable {
             let file = try descriptor.createFile(temporary, isPrivate: isPrivate)
             try file.writeAll(bytes)
             try file.synchronize()
-            try descriptor.rename(temporary, to: name)
-            try descriptor.synchronize()
+            try rename(temporary, to: name)
         } catch {
             // Report the first error. A temporary file that remains is overwritten the next time.
             try? descriptor.remove(temporary)
@@ -147,12 +146,17 @@ package final class DataDirectory: Sendable {
 
     package func remove(_ name: String) throws(SystemError) { try descriptor.remove(name) }
 
+    /// Waits until the new name is durable.
+    package func rename(_ old: String, to new: String) throws(SystemError) {
+        try descriptor.rename(old, to: new)
+        try descriptor.synchronize()
+    }
+
     /// Renames a file to the next free name of the form NAME.damaged-1 and returns that name.
     package func moveAside(_ name: String) throws(StoreError) -> String {
         let aside = try freeName(besides: name)
         do throws(SystemError) {
-            try descriptor.rename(name, to: aside)
-            try descriptor.synchronize()
+            try rename(name, to: aside)
         } catch {
             throw StoreError(cannot: "move \(path)/\(name) to \(aside)", error)
         }

@@ -47,6 +47,40 @@ def test_another_program_fills_the_disk(disk):
         equal("and catches up", totals(server, "value=frames"), {"": 200_000})
 
 
+def test_restart_on_a_full_disk(disk):
+    options = ["--sflow-port", "0", "--history-dir", disk / "history"]
+    with serving(*options) as server:
+        send(server, 1, 100)
+        server.terminate()
+    with serving(*options) as server:
+        size = server.json("/history/json")["diskBytes"]
+        send(server, 101, 100)
+        wait_until("more is written", lambda: server.json("/history/json")["diskBytes"] > size)
+        subprocess.run(["dd", "if=/dev/zero", f"of={disk}/other", "bs=4k"], capture_output=True, check=False)
+        segments = set((disk / "history").glob("*.segment"))
+        server.terminate()
+    equal("no segment is deleted", segments - set((disk / "history").glob("*.segment")), set())
+    with serving(*options) as server:
+        (disk / "other").unlink()
+        send(server, 201, 1)
+        wait_equal("nothing is damaged", lambda: server.json("/history/json").get("diskError"), None)
+
+
+def test_tiny_disk_retains_the_newest_samples(directory, disk):
+    subprocess.run(["mount", "-o", "remount,size=640k", disk], check=True)
+    sample = incompressible(100)
+    options = ["--history-dir", disk / "history", "--history-payload=no"]
+    for run in range(6):
+        numbers = range(1 + 1200 * run, 1 + 1200 * (run + 1))
+        datagrams = [(n / 20, f"10.0.0.{1 + n % 4}", datagram(f"10.0.0.{1 + n % 4}", n, sample(n))) for n in numbers]
+        with replayed(capture(directory / f"{run}.pcap", datagrams), *options) as server:
+            end = server.json("/history/json")["to"]
+            server.terminate()
+    with serving("--sflow-port", "0", *options) as server:
+        result = server.json(f"/history/flows/ALL/json?value=frames&from={end - 50_000}&to={end - 1_000}")
+        check("the last minute is there", result["flows"] and not result.get("gaps"), result)
+
+
 def test_disk_smaller_than_the_limit(directory, disk):
     sample = incompressible(1000)
     datagrams = [(n / 300, "10.0.0.1", datagram("10.0.0.1", n, sample(n))) for n in range(1, 12_001)]

@@ -77,6 +77,8 @@ final class ByteDictionary {
         return start..<start &+ Int(layout.formats[row: number, as: StringFormat.self].length)
     }
 
+    func kind(of number: Int) -> UInt32 { layout.formats[row: number, as: StringFormat.self].kind }
+
     func read(from reader: ColumnReader) throws {
         try layout.read(from: reader)
         bytes.removeAll()

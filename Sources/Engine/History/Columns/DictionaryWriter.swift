@@ -2,6 +2,7 @@
 // several strings through each step together: `prepare`, `prefetch`, `insert`.
 
 internal import Bytes
+internal import Vectors
 
 /// A string that waits in the caller's buffer, padded with zeros.
 struct PendingString: BitwiseCopyable {
@@ -34,12 +35,14 @@ struct DictionaryWriter<Value: BitwiseCopyable>: ~Copyable {
         var value: Value
     }
 
-    private var items = Buffer(), offsets = Buffer(), layout = DictionaryLayout()
+    private var items = Buffer(), offsets = Buffer(), formats = Buffer(), layout = DictionaryLayout()
     /// Open addressing: 32 bits of the hash above the offset of the string.
     private var slots = Slab<UInt64>(repeating: 0, count: 256)
     /// Sources choose the strings, and must not be able to choose colliding ones.
     private let seed = UInt64.random(in: .min ... .max)
     private(set) var count = 0
+
+    var byteCount: Int { items.count + offsets.count + formats.count + slots.count * MemoryLayout<UInt64>.size }
 
     /// - Parameter offset: a result of `insert`.
     subscript(offset: Int) -> Head {
@@ -94,7 +97,7 @@ struct DictionaryWriter<Value: BitwiseCopyable>: ~Copyable {
         items.prefetch(offset &+ 1024)
         items.prefetch(offset &+ 1088)
         offsets.append(UInt32(offset))
-        layout.formats.append(string.format)
+        formats.append(string.format)
         slots[slot] = string.hash << 32 | UInt64(truncatingIfNeeded: offset)
         count &+= 1
         if 3 &* count > slots.count { grow() }
@@ -113,11 +116,20 @@ struct DictionaryWriter<Value: BitwiseCopyable>: ~Copyable {
     }
 
     /// Writes the strings and removes them.
-    mutating func move(to writer: ColumnWriter, scratch table: inout Buffer) {
+    mutating func move(to writer: ColumnWriter, scratch: inout Buffer) {
+        write(Vector(indicesBelow: count), to: writer, scratch: &scratch)
+        removeAll()
+    }
+
+    /// Writes the strings with these numbers, in that order.
+    mutating func write(_ selected: Vector, to writer: ColumnWriter, scratch table: inout Buffer) {
+        layout.formats.removeAll()
+        for number in selected { layout.formats.append(formats[row: Int(number), as: StringFormat.self]) }
         writer.write(table: layout.formats, width: MemoryLayout<StringFormat>.size)
         layout.arrange()
         let numbers = layout.numbers.view(of: UInt32.self)
-        let starts = offsets.view(of: UInt32.self)
+        let allStarts = offsets.view(of: UInt32.self)
+        let starts = Vector(count: selected.count) { allStarts[Int(selected[$0])] }
         for (format, rows) in layout.tables where format.length > 0 {
             table.removeAll()
             for row in rows {
@@ -129,7 +141,6 @@ struct DictionaryWriter<Value: BitwiseCopyable>: ~Copyable {
             }
             writer.write(table: table, width: format.width)
         }
-        removeAll()
     }
 
     mutating func removeAll() {
@@ -140,7 +151,7 @@ struct DictionaryWriter<Value: BitwiseCopyable>: ~Copyable {
         slots.append(repeating: 0, count: slotCount)
         items.removeAll()
         offsets.removeAll()
-        layout.formats.removeAll()
+        formats.removeAll()
         count = 0
     }
 }

@@ -40,7 +40,7 @@ final class FrameDecoder {
     let samples = SampleTable()
 
     /// Calls `body` with each selected entry and its payload.
-    func read(_ frame: [UInt8], _ encoding: FrameEncoding, _ filter: EntryFilter, _ body: (Entry, RawSpan) -> Void)
+    func read(_ frame: StoredFrame, _ encoding: FrameEncoding, _ filter: EntryFilter, _ body: (Entry, RawSpan) -> Void)
         throws
     {
         switch encoding {
@@ -63,7 +63,7 @@ final class FrameDecoder {
 
     /// Calls `body` with some of the selected datagrams at a time, while ``samples`` has their samples.
     func readSamples(
-        _ frame: [UInt8], _ encoding: FrameEncoding, _ filter: EntryFilter, _ needs: RowNeeds,
+        _ frame: StoredFrame, _ encoding: FrameEncoding, _ filter: EntryFilter, _ needs: RowNeeds,
         _ body: ([CompactEntry]) throws -> Void
     ) throws {
         if encoding == .parts {

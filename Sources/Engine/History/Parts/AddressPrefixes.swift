@@ -22,6 +22,8 @@ struct AddressPrefixes {
 
     subscript(number: UInt32, word: Int) -> UInt32 { words[word * count + Int(number)] }
 
+    var columns: [Vector] { (0..<Self.wordCount).map { Vector(words[($0 * count)...].prefix(count)) } }
+
     /// Replaces `component` by the address as a part of a packed key, or by nothing.
     func pack(_ number: UInt32, suffix: UInt32, into component: inout Buffer) {
         component.removeAll()

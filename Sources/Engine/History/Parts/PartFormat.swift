@@ -44,6 +44,9 @@ enum PartSection {
     private static let firstSampleColumn = 8
     private static let firstField = firstSampleColumn + SampleColumn.allCases.count
     static let count = firstField + 3 * FieldColumn.all.count
+    /// The columns with a row for each sample, other than its header, and those with a row for each header.
+    static let ofSamples = SampleColumn.allCases.filter { $0 != .header }.map(sample)
+    static let ofHeaders = [shape, template] + FieldColumn.all.flatMap { [field($0), prefix($0)] }
 
     var index: Int {
         switch self {

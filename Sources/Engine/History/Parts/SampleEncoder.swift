@@ -22,8 +22,6 @@ struct SampleEncoder: DatagramVisitor, ~Copyable {
     private static let describingRecords = [CounterLayoutID.portName, .hostDescription, .lagPortStatistics].map {
         (layout: $0, tag: $0.layout.tag.rawValue)
     }
-    /// With more distinct headers, pointing to them takes more space than repeating the others.
-    private static let distinctShareMax = 0.85
 
     private var waiting = Slab<Waiting>()
     private var entries = EntryTable()
@@ -68,7 +66,7 @@ struct SampleEncoder: DatagramVisitor, ~Copyable {
         insertWaiting()
         var part = PartWriter(writer)
         let headerOfSample = columns.values(of: SampleColumn.header.rawValue)
-        let sharesHeaders = Double(headers.count) < Self.distinctShareMax * Double(count)
+        let sharesHeaders = SamplePart.sharesHeaders(headers.count, sampleCount: count)
         part.add(.counts, [UInt32(count), UInt32(sharesHeaders ? headers.count : count)])
         part.add(.kinds, kinds.values.flatMap(\.words))
         part.add(.entries) { entries.move(to: $0) }

@@ -25,10 +25,17 @@ package final class SamplePart {
     private static let sizeBytesMax = 5, windowBytes = 64
     /// One in so many rows are few.
     private static let sparseRatio = 32
+    /// With more distinct headers, pointing to them takes more space than repeating the others.
+    private static let distinctShareMax = 0.85
+    package static let sectionCount = PartSection.count, paddingBytes = BitPacking.paddingBytes
+
+    static func sharesHeaders(_ distinctCount: Int, sampleCount: Int) -> Bool {
+        Double(distinctCount) < distinctShareMax * Double(sampleCount)
+    }
 
     /// - Parameter reader: may be shared with other parts.
     init(_ frame: StoredFrame, reader: ColumnReader) throws {
-        ranges = try Self.sectionRanges(of: frame)
+        ranges = try frame.sections
         self.reader = reader
         self.frame = frame
         let counts = try read(.counts, count: 2, rows: nil).checked(below: Self.sampleCountMax + 1)
@@ -41,26 +48,25 @@ package final class SamplePart {
 
     convenience init(_ bytes: [UInt8], reader: ColumnReader) throws { try self.init(.copy(bytes), reader: reader) }
 
-    private static func sectionRanges(of frame: StoredFrame) throws -> [Range<Int>] {
+    static func sections(byteCount: Int, read: (Range<Int>) -> [UInt8]) throws -> [Range<Int>] {
         var start = 0
         var window = SectionReader([])
         return try (0..<PartSection.count).map { _ in
             if window.count < sizeBytesMax {
-                window = SectionReader(frame.bytes((start..<frame.count).prefix(windowBytes)))
+                window = SectionReader(read((start..<byteCount).prefix(windowBytes)))
             }
             let available = window.count
             let size = try window.number()
             start += available - window.count + size
-            guard start + BitPacking.paddingBytes <= frame.count else { throw DamagedFrame() }
+            guard start + BitPacking.paddingBytes <= byteCount else { throw DamagedFrame() }
             _ = try window.take(min(size, window.count))
             return start - size..<start
         }
     }
 
-    private func bytes(of section: PartSection) -> SectionReader {
+    private func bytes(of section: PartSection) throws -> SectionReader {
         if let known = sections[section.index] { return known }
-        let range = ranges[section.index]
-        let bytes = SectionReader(frame.bytes(range.lowerBound..<range.upperBound + BitPacking.paddingBytes))
+        let bytes = SectionReader(try frame.bytes(ofSection: section.index, at: ranges[section.index]))
         sections[section.index] = bytes
         return bytes
     }
@@ -80,6 +86,16 @@ package final class SamplePart {
     /// - Parameter headers: nil for all.
     func column(_ section: PartSection, ofHeaders headers: Vector?) throws -> Vector {
         try read(section, count: headerCount, rows: headers)
+    }
+
+    /// All rows of a column, which the part does not retain.
+    func takeColumn(_ section: PartSection) throws -> Vector {
+        defer {
+            decoded[section.index] = nil
+            sections[section.index] = nil
+        }
+        if case .sample(let own) = section { return try column(own, of: nil) }
+        return try column(section, ofHeaders: nil)
     }
 
     func prefixes(of column: FieldColumn) throws -> AddressPrefixes {
@@ -112,7 +128,7 @@ package final class SamplePart {
     /// The entries of a dictionary are distinct, so an empty section has only one.
     private func words(_ section: PartSection, width: Int) throws -> Vector {
         if let known = decoded[section.index] { return known }
-        let bytes = bytes(of: section)
+        let bytes = try bytes(of: section)
         return try read(section, count: bytes.isEmpty ? width : StoredColumn(bytes).count, rows: nil)
     }
 

@@ -142,12 +142,12 @@ package final class HistorySnapshot {
             filter.forEach(in: bytes) { body($0, $1, part) }
         } encoded: { frame, encoding, filter, part in
             guard encoding.hasSamples, let consumer else {
-                return try decoder.read(frame.bytes, encoding, filter) { body($0, $1, part) }
+                return try decoder.read(frame, encoding, filter) { body($0, $1, part) }
             }
             if encoding == .parts, let columns = consumer.columns {
                 return try columns(SamplePart(frame, reader: decoder.reader), filter, part)
             }
-            try decoder.readSamples(frame.bytes, encoding, filter, consumer.needs) {
+            try decoder.readSamples(frame, encoding, filter, consumer.needs) {
                 try consumer.rows(decoder.samples, $0, part)
             }
         }
@@ -170,12 +170,14 @@ package final class HistorySnapshot {
         func visit(_ frame: StoredFrame, _ encoding: FrameEncoding, _ interval: Range<Int64>, _ piece: Piece) {
             guard !isCancelled() else { return }
             let filter = filter(interval, piece)
-            if encoding == .uncompressed {
-                let bytes = frame.bytes
+            do {
+                guard encoding == .uncompressed else { return try encoded(frame, encoding, filter, piece.part) }
+                let bytes = try frame.bytes
                 // Any bytes are valid values.
-                return uncompressed(unsafe bytes.span.bytes, filter, piece.part)
+                uncompressed(unsafe bytes.span.bytes, filter, piece.part)
+            } catch {
+                noteUnreadable(interval, piece)
             }
-            do { try encoded(frame, encoding, filter, piece.part) } catch { noteUnreadable(interval, piece) }
         }
         func noteUnreadable(_ stored: Range<Int64>, _ piece: Piece) {
             let described = stored.lowerBound - piece.part.reach..<stored.upperBound
@@ -195,7 +197,7 @@ package final class HistorySnapshot {
         }
         for piece in pieces where !piece.older.isEmpty {
             let damaged = disk?.read(piece.part.layer, in: piece.older, agentHashes: ranges, isCancelled: isCancelled) {
-                visit(.copy($0), $1, $2, piece)
+                visit($0, $1, $2, piece)
             }
             for range in damaged?.clamped(to: piece.older).ranges ?? [] { noteUnreadable(range, piece) }
         }

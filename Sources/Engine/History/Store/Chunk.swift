@@ -33,16 +33,20 @@ package final class Chunk: Sendable {
     /// A copy of all frames.
     package var encoded: EncodedChunk {
         var chunk = EncodedChunk(encoding: encoding, extent: extent)
-        chunk.frames = zip(frames, storedFrames(agentHashes: nil)).map { ($0, $1.bytes) }
+        chunk.frames = zip(frames, positions).map { ($0, bytes($1)) }
         return chunk
     }
 
     /// The frames that may have these agents.
     func storedFrames(agentHashes: [ClosedRange<UInt64>]?) -> [StoredFrame] {
+        zip(frames, positions).compactMap { $0.mayContain(agentHashes) ? .inChunk(self, $1) : nil }
+    }
+
+    private var positions: [Range<Int>] {
         var end = 0
-        return frames.compactMap { frame in
+        return frames.map { frame in
             end += frame.encodedBytes
-            return frame.mayContain(agentHashes) ? .inChunk(self, end - frame.encodedBytes..<end) : nil
+            return end - frame.encodedBytes..<end
         }
     }
 

@@ -7,6 +7,8 @@ internal import Synchronization
 extension HistoryStore {
     private var backlogBytesMax: Int { 2 * stagingBytes }
 
+    package var isCompactionDue: Bool { state.withLock { $0.stagedBytes } > stagingBytes }
+
     /// Seals a block and returns a new one.
     func replace(_ full: Block?, in layer: Int, minimumBytes: Int) -> Block {
         let capacity = max(memory.blockBytes, minimumBytes)

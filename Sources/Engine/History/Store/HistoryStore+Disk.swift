@@ -27,7 +27,7 @@ package protocol DiskSnapshot: Sendable {
     /// - Returns: the times whose entries could not be read.
     func read(
         _ layer: Int, in interval: Range<Int64>, agentHashes: [ClosedRange<UInt64>]?, isCancelled: () -> Bool,
-        _ body: ([UInt8], FrameEncoding, Range<Int64>) -> Void
+        _ body: (StoredFrame, FrameEncoding, Range<Int64>) -> Void
     ) -> Intervals
 }
 

@@ -25,6 +25,8 @@ enum DatagramForm: CaseIterable {
 
 package enum Layer {
     package static let ranks = 0..<10
+    /// The compact datagrams of each rank.
+    package static let samples = DatagramForm.compact.layers
     /// Port counters: each poll, and the rollups of ``portSteps``.
     package static let ports = 11..<14
     /// By ``SummaryTier``.

@@ -186,9 +186,10 @@ extension HistorySnapshot {
         let available = times.intersection(summarized(tier))
         var unreadable = times.subtracting(available)
         for piece in pieces(of: available.ranges.map { Part(layer: tier.layer, interval: $0) }) {
-            func visit(_ bytes: [UInt8], _ encoding: FrameEncoding, _ stored: Range<Int64>) {
+            func visit(_ encoded: StoredFrame, _ encoding: FrameEncoding, _ stored: Range<Int64>) {
                 do {
                     guard encoding == .summary else { throw DamagedFrame() }
+                    let bytes = try encoded.bytes
                     // Any bytes are valid values.
                     try frame.begin(unsafe bytes.span.bytes)
                     try body(frame, stored, piece.offset)
@@ -201,8 +202,8 @@ extension HistorySnapshot {
                 unreadable.insert(range.shifted(by: -piece.offset))
             }
             for chunk in chunks(of: piece) where !isCancelled() {
-                for (_, bytes) in chunk.encoded.frames {
-                    visit(bytes, chunk.encoding, chunk.extent.interval.clamped(to: piece.newer))
+                for encoded in chunk.storedFrames(agentHashes: nil) {
+                    visit(encoded, chunk.encoding, chunk.extent.interval.clamped(to: piece.newer))
                 }
             }
         }

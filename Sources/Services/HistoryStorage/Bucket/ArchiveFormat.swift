@@ -3,7 +3,8 @@
 //
 //     manifests/ARCHIVE.GENERATION.WRITER.BYTES.FROM.TO   the index, detail files, ETags and retention period
 //     archives/ARCHIVE/7.segment.OFFSET.BYTES             a part of a segment; only the last one grows
-//     archives/ARCHIVE/7.segment.headers.BYTES            its batch headers, with which scans skip parts
+//     archives/ARCHIVE/7.segment.headers.BYTES            its batch headers, with which scans skip parts; those of a
+//                                                         single batch may be followed by its table
 //     archives/ARCHIVE/names.CHECKSUM.BYTES               a detail file
 //
 // Objects with other keys are never read or deleted.

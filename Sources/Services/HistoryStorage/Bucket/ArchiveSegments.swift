@@ -17,7 +17,7 @@ struct ArchiveSegments: SegmentSource {
         // A failure is remembered too, or each frame of the part would request it again.
         var current: (part: ArchiveObject, bytes: Result<[UInt8], any Error>)?
         return SegmentBytes(count: byteCount) { count, offset in
-            if count == BatchHeader.byteCount, let header = headers[offset] { return header }
+            if let header = headers[offset], header.count == count { return header }
             var result: [UInt8] = []
             while result.count < count {
                 let position = offset + result.count
@@ -37,7 +37,7 @@ struct ArchiveSegments: SegmentSource {
         downloads.note(error, reading: ArchiveObject.prefix(of: archive) + name, of: version)
     }
 
-    /// By offset. Those that are missing here are read from the parts.
+    /// The headers and tables by offset. Those that are missing here are read from the parts.
     private func headers(of segment: Int, segmentBytes: Int) -> [Int: [UInt8]] {
         let all = (try? downloads.object(.headers(segment: segment, segmentBytes: segmentBytes), of: archive)) ?? []
         var headers: [Int: [UInt8]] = [:]
@@ -46,6 +46,11 @@ struct ArchiveSegments: SegmentSource {
             let bytes = Array(all[start...].prefix(BatchHeader.byteCount))
             guard let header = try? BatchHeader(bytes) else { break }
             headers[offset] = bytes
+            if header.batchBytes == segmentBytes {
+                let table = Array(all.dropFirst(bytes.count))
+                if checksum(table) == header.tableChecksum { headers[bytes.count] = table }
+                break
+            }
             offset += header.batchBytes
         }
         return headers

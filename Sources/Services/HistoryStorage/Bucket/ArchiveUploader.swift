@@ -204,6 +204,8 @@ struct ArchiveUploader {
             var headers: [UInt8] = []
             try file.forEachBatch { batch in
                 headers += batch.header.bytes
+                let hasRoom = headers.count + batch.header.tableBytes <= object.bytesMax
+                if segment.batchCount == 1, hasRoom { headers += try file.table(of: batch) }
                 return true
             }
             return headers

@@ -26,4 +26,10 @@ size_t cvectors_find_range(const uint32_t *values, size_t count, uint32_t first,
 size_t cvectors_find_selected(const uint32_t *values, size_t count, const bool *table, size_t table_count, uint32_t *rows,
                               size_t *found);
 
+enum { CVECTORS_CRC_BYTES = 64 };
+
+/// Reduces the leading groups of `CVECTORS_CRC_BYTES` to one group, whose CRC-32 from an initial value of zero equals theirs.
+/// Returns the number of those bytes.
+size_t cvectors_fold_crc32(const uint8_t *bytes, size_t count, uint8_t *remainder);
+
 #endif
