@@ -93,6 +93,7 @@ extension SeededGenerator {
         if chance(2) { rules.foreignSubnets = [packet.sourceSubnet] }
         rules.byClass = rules.byClass.map { _ in pick(verdicts) }
         rules.doubledHairpins[IPAddress(v4: 1)] = [2]
+        for agent in 1...UInt32(3) { rules.transitPorts.ifIndexes[IPAddress(v4: agent)] = pick([nil, [1], [1, 2]]) }
         for _ in 0..<100 {
             let selector = CountingRules.Selector(
                 classNumber: pick(Array(rules.byClass.indices)), port: pick([nil, 1, 2]),

@@ -9,6 +9,8 @@ package struct FlowTerm: Sendable {
     package let isField: Bool
     /// Whether it is `hostaddress:` of its only input, which is a field.
     package let isHostOfField: Bool
+    /// Whether it is `null:`, so that every sample has a value.
+    package let hasDefault: Bool
     /// Whether it uses `label:`, and whether it uses any other table that can change, such as a group.
     package private(set) var readsLabels = false, readsOtherTables = false
     /// Whether all of its keys are fields, so that their values can replace the sample.
@@ -28,6 +30,7 @@ package struct FlowTerm: Sendable {
         let op = program.ops[Int(expression)]
         isField = program.fields(of: op) != nil
         isHostOfField = op.code == .hostAddress && program.operands(of: op).allSatisfy { program.fields(of: $0) != nil }
+        hasDefault = op.code == .null
         portLabel = program.portLabel(of: op)
         add(op, of: program)
     }

@@ -29,6 +29,11 @@ final class Deduplicator {
             return prepared
         }
 
+        /// Samples that count half need their rules.
+        func skippedPorts(of agent: IPAddress) -> [UInt32] {
+            rules.doubledHairpins[agent] == nil ? rules.transitPorts[agent] : []
+        }
+
         private func sharedRules(of agent: IPAddress) -> AgentRules {
             let ports = rules.transitPorts[agent]
             if let known = byTransitPorts[ports] { return known }
@@ -51,7 +56,8 @@ final class Deduplicator {
     /// Whether any rules distinguish the subnets of a network.
     let readsSubnets: Bool
     private let schedule: CountingSchedule
-    private let isFiltered: Bool
+    private let isFiltered: Bool, hasTransitPorts: Bool
+    private var transit = TransitPorts()
     /// The most recent one last.
     private var periods: [Period] = []
     /// By the position among the periods and windows of the schedule.
@@ -59,11 +65,12 @@ final class Deduplicator {
     private lazy var unknown = Period(CountingPeriod(0..<0, .unknown))
 
     /// A part spans few periods, and forged agent addresses must not fill the memory.
-    private static let periodsMax = 8, agentsMax = 32_768
+    private static let periodsMax = 16, agentsMax = 32_768
 
     init(_ schedule: CountingSchedule, isFiltered: Bool) {
         self.schedule = schedule
         self.isFiltered = isFiltered
+        hasTransitPorts = (schedule.periods + schedule.windows).contains { !$0.rules.transitPorts.ifIndexes.isEmpty }
         readsSubnets = (schedule.periods + schedule.windows).contains { !$0.rules.foreignSubnets.isEmpty }
     }
 
@@ -87,6 +94,31 @@ final class Deduplicator {
         guard isRate else { return [counted] }
         if !schedule.excessLoss.isEmpty { terms.append(addLoss(of: counted, batch, in: table)) }
         return terms
+    }
+
+    /// For each row, 1 if its packet has come from another switch and is certainly a repeat, whatever it contains.
+    /// nil if none has.
+    func transitFlags(of rows: PartRows) throws -> Vector? {
+        guard hasTransitPorts else { return nil }
+        let datagrams = rows.part.datagrams
+        let inputs = try rows.part.stored.sources(of: rows.numbers).arrivalPorts
+        let ends = rows.datagrams.runEnds
+        let datagramOfRun = rows.datagrams.gathered(Vector(count: ends.count) { ends[$0] &- 1 })
+        let arrivals = datagrams.arrivals.gathered(datagramOfRun)
+        var flags = Vector(zeros: rows.count)
+        datagrams.agentIndices.gathered(datagramOfRun).forEachRun { agent, runs in
+            forEachPeriod(of: arrivals, in: runs) { period, runs in
+                let first = runs.lowerBound == 0 ? 0 : Int(ends[runs.lowerBound - 1])
+                transit.use(period.skippedPorts(of: datagrams.agents[agent].currentAddress))
+                transit.mark(first..<Int(ends[runs.upperBound - 1]), of: inputs, in: &flags)
+            }
+        }
+        return flags.largest == 0 ? nil : flags
+    }
+
+    /// The decisions for samples at transit ports.
+    static func repeats(count: Int) -> Vector {
+        Vector(repeating: Decision.code(.repeated, isDoubled: false), count: count)
     }
 
     /// The decisions for all hits, if an earlier scan has made them.
@@ -135,15 +167,12 @@ final class Deduplicator {
             batch.packets.identity(hits.map { Int($0[position]) } ?? position)
         }
         batch.forEachAgent(of: hits) { agent, all in
-            var remaining = all
-            while let first = remaining.first {
-                let period = period(at: arrivals[first])
+            forEachPeriod(of: arrivals, in: all) { period, positions in
                 let (interval, rules) = (
                     period.interval, period.rules(of: batch.datagrams.agents[agent].currentAddress)
                 )
                 let hasHairpins = rules.hasDoubledHairpins
-                let end = remaining.dropFirst().first { !interval.contains(arrivals[$0]) } ?? all.upperBound
-                for position in first..<end where !sources[position].isCustomFlow {
+                for position in positions where !sources[position].isCustomFlow {
                     let (source, group) = (sources[position], Int(groups[position]))
                     if classes[group]?.periodEnd != interval.upperBound {
                         classes[group] = (interval.upperBound, PacketClass(identity(position), period.rules))
@@ -155,7 +184,6 @@ final class Deduplicator {
                         rules.verdict(for: packet, at: ingressPort) { identity(position) },
                         isDoubled: hasHairpins && rules.isSampledTwice(at: ingressPort, output: source.output))
                 }
-                remaining = end..<all.upperBound
             }
         }
         return decisions
@@ -224,6 +252,18 @@ final class Deduplicator {
         }
         let origins = OriginColumns(repeating: table.group(CellOrigin(kind: .maybeNew)), count: hits.count)
         return CellTerms(hits: hits, values: .numbers(lost), origins: origins)
+    }
+
+    @inline(always)
+    private func forEachPeriod(of arrivals: [Int64], in positions: Range<Int>, _ body: (Period, Range<Int>) -> Void) {
+        var remaining = positions
+        while let first = remaining.first {
+            let period = period(at: arrivals[first])
+            let interval = period.interval
+            let end = remaining.dropFirst().first { !interval.contains(arrivals[$0]) } ?? positions.upperBound
+            body(period, first..<end)
+            remaining = end..<positions.upperBound
+        }
     }
 
     private func period(at time: Int64) -> Period {

@@ -61,6 +61,14 @@ final class FlowCounter {
         sources.selectsAll ? deduplicator?.cachedDecisions(of: batch) : nil
     }
 
+    /// See ``Deduplicator/transitFlags(of:)``.
+    func transitFlags(of rows: PartRows) throws -> Vector? {
+        sources.selectsAll ? try deduplicator?.transitFlags(of: rows) : nil
+    }
+
+    /// Whether the sum of what does not count is needed.
+    var sumsRepeats: Bool { cells.summary.margins != nil }
+
     var includesAllAgents: Bool { !repeatsPass && passes.map { $0.hashes == 0...UInt64.max } ?? true }
 
     /// False if the agent belongs to another pass, so that its samples need no evaluation.

@@ -72,6 +72,12 @@ struct InputColumns {
         return result ?? Vector(repeating: ValueCodes.absent, count: rows.count)
     }
 
+    /// The positions of the rows that have any of these fields; nil for all.
+    func positions(withAnyOf fields: [PacketField], _ rows: PartRows) throws -> Vector? {
+        let hasField = columnOfShape(fields, in: rows.part.stored).map { $0 != nil }
+        return hasField.contains(false) ? try rows.headerColumn(.shape).indices(selecting: hasField) : nil
+    }
+
     /// The positions of the rows in which the address may have a wanted suffix.
     /// - Parameter isWanted: for each 16-bit number.
     func candidates(_ fields: [PacketField], endingWith isWanted: [Bool], _ rows: PartRows) throws -> Vector {

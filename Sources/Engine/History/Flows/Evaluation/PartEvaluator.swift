@@ -88,10 +88,52 @@ final class PartEvaluator {
         return paths
     }
 
+    // MARK: Repeats
+
+    /// In a fabric, `dedup` discards most samples by their port alone, and all of those from spines. Their packets are
+    /// not read: the margins need only their sum.
+    /// - Returns: false if nothing was counted because a key needs the general path.
+    private func count(_ matching: PartRows) throws -> Bool {
+        guard matching.count > 0 else { return true }
+        guard let isTransit = try counter.transitFlags(of: matching) else { return try countByKey(matching) }
+        let others = matching.subset(isTransit.indices(equalTo: 0))
+        guard counter.sumsRepeats else { return try countByKey(others) }
+        guard let repeats = try withAllKeys(matching.subset(isTransit.nonzeroIndices)) else { return false }
+        guard try countByKey(others) else { return false }
+        if repeats.count > 0 { try sum(repeats: repeats) }
+        return true
+    }
+
+    /// nil if a text needs the general path.
+    private func withAllKeys(_ all: PartRows) throws -> PartRows? {
+        var rows = all
+        for key in keys where !key.term.hasDefault && rows.count > 0 {
+            if key.term.isField || key.term.isHostOfField, case .field(let fields) = key.term.inputs[0] {
+                rows = rows.subset(try inputs.positions(withAnyOf: fields, rows))
+            } else {
+                let codes = try key.evaluate(rows)
+                guard codes.largest != KeyEvaluator.needsGeneralPath else { return nil }
+                rows = rows.subset(codes.nonzeroIndices)
+            }
+        }
+        return rows
+    }
+
+    private func sum(repeats: PartRows) throws {
+        let (values, present) = try values(of: repeats)
+        let rows = repeats.subset(present)
+        let zeros = Vector(zeros: rows.count)
+        let unread = KeyColumns(columns: keys.map { _ in zeros }, rowCount: rows.count)
+        var hits = HitBatch(datagrams: rows.part.datagrams, datagramOfHit: rows.datagrams, keys: unread, values: values)
+        hits.scales = try rows.part.stored.scales(of: rows.numbers)
+        hits.decisions = Deduplicator.repeats(count: rows.count)
+        counter.add(hits)
+    }
+
     // MARK: Keys and values
 
     /// - Returns: false if nothing was counted because a key needs the general path.
-    private func count(_ matching: PartRows) throws -> Bool {
+    private func countByKey(_ matching: PartRows) throws -> Bool {
         guard matching.count > 0 else { return true }
         var rows = matching.subset(try rareKey?.evaluate(matching).nonzeroIndices)
         guard rows.count > 0 else { return true }
