@@ -19,7 +19,7 @@ package struct MergeLimits: Sendable {
     var rows: ClosedRange<Int>
     var dictionaryBytes: Int
 
-    private static let rowsMin = 1 << 14, rowsMax = 1 << 16, bytesPerRow = 256
+    private static let rowsMin = 1 << 15, rowsMax = 1 << 16, bytesPerRow = 256
     private static let usualDictionaryBytes = 1 << 20...16 << 20
 
     package init(workingBytes: Int) {
@@ -112,19 +112,5 @@ package final class PartMerger {
             part.add(section, dictionaries.extract(values, of: section, to: &part))
         }
         return shared?.headerOfSample
-    }
-}
-
-private struct SharedHeaders {
-    let headerOfSample: Vector
-    /// By header.
-    let firstSamples: Vector
-
-    /// nil if too few headers repeat.
-    init?(_ columns: [Vector], sampleCount: Int) {
-        var distinct = TupleNumbering(width: columns.count)
-        headerOfSample = distinct.numbers(columns, count: sampleCount)
-        guard SamplePart.sharesHeaders(distinct.count, sampleCount: sampleCount) else { return nil }
-        firstSamples = headerOfSample.firstIndices(of: 0..<distinct.count)
     }
 }

@@ -7,8 +7,9 @@ internal import Synchronization
 package struct ScanParallelism: Sendable {
     /// Returns at most so many threads, including the caller's. Each may use the memory of a scan.
     let borrow: @Sendable (_ countMax: Int) -> any ParallelWork
-    /// About two million samples. Unit: see `ScanPlan.costMax`.
-    var costPerThread = 4 * ScanPlan.costMax
+    /// About four million samples. With fewer, threads repeat much work: each fills its own tables, and decodes all of
+    /// the merged parts at the ends of its time. Unit: see `ScanPlan.costMax`.
+    var costPerThread = 8 * ScanPlan.costMax
     /// The tables for their ports stay in the processor's cache, so partitions help a single thread too.
     var agentsPerPartition = 256
 

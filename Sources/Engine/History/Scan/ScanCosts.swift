@@ -7,10 +7,15 @@ struct ScanCosts {
         let block: ObjectIdentifier, range: Range<Int>
     }
 
+    private struct StoredTimes: Hashable {
+        let layer: Int, interval: Range<Int64>
+    }
+
     private let snapshot: HistorySnapshot
     private let agents: Set<IPAddress>?, hashes: [UInt64]?, hashRanges: [ClosedRange<UInt64>]?
     /// The agents' bytes in each slice. Counting them reads the slice, and most slices belong to many levels.
     private var sliceBytes: [SliceID: Int] = [:]
+    private var diskCosts: [StoredTimes: Int] = [:]
 
     /// - Parameter agents: nil for all.
     init(_ snapshot: HistorySnapshot, agents: Set<IPAddress>?) {
@@ -22,9 +27,7 @@ struct ScanCosts {
     mutating func cost(of parts: [HistorySnapshot.Part]) -> Int {
         var bytes = 0
         for piece in snapshot.pieces(of: parts) {
-            if !piece.older.isEmpty {
-                bytes += snapshot.disk?.cost(of: piece.part.layer, in: piece.older, agentHashes: hashRanges) ?? 0
-            }
+            if !piece.older.isEmpty { bytes += cost(of: StoredTimes(layer: piece.part.layer, interval: piece.older)) }
             for chunk in snapshot.chunks(of: piece) {
                 let share =
                     chunk.extent.share(in: piece.newer)
@@ -34,6 +37,13 @@ struct ScanCosts {
             for slice in snapshot.slices(of: piece, agentHashes: hashes) { bytes += cost(of: slice, in: piece.newer) }
         }
         return bytes
+    }
+
+    private mutating func cost(of times: StoredTimes) -> Int {
+        if let known = diskCosts[times] { return known }
+        let cost = snapshot.disk?.cost(of: times.layer, in: times.interval, agentHashes: hashRanges) ?? 0
+        diskCosts[times] = cost
+        return cost
     }
 
     private mutating func cost(of slice: BlockSlice, in interval: Range<Int64>) -> Int {
