@@ -23,6 +23,7 @@ from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "process"))
+from page_costs import SWITCH, accurate_share, page_visits
 from weirtest import CACHE, ROOT, SHARED, Rest, Server, serving, wait_until, weir
 from weirtest.clusters import clustered
 
@@ -71,6 +72,24 @@ HISTORY_QUERIES = {
     "Sources with `aggMode=max`": ("keys=or:ipsource:ip6source&aggMode=max", None),
     "Sources with `aggMode=dedup`": ("keys=or:ipsource:ip6source&aggMode=dedup", None),
 }
+# The agents and keys of each query of a history directory, and the figure of clickhouse.py for it.
+STORED_QUERIES = {
+    "Sources at one switch": (SWITCH, "ipsource", "switch_ms"),
+    "Sources at all switches": ("ALL", "ipsource", "sources_ms"),
+    "Address pairs at all switches": ("ALL", "ipsource,ipdestination", "pairs_ms"),
+}
+# The time at which the captures of clos.c begin. Unit: milliseconds.
+CLOS_START = 1_700_000_000_000
+
+
+class Clos(NamedTuple):
+    traits: str
+    pods: int
+    sampling_rate: int
+
+
+LARGE_CLOS = Clos("churn,pods,vxlan,dual", 16, 65_536)
+SMALL_CLOS = Clos("churn,pods", 4, 262_144)
 
 
 class Cost(NamedTuple):
@@ -118,6 +137,12 @@ def run(*command: object) -> list[dict[str, str]]:
         dict(re.findall(r"(\w+)=(\S+)", line))
         for line in subprocess.check_output(list(map(str, command)), text=True).splitlines()
     ]
+
+
+def has_clickhouse() -> bool:
+    if not (is_installed := importlib.util.find_spec("chdb") is not None):
+        print("Skipped ClickHouse: run pip install chdb.", file=sys.stderr)
+    return is_installed
 
 
 def version(executable: str) -> str:
@@ -483,12 +508,65 @@ class Benchmark:
         run("env", "TRAITS=churn,pods", self.work / "sparse", 4, int(32_768 / self.scale), capture, 130)
         return self.history_queries(capture, 3, [name for name in HISTORY_QUERIES if name != HOST_QUERY])
 
+    @contextlib.contextmanager
+    def generating(self, fabric: Clos, seconds: int) -> Iterator[tuple[pathlib.Path, "subprocess.Popen[bytes]"]]:
+        """A named pipe with a capture that would be too large for a file, and its generator, which prints the truth."""
+        pipe = pathlib.Path(tempfile.mkdtemp(dir=self.work), "capture")
+        os.mkfifo(pipe)
+        run("cc", "-O2", "-DWITH_TRAITS", "-o", self.work / "sparse", SPARSE_GENERATOR, "-lm")
+        command = map(str, [self.work / "sparse", fabric.pods, int(fabric.sampling_rate / self.scale), pipe, seconds])
+        with subprocess.Popen(list(command), stdout=subprocess.PIPE, env={"TRAITS": fabric.traits}) as generator:
+            try:
+                yield pipe, generator
+            finally:
+                generator.kill()
+
+    def stored_seconds(self, data: pathlib.Path) -> list[float]:
+        """The replay goes on for ten more minutes, so that the first five are in their final form."""
+        with self.generating(LARGE_CLOS, 900) as (capture, _):
+            replay = ["--replay", capture, "--replay-pace", "fast", "--replay-end", "exit", "--http-port", 0]
+            run(weir(), "serve", "--data-dir", data, *replay, "--http-hostname", "127.0.0.1", "--log-level", "error")
+        times = f"from={CLOS_START}&to={CLOS_START + 300_000}&step=1h"
+        with serving("--data-dir", data, "--sflow-port", 0, ready_seconds=120) as server:
+            return [
+                request_seconds(server, f"/history/flows/{agents}/json?keys={keys}&aggMode=sum&exact=true&{times}")
+                for agents, keys, _ in STORED_QUERIES.values()
+            ]
+
+    def stored(self, others: list[str]) -> Table:
+        columns, sizes = [], []
+        for executable in weir(), *others:
+            with unittest.mock.patch.dict(os.environ, WEIR=executable), tempfile.TemporaryDirectory() as data:
+                columns.append(self.stored_seconds(pathlib.Path(data)))
+                sizes.append(sum(path.stat().st_size for path in pathlib.Path(data).rglob("*")))
+        peer: dict[str, str] = collections.defaultdict(str)
+        if has_clickhouse():
+            with self.generating(LARGE_CLOS, 300) as (capture, _):
+                [figures] = run(sys.executable, TOOLS / "clickhouse.py", capture)
+            peer.update({name: f"{value} ms" for name, value in figures.items()})
+        yield ["Top ten, CPU time", "This build", *map(version, others), "ClickHouse"]
+        for row, (name, (*_, figure)) in enumerate(STORED_QUERIES.items()):
+            yield [name, *(f"{1000 * column[row]:,.0f} ms" for column in columns), peer[figure]]
+        yield ["Directory after 15 minutes", *(f"{size / 2**20:,.0f} MB" for size in sizes), ""]
+
+    def pages(self, fabric: Clos, seconds: int, lengths: list[str]) -> Table:
+        yield ["Page", "Range", "CPU time, s", "Second visit, s"]
+        with self.generating(fabric, seconds) as (capture, generator), tempfile.TemporaryDirectory() as data:
+            replay = ["--replay", capture, "--replay-pace", "fast", "--replay-end", "hold"]
+            with serving(*replay, "--data-dir", data) as server:
+                server.wait_line("replayed ", 7_200)
+                truth = json.loads(generator.communicate()[0].splitlines()[0])
+                # For the background work.
+                time.sleep(30)
+                for length in lengths:
+                    for name, *visits in page_visits(f"http://127.0.0.1:{server.http}/", truth, length):
+                        yield [name, length, *(f"{visit.cpu_seconds:.1f}" for visit in visits)]
+                    yield ["Points within 5 %", length, f"{100 * accurate_share(server, truth, length):.0f} %", ""]
+
     def history_queries(self, capture: pathlib.Path, minutes: int, names: list[str], *options: object) -> Table:
         peer: dict[str, str] = {}
-        if importlib.util.find_spec("chdb"):
+        if has_clickhouse():
             [peer] = run(sys.executable, TOOLS / "clickhouse.py", capture)
-        else:
-            print("Skipped ClickHouse: run pip install chdb.", file=sys.stderr)
         yield ["Top ten, CPU time", "Totals", "With points", "ClickHouse, totals"]
         with serving("--replay", capture, "--replay-pace", "fast", "--replay-end", "hold", *options) as server:
             server.wait_line("replayed ", 600)
@@ -560,9 +638,10 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("executable")
     live_tables = ["live", "threads", "sizing", "releases"]
+    sparse_tables = ["stored", "hour", "day", "sparse"]
     parser.add_argument(
         "--only",
-        choices=["fabric", *live_tables, "tunnels", "history", "scans", "sparse", "search", "month", "queries"],
+        choices=[*sparse_tables, "fabric", *live_tables, "tunnels", "history", "scans", "search", "month", "queries"],
         help="measure one table",
     )
     parser.add_argument(
@@ -582,6 +661,9 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as work:
         benchmark = Benchmark(pathlib.Path(work), arguments.captures, 0.02 if arguments.smoke else 1)
         for name, measure in {
+            "stored": lambda: benchmark.stored(arguments.beside),
+            "hour": lambda: benchmark.pages(LARGE_CLOS, 3_900, ["15m", "1h"]),
+            "day": lambda: benchmark.pages(SMALL_CLOS, 90_000, ["24h"]),
             "fabric": lambda: benchmark.fabric(arguments.beside),
             "live": benchmark.live,
             "sizing": benchmark.sizing,
@@ -600,8 +682,8 @@ def main() -> None:
                 continue
             if name in live_tables and not is_isolated:
                 print(f"Skipped the table {name}: no permission to create a network namespace.", file=sys.stderr)
-            elif name == "sparse" and not SPARSE_GENERATOR.exists():
-                print(f"Skipped the table sparse: {SPARSE_GENERATOR} is missing.", file=sys.stderr)
+            elif name in sparse_tables and not SPARSE_GENERATOR.exists():
+                print(f"Skipped the table {name}: {SPARSE_GENERATOR} is missing.", file=sys.stderr)
             else:
                 page = replace_table(PAGE.read_text(), name, measure())
                 if not arguments.smoke:

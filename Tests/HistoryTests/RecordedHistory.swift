@@ -19,8 +19,16 @@ struct RecordedHistory {
         /// nil for a single server.
         let format: WireFormat?
         let parallelism: ScanParallelism
+        let costs: [Double]?
 
         func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
+            let response = try exchange(request)
+            guard var survey = response as? Survey, let costs else { return response }
+            survey.costs = costs.map { Int($0 * Double(ScanPlan.costMax)) }
+            return survey as? Request.Response ?? response
+        }
+
+        private func exchange<Request: HistoryRequest>(_ request: Request) throws -> Request.Response {
             let context = ScanContext(store, parallelism)
             guard let format else { return try request.respond(context) }
             let response = try Request(wireBytes: request.encoded(format), format).respond(context)
@@ -32,6 +40,8 @@ struct RecordedHistory {
     let recorder: Recorder
     let shard: Shard
     var parallelism = ScanParallelism()
+    /// Makes queries plan as if each level took this multiple of a scan's budget.
+    var costs: [Double]?
 
     init(
         bytesMax: Int = 64 << 20, rdmaBytesMax: Int = 64 << 20, ownershipStart: RecordedIntervals.Start = .original,
@@ -55,7 +65,9 @@ struct RecordedHistory {
     static func coordinator(
         _ histories: [RecordedHistory], now: Int64 = start + 1000 * second, format: WireFormat? = .positional
     ) -> HistoryCoordinator {
-        let hosts = histories.map { Host(store: $0.store, format: format, parallelism: $0.parallelism) }
+        let hosts = histories.map {
+            Host(store: $0.store, format: format, parallelism: $0.parallelism, costs: $0.costs)
+        }
         return HistoryCoordinator(hosts: { hosts }, now: { now })
     }
 

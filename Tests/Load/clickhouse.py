@@ -1,7 +1,7 @@
 """Measures ClickHouse on the flow samples of a capture from make_load.py. It needs the PyPI package chdb.
 
 Fifteen columns are loaded into a MergeTree that is ordered and compressed as flow collectors commonly do. The output
-has the stored bytes per sample, and the CPU milliseconds of four queries on one thread, as medians of five.
+has the stored bytes per sample, and the CPU milliseconds of five queries on one thread, as medians of five.
 """
 
 import argparse
@@ -36,11 +36,14 @@ COLUMNS = {
 ROW = struct.Struct("<I16sIIQQ16s16sQQHBHHB")
 # An ordinary host of the default capture.
 HOST = "10.128.1.9"
+# A leaf of clos.c.
+SWITCH = "10.0.0.6"
 # The keys and the filter of each query.
 QUERIES = {
     "pairs": ("source, destination", ""),
     "sources": ("source", ""),
     "ports": ("destination_port", "WHERE protocol = 6"),
+    "switch": ("source", f"WHERE agent = toIPv6('::ffff:{SWITCH}')"),
     "host": ("destination", f"WHERE source = toIPv6('::ffff:{HOST}')"),
 }
 # The fields that are needed from each structure; `x` skips a byte.
@@ -70,7 +73,7 @@ def packet_columns(packet: bytes) -> list[int | bytes]:
 
 def rows(capture: pathlib.Path) -> Iterator[bytes]:
     with capture.open("rb") as file:
-        file.seek(PCAP_HEADER_BYTES)
+        file.read(PCAP_HEADER_BYTES)
         while record := file.read(PCAP_RECORD.size):
             seconds, _ = PCAP_RECORD.unpack(record)
             agent, samples = FRAME_TO_FIRST_SAMPLE.unpack(file.read(FRAME_TO_FIRST_SAMPLE.size))

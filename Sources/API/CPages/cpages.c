@@ -230,6 +230,9 @@ static const unsigned char data_neighbors_js[] = {
 static const unsigned char data_past_tense_js[] = {
 #embed "../WebUI/Pages/data/past-tense.js"
 };
+static const unsigned char data_point_error_js[] = {
+#embed "../WebUI/Pages/data/point-error.js"
+};
 static const unsigned char data_scope_js[] = {
 #embed "../WebUI/Pages/data/scope.js"
 };
@@ -560,6 +563,7 @@ static const struct cpages_file files[] = {
     FILE_OF("data/names.js", data_names_js),
     FILE_OF("data/neighbors.js", data_neighbors_js),
     FILE_OF("data/past-tense.js", data_past_tense_js),
+    FILE_OF("data/point-error.js", data_point_error_js),
     FILE_OF("data/scope.js", data_scope_js),
     FILE_OF("data/search.js", data_search_js),
     FILE_OF("data/services.js", data_services_js),

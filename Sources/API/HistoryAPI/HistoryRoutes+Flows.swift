@@ -55,7 +55,8 @@ extension HistoryRoutes {
                 `range` has the bounds of each total and of their sum, apart from the sampling error. \
                 `basedOn` lists `samples` and `summaries` as far as they were read, and `resolution` is the longest \
                 period of those summaries. If nothing is found in incomplete data, the `total` of `other` is null, \
-                and `upperBound` limits it.
+                and `upperBound` limits it. With the header `Cache-Control: max-age=60`, a large sum that is repeated \
+                with the same steps scans only the newest ones; its ranking and older points may be a minute old.
                 """,
             pathParameters: [RestAPI.agents], queryParameters: flowParameters + [.layout], takesFilters: true,
             answer: .json(schema: #"{"type":"object"}"#),
@@ -101,6 +102,9 @@ extension HistoryRoutes {
         if statistic != nil, !query.isStepFixed {
             query.step = RateStatistic.step(for: query)
             query.isStepFixed = true
+        }
+        if request.acceptedAgeSeconds >= OpenCharts.lifetimeSeconds {
+            query.refreshableWithDefinitions = context.queries.definitions().version
         }
         var found = try await readingHistory { try await context.traffic.flows(query) }
         request.warn(about: found.caveats)
@@ -160,6 +164,15 @@ extension HistoryRoutes {
             for point in flow.points { csv.cell(point) }
         }
         return csv
+    }
+}
+
+extension RouteRequest {
+    /// The `max-age` of its Cache-Control header (RFC 9111 section 5.2.1.1); 0 without one.
+    fileprivate var acceptedAgeSeconds: Int {
+        let directives = (http.headers["cache-control"] ?? "").lowercased().split { $0 == "," || $0 == " " }
+        let name = "max-age="
+        return directives.first { $0.hasPrefix(name) }.flatMap { Int($0.dropFirst(name.count)) } ?? 0
     }
 }
 

@@ -52,13 +52,13 @@ export async function request(path, options) {
 }
 
 /** An answer's JSON, or null for an answer without content. `path` has no leading slash. `onHeaders` gets the response headers. */
-export async function ask(path, {method = 'GET', body, signal, patience = patienceMilliseconds, onHeaders, isUnscoped} = {}) {
+export async function ask(path, {method = 'GET', body, signal, patience = patienceMilliseconds, headers, onHeaders, isUnscoped} = {}) {
   const limit = AbortSignal.timeout(patience);
   let response, text;
   try {
     response = await request(isUnscoped ? path : scopedRequest(path), {
       method, body: body === undefined ? undefined : JSON.stringify(body),
-      headers: body === undefined ? {} : {'content-type': 'application/json'},
+      headers: body === undefined ? headers : {...headers, 'content-type': 'application/json'},
       signal: signal ? AbortSignal.any([signal, limit]) : limit,
     });
     text = await response.text();

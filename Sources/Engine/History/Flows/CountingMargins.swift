@@ -34,6 +34,13 @@ struct CountingMargins: Sendable, WireCodable {
         uncounted.add(other.uncounted)
     }
 
+    /// The same margins around another total.
+    func around(_ total: FixedSum) -> CountingMargins {
+        var margins = self
+        margins.counted = total
+        return margins
+    }
+
     /// Differences below the resolution of the rules are in no margin. They need ports that repeat others.
     var resolution: Double { uncounted.value > 0 ? CountingRules.resolution : 0 }
 

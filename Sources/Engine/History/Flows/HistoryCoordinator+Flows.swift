@@ -31,7 +31,7 @@ extension HistoryCoordinator {
         var adapted = sources.hasSummaries ? try FlowQueryRun(query.adapted(to: sources)) : run
         let coverage = try await plan.agentCoverage(adapted.steps)
         adapted.allowForLoss(coverage)
-        var result = try await adapted.result(plan)
+        var result = try await adapted.result(plan, openCharts)
         // The samples and each tier may turn out to be damaged.
         if var needs, attempt <= SummaryTier.allCases.count, needs.avoid(result.unreadable, of: plan) {
             return try await flows(query, run, needs, attempt: attempt + 1)
@@ -101,6 +101,9 @@ struct FlowQueryRun {
         if mode == .dedup { scan.schedule = query.schedule }
     }
 
+    /// Background jobs allow for the sampling error, whereas people take it for traffic.
+    private var isShown: Bool { QueryClass.current != .job }
+
     func survey(summaries: SummaryNeeds?) -> SurveyRequest {
         var survey = SurveyRequest(
             agents: query.agents, interval: query.interval, reading: .datagrams, needsNames: needsNames,
@@ -114,23 +117,39 @@ struct FlowQueryRun {
         if query.handle == nil { scan.schedule?.excessLoss = coverage.excessLoss }
     }
 
-    func result(_ plan: ScanPlan) async throws -> HistoryFlows {
+    func result(_ plan: ScanPlan, _ charts: OpenCharts) async throws -> HistoryFlows {
+        let key = OpenCharts.Key(query, function)
+        if let key, let chart = charts[key], let refreshed = try await chart.refreshed(to: steps, scan, plan) {
+            return result(of: refreshed, plan)
+        }
+        let (counted, read) = try await count(isShown && plan.isSmall ? plan.reading(level: 0) : plan)
+        if let key, let chart = OpenChart(counted, of: query, steps, read) { charts.retain(chart, as: key) }
+        return result(of: counted, read)
+    }
+
+    /// - Returns: also the plan that was used in the end.
+    private func count(_ plan: ScanPlan) async throws -> (FlowPoints, ScanPlan) {
         let first = try await CellCollection(
             scan, function, largest: mode.isAdditive ? query.count : nil, handle: query.handle ?? ScanHandle(),
             from: plan.parts)
-        let cells = first.cells
-        let margins = cells.margins ?? CountingMargins()
         var report = first.report
-        if let readable = plan.excluding(report.unreadable) { return try await result(readable) }
-        if let finer = refined(plan, after: first) { return try await result(finer) }
-        let combinable = plan.combinable(in: steps.interval)
+        if let readable = plan.excluding(report.unreadable) { return try await count(readable) }
+        if let finer = refined(plan, after: first) { return try await count(finer) }
         var counts = FlowCounts(scan, mode: mode, function: function, steps: steps, count: query.count, plan)
         let ranking = try await counts.rank(first, isExact: query.isExact, needsOther: query.needsOther)
-        let points = counts.points
-        let combined = counts.combinablePoints
         report.merge(counts.report)
-        if let readable = plan.excluding(report.unreadable) { return try await result(readable) }
+        if let readable = plan.excluding(report.unreadable) { return try await count(readable) }
+        let counted = FlowPoints(
+            ranking: ranking, points: counts.points, combinablePoints: counts.combinablePoints,
+            sumOfRest: counts.sumOfRest, report: report, margins: first.cells.margins ?? CountingMargins(),
+            sampleCount: first.cells.isTruncated ? nil : first.cells.samples)
+        return (counted, plan)
+    }
 
+    private func result(of counted: FlowPoints, _ plan: ScanPlan) -> HistoryFlows {
+        let (ranking, points, report, margins) = (counted.ranking, counted.points, counted.report, counted.margins)
+        let combined = counted.combinablePoints
+        let combinable = plan.combinable(in: steps.interval)
         let coverage = plan.coverage(steps, unreadable: report.unreadable)
         // The total has all samples. Rates leave out the times at which a shard that they depend on is missing.
         func measured(_ series: Int, divisor: Double, at agent: IPAddress? = nil) -> HistoryFlow {
@@ -167,13 +186,13 @@ struct FlowQueryRun {
         result.flows = result.flows.ordered { $0.total > $1.total }
         guard function == .rate else { return result }
         // The other flows have different numbers of data sources: scale their sum to the sum of their means.
-        let means = counts.sumOfRest.value
+        let means = counted.sumOfRest.value
         let sum = measured(ranking.top.count, divisor: 1)
         result.other = mode == .avg && means != 0 ? measured(ranking.top.count, divisor: sum.total / means) : sum
         guard !mode.isAdditive else { return result }
         // Downsampling leaves a small flow at only some of its data sources, so a choice among them is biased.
         let countedSamples = result.flows.reduce(sum.samples) { $0 &+ $1.samples }
-        let hasChosenSources = mode == .avg || cells.isTruncated || countedSamples < cells.samples
+        let hasChosenSources = mode == .avg || countedSamples < counted.sampleCount ?? .max
         let isBiased = result.oneIn > 1 && hasChosenSources && sum.samples > 0
         // Without the discarded flows it is only a lower bound.
         if result.isTruncated || isBiased { result.other?.error = nil }
@@ -197,7 +216,10 @@ struct FlowQueryRun {
         guard function == .rate else { return nil }
         let largest = FlowRanking(scan.cells, mode: mode, count: min(query.count, ScanPlan.accurateFlowCount)).top
         let rates = largest.map { scan.cells.tallies[$0.cell] }
-        return plan.refined(forLargest: rates, scan.report, hasCountingRules: mode == .dedup)
+        let forFlows = plan.refined(forLargest: rates, scan.report, hasCountingRules: mode == .dedup)
+        guard isShown, mode.isAdditive else { return forFlows }
+        let forPoints = plan.refined(forPoints: steps.count, samples: scan.cells.samples, scan.report)
+        return [forFlows, forPoints].compactMap(\.self).min { $0.level < $1.level }
     }
 
     private func flow(_ series: Int, of points: Tallies, divisor: Double, _ coverage: Coverage) -> HistoryFlow {

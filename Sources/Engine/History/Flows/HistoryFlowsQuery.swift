@@ -60,6 +60,9 @@ package struct HistoryFlowsQuery: Sendable {
     package var needsOther = true
     /// False saves the scan with less downsampling for a value with `count:`, which is then a rougher lower bound.
     package var refinesDistinctCounts = true
+    /// Set if the ranking and the older points may be those of an earlier query with this version of the definitions;
+    /// see ``OpenCharts``.
+    package var refreshableWithDefinitions: UInt64?
     /// Set for queries that share a scan, which must end at the same present.
     var handle: ScanHandle?
     var past: Range<Int64>?

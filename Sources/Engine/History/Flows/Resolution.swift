@@ -11,6 +11,9 @@ extension ScanPlan {
     private static let errorMax = 0.1
     /// The number of largest flows that should be that accurate.
     static let accurateFlowCount = 10
+    /// The number of samples with which 95 % of the points of a sum are within 5 %. Independent samples would need an
+    /// eighth of that, but downsampling takes or leaves all samples of a datagram.
+    private static let samplesPerPoint = 12_000
 
     /// For a filter that has matched too few samples; nil if there is no need, or no affordable plan.
     func refined(forFilterOf definition: FlowDefinition, after cells: FlowCells) -> ScanPlan? {
@@ -33,6 +36,14 @@ extension ScanPlan {
         }
         guard improvable.isEmpty else { return refined(for: improvable, costMax: Self.accuracyBudget(after: report)) }
         return hasCountingRules ? refined(for: rates, costMax: Self.filteredCostMax) : nil
+    }
+
+    /// For a chart whose sum would show chance as spikes; nil as above.
+    func refined(forPoints count: Int, samples: Int, _ report: ScanReport) -> ScanPlan? {
+        // Too few samples for a total are a matter of the filter.
+        guard count > 1, samples >= Self.accurateSamples else { return nil }
+        let shortfall = Double(count * Self.samplesPerPoint) / Double(samples)
+        return refined(byFactor: shortfall, costMax: Self.accuracyBudget(after: report))
     }
 
     private func refined(for rates: [Tally], costMax: Int) -> ScanPlan? {

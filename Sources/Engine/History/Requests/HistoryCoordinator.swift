@@ -21,6 +21,7 @@ package final class HistoryCoordinator: Sendable {
     private let sources = Mutex(Sources())
     /// The ID that the workers reported last, which a new worker gets even if all others have just left.
     let clusterID = Mutex<UInt64?>(nil)
+    let openCharts = OpenCharts()
 
     /// A bare closure in a generic container gets another thunk around it with every access.
     private struct Sources {

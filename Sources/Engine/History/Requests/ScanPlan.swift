@@ -165,12 +165,20 @@ package struct ScanPlan: Sendable {
         for index in parts.indices { parts[index].selection.sharedShards = shared }
     }
 
+    var level: Int { finerCosts.count }
     var canBeRefined: Bool { !finerCosts.isEmpty }
+    /// Whether all retained datagrams are read in a fraction of a second.
+    var isSmall: Bool { finerCosts.first ?? plannedCost <= Double(Self.filteredCostMax) }
 
     /// The plan that reads up to so many levels more finely; nil if that costs too much or reads no more.
     package func refined(by levels: Int, costMax: Int) -> ScanPlan? {
         let affordable = finerCosts.indices.suffix(levels).first { finerCosts[$0] <= Double(costMax) }
-        guard let level = affordable else { return nil }
+        return affordable.map(reading)
+    }
+
+    /// The plan that reads a level, unless it reads a finer one already.
+    func reading(level: Int) -> ScanPlan {
+        guard level < self.level else { return self }
         var plan = self
         plan.plannedCost = finerCosts[level]
         plan.finerCosts.removeSubrange(level...)
@@ -218,7 +226,7 @@ package struct ScanPlan: Sendable {
             if let cause = host.gapCause { surveys[index].survey.gapCauses.append(cause) }
         }
         let times = assignShards().times
-        makeParts(times, level: finerCosts.count)
+        makeParts(times, level: level)
     }
 
     /// By shard: the times that no host holds.

@@ -6,7 +6,7 @@ import { ask, ServerError } from '../server.js';
 /** @typedef {Record<string, string | number | boolean | string[] | undefined>} Parameters */
 /**
  * @typedef {{method?: string, body?: unknown, signal?: AbortSignal, patience?: number, onHeaders?: (headers: Headers)
- *   => void, isUnscoped?: boolean}} Options
+ *   => void, isUnscoped?: boolean, headers?: Record<string, string>}} Options
  */
 
 /** @type {(path: string, options?: Options) => Promise<any>} */
@@ -26,12 +26,15 @@ export function withQuery(path, parameters) {
 
 /** A scan of a large history can take this long. Unit: milliseconds. */
 const scanTimeout = 90_000;
+/** Lets the server refresh a large chart by scanning only its newest steps. */
+const refreshable = { 'cache-control': 'max-age=60' };
 
 /** @param {string} path @param {Parameters} [parameters] @param {AbortSignal} [signal] */
 export const get = (path, parameters = {}, signal = undefined, isUnscoped = false) =>
   send(withQuery(path, parameters), {
     signal,
     isUnscoped,
+    headers: path.startsWith('history/flows/') ? refreshable : undefined,
     patience: /^(history|fabric|setup|jobs?)\//.test(path) ? scanTimeout : undefined,
   });
 

@@ -16,6 +16,7 @@ import {
 } from './flow-language.js';
 import { historyPath, queryHistory, representativeSteps } from './history.js';
 import { liveFlows } from './live-flows.js';
+import { notablePointError, withSupportedStep } from './point-error.js';
 import { labelsOf } from './scope.js';
 import { range as timeRange } from './time-range.js';
 
@@ -56,8 +57,6 @@ import { range as timeRange } from './time-range.js';
 const separator = '\t';
 /** `latest` is the mean of the steps in this many milliseconds. */
 const latestLength = 30_000;
-/** Smaller sampling errors do not look like spikes. */
-const pointErrorMin = 0.1;
 /** A smaller share of traffic at ports of unknown role is less than the usual sampling error. */
 export const unknownShareMin = 0.05;
 /**
@@ -176,13 +175,12 @@ async function aggregated(query, mode, signal, fallback) {
   const recorded = await queryHistory(path, { ...parameters, fs: separator }, signal);
   // Port roles are inferred from the history.
   if (!recorded && mode === 'dedup') return await aggregated(query, 'max', signal, 'history');
-  const response = recorded ??
-    await liveFlows(
-      { ...definitionOf({ ...query, byHost: false }), fs: separator },
-      query.agents ?? 'ALL',
-      mode,
-      signal,
-    );
+  const response = recorded ? withSupportedStep(recorded) : await liveFlows(
+    { ...definitionOf({ ...query, byHost: false }), fs: separator },
+    query.agents ?? 'ALL',
+    mode,
+    signal,
+  );
   const { scale } = unitOf(query.unit);
   const isShown = representativeSteps(response);
   /** @param {Points} points */
@@ -224,22 +222,10 @@ async function aggregated(query, mode, signal, fallback) {
     meanRange,
     flows: hasSilentAgent || response.oneIn > 1 ? flows.map(withUnknownSilence) : flows,
     other,
-    pointError: other && response.oneIn > 1 ? typicalPointError([...response.flows, response.other], other) : undefined,
+    pointError: notablePointError(response),
     otherMean: scale * (response.other?.rate ?? 0),
     isRecorded: Boolean(recorded),
   };
-}
-
-/**
- * The variances of flows add up, and each point has its share of the samples.
- * @param {{total: number, error?: number | null}[]} flows @param {Points} points
- */
-function typicalPointError(flows, points) {
-  const total = flows.reduce((sum, flow) => sum + flow.total, 0);
-  const margin = Math.hypot(...flows.map((flow) => flow.total * (flow.error ?? 0)));
-  const count = points.filter((point) => point !== null).length;
-  const error = margin / total * Math.sqrt(count);
-  return count > 1 && error >= pointErrorMin ? error : undefined;
 }
 
 /**
