@@ -30,6 +30,11 @@ START = MIDNIGHT - HOUR - 100
 LINK_DOWN = MIDNIGHT - 3000
 # Weir records during this outage but receives nothing, so only the incident makes it a gap.
 OUTAGE = range(MIDNIGHT - 1800, MIDNIGHT - 1400)
+# A port passes to another customer, within a five-minute period.
+HANDOVER = MIDNIGHT - 1000
+# Port swp2 of leaf3 becomes eth2, so the rule for its old name no longer matches.
+RENAMING = MIDNIGHT - 700
+RULE_DELETION = MIDNIGHT - 300
 # The worker leaves after the day has been summarized.
 DEPARTURE = MIDNIGHT + 900
 ERRORS = MIDNIGHT + 1200
@@ -41,10 +46,20 @@ STAGE_SECONDS = 100
 STAGE_PAUSE_SECONDS = 5
 # Long enough for the leader to notice that it was suspended.
 INTERRUPTION_SECONDS = 8
+# The beginning of a datagram of leaf3: version, address type and agent address.
+LEAF3_HEADER = struct.pack(">2I4B", 5, 1, 10, 0, 1, 3)
+
+
+def milliseconds(second: int) -> int:
+    return 1000 * (CAPTURE_START + second)
 
 
 def between(start: int, end: int) -> str:
-    return f"from={1000 * (CAPTURE_START + start)}&to={1000 * (CAPTURE_START + end)}"
+    return f"from={milliseconds(start)}&to={milliseconds(end)}"
+
+
+def port_name_record(name: bytes) -> bytes:
+    return struct.pack(">3I4s", 1005, 8, 4, name)
 
 
 ALWAYS = between(MIDNIGHT - HOUR, END - 300)
@@ -56,6 +71,8 @@ DAILY = f"{FLOWS}?keys=agent&aggMode=sum&basedOn=summaries&step=1d&{LAST_DAY}"
 DURING_OUTAGE = f"{FLOWS}?aggMode=sum&step=1m&{between(OUTAGE.start - 60, OUTAGE.stop + 60)}"
 DEDUPLICATED = f"{FLOWS}?keys=ipsource&n=3&aggMode=dedup&step=20m&{ALWAYS}"
 INCIDENTS = f"/incidents/json?{between(START, END - 1)}"
+USAGE = "/history/usage/ALL/json"
+BILLS = f"{USAGE}?groupBy=label.customer&{LAST_HOUR}"
 HISTORY_QUERIES = [
     BY_AGENT,
     DAILY,
@@ -64,7 +81,8 @@ HISTORY_QUERIES = [
     f"{FLOWS}?keys=agent&aggMode=sum&basedOn=summaries&step=1h&{LAST_HOUR}",
     f"{FLOWS}?keys=ifname:inputifindex&aggMode=sum&step=1m&{between(DEPARTURE - 120, DEPARTURE + 120)}",
     f"/history/metric/ALL/sum:ifinoctets,ifoutoctets/json?n=2&step=20m&{ALWAYS}",
-    f"/history/usage/ALL/json?sum=true&{LAST_HOUR}",
+    f"{USAGE}?sum=true&{LAST_HOUR}",
+    f"{FLOWS}?keys=ifname:inputifindex&aggMode=sum&step=1m&{between(RENAMING - 140, RENAMING + 160)}",
 ]
 # These queries also need the records in the data directory or the cluster's store.
 RECORD_QUERIES = [
@@ -74,7 +92,12 @@ RECORD_QUERIES = [
     DEDUPLICATED,
     f"{FLOWS}?aggMode=dedup&basedOn=summaries&step=1d&{LAST_DAY}",
     f"{FLOWS}?keys=label:agent:site,label:ipsource:zone&aggMode=sum&step=1h&{LAST_HOUR}",
-    f"/history/usage/ALL/json?groupBy=label.site&{LAST_HOUR}",
+    f"{USAGE}?groupBy=label.site&{LAST_HOUR}",
+    BILLS,
+    f"{BILLS}&labels=current",
+    f"{USAGE}?label.customer=*&breakdown=true&{LAST_HOUR}",
+    f"{USAGE}?label.customer=globex&sum=true&step=5m&{LAST_HOUR}",
+    f"{FLOWS}?keys=label:inputifindex:customer&aggMode=sum&step=5m&{LAST_HOUR}",
 ]
 SERVER_QUERIES = [
     "/views/json",
@@ -100,6 +123,8 @@ class Simulation:
                 timestamp, _, length, _ = struct.unpack(">4I", header)
                 packet = source.read(length)
                 second = timestamp - CAPTURE_START
+                if second >= RENAMING and LEAF3_HEADER in packet:
+                    packet = packet.replace(port_name_record(b"swp2"), port_name_record(b"eth2"))
                 if start <= second < end and second not in OUTAGE:
                     part.write(header + packet)
         return path
@@ -128,6 +153,21 @@ def store_counting_rules(server: Rest) -> None:
     server.get(DEDUPLICATED)
 
 
+def store_customers(server: Rest) -> None:
+    """Rules that are created, changed and deleted, so that the bills depend on dated facts."""
+
+    def assign(customer: str, ports: list[str], query: str = "") -> None:
+        put(server, f"/label/{customer}/json{query}", {"ports": ports, "labels": {"customer": customer}})
+
+    assign("acme", ["leaf1:swp1", "leaf2:swp1"])
+    assign("hooli", ["leaf2:swp2"])
+    assign("initech", ["leaf3:swp2"])
+    assign("acme", ["leaf2:swp1"], f"?from={milliseconds(HANDOVER)}")
+    assign("globex", ["leaf1:swp1"], f"?from={milliseconds(HANDOVER)}")
+    response = server.ask(f"/label/hooli/json?from={milliseconds(RULE_DELETION)}", "DELETE")
+    assert response.status == 204, response.text
+
+
 def wait_stored(server: Rest) -> None:
     wait_until("the day is summarized", lambda: server.json(DAILY)["resolution"] == 1000 * DAY, 60)
     time.sleep(SETTLING_SECONDS)
@@ -139,6 +179,8 @@ def responses(server: Rest, queries: list[str]) -> dict[str, Any]:
     assert "summaries" in found[DAILY]["basedOn"], "the daily summary is missing"
     if INCIDENTS in found:
         assert found[DURING_OUTAGE]["gaps"], "the outage is not a gap"
+        customers = {row["labels"]["customer"] for row in found[BILLS]["rows"]}
+        assert customers == {"acme", "globex", "hooli", "initech"}, f"only {customers} have a bill"
     return found
 
 
@@ -149,8 +191,9 @@ def record_server(release: Release, simulation: Simulation) -> None:
         with server_of(weir(), "--data-dir", data, *replay(simulation.capture(START, END))) as server:
             server.wait_line("replayed ", 100)
             store_counting_rules(server)
+            store_customers(server)
             wait_stored(server)
-        pack(archive, data, "history", "*-*.json", "outages.json", "silences.json")
+        pack(archive, data, "history", "*-*.json", "labels.json", "outages.json", "silences.json")
 
     expected: dict[str, object] = {}
     with data_directory(release) as (data, receiver):
@@ -201,6 +244,7 @@ def record_cluster(release: Release, simulation: Simulation, work: pathlib.Path)
         cluster.wait_map(len(REMAINING_WORKERS))
         ingest.terminate(60)
         replay_into(cluster, simulation.capture(DEPARTURE, END))
+        store_customers(leader)
         wait_stored(leader)
     archive = release.folder / "cluster.tar.xz"
     pack(archive, work, "bucket", "store", *REMAINING_WORKERS)
@@ -215,7 +259,7 @@ def record_cluster(release: Release, simulation: Simulation, work: pathlib.Path)
 
 
 def main() -> None:
-    releases = {release.name: release for release in RELEASES if release.version >= (0, 4)}
+    releases = {release.name: release for release in RELEASES if release.version >= (0, 5)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("release", choices=releases)
     release = releases[parser.parse_args().release]

@@ -44,6 +44,7 @@ RELEASES = [
     Release("r3-fbdcd78", (0, 2), "fbdcd78b3688a4184c5d6500491eb2dea8f2acb1"),
     Release("r4-65261cb", (0, 3), "65261cb269db7a36d41685437d05f20b9a89c500"),
     Release("r5-1c280fe", (0, 4), "1c280fe9327178556a407a038581ff4852049211"),
+    Release("r6-6714770", (0, 5), "67147702b619d7b393bf0efc6c9c451996529680"),
 ]
 SHALLOW_CLONE = "a shallow clone cannot build the released programs: run git fetch --unshallow"
 
