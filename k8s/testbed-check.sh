@@ -75,6 +75,16 @@ cluster() { place n1 curl -sf --connect-timeout 2 --max-time 20 "${credentials[@
 single() { place out curl -sf --max-time 5 "${@:2}" "http://127.0.0.1:8008$1"; }
 find_service() { service=$(kubectl -n weir get service weir -o jsonpath='{.spec.clusterIP}'); }
 
+# check_status WHAT STATUS PATH [OPTION...] : like `check`, for the status of a response. A new service is reachable only some time after
+# its pods are ready, so this waits for a response of Weir; until then, curl reports the status 000.
+check_status() {
+    local status end=$((SECONDS + 60))
+    while status=$(cluster "${@:3}" -o /dev/null -w '%{http_code}' || true) && [ "$status" = 000 ] && [ $SECONDS -lt $end ]; do
+        sleep 0.3
+    done
+    if [ "$status" = "$2" ]; then said ok "$1"; else check "$1: the status is $status" false; fi
+}
+
 pods_are_ready() { kubectl -n weir wait --for=condition=Ready pod --all --timeout=5s; }
 has_workers() { cluster /cluster/json | jq -e "[.members[] | select(.role == \"worker\" and .state == \"up\")] | length == $1"; }
 shares_shards() { cluster /cluster/json | jq -e "[.members[] | select(.role == \"worker\" and .primaryShards > 0)] | length == $1"; }
@@ -420,11 +430,11 @@ part_secure() {
     check "all pods become ready" soon 120 eval "kubectl -n weir get pod weir-worker-1 && pods_are_ready"
     find_service
     scheme=https credentials=(--cacert "$work/cert.pem" --resolve "weir:8008:$service") service=weir
-    check "a request without credentials gets 401" [ "$(cluster /agents/json -o /dev/null -w '%{http_code}')" = 401 ]
+    check_status "a request without credentials gets 401" 401 /agents/json
     credentials+=(-H "Authorization: Bearer $token")
     settle 2
     check "the role write may define a flow" define_flow cluster
-    check "but may not change DDoS protection" [ "$(cluster /protection/json -X PUT -d '{}' -o /dev/null -w '%{http_code}')" = 403 ]
+    check_status "but may not change DDoS protection" 403 /protection/json -X PUT -d '{}'
     start_traffic 10.77.0.12:30343
     check "22 agents are reporting" soon 30 hears 22
     scheme=http credentials=()
