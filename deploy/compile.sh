@@ -7,7 +7,7 @@ top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 source "$top/deploy/packages.sh"
 
 # The compiler allocates, and follows pointers through, hundreds of megabytes. With mimalloc and large pages it takes a tenth less time.
-allocator=/usr/lib/$(uname -m)-linux-gnu/libmimalloc.so.2
+allocator=/usr/lib/$(uname -m)-linux-gnu/libmimalloc.so
 if [ -e "$allocator" ]; then
     export LD_PRELOAD=${LD_PRELOAD-$allocator} MIMALLOC_LARGE_OS_PAGES=1
 fi

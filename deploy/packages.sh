@@ -3,8 +3,9 @@
 # if everything is installed.
 
 # What the build requires. The Swift toolchain, 6.3 or later, is not in Debian; it is available at swift.org.
+# libmimalloc-dev selects the system's version of the allocator with which compile.sh runs the compiler.
 packages_build=(libc-ares-dev libcrypt-dev libcurl4-openssl-dev libmaxminddb-dev libnghttp2-dev libsnmp-dev libssl-dev libyaml-dev zlib1g-dev
-    libzstd-dev libmimalloc2.0 pkg-config git rsync)
+    libzstd-dev libmimalloc-dev pkg-config git rsync)
 
 # What scripts of applications require when they run; the server itself does not.
 packages_apps=(libjavascriptcoregtk-4.1-0)
@@ -30,12 +31,19 @@ mapfile -t packages_pages < <(
 weir_cache="${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/weir"
 scratch="${SWIFT_SCRATCH:-$weir_cache/build}"
 
+# installed_names : prints the installed packages and the names that they provide. Debian 13 has renamed libraries such as libcurl4,
+# whose old names remain as virtual packages; apt-get installs the provider of such a name.
+installed_names() {
+    dpkg-query -W -f '${db:Status-Status} ${Package}, ${Provides}\n' | sed -n 's/^installed //p' | tr , '\n' | awk 'NF { print $1 }'
+}
+
 # install_missing PACKAGE... : installs missing packages. Without permission, it fails with the command to run.
 install_missing() {
-    local package missing=()
+    local package installed missing=()
     command -v dpkg-query >/dev/null || return 0
+    installed=$(installed_names)
     for package in "$@"; do
-        [ "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package")
+        grep -qxF "$package" <<<"$installed" || missing+=("$package")
     done
     [ ${#missing[@]} -eq 0 ] && return 0
     if [ "$(id -u)" -ne 0 ]; then

@@ -54,3 +54,20 @@ def test_builds() -> None:
         done = build(other)
         check("files of the last clone are gone", done.returncode == 0, done)
         equal("other content is compiled, whatever its time", subprocess.check_output([program], text=True), "2\n")
+
+
+def test_a_virtual_package_counts_as_installed(directory: pathlib.Path) -> None:
+    """Debian 13 has libcurl4 only as a name that libcurl4t64 provides."""
+    packages = [
+        "Package: libcurl4t64\nStatus: install ok installed\nProvides: other, libcurl4 (= 8.14)",
+        "Package: libsnmp40t64\nStatus: deinstall ok config-files\nProvides: libsnmp40",
+        "Package: git\nStatus: install ok installed",
+    ]
+    (directory / "status").write_text("".join(f"{fields}\nVersion: 1\nArchitecture: all\n\n" for fields in packages))
+    # A user other than root only gets the command that installs what is missing.
+    script = "source deploy/packages.sh; id() { echo 1000; }; install_missing git libcurl libcurl4 libsnmp40"
+    environment = os.environ | {"DPKG_ADMINDIR": str(directory)}
+    done = subprocess.run(
+        ["bash", "-c", script], cwd=ROOT, env=environment, capture_output=True, text=True, check=False
+    )
+    equal("missing packages", done.stderr.partition("apt-get install ")[2].split(), ["libcurl", "libsnmp40"])
