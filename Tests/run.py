@@ -90,6 +90,9 @@ TEST_BUILD_FLAGS = [
     "2",
     "-index-ignore-system-modules",
     "-use-ld=lld",
+    # This check of the compiler itself takes 3 % of a build.
+    "-Xfrontend",
+    "-disable-llvm-verify",
 ]
 
 # Tests with sockets wait and have deadlines: they run in parallel, but those with deadlines of seconds in another
@@ -151,6 +154,8 @@ class Run:
         self.timed_out: list[tuple[str, Callable[[], None]]] = []
         self.has_fuzzer = False
         self.is_exhaustive = False
+        # Process tests that an earlier run has covered.
+        self.omitted_tests: list[str] = []
         # None unless the run is strict.
         self.allowed_skips: list[AllowedSkip] | None = None
 
@@ -391,6 +396,7 @@ class Run:
         """Runs the process tests of an extended or exhaustive run, as many at a time as the CPUs allow."""
         with tempfile.TemporaryDirectory() as folder:
             selection = [str(self.process_folder), f"--admission-folder={folder}"]
+            selection += [f"--without={test}" for test in self.omitted_tests]
             if self.is_exhaustive:
                 selection += ["--exhaustive", "-m", "exhaustive"]
             self.process_tests(program, selection, workers=TESTS_AT_ONCE_MAX)
@@ -524,6 +530,7 @@ def main() -> int:
     parser.add_argument(
         "--program", type=pathlib.Path, metavar="PATH", help="with -k: test this executable instead of building one"
     )
+    parser.add_argument("--after-core", action="store_true", help="with --extended: do not repeat the core tests")
     parser.add_argument(
         "--strict", action="store_true", help=f"fail for each skip that Tests/{ALLOWED_SKIPS.name} does not list"
     )
@@ -538,10 +545,14 @@ def main() -> int:
     arguments = parser.parse_args()
     if arguments.program and not arguments.keyword:
         parser.error("--program requires -k")
+    if arguments.after_core and not arguments.extended:
+        parser.error("--after-core requires --extended")
 
     kind = next((name for name in ("extended", "exhaustive") if getattr(arguments, name)), "core")
     run = Run(SCRATCH / "reports" / kind)
     run.is_exhaustive = arguments.exhaustive
+    if arguments.after_core:
+        run.omitted_tests = core_tests()
     if arguments.strict or arguments.allow_skips:
         run.allowed_skips = read_allowed_skips([ALLOWED_SKIPS, *arguments.allow_skips])
     for number in (signal.SIGINT, signal.SIGTERM):

@@ -51,6 +51,7 @@ def memory_directory():
 
 def pytest_addoption(parser):
     parser.addoption("--exhaustive", action="store_true", help="also run the tests with the marker `exhaustive`")
+    parser.addoption("--without", action="append", default=[], help="omit PATH or PATH::FUNCTION; the path is absolute")
     parser.addoption("--admission-folder", help="start tests by CPU load; the workers coordinate in this empty folder")
 
 
@@ -71,14 +72,21 @@ def pytest_report_header():
 
 
 def pytest_collection_modifyitems(config, items):
-    if not config.getoption("exhaustive"):
-        config.hook.pytest_deselected(items=[item for item in items if item.get_closest_marker("exhaustive")])
-        items[:] = [item for item in items if not item.get_closest_marker("exhaustive")]
+    config.hook.pytest_deselected(items=[item for item in items if is_omitted(config, item)])
+    items[:] = [item for item in items if not is_omitted(config, item)]
     # In a parallel run, tests with long deadlines start first, so that none of them runs alone at the end.
     if hasattr(config, "workerinput"):
         items.sort(key=lambda item: -marker.args[0] if (marker := item.get_closest_marker("timeout")) else 0)
         # Later in the run, each of these would leave CPUs idle while it waits for other tests to end.
         items.sort(key=is_load_sensitive, reverse=True)
+
+
+def is_omitted(config, item):
+    if item.get_closest_marker("exhaustive"):
+        return not config.getoption("exhaustive")
+    # Unlike --deselect, this does not match other tests whose names begin alike.
+    names = str(item.path), f"{item.path}::{item.originalname}"
+    return any(name in config.getoption("without") for name in names)
 
 
 def is_load_sensitive(item):

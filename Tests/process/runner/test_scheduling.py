@@ -34,6 +34,13 @@ def test_each_test_belongs_to_one_run(directory, is_exhaustive, expected):
     assert " CPU " in passed
 
 
+def test_only_the_listed_tests_are_omitted(directory):
+    write_examples(directory, "def test_restart(): assert False\ndef test_restart_twice(): pass\n")
+    setup = f"run.TESTS_AT_ONCE_MAX = 1; tests.omitted_tests = ['{directory}/test_examples.py::test_restart']"
+    status, output = runner(directory, f"{setup}; tests.process_by_load(pathlib.Path('/bin/sh'))")
+    assert (status, output.splitlines()[-1]) == (0, "1 passed, 0 failed, 0 skipped")
+
+
 @pytest.mark.parametrize(
     ("spare_cpus", "sensitive", "waits"),
     [(1.0, None, False), (0.1, None, True), (1.0, "running", True), (1.0, "new", True)],
