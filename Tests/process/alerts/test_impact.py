@@ -2,7 +2,6 @@
 
 import itertools
 import json
-import statistics
 import struct
 import subprocess
 
@@ -285,18 +284,6 @@ def test_recorded_ecmp_collision():
 
 
 @pytest.mark.timeout(300)
-def test_demo_opens_with_its_faults():
-    with serving("--demo") as server:
-        found = server.json("/incidents/json?severity=warning")["incidents"]
-    kinds = [one["kind"] for one in found]
-    check(
-        "one incident each",
-        kinds == ["errors", "saturation", "link_down", "silent_loss"],
-        [one["summary"] for one in found],
-    )
-
-
-@pytest.mark.timeout(300)
 def test_gpu_demo_opens_with_its_fault():
     with serving("--demo", "gpu") as server:
 
@@ -315,22 +302,3 @@ def test_gpu_demo_opens_with_its_fault():
             put(server, "/notification/both/json", url=hook.url("both"), problems="warning")
             equal("by default it gets both", {one["name"] for one in hook.wait("both", 2)}, {"errors", "job_slowed"})
             equal("the merged alerts", {one["name"] for one in hook.received["merged"]}, {"errors"})
-
-
-@pytest.mark.timeout(300)
-def test_drops_are_blamed_on_the_flows_of_their_time():
-    with serving("--demo") as server:
-        verdicts = [
-            server.json(f"/fabric/verdict/json?source=host{host}&destination=host1&from=-15m") for host in range(2, 17)
-        ]
-        links = [server.json(f"/fabric/link/json?agent=10.0.1.1&ifindex=1&from=-{span}") for span in ("15m", "1h")]
-    shorter, longer = ([(one["from"], one["to"], one["flows"]) for one in link["findings"]] for link in links)
-    check("the port has the same burst in each range", shorter and shorter == longer, links)
-    drops = [
-        one
-        for verdict in verdicts
-        for one in verdict["forward"]["findings"]
-        if one.get("reason") == "no_buffer_space" and "flows" in one
-    ]
-    # The burst has many senders, so a steady flow can be larger than each.
-    equal("most flows", {statistics.mode(flow["destinationPort"] for flow in one["flows"]) for one in drops}, {4000})

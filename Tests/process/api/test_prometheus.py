@@ -217,5 +217,6 @@ def test_names_and_labels(server):
     like_named(server)
 
 
-def test_flows(demo_server):
-    flows(demo_server, has_types=False)
+def test_flows():
+    with serving(*BRIEF_DEMO) as server:
+        flows(server, has_types=False)

@@ -177,7 +177,7 @@ def test_contract():
         own = pathlib.Path(folder, "own.js")
         own.write_text("setHttpHandler(request => [scriptdir(), request.path]);\n")
         options = [
-            "--demo",
+            *BRIEF_DEMO,
             f"-Dscript.file={own}",
             "--apps-dir",
             apps,

@@ -18,7 +18,7 @@ def test_faults():
         apps = pathlib.Path(folder, "apps")
         for name in ["faults", "shared"]:
             shutil.copytree(pathlib.Path(__file__).parent / "apps" / name, apps / name)
-        with serving("--demo", "--apps-dir", apps, *LIMITS) as server:
+        with serving(*BRIEF_DEMO, "--apps-dir", apps, *LIMITS) as server:
 
             def state(script="faults~calls.js"):
                 return server.json("/scripts/json").get(script, {})

@@ -142,7 +142,7 @@ def test_install():
 
         check("a new application", "Created " in app("new", "mine"))
         check("does not replace another", "already exists" in app("new", "mine", status=1))
-        with serving("--demo", "--apps-dir", apps) as server:
+        with serving(*BRIEF_DEMO, "--apps-dir", apps) as server:
             wait_equal(
                 "an installed application answers",
                 lambda: server.ask("/app/browse/scripts/top.js/txt").text,

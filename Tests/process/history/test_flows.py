@@ -403,10 +403,3 @@ def test_protection_trial(directory):
         equal("another prefix has none", trial({"groups": {"web": {"prefixes": ["192.0.2.0/24"]}}}).json["attacks"], [])
         equal("invalid settings", [trial(body).status for body in [{"mode": "watch"}, {"nonsense": 1}]], [400, 400])
         equal("nothing has changed", list(server.json("/protection/json")["groups"]), ["protect"])
-
-
-def test_demo_has_a_past(demo_server):
-    status = demo_server.json("/history/json")
-    check("a quarter of an hour", status["to"] - status["from"] >= 900_000, status)
-    edge = demo_server.json("/history/flows/ALL/json?keys=link:inputifindex&aggMode=core&from=-15m&to=-14m")["flows"]
-    check("with links", edge and all(None not in flow["points"] for flow in edge), edge)

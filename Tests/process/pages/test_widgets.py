@@ -248,7 +248,7 @@ def bookmarks(server, page, base):
 def test_widgets():
     if not CHROMIUM:
         return skip("the widgets in a browser", MISSING)
-    with serving("--demo") as server, browsing() as browser:
+    with serving(*BRIEF_DEMO) as server, browsing() as browser:
         missing = {answer.body for name in LIBRARIES if (answer := server.ask(f"/inc/{name}")).status == 404}
         if missing:
             return skip("the widgets in a browser", missing.pop().decode())

@@ -6,7 +6,7 @@ import subprocess
 import urllib.parse
 
 import pytest
-from weirtest import check, equal, figure, serving, wait_until
+from weirtest import BRIEF_DEMO, check, equal, figure, serving, wait_until
 from weirtest.clusters import clustered
 
 from security.accounts import (
@@ -267,7 +267,7 @@ def test_temporary_flows(directory, mode):
     options, headers = (
         (["--users-file", directory / "users"], roles["read"]) if mode == "reader" else (["--http-readonly"], {})
     )
-    with serving("--demo", *options) as server:
+    with serving(*BRIEF_DEMO, *options) as server:
 
         def define(**members):
             return server.ask(

@@ -8,7 +8,7 @@ import ssl
 import subprocess
 
 import pytest
-from weirtest import ROOT, check, equal, figure, serving, wait_equal
+from weirtest import BRIEF_DEMO, ROOT, check, equal, figure, serving, wait_equal
 from weirtest.clusters import free_port, request
 
 from security.accounts import PASSWORD, add_token, add_user, certificate, command
@@ -20,7 +20,7 @@ def secured(directory):
     token = add_token(directory / "users", "tool", "read")
     (directory / "token").write_text(token + "\n")
     with serving(
-        "--demo", "--users-file", directory / "users", "--http-tls-cert", cert, "--http-tls-key", key
+        *BRIEF_DEMO, "--users-file", directory / "users", "--http-tls-cert", cert, "--http-tls-key", key
     ) as server:
         server.cert, server.key, server.token, server.url = cert, key, token, f"https://localhost:{server.http}"
         yield server

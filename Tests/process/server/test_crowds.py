@@ -110,7 +110,7 @@ def test_few_descriptors():
         resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
         os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
 
-    with serving("--demo", preexec_fn=restrict) as server:
+    with serving(*BRIEF_DEMO, preexec_fn=restrict) as server:
         clients = [
             connect(server, b"" if number % 64 else request("/dump/ALL/ALL/json")) for number in range(2 * files)
         ]

@@ -46,14 +46,6 @@ def test_cluster():
         check_rejection(cluster.front, port, node="ingest-1")
 
 
-def test_the_past_of_the_demo_has_incidents():
-    with serving("--http-hostname", "127.0.0.1", "--demo", ready_seconds=100) as server:
-        equal("the source", server.json("/setup/json")["source"], "demo")
-        kinds = {one["kind"] for one in server.json("/incidents/json")["incidents"]}
-        check("its faults, and no outage", "link_down" in kinds and "collector_down" not in kinds, kinds)
-        equal("nor a gap", server.json("/history/flows/ALL/json?from=-5m")["gaps"], [])
-
-
 def doctor(server):
     command = [weir(), "doctor", "--server", f"http://127.0.0.1:{server.http}"]
     return " ".join(subprocess.run(command, capture_output=True, text=True, timeout=60, check=False).stdout.split())

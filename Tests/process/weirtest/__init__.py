@@ -35,6 +35,9 @@ CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / "
 SEED = int(os.environ.get("SEED", random.randrange(2**32)))
 # Exit status of a helper script whose only failure is an expired deadline, as with timeout(1).
 TIMEOUT_STATUS = 124
+# For tests that only need live traffic. Without a history, the demo simulates 45 seconds of the past instead of 15 minutes, which
+# saves about five CPU seconds.
+BRIEF_DEMO = ["--demo", "--history-memory", "0"]
 CRASH_SIGNALS = {signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV, signal.SIGTRAP}
 
 

@@ -1,11 +1,12 @@
 """The released versions, and where their programs and stored data are. See Tests/Releases/README.md."""
 
 import dataclasses
-import lzma
 import pathlib
+import shutil
 import subprocess
 
 from . import CACHE, ROOT, SHARED
+from .inputs import unpacked
 
 
 @dataclasses.dataclass(frozen=True)
@@ -32,7 +33,7 @@ class Release:
 
     def unpack(self, directory: pathlib.Path | str) -> pathlib.Path:
         program = pathlib.Path(directory, f"weir-{self.name}")
-        program.write_bytes(lzma.decompress(self.archive.read_bytes()))
+        shutil.copyfile(unpacked(self.archive), program)
         program.chmod(0o755)
         return program
 

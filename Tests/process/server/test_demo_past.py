@@ -1,0 +1,49 @@
+"""The simulated past with which `weir serve --demo` starts. It takes seconds, so one server has all checks."""
+
+import statistics
+
+import pytest
+from weirtest import check, equal, serving
+
+
+def check_incidents(server):
+    found = server.json("/incidents/json?severity=warning")["incidents"]
+    kinds = [one["kind"] for one in found]
+    summaries = [one["summary"] for one in found]
+    check("one incident for each fault", kinds == ["errors", "saturation", "link_down", "silent_loss"], summaries)
+    kinds = {one["kind"] for one in server.json("/incidents/json")["incidents"]}
+    check("its faults, and no outage", "link_down" in kinds and "collector_down" not in kinds, kinds)
+
+
+def check_history(server):
+    status = server.json("/history/json")
+    check("a quarter of an hour", status["to"] - status["from"] >= 900_000, status)
+    edge = server.json("/history/flows/ALL/json?keys=link:inputifindex&aggMode=core&from=-15m&to=-14m")["flows"]
+    check("with links", edge and all(None not in flow["points"] for flow in edge), edge)
+    equal("without a gap", server.json("/history/flows/ALL/json?from=-5m")["gaps"], [])
+
+
+def check_drops_are_blamed_on_the_flows_of_their_time(server):
+    verdicts = [
+        server.json(f"/fabric/verdict/json?source=host{host}&destination=host1&from=-15m") for host in range(2, 17)
+    ]
+    links = [server.json(f"/fabric/link/json?agent=10.0.1.1&ifindex=1&from=-{span}") for span in ("15m", "1h")]
+    shorter, longer = ([(one["from"], one["to"], one["flows"]) for one in link["findings"]] for link in links)
+    check("the port has the same burst in each range", shorter and shorter == longer, links)
+    drops = [
+        one
+        for verdict in verdicts
+        for one in verdict["forward"]["findings"]
+        if one.get("reason") == "no_buffer_space" and "flows" in one
+    ]
+    # The burst has many senders, so a steady flow can be larger than each.
+    equal("most flows", {statistics.mode(flow["destinationPort"] for flow in one["flows"]) for one in drops}, {4000})
+
+
+@pytest.mark.timeout(300)
+def test_past():
+    with serving("--http-hostname", "127.0.0.1", "--demo", ready_seconds=100) as server:
+        check_incidents(server)
+        check_history(server)
+        check_drops_are_blamed_on_the_flows_of_their_time(server)
+        equal("the source", server.json("/setup/json")["source"], "demo")
