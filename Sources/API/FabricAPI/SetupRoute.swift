@@ -53,7 +53,7 @@ package enum SetupRoute {
             let datagrams = JSONValue.members([
                 "received": .number(Double(ingest.datagramsReceived)),
                 "rejected": .number(Double(ingest.admission.rejected)),
-                "droppedByKernel": .number(Double(ingest.droppedByKernel)),
+                "droppedByKernel": ingest.countsKernelDrops ? .number(Double(ingest.droppedByKernel)) : nil,
             ])
             let topology = JSONValue.members([
                 "links": report.survey.coverage,

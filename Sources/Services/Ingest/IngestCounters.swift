@@ -11,6 +11,7 @@ package final class IngestCounters: Sendable {
     private let bytesReceived = Atomic<UInt64>(0)
     private let datagramsTruncated = Atomic<UInt64>(0)
     private let droppedByKernel = Atomic<UInt64>(0)
+    private let countsKernelDrops = Atomic<Bool>(true)
     private let receiveErrors = Atomic<UInt64>(0)
     private let framesRead = Atomic<UInt64>(0)
     private let socket = Mutex<SFlowListener?>(nil)
@@ -32,6 +33,8 @@ package final class IngestCounters: Sendable {
         package let datagramsTruncated: UInt64
         /// Datagrams dropped because the socket's receive buffer was full.
         package let droppedByKernel: UInt64
+        /// False if the kernel does not report its drops. `droppedByKernel` then stays 0, and must not be shown.
+        package let countsKernelDrops: Bool
         package let receiveErrors: UInt64
         /// Frames read from a capture, whatever their contents.
         package let framesRead: UInt64
@@ -39,12 +42,13 @@ package final class IngestCounters: Sendable {
 
         package init(
             datagramsReceived: UInt64, bytesReceived: UInt64, datagramsTruncated: UInt64, droppedByKernel: UInt64,
-            receiveErrors: UInt64, framesRead: UInt64 = 0, admission: Admission
+            countsKernelDrops: Bool = true, receiveErrors: UInt64, framesRead: UInt64 = 0, admission: Admission
         ) {
             self.datagramsReceived = datagramsReceived
             self.bytesReceived = bytesReceived
             self.datagramsTruncated = datagramsTruncated
             self.droppedByKernel = droppedByKernel
+            self.countsKernelDrops = countsKernelDrops
             self.receiveErrors = receiveErrors
             self.framesRead = framesRead
             self.admission = admission
@@ -57,6 +61,7 @@ package final class IngestCounters: Sendable {
             bytesReceived: bytesReceived.load(ordering: .relaxed),
             datagramsTruncated: datagramsTruncated.load(ordering: .relaxed),
             droppedByKernel: droppedByKernel.load(ordering: .relaxed),
+            countsKernelDrops: countsKernelDrops.load(ordering: .relaxed),
             receiveErrors: receiveErrors.load(ordering: .relaxed), framesRead: framesRead.load(ordering: .relaxed),
             admission: allowLists.admission)
     }
@@ -68,6 +73,7 @@ package final class IngestCounters: Sendable {
 
     func noteTruncated() { datagramsTruncated.wrappingAdd(1, ordering: .relaxed) }
     func noteKernelDrops(_ count: UInt32) { droppedByKernel.wrappingAdd(UInt64(count), ordering: .relaxed) }
+    func noteUncountedKernelDrops() { countsKernelDrops.store(false, ordering: .relaxed) }
     func noteFrames(_ count: Int) { framesRead.wrappingAdd(UInt64(count), ordering: .relaxed) }
     func noteReceiveError() { receiveErrors.wrappingAdd(1, ordering: .relaxed) }
 }

@@ -55,6 +55,7 @@ package final class UDPReceiver: DatagramSource, Sendable {
         listener = DatagramForwarder.Listener(address: configuration.address, port: port)
         receiveBufferBytes = sockets[0].receiveBufferBytes
         self.counters = counters
+        if !sockets.allSatisfy(\.countsDrops) { counters.noteUncountedKernelDrops() }
         forwarder = configuration.forwarder
         pool = ReceiveLoop.makePool(bytesMax: configuration.queueBytesMax)
     }

@@ -13,6 +13,8 @@ struct UDPSocket: Sendable {
     let receiveBufferBytes: Int
     /// False in sandboxes that emulate the kernel without receive timestamps.
     let hasTimestamps: Bool
+    /// False if the kernel lacks SO_RXQ_OVFL, as under QEMU's user-mode emulation.
+    let countsDrops: Bool
     let opened = ArrivalTimes.Clocks.read()
 
     /// - Parameters:
@@ -30,9 +32,7 @@ struct UDPSocket: Sendable {
         // Return regularly, so that the receiving thread can be stopped.
         var timeout = timeval(tv_sec: 0, tv_usec: 200_000)
         setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
-        guard csocket_count_drops(descriptor) == 0 else {
-            throw IngestError(description: "the kernel does not support counting dropped datagrams (SO_RXQ_OVFL)")
-        }
+        countsDrops = csocket_count_drops(descriptor) == 0
         hasTimestamps = csocket_enable_timestamps(descriptor) == 0
         let granted = csocket_set_receive_buffer(descriptor, Int32(clamping: receiveBufferBytes))
         try UDPSocket.bind(descriptor, family, address, port)

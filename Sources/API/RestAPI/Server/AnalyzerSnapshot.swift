@@ -64,7 +64,12 @@ package struct AnalyzerSnapshot: Sendable {
 
     private var datagramsArrived: UInt64 { ingest.datagramsReceived &+ ingest.admission.rejected }
 
-    package var figures: [Figure] { sflowFigures + eventFigures + httpFigures + processFigures }
+    /// Whether a figure or an entry of a stage has a value. Those without one are omitted, because 0 would look healthy.
+    private func isKnown(_ name: String) -> Bool {
+        ingest.countsKernelDrops || !["sFlowDatagramsDiscarded", "dropped_by_kernel"].contains(name)
+    }
+
+    package var figures: [Figure] { sflowFigures.filter { isKnown($0.name) } + eventFigures + httpFigures + processFigures }
 
     private var sflowFigures: [Figure] {
         [
@@ -137,17 +142,7 @@ package struct AnalyzerSnapshot: Sendable {
         let refusedByServer = http.refused.sorted { $0.key.label < $1.key.label }
             .map { (name: "refused.\($0.key.label)", value: UInt64(clamping: $0.value)) }
         return [
-            (
-                "ingest",
-                [
-                    ("received", datagramsArrived), ("passed_on", ingest.datagramsReceived),
-                    ("refused.\(Admission.Reason.source.rawValue)", ingest.admission.rejectedBySource),
-                    ("refused.\(Admission.Reason.agent.rawValue)", ingest.admission.rejectedByAgent),
-                    ("refused.\(Admission.Reason.loop.rawValue)", ingest.admission.rejectedAsLoop),
-                    ("dropped_by_kernel", ingest.droppedByKernel), ("truncated", ingest.datagramsTruncated),
-                    ("receive_errors", ingest.receiveErrors), ("frames_read", ingest.framesRead),
-                ]
-            ),
+            ("ingest", ingestStage.filter { isKnown($0.name) }),
             (
                 "shards",
                 [
@@ -167,6 +162,17 @@ package struct AnalyzerSnapshot: Sendable {
             ("memory", [("agents_dropped", dropped.agents), ("flows_dropped", dropped.flows)]),
             ("unknown_formats", unknownFormats(shards)),
             ("http", refusedByServer), ("export", exportStage), ("collectors", collectorStage),
+        ]
+    }
+
+    private var ingestStage: [(name: String, value: UInt64)] {
+        [
+            ("received", datagramsArrived), ("passed_on", ingest.datagramsReceived),
+            ("refused.\(Admission.Reason.source.rawValue)", ingest.admission.rejectedBySource),
+            ("refused.\(Admission.Reason.agent.rawValue)", ingest.admission.rejectedByAgent),
+            ("refused.\(Admission.Reason.loop.rawValue)", ingest.admission.rejectedAsLoop),
+            ("dropped_by_kernel", ingest.droppedByKernel), ("truncated", ingest.datagramsTruncated),
+            ("receive_errors", ingest.receiveErrors), ("frames_read", ingest.framesRead),
         ]
     }
 

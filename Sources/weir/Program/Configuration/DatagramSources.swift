@@ -57,6 +57,9 @@ struct DatagramSources {
                 "The UDP receive buffer is smaller than requested; raise net.core.rmem_max",
                 metadata: ["granted": "\(receiver.receiveBufferBytes)", "requested": "\(settings.sflowRcvbuf)"])
         }
+        if !counters.snapshot.countsKernelDrops {
+            logger.warning("The kernel lacks SO_RXQ_OVFL, so datagrams that it drops are not counted; check them with weir doctor")
+        }
         counters.listener = SFlowListener(addresses: localAddresses(boundTo: configuration.address), port: receiver.port)
         logger.notice("Listening, sFlow port \(receiver.port)")
         return (receiver, "\(receiver.port)")
