@@ -1,11 +1,12 @@
 """The released versions, and where their programs and stored data are. See Tests/Releases/README.md."""
 
 import dataclasses
-import lzma
 import pathlib
+import shutil
 import subprocess
 
 from . import CACHE, ROOT, SHARED
+from .inputs import unpacked
 
 
 @dataclasses.dataclass(frozen=True)
@@ -32,7 +33,7 @@ class Release:
 
     def unpack(self, directory: pathlib.Path | str) -> pathlib.Path:
         program = pathlib.Path(directory, f"weir-{self.name}")
-        program.write_bytes(lzma.decompress(self.archive.read_bytes()))
+        shutil.copyfile(unpacked(self.archive), program)
         program.chmod(0o755)
         return program
 
@@ -44,6 +45,7 @@ RELEASES = [
     Release("r3-fbdcd78", (0, 2), "fbdcd78b3688a4184c5d6500491eb2dea8f2acb1"),
     Release("r4-65261cb", (0, 3), "65261cb269db7a36d41685437d05f20b9a89c500"),
     Release("r5-1c280fe", (0, 4), "1c280fe9327178556a407a038581ff4852049211"),
+    Release("r6-6714770", (0, 5), "67147702b619d7b393bf0efc6c9c451996529680"),
 ]
 SHALLOW_CLONE = "a shallow clone cannot build the released programs: run git fetch --unshallow"
 
