@@ -57,6 +57,24 @@ import Testing
         #expect(steps.last == Self.start + 104 * Self.second)
     }
 
+    /// An agent's polls may reach several ingest nodes in turn, so any difference between them changes its rates.
+    @Test(arguments: [1, -70, 70, -900] as [Int64]) func aFollowerIgnoresAStepOfItsMachine(by seconds: Int64) {
+        var time = SteadyTime()
+        time.follow(leader: Self.start, uncertainty: 1_000_000, machine: Self.start)
+        let steps = Self.run(&time, from: 0, seconds: 5) { Self.start + ($0 + ($0 > 0 ? seconds : 0)) * Self.second }
+        #expect(steps.most == Self.second && steps.least == Self.second)
+    }
+
+    @Test func aPreciseReadingCorrectsASlowOne() {
+        var time = SteadyTime()
+        let (wrong, slow) = (Self.start - 120 * Self.second, Self.second / 10)
+        time.follow(leader: Self.start + slow, uncertainty: slow, machine: wrong)
+        time.follow(leader: Self.start, uncertainty: 0, machine: wrong)
+        time.follow(leader: Self.start - slow, uncertainty: slow, machine: wrong)
+        #expect(
+            Self.run(&time, from: 0, seconds: 10) { wrong + $0 * Self.second }.last == Self.start + 10 * Self.second)
+    }
+
     /// A reading that took long says little.
     @Test func uncertaintyIsNoDifference() {
         var time = SteadyTime()

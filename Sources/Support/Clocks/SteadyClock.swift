@@ -20,8 +20,8 @@ package struct SteadyTime: Sendable {
     private var offset: Int64?
     /// The same of the leader's clock; nil while the machine's clock is right.
     private var leader: Int64?
-    /// The latest reading of that, also if the machine's clock agreed; nil unless this node follows.
-    private var lastReading: Int64?
+    /// The same of the machine's clock at the latest reading of the leader's; nil unless this node follows.
+    private var comparedMachine: Int64?
     private var hasFollowed = false
     private var last: Int64 = 0
 
@@ -32,9 +32,11 @@ package struct SteadyTime: Sendable {
     ///   - steady: time since the machine's start.
     ///   - machine: the machine's clock.
     package mutating func now(steady: Int64, machine: Int64) -> Int64 {
-        // A follower jumps only with its leader. If it jumped back until the next reading, workers would take that for
-        // a step of the cluster's time, and replace the history of those seconds.
-        if leader == nil, let offset, abs(machine - steady - offset) >= SteadyTime.jump { leader = lastReading }
+        // A follower ignores a step of its machine's clock. If it followed that until the next reading, the polls of
+        // an agent that reach several nodes would have wrong intervals, and a jump back would replace history.
+        if leader == nil, let comparedMachine, abs(machine - steady - comparedMachine) > SteadyTime.tolerance {
+            leader = comparedMachine
+        }
         let wanted = leader ?? machine - steady
         let known = offset ?? wanted
         let most = max(0, steady - last) / SteadyTime.slewParts
@@ -50,22 +52,22 @@ package struct SteadyTime: Sendable {
     ///   - uncertainty: largest error of that.
     ///   - machine: the same difference of the machine's clock.
     package mutating func follow(leader: Int64, uncertainty: Int64, machine: Int64) {
-        let tolerance = uncertainty + SteadyTime.tolerance
-        if abs(leader - machine) <= tolerance {
+        if abs(leader - machine) <= uncertainty + SteadyTime.tolerance {
             self.leader = nil
-        } else if self.leader.map({ abs(leader - $0) > tolerance }) ?? true {
-            self.leader = leader
+        } else {
+            // The smallest change that fits the reading: precise ones correct the estimate, and slow ones leave it.
+            self.leader = min(max(self.leader ?? leader, leader - uncertainty), leader + uncertainty)
         }
         // Nothing has been stamped before the first time.
         if !hasFollowed { offset = self.leader ?? machine }
         hasFollowed = true
-        lastReading = leader
+        comparedMachine = machine
     }
 
     /// Called when this node leads.
     package mutating func lead() {
         leader = nil
-        lastReading = nil
+        comparedMachine = nil
         hasFollowed = true
     }
 }
