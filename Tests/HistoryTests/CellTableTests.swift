@@ -142,6 +142,30 @@ import Vectors
         }
     }
 
+    /// The keys of these cells would take 2 GB if they were packed.
+    @Test func compactionSharesTheTextsOfCells() {
+        let table = CellTable(.rate, keyCount: 2, hasOrigins: false)
+        let texts = (0..<200).map { [UInt8](repeating: UInt8($0), count: 100_000) }
+        let used = texts.map { table.codes.code(of: $0.span.bytes) }.suffix(100)
+        let columns = [
+            used.flatMap { repeatElement($0, count: 100) }, Vector(repeatElement(used, count: 100).joined()),
+        ]
+        _ = table.cells(KeyColumns(columns: columns, rowCount: 10_000), nil, inserts: true)
+        table.compactDictionaries()
+        #expect(table.count == 10_000 && (20_000_000..<20_100_000).contains(table.dictionaryBytes))
+        let recoded = texts.suffix(100).map { table.codes.code(of: $0.span.bytes) }
+        #expect(Vector(table.keyColumns[1].prefix(100)) == recoded && table.dictionaryBytes < 20_100_000)
+    }
+
+    @Test func anAddressRetainsOneCodeWhenPrefixesBecomeFree() {
+        let codes = ValueCodes()
+        let addresses = (0...UInt32(ValueCodes.prefixCountMax)).map { [0x50, UInt8($0 >> 8), UInt8($0 & 255), 1, 2] }
+        let all = addresses.map { codes.code(of: $0.span.bytes) }
+        let retained = codes.retain([Vector(all.suffix(2))])[0]
+        #expect(retained == addresses.suffix(2).map { codes.code(of: $0.span.bytes) })
+        #expect(codes.byteCount < 2_000)
+    }
+
     @Test func aFilterThatMatchesNothingStaysWithinTheLimit() throws {
         let history = RecordedHistory()
         for number in 1...UInt32(1_000) {

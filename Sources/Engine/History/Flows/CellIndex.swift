@@ -6,6 +6,7 @@ internal import AgentRecords
 internal import Bytes
 internal import QueryScope
 internal import SFlow
+internal import Vectors
 internal import Wire
 
 struct CellOrigin: Equatable, Sendable, BitwiseCopyable {
@@ -43,9 +44,11 @@ struct CellIndex: Sendable {
     private var cells: [Cell] = []
     private var bytes: [UInt8] = []
     /// The hash table. At most half of its slots are used.
-    private var slots = [Slot](repeating: Slot(), count: 64)
+    private var slots = [Slot](repeating: Slot(), count: CellIndex.slotCountMin)
     /// Senders choose the keys, and must not be able to choose colliding ones.
     private let seed = UInt64.random(in: .min ... .max)
+
+    private static var slotCountMin: Int { 64 }
 
     var count: Int { cells.count }
     var keyBytes: Int { bytes.count }
@@ -152,6 +155,38 @@ struct CellIndex: Sendable {
         var slotCount = slots.count
         while slotCount < 2 * count { slotCount *= 2 }
         if slotCount > slots.count { resize(to: slotCount) }
+    }
+
+    mutating func reserve(keyBytes: Int) { bytes.reserveCapacity(keyBytes) }
+
+    /// Removes the other cells, without a copy of the keys. The cells retain their order.
+    /// - Returns: the new number of each retained cell, by its former one.
+    mutating func retain(_ isRetained: [Bool]) -> Vector {
+        var numbers = Vector(zeros: count)
+        var retainedCount = 0
+        var end = 0
+        for number in cells.indices where isRetained[number] {
+            let cell = cells[number]
+            // Both ranges are within the array, and `copyMemory` allows them to overlap.
+            unsafe bytes.withUnsafeMutableBytes { all in
+                let target = unsafe UnsafeMutableRawBufferPointer(rebasing: all[end..<cell.range.upperBound])
+                unsafe target.copyMemory(from: UnsafeRawBufferPointer(rebasing: all[cell.range]))
+            }
+            cells[retainedCount] = Cell(origin: cell.origin, start: Int32(end), count: cell.count)
+            numbers[number] = UInt32(retainedCount)
+            retainedCount += 1
+            end += Int(cell.count)
+        }
+        cells.removeLast(count - retainedCount)
+        bytes.removeLast(keyBytes - end)
+        for slot in slots.indices where slots[slot].number >= 0 {
+            let former = Int(slots[slot].number)
+            slots[slot].number = isRetained[former] ? Int32(numbers[former]) : -1
+        }
+        var slotCount = Self.slotCountMin
+        while slotCount < 2 * count { slotCount *= 2 }
+        resize(to: slotCount)
+        return numbers
     }
 
     private mutating func resize(to slotCount: Int) {

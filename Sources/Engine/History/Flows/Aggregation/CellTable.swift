@@ -37,7 +37,7 @@ extension OriginColumns {
 
 /// Unchecked Sendable, and safe: it has one owner at a time, which is its scan and then ``RetainedTotals``.
 final class CellTable: @unchecked Sendable {
-    let codes = ValueCodes()
+    let codes: ValueCodes
     let keyCount: Int
     /// Whether cells with the same key can differ in their origin.
     let hasOrigins: Bool
@@ -57,6 +57,7 @@ final class CellTable: @unchecked Sendable {
     init(_ function: ValueFunction, keyCount: Int, hasOrigins: Bool, countMax: Int = FlowCells.countMax) {
         self.keyCount = keyCount
         self.hasOrigins = hasOrigins
+        codes = ValueCodes(bytesMax: Self.bytesMax(exporting: countMax))
         tallies = Tallies(function)
         summary = FlowCells(function, countMax: countMax)
         numbering = TupleNumbering(width: keyCount + (hasOrigins ? 2 : 0))
@@ -208,13 +209,20 @@ final class CellTable: @unchecked Sendable {
 
     /// Removes the codes and groups that no cell has. The cells retain their numbers.
     func compactDictionaries() {
-        var index = CellIndex()
-        for cell in 0..<count { _ = withBytes(cell) { index.insert($0, origin(cell)) } }
-        codes.removeAll()
-        groups = CellIndex()
-        _ = group(CellOrigin())
+        var columns = codes.retain(keyColumns)
+        if hasOrigins { columns += [compactGroups(), numbering.column(keyCount + 1)] }
+        let count = count
         numbering = TupleNumbering(width: numbering.width)
-        _ = cells(index, inserts: true)
+        _ = numbering.numbers(columns, count: count)
+    }
+
+    /// - Returns: the new group of each cell.
+    private func compactGroups() -> Vector {
+        let former = groupOfCell
+        var isUsed = [Bool](repeating: false, count: groups.count)
+        isUsed[Int(OriginCode.anywhere.group)] = true
+        for group in former { isUsed[Int(group)] = true }
+        return groups.retain(isUsed).gathered(former)
     }
 
     func compactLargeDictionaries() { if dictionaryBytes > bytesMax / 4 { compactDictionaries() } }

@@ -8,6 +8,7 @@ internal import Vectors
 final class ValueCodes {
     private var prefixes = CellIndex(), others = CellIndex()
     private var scratch = Buffer()
+    private let bytesMax: Int
     /// Changes whenever the codes become invalid.
     private(set) var generation = 0
 
@@ -17,15 +18,45 @@ final class ValueCodes {
     static var firstNumber: UInt32 { 1 << 16 }
     private static var firstAddress: UInt32 { 2 << 16 }
     private static var firstOther: UInt32 { 1 << 31 }
+    /// Texts are small up to one part in so many of the limit.
+    private static var smallShare: Int { 16 }
     /// Further addresses are stored like texts.
     static let prefixCountMax = Int(firstOther - firstAddress) >> 16
 
-    var byteCount: Int { prefixes.byteCount + others.byteCount }
+    /// Includes the room that texts need to grow: a full array is copied to one of twice its size.
+    var byteCount: Int { prefixes.byteCount + 2 * others.byteCount }
 
-    func removeAll() {
-        prefixes = CellIndex()
-        others = CellIndex()
+    /// - Parameter bytesMax: the size that the dictionary may reach.
+    init(bytesMax: Int = 0) { self.bytesMax = bytesMax }
+
+    /// Removes all values but those of some columns, in place: a copy would double the memory of a full table.
+    /// - Returns: the columns with their new codes.
+    func retain(_ columns: [Vector]) -> [Vector] {
         generation += 1
+        let formerPrefixes = exchange(&prefixes, with: CellIndex())
+        // An address that was stored like a text may now get a prefix.
+        let recoded: [Vector] = columns.map { column in
+            column.map { former in
+                guard isAddress(former) else { return former }
+                scratch.removeAll()
+                append(former, prefixes: formerPrefixes, to: &scratch)
+                return scratch.withBytes(code)
+            }
+        }
+        var isUsed = [Bool](repeating: false, count: others.count)
+        for column in recoded {
+            for code in column where code >= Self.firstOther { isUsed[Int(code - Self.firstOther)] = true }
+        }
+        let numbers = others.retain(isUsed)
+        func renumber(_ code: UInt32) -> UInt32 {
+            code < Self.firstOther ? code : Self.firstOther | numbers[Int(code - Self.firstOther)]
+        }
+        return recoded.map { $0.map(renumber) }
+    }
+
+    private func isAddress(_ code: UInt32) -> Bool {
+        guard code >= Self.firstOther else { return code >= Self.firstAddress }
+        return others.withBytes(Int(code - Self.firstOther)) { PackedKey.isAddress($0) }
     }
 
     /// - Parameter component: packed; empty if it is absent.
@@ -35,6 +66,8 @@ final class ValueCodes {
             return first | UInt32(component.bigEndianWord(at: component.byteCount - 2) >> 48)
         }
         if let number = PackedKey.number(component), number <= UInt16.max { return Self.firstNumber | UInt32(number) }
+        // Large texts get all of their memory at once, because growing copies them.
+        if others.keyBytes > bytesMax / Self.smallShare { others.reserve(keyBytes: bytesMax / 2) }
         return Self.firstOther | UInt32(others.insert(component, CellOrigin()))
     }
 
@@ -78,7 +111,9 @@ final class ValueCodes {
     }
 
     /// Appends the packed component.
-    func append(_ code: UInt32, to key: inout Buffer) {
+    func append(_ code: UInt32, to key: inout Buffer) { append(code, prefixes: prefixes, to: &key) }
+
+    private func append(_ code: UInt32, prefixes: CellIndex, to key: inout Buffer) {
         if code >= Self.firstOther {
             others.withBytes(Int(code - Self.firstOther)) { key.append(bytes: $0) }
         } else if code >= Self.firstAddress {
