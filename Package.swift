@@ -452,7 +452,7 @@ let package = Package(
             name: "HistoryTests",
             dependencies: [
                 "AgentCoverage", "AgentRecords", "Bytes", "Capture", "CountingAnalysis", "CountingScans", "CZlib", "DataFiles", "DatagramBuilding",
-                "FlowLanguage", "History", "HistoryStorage", "HostLocation", "HostScans", "Labels", "NetworkModel", "NetworkTopology",
+                "Datagrams", "Definitions", "Facts", "FlowLanguage", "History", "HistoryStorage", "HostLocation", "HostScans", "Labels", "NetworkModel", "NetworkTopology",
                 "ObjectStorage", "PacketBuilding", "PacketCounting", "Packets", "Queries", "QueryScope", "RDMAScans", "SamplingScans",
                 "SeededRandom", "SFlow", "ShardEngine", "Vectors", "Wire", "Workloads", logging,
             ], swiftSettings: common),

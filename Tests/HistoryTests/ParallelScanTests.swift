@@ -2,6 +2,7 @@
 
 import Bytes
 import DatagramBuilding
+import Datagrams
 import FlowLanguage
 import PacketBuilding
 import QueryScope
@@ -65,6 +66,22 @@ extension RecordedHistory {
                 }
             }
         }
+    }
+
+    @Test func aJobDoesNotWaitForTheScansOfRequests() async throws {
+        let threads = ScanThreads(processMemoryMax: 1, cores: 1)
+        let (hasStarted, start) = AsyncStream.makeStream(of: Void.self)
+        let mayEnd = Datagrams.Semaphore()
+        async let request = threads.run(needsMemory: true) { _ in
+            start.finish()
+            return mayEnd.wait(atMost: .seconds(60))
+        }
+        for await _ in hasStarted {}
+        try await QueryClass.$current.withValue(.job) {
+            try await threads.run(needsMemory: true) { _ in mayEnd.signal() }
+        }
+        let wasRunning = try await request
+        #expect(wasRunning)
     }
 
     /// This much memory allows six scans.

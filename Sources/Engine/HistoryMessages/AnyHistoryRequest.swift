@@ -10,6 +10,8 @@ package import Wire
 /// A request of any type, as a message.
 package struct AnyHistoryRequest: WireCodable, Sendable {
     package let request: any HistoryRequest
+    /// Whether a background job waits for the response; see ``QueryClass``. Releases before 0.6 do not say so.
+    package let isForJob: Bool
 
     /// No request has this number.
     private static let archivePrefix: UInt8 = 90
@@ -17,12 +19,16 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
     private static let types: [any HistoryRequest.Type] =
         RequestTypes.history + RequestTypes.counting + RequestTypes.hosts + RequestTypes.sampling + RequestTypes.rdma
 
-    package init(_ request: any HistoryRequest) { self.request = request }
+    package init(_ request: any HistoryRequest) {
+        self.request = request
+        isForJob = QueryClass.current == .job
+    }
 
     package func encode(into writer: inout WireWriter) {
         if request is any AddressedToArchive { writer.write(byte: AnyHistoryRequest.archivePrefix) }
         writer.write(byte: type(of: request).number)
         request.encode(into: &writer)
+        writer.write(flag: isForJob, tag: .isForJob)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -33,5 +39,6 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
             throw reader.fault(.badValue)
         }
         request = try (isForArchive ? type.archiveRequestType : type).init(from: &reader)
+        isForJob = try reader.flag(tag: .isForJob)
     }
 }

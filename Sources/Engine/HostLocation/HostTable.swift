@@ -178,11 +178,13 @@ package struct HostTable: Sendable {
     }
 
     /// Where room is short, quiet hosts give way early.
-    package mutating func removeExpired(at now: Int64) {
+    /// - Parameter retentionStart: that of the history. Hosts that were last seen before it are removed too.
+    package mutating func removeExpired(at now: Int64, retentionStart: Int64 = 0) {
         let crowded = crowdedAgents
         crowdedAgents = []
         let removed = observations.removeAll {
-            now - $0.last > (crowded.contains($0.key.agent) ? HostObservation.pause : Self.retention)
+            let lifetime = crowded.contains($0.key.agent) ? HostObservation.pause : Self.retention
+            return now - $0.last > lifetime || $0.last < retentionStart
         }
         regroup(after: removed)
     }

@@ -23,6 +23,8 @@ package final class ScanThreads: Sendable {
 
     private let state = Mutex(State())
     private let slots = Semaphore()
+    /// A further slot, for background jobs only, so that long queries cannot keep the detectors from running.
+    private let jobSlot = Semaphore()
     /// Threads are lent only up to this total, so that new scans find a free slot.
     private let lendingLimit: Int
     /// Incremented to abort all scans.
@@ -30,6 +32,8 @@ package final class ScanThreads: Sendable {
 
     /// From all coordinators together.
     private static let countMax = (QueryClass.allCases.count + 1) * HistoryCoordinator.queriesMax
+    /// Jobs are admitted even if other requests have reached that limit.
+    private static let jobCountMax = countMax + HistoryCoordinator.queriesMax
     private static let slotsMax = 16
     /// With the default history, the table of a scan takes up to 100 MB. Few scans fill it.
     private static let memoryPerScan = 256 << 20
@@ -44,6 +48,7 @@ package final class ScanThreads: Sendable {
         let slotCount = min(max(1, processMemoryMax / ScanThreads.memoryPerScan), ScanThreads.slotsMax)
         lendingLimit = min(cores, slotCount / 2)
         for _ in 0..<slotCount { slots.signal() }
+        jobSlot.signal()
     }
 
     /// Lends idle cores to running scans.
@@ -94,10 +99,10 @@ package final class ScanThreads: Sendable {
     ) async throws -> Response {
         // A replay waits for its step anyway, and a thread costs more than a small request.
         if !needsMemory, ReservedExecutor.ofStep != nil { return try body { false } }
+        let isForJob = QueryClass.current == .job
+        let countMax = isForJob ? ScanThreads.jobCountMax : ScanThreads.countMax
         let admitted = try state.withLock { state in
-            guard state.count < ScanThreads.countMax, !(needsMemory && state.isSuspended) else {
-                throw HistoryError.busy
-            }
+            guard state.count < countMax, !(needsMemory && state.isSuspended) else { throw HistoryError.busy }
             state.count += 1
             if needsMemory { state.largeCount += 1 }
             return generation.load(ordering: .relaxed)
@@ -117,10 +122,9 @@ package final class ScanThreads: Sendable {
             try await withCheckedThrowingContinuation { continuation in
                 startThread(named: "weir-scan") { [self] in
                     lowerThreadPriority()
-                    guard !needsMemory || takeSlot(unless: isCancelled) else {
-                        return continuation.resume(throwing: HistoryError.busy)
-                    }
-                    defer { if needsMemory { slots.signal() } }
+                    let slot = needsMemory ? takeSlot(isForJob: isForJob, unless: isCancelled) : nil
+                    guard slot != nil || !needsMemory else { return continuation.resume(throwing: HistoryError.busy) }
+                    defer { slot?.signal() }
                     continuation.resume(with: Result { try body(isCancelled) })
                 }
             }
@@ -133,10 +137,15 @@ package final class ScanThreads: Sendable {
         return response
     }
 
-    private func takeSlot(unless isCancelled: () -> Bool) -> Bool {
+    /// - Returns: the semaphore to signal after the scan; nil if no slot became free.
+    private func takeSlot(isForJob: Bool, unless isCancelled: () -> Bool) -> Datagrams.Semaphore? {
+        let usable = isForJob ? [jobSlot, slots] : [slots]
         let deadline = monotonicNow + ScanThreads.waitMax
-        while !isCancelled(), monotonicNow < deadline { if slots.wait(atMost: .milliseconds(50)) { return true } }
-        return false
+        while !isCancelled(), monotonicNow < deadline {
+            if let free = usable.first(where: { $0.wait(atMost: .zero) }) { return free }
+            if usable[0].wait(atMost: .milliseconds(50)) { return usable[0] }
+        }
+        return nil
     }
 
     /// Aborts the scans at the memory limit, and refuses new ones until ``resume()``: they could postpone eviction

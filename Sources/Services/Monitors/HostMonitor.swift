@@ -23,7 +23,7 @@ package actor HostMonitor {
         /// The end of the last read with each downsampling, and of the last one that left observations out.
         var lastRead: [Int: Int64] = [:]
         var lastTruncation = Int64.min
-        var lastExpiry: Int64 = 0
+        var nextExpiry: Int64 = 0
         var hasAllAgents = false
         /// Whether the last refresh was too expensive to repeat for each request.
         var isLarge = false
@@ -48,7 +48,8 @@ package actor HostMonitor {
     private static let backlog = 900 * second, exactBacklog = 300 * second
     /// Bounds the size of a response.
     private static let slice = (min: 5 * second, max: 25 * second)
-    private static let expiryPeriod = 300 * second
+    /// Hosts expire at this interval, but at least so many times in the retention period of the history.
+    private static let expiryPeriod = 300 * second, expiriesPerRetention: Int64 = 20
     /// Datagrams beyond a rate are downsampled: a sample per port every five seconds, but at least about 20,000 and at
     /// most 100,000 samples/s.
     private static let bytesPerSecond = (perPort: 48, min: 4 << 20, max: 24 << 20)
@@ -116,7 +117,8 @@ package actor HostMonitor {
         let task = Task.detached { [meter = CPUMeter.current] in
             await CPUMeter.$current.withValue(meter) {
                 _ = await self.fabric.current()
-                try? await self.refresh()
+                // The job shares this refresh, so it must not wait for other queries.
+                try? await QueryClass.$current.withValue(.job) { try await self.refresh() }
             }
         }
         await JobClock.machine.wait(for: task, atMost: Self.period)
@@ -183,10 +185,7 @@ package actor HostMonitor {
         let hasClockSteppedBack = end < (state.covered?.upperBound ?? 0) - Self.overlap
         if hasClockSteppedBack { clear() }
         updateAgents(from: await fabric.report.survey, at: end)
-        if end - state.lastExpiry >= Self.expiryPeriod {
-            state.table.removeExpired(at: end)
-            state.lastExpiry = end
-        }
+        if end >= state.nextExpiry { await removeExpired(at: end) }
         do {
             let known = state.table.observations.count
             try await readSamples(until: end)
@@ -202,6 +201,12 @@ package actor HostMonitor {
             throw JobError("failed to read the history: \(error)")
         }
         published = await queries.history.publish(primaryAddresses(at: end), after: published)
+    }
+
+    private func removeExpired(at now: Int64) async {
+        let retentionStart = min((try? await queries.history.retentionStart()) ?? 0, now)
+        state.table.removeExpired(at: now, retentionStart: retentionStart)
+        state.nextExpiry = now + min(Self.expiryPeriod, (now - retentionStart) / Self.expiriesPerRetention)
     }
 
     private func readSamples(until end: Int64) async throws {

@@ -9,7 +9,7 @@ from weirtest import *
 from weirtest.captures import simulated
 
 from history.test_directory import send, storage_is_up
-from history.test_flows import incompressible, replayed, totals
+from history.test_flows import incompressible, packet, replayed, totals
 
 CLONE_NEWNS = 0x20000
 DISK_BYTES = 8 << 20
@@ -132,3 +132,20 @@ def test_queries_do_not_evict_agents(directory):
         equal("no agent is evicted", set(server.json("/agents/json")), agents)
         check("nor anything else", not any("Memory limit reached" in line for line in server.errors), server.errors)
         wait_until("later queries succeed", lambda: server.ask("/history/flows/ALL/json").status == 200)
+
+
+def test_hosts_follow_the_retention_period(directory):
+    """One host falls silent after a minute, and the other continues for an hour."""
+
+    def sample(sequence, host):
+        return packet(sequence, source=host).replace(bytes.fromhex("020000000002"), bytes([2, 0, 0, 0, 0, host]))
+
+    datagrams = [
+        (10 * n, "10.0.0.1", datagram("10.0.0.1", n, sample(n, 11 if n < 6 else 12), uptime=10_000 * n))
+        for n in range(1, 360)
+    ]
+    path = capture(directory / "a.pcap", datagrams)
+    for options, expected in [([], {"10.0.0.11", "10.0.0.12"}), (["--history-retention", "10m"], {"10.0.0.12"})]:
+        with replayed(path, *options) as server:
+            known = server.json("/fabric/names/json?address=10.0.0.11,10.0.0.12")["hosts"]
+            equal(f"the known hosts with {options}", set(known), expected)

@@ -45,6 +45,8 @@ enum Attribute: UInt32 {
     case milestone = 32
     /// The item is the ID of an archive, and the value its generation.
     case importedArchive = 33
+    /// The oldest time of the history, as read once a day. The item is `Item.source`. Unit: nanoseconds.
+    case oldestTime = 40
 
     /// After this time, a source has delivered all that it knows, so a further item is a change and not a late
     /// discovery. Unit: nanoseconds.

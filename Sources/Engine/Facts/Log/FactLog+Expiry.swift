@@ -26,6 +26,9 @@ extension FactLog {
         return log
     }
 
+    /// Removes only what the times before the horizon need of the hosts.
+    package func expiringHosts(before horizon: Int64) -> FactLog { expired(before: horizon, onlyHosts: true) }
+
     private init(_ milestone: Milestone, at time: Int64) {
         self.init()
         let series = Series(items: [milestone.rawValue: [Fact(since: time, value: "reached")]])

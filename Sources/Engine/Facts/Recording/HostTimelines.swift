@@ -12,9 +12,12 @@ protocol HostValue: Hashable, Sendable {
 struct HostTimelines<Value: HostValue>: Sendable {
     private let attribute: Attribute
     private var differing: [IPAddress: Dated<Value?>] = [:]
+    private var changed: ChangedHosts
+    /// The hosts that an earlier leader knew, and that are not in the current table yet.
+    private var unconfirmed: Set<IPAddress>
     /// When the first host was recorded.
     private var start: Int64?
-    /// When the hosts end that an earlier leader knew, and that have not been found again; `Int64.max` afterwards.
+    /// When the unconfirmed hosts end.
     private var confirmationDeadline: Int64?
 
     /// A host with little traffic is sampled this long after it has appeared.
@@ -29,14 +32,22 @@ struct HostTimelines<Value: HostValue>: Sendable {
                 differing[address] = facts.recorded.map { $0.flatMap(Value.init(fact:)) }
             }
         }
+        changed = ChangedHosts(differing.lazy.flatMap { host in host.value.changes.map { ($0.time, host.key) } })
+        unconfirmed = Set(differing.lazy.filter { $0.value.last != nil }.map(\.key))
     }
+
+    /// All hosts that can differ from the current table after a time.
+    func candidates(since time: Int64) -> Set<IPAddress> { changed.addresses(since: time).union(unconfirmed) }
+
+    func hasChanges(before time: Int64) -> Bool { changed.hasAny(before: time) }
 
     /// The hosts that differ from the current table at any time of an interval.
     func differences(during interval: Range<Int64>, from current: (IPAddress) -> Value?) -> [IPAddress: Dated<Value?>] {
         let settled = max(interval.lowerBound, (start ?? 0) + inferenceTime)
-        return differing.reduce(into: [:]) { found, host in
-            let timeline = host.value.clamped(to: settled..<max(settled, interval.upperBound))
-            if !timeline.isConstant || timeline.first != current(host.key) { found[host.key] = timeline }
+        let times = settled..<max(settled, interval.upperBound)
+        return candidates(since: settled).reduce(into: [:]) { found, address in
+            guard let timeline = differing[address]?.clamped(to: times) else { return }
+            if !timeline.isConstant || timeline.first != current(address) { found[address] = timeline }
         }
     }
 
@@ -44,31 +55,33 @@ struct HostTimelines<Value: HostValue>: Sendable {
         differing = differing.mapValues { $0.clamped(to: horizon..<Int64.max) }.filter {
             $0.value != Dated(current($0.key))
         }
+        changed.removeAll(before: horizon)
     }
 
     /// - Returns: the new facts.
     mutating func record(
-        _ changed: [IPAddress], from old: (IPAddress) -> Value?, to new: (IPAddress) -> Value?, at now: Int64
+        _ addresses: [IPAddress], from old: (IPAddress) -> Value?, to new: (IPAddress) -> Value?, at now: Int64
     ) -> FactLog {
         var added: [IPAddress: Series] = [:]
-        if start == nil, !changed.isEmpty {
+        if start == nil, !addresses.isEmpty {
             start = now
             added[.network] = Series(items: [Item.source: [Fact(since: now, value: "known")]])
         }
-        for address in Set(changed + takeUnconfirmed(at: now)) {
+        for address in Set(addresses + overdueHosts(at: now)) {
             let facts = change(address, from: old(address), to: new(address), at: now)
             if !facts.isEmpty { added[address.hostPartition, default: Series()].items["\(address)"] = facts }
         }
         return added.reduce(into: FactLog()) { $0.append($1.value.bytes, to: attribute.rawValue, of: $1.key) }
     }
 
-    private mutating func takeUnconfirmed(at now: Int64) -> [IPAddress] {
+    private mutating func overdueHosts(at now: Int64) -> [IPAddress] {
         let deadline = confirmationDeadline ?? now + Self.samplingDelay
-        confirmationDeadline = now < deadline ? deadline : .max
-        return now < deadline ? [] : Array(differing.keys)
+        confirmationDeadline = deadline
+        return now < deadline ? [] : Array(exchange(&unconfirmed, with: []))
     }
 
     private mutating func change(_ address: IPAddress, from old: Value?, to new: Value?, at now: Int64) -> [Fact] {
+        unconfirmed.remove(address)
         let isFirst = differing[address] == nil && old == nil
         let start = start ?? now
         // Such a host was probably there all along. Its fact has the oldest time, so that a correction follows it.
@@ -83,6 +96,7 @@ struct HostTimelines<Value: HostValue>: Sendable {
         let previous = timeline.changes.last { $0.time <= now + minute }?.time ?? 0
         let fact = Fact(since: max(estimate, previous + millisecond), value: new?.fact)
         timeline.set(new, from: fact.since)
+        changed.insert(address, at: fact.since)
         return isFirst ? [Fact(since: start, value: nil), fact] : [fact]
     }
 }

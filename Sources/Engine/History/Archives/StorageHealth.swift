@@ -27,6 +27,11 @@ extension HistoryCoordinator {
         return storageHealth(of: hosts, try await storageReports(of: hosts))
     }
 
+    /// The time before which the retention period hides the history on all hosts that respond; 0 without one.
+    package func retentionStart() async throws -> Int64 {
+        try await storageReports(of: hosts()).map(\.report.hiddenUntil).min() ?? 0
+    }
+
     func storageHealth(of hosts: [any HistoryHost], _ reports: StorageReports) -> StorageHealths {
         let haveAllResponded = !hosts.isEmpty && reports.count == hosts.count
         var result = StorageHealths()
@@ -81,6 +86,8 @@ struct StorageReport: Sendable {
     var isBucketShared = false
     /// nil from releases before 0.5.
     var installation: Installation?
+    /// The start of the retention period; 0 without one, and from releases before 0.6.
+    var hiddenUntil: Int64 = 0
 }
 
 struct StorageRequest: HistoryRequest {
@@ -97,6 +104,7 @@ struct StorageRequest: HistoryRequest {
         if let outages { context.store.record(outages: outages) }
         var report = StorageReport()
         report.installation = context.store.installation
+        report.hiddenUntil = context.store.state.withLock { $0.hiddenUntil }
         let (disk, directoryError) = context.store.state.withLock { ($0.disk, $0.directoryError) }
         if let disk { report.healths[.disk] = StorageHealth(error: disk.error) }
         if let directoryError { report.healths[.disk] = .failing(directoryError) }
@@ -133,6 +141,7 @@ extension StorageReport: WireCodable {
         writer.write(isBucketReadable)
         writer.write(installation, tag: .installation)
         writer.write(flag: isBucketShared, tag: .isBucketShared)
+        writer.write(hiddenUntil == 0 ? nil : hiddenUntil, tag: .retentionStart)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -146,5 +155,7 @@ extension StorageReport: WireCodable {
         isBucketReadable = try reader.value()
         installation = try reader.value(Installation.self, tag: .installation)
         isBucketShared = try reader.flag(tag: .isBucketShared)
+        hiddenUntil = try reader.value(Int64.self, tag: .retentionStart) ?? 0
+        guard hiddenUntil >= 0 else { throw reader.fault(.badValue) }
     }
 }

@@ -25,10 +25,8 @@ package actor FactMonitor {
         var pages = FactPages()
         var lastExchange: Int64 = 0
         var exchangeDuration: Duration = .zero
-        var lastCompaction: Int64?
-        /// The oldest time of the history when it was last read. A missing worker must not expire facts, so two
-        /// readings must agree.
-        var oldestTime: Int64 = 0
+        /// When the facts of hosts were last compared with the retention period, and the pause until the next time.
+        var hostExpiry: (time: Int64, pause: Int64) = (0, 0)
         /// The hosts whose names have been imported, and when archives were last looked for.
         var importedHosts: Set<String?> = []
         var lastImport: Int64 = 0
@@ -47,14 +45,14 @@ package actor FactMonitor {
     private let imports = Mutex(Import.pending)
     private var term = Term()
 
-    private static let second: Int64 = 1_000_000_000, day = 86_400 * second
+    private static let second: Int64 = 1_000_000_000
     private static let idlePause = 10 * second, importPause = 600 * second
     /// After a longer interruption, the leader may be unable to date a renaming; see `recentRenaming`.
     private static let interruptionMax: Int64 = 60 * second
     /// Each exchange makes the hosts write their journal, so a larger one is exchanged less often.
     private static let journalBytesPerSecond = 32 << 10
-    /// Facts outlast the history by this time, since a summary or a gap can begin before the oldest sample.
-    private static let expiryMargin = 2 * day
+    /// An expiry of hosts writes all facts again, so it happens hourly, or so many times in a shorter retention period.
+    private static let hostExpiryPause = 3_600 * second, hostExpiriesPerRetention: Int64 = 4
 
     package init(queries: QueryCoordinator, logger: Logger) {
         self.queries = queries
@@ -234,10 +232,8 @@ package actor FactMonitor {
     // MARK: Storing
 
     private func seal(at now: Int64) async {
-        let lastCompaction = term.lastCompaction ?? now
-        let isExpiryDue = abs(now - lastCompaction) >= Self.day
-        term.lastCompaction = isExpiryDue ? now : lastCompaction
-        let horizon = isExpiryDue ? await expiryHorizon() : 0
+        let horizon = await expiryHorizon(at: now)
+        let hostHorizon = await hostHorizon(at: now)
         var saved = FactLog()
         var unsaved = FactLog()
         withRecorder { recorder in
@@ -245,20 +241,41 @@ package actor FactMonitor {
             saved = recorder.log
         }
         term.pages.append(unsaved)
-        if isExpiryDue || term.pages.isJournalFull && saved.isNearLimit() {
-            compact(saved, horizon: horizon, at: now)
+        let needsCompaction = horizon != nil || term.pages.isJournalFull && saved.isNearLimit()
+        if needsCompaction || hostHorizon != nil {
+            var compacted = hostHorizon.map(saved.expiringHosts) ?? saved
+            if needsCompaction { compacted = compacted.compacted(horizon: horizon ?? 0, now: now) }
+            replace(saved, by: compacted, horizon: max(horizon ?? 0, hostHorizon ?? 0))
         } else if term.pages.isJournalFull {
             term.pages.replaceAll(by: saved)
         }
     }
 
-    private func expiryHorizon() async -> Int64 {
+    /// nil unless the daily expiry is due.
+    private func expiryHorizon(at now: Int64) async -> Int64? {
+        var isDue = false
+        withRecorder { isDue = $0.isExpiryDue(at: now) }
+        guard isDue else { return nil }
         let oldest = (try? await queries.history.oldestTime()) ?? 0
-        return max(0, min(oldest, Swift.exchange(&term.oldestTime, with: oldest)) - Self.expiryMargin)
+        var horizon: Int64?
+        withRecorder { horizon = $0.expiryHorizon(oldestTime: oldest, at: now) }
+        return horizon
     }
 
-    private func compact(_ saved: FactLog, horizon: Int64, at now: Int64) {
-        let compacted = saved.compacted(horizon: horizon, now: now)
+    /// The addresses of hosts may be personal data, so they follow the retention period without a margin.
+    /// - Returns: nil unless some are due to be deleted.
+    private func hostHorizon(at now: Int64) async -> Int64? {
+        guard abs(now - term.hostExpiry.time) >= term.hostExpiry.pause else { return nil }
+        let start = min((try? await queries.history.retentionStart()) ?? 0, now)
+        term.hostExpiry = (now, min(Self.hostExpiryPause, (now - start) / Self.hostExpiriesPerRetention))
+        guard loaded?.recorder.hasHostChanges(before: start) == true else { return nil }
+        guard let status = try? await queries.history.status() else { return nil }
+        // Hidden samples return if the clock was wrong.
+        let horizon = min(start, status.hiddenSince ?? start)
+        return loaded?.recorder.hasHostChanges(before: horizon) == true ? horizon : nil
+    }
+
+    private func replace(_ saved: FactLog, by compacted: FactLog, horizon: Int64) {
         term.pages.replaceAll(by: compacted)
         state.withLock { loaded in
             loaded?.recorder.replaceSaved(by: compacted, horizon: horizon)

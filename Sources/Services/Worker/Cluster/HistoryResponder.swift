@@ -14,7 +14,11 @@ struct HistoryResponder {
     func answer() async throws {
         guard let message: AnyHistoryRequest = try await stream.receive() else { return }
         try await withThrowingTaskGroup(of: Void.self) { [stream, host] group in
-            group.addTask { try await HistoryResponder.respond(to: message.request, from: host, on: stream) }
+            group.addTask {
+                try await QueryClass.$current.withValue(message.isForJob ? .job : .request) {
+                    try await HistoryResponder.respond(to: message.request, from: host, on: stream)
+                }
+            }
             group.addTask { _ = try await stream.receive() }
             defer { group.cancelAll() }
             try await group.next()
