@@ -4,6 +4,15 @@ internal import AgentCoverage
 internal import Bytes
 internal import Synchronization
 
+/// The step of one tier that is being rolled up.
+struct RollupStep {
+    var interval: Range<Int64> = 0..<0
+    /// The agents that are left, the next ones last.
+    var pending: [AgentPartition] = []
+    /// It is reset only by a readable step, so lasting damage delays a tier once.
+    var retry = ReadRetry(countMax: 6)
+}
+
 extension HistoryMaintenance {
     /// Bounds the time of one run when there is much to catch up with.
     private static let stepsPerRun = 16
@@ -22,6 +31,10 @@ extension HistoryMaintenance {
             let (metadata, isShort) = store.state.withLock {
                 ($0.metadata, $0.unrolledBytes(of: finer) > $0.bytesMax / 8)
             }
+            if !rollupSteps[tier].pending.isEmpty {
+                guard finishStep(of: tier, mayWait: !isShort, now: settled) else { return }
+                continue
+            }
             let limit = min(
                 isShort ? settled : settled - HistoryMaintenance.rollupDelay, metadata.rolledUntil[tier - 1])
             let done = metadata.rolledUntil[tier]
@@ -31,8 +44,9 @@ extension HistoryMaintenance {
             let from = min(max(done, extents.map(\.interval.lowerBound).min() ?? limit), limit)
             let end = endOfStep(from)
             let until = end <= limit ? end : isShort ? limit : min(from, max(endOfStep(done), end - step))
-            if from < until { rollUp(HistorySnapshot.Part(layer: finer, interval: from..<until)) }
-            store.state.withLock { $0.metadata.rolledUntil[tier] = until }
+            rollupSteps[tier].interval = min(from, until)..<until
+            if from < until { rollupSteps[tier].pending = nextPartitions().reversed() }
+            guard finishStep(of: tier, mayWait: !isShort, now: settled) else { return }
         }
     }
 
@@ -40,36 +54,51 @@ extension HistoryMaintenance {
         max(Self.partitionPortsMin, store.workingBytes / 2 / RollupTable.bytesPerPort)
     }
 
-    private func rollUp(_ part: HistorySnapshot.Part) {
+    private func nextPartitions() -> [AgentPartition] {
         // A partition that overflows is read again, so each one gets a fifth of spare room.
-        let partitionCount = 1 + exchange(&rolledPortCount, with: 0) / (partitionPortsMax / 5 * 4)
-        for partition in AgentPartition.all(count: partitionCount) {
-            partition.forEach { rollUp(part, of: $0) }
-        }
+        AgentPartition.all(count: 1 + exchange(&rolledPortCount, with: 0) / (partitionPortsMax / 5 * 4))
     }
 
-    /// - Returns: false if the partition has too many ports.
-    private func rollUp(_ part: HistorySnapshot.Part, of partition: AgentPartition) -> Bool {
-        guard let rollups = rollups(of: part, hashes: partition.hashes, mayFail: partition.canSplit) else {
-            return false
+    /// - Returns: false if the step waits for counters that could not be read.
+    private func finishStep(of tier: Int, mayWait: Bool, now: Int64) -> Bool {
+        if mayWait, rollupSteps[tier].retry.isWaiting(at: now) { return false }
+        let part = HistorySnapshot.Part(layer: Layer.ports.lowerBound + tier - 1, interval: rollupSteps[tier].interval)
+        let end = part.interval.upperBound
+        var isReadable = true
+        while let partition = rollupSteps[tier].pending.popLast() {
+            guard let (table, unreadable) = rollups(of: part, hashes: partition.hashes, mayFail: partition.canSplit)
+            else {
+                rollupSteps[tier].pending += partition.halves.reversed()
+                continue
+            }
+            if !unreadable.isEmpty { isReadable = false }
+            if !unreadable.isEmpty, mayWait, rollupSteps[tier].retry.postpone(periodEndingAt: end, now: now) {
+                rollupSteps[tier].pending.append(partition)
+                return false
+            }
+            write(table, to: part.layer + 1, arrival: end - 1)
+            rolledPortCount += table.count
         }
-        write(rollups, to: part.layer + 1, arrival: part.interval.upperBound - 1)
-        rolledPortCount += rollups.count
+        if isReadable { rollupSteps[tier].retry.reset() }
+        store.state.withLock { $0.metadata.rolledUntil[tier] = end }
         return true
     }
 
     /// - Parameter mayFail: whether to return nil if there are too many ports, instead of leaving some out.
-    private func rollups(of part: HistorySnapshot.Part, hashes: ClosedRange<UInt64>, mayFail: Bool) -> RollupTable? {
+    private func rollups(of part: HistorySnapshot.Part, hashes: ClosedRange<UInt64>, mayFail: Bool) -> (
+        table: RollupTable, unreadable: Intervals
+    )? {
         let (numberings, timeline) = store.state.withLock { ($0.profiles.numberings, $0.metadata.timeline) }
         let offset = timeline.span(at: part.interval.lowerBound).offset
         var table = RollupTable(countMax: partitionPortsMax, numberings: numberings, offset: offset)
         var hasFailed = false
         let snapshot = HistorySnapshot(store, inStoredTime: true)
-        _ = snapshot.readPorts([part], agents: nil, hashRange: hashes, isCancelled: { hasFailed }) { columns, _ in
+        let unreadable = snapshot.readPorts([part], agents: nil, hashRange: hashes, isCancelled: { hasFailed }) {
+            columns, _ in
             table.add(columns)
             hasFailed = mayFail && table.hasOmittedPorts
         }
-        return hasFailed ? nil : table
+        return hasFailed ? nil : (table, unreadable)
     }
 
     private func write(_ rollups: RollupTable, to layer: Int, arrival: Int64) {

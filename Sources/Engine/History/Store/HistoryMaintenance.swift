@@ -12,6 +12,8 @@ package final class HistoryMaintenance {
     private var lastAgeCheck: Int64 = 0
     /// The number of ports in the latest rollup.
     var rolledPortCount = 0
+    /// By tier.
+    var rollupSteps = Layer.portSteps.map { _ in RollupStep() }
 
     /// Datagrams from other ingest nodes may be this much older than the newest one.
     private static let lateness = 3 * second

@@ -37,8 +37,7 @@ package struct Summarizer: Sendable {
     var rowsMin = 2_048
     /// Hourly summaries get a third of the directory, for a year.
     var hoursPerDirectory = 3 * 366 * 24
-    /// The start of the part that could not be read completely, and when it gets its second attempt.
-    private var retry: (start: Int64, time: Int64)?
+    private var retry = ReadRetry(countMax: 1)
 
     /// Bounds the memory of making a summary, at about 40 MB, and the time of a query.
     private static let rowsMax = 32_768
@@ -56,7 +55,6 @@ package struct Summarizer: Sendable {
     private static let samplesPerRowMax = 512
     /// No datagram is recorded later than this.
     private static let delay = RecordingClock.latenessMax + 10 * second
-    private static let retryDelay = 300 * second
 
     package init(_ store: HistoryStore, threads: any ParallelWork = SerialWork()) {
         self.store = store
@@ -80,7 +78,7 @@ package struct Summarizer: Sendable {
             let period = start..<tier.end(ofStored: start, in: metadata.timeline)
             let isComplete = period.upperBound <= settled
             let from = draft.flatMap { $0.period == period ? $0.until : nil } ?? start
-            if let retry, retry.start == from, seen.upperBound < retry.time { return false }
+            if retry.isWaiting(at: seen.upperBound) { return false }
             let part = from..<(isComplete ? period.upperBound : max(from, aligned))
             if !isComplete {
                 guard mayHavePart else { continue }
@@ -125,14 +123,10 @@ package struct Summarizer: Sendable {
                 for reading in readings { draft?.add(reading.table) }
                 break
             }
-            // An error of the disk may be transient, and the summary is final. A backlog does not wait.
-            let now = store.newest
-            if retry?.start != part.lowerBound, now - period.upperBound < SummaryTier.hourly.period {
-                retry = (part.lowerBound, now + Self.retryDelay)
-                return
-            }
+            if retry.postpone(periodEndingAt: period.upperBound, now: store.newest) { return }
             times = readable
         }
+        retry.reset()
         draft?.times.formUnion(times)
         draft?.until = part.upperBound
         guard part.upperBound == period.upperBound, var finished = draft.take() else { return }

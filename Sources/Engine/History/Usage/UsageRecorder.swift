@@ -10,6 +10,8 @@ struct UsageRecorder {
     /// The stored times of the hour in progress, and the agents that are left.
     private var interval: Range<Int64> = 0..<0
     private var pending: [AgentPartition] = []
+    /// Queries read the polls meanwhile, so waiting for half an hour loses nothing.
+    private var retry = ReadRetry(countMax: 6)
 
     /// In a small fabric these are hours: more than the rollups advance in one run.
     private static let partitionsPerRun = 2
@@ -22,13 +24,20 @@ struct UsageRecorder {
     private var store: HistoryStore { recorder.store }
 
     mutating func run(until settled: Int64) {
+        guard !retry.isWaiting(at: settled) else { return }
         for _ in 0..<UsageRecorder.partitionsPerRun {
             if pending.isEmpty {
                 beginHour(endingBy: settled - HistorySnapshot.pollingMax - HistoryMaintenance.rollupDelay)
             }
-            guard let partition = pending.popLast() else { return }
-            record(partition)
-            if pending.isEmpty { advance(to: interval.upperBound) }
+            guard let partition = pending.last else { return }
+            let (hours, unreadable) = read(partition)
+            if !unreadable.isEmpty, retry.postpone(periodEndingAt: interval.upperBound, now: settled) { return }
+            // What remains unreadable lowers the coverage of its ports.
+            for (agent, ofAgent) in hours { write(ofAgent, of: agent) }
+            pending.removeLast()
+            guard pending.isEmpty else { continue }
+            retry.reset()
+            advance(to: interval.upperBound)
         }
     }
 
@@ -49,19 +58,22 @@ struct UsageRecorder {
         }
     }
 
-    private func record(_ partition: AgentPartition) {
+    private func read(_ partition: AgentPartition) -> (hours: [(IPAddress, [PortHour])], unreadable: Intervals) {
         let snapshot = HistorySnapshot(store, inStoredTime: true)
         let offset = snapshot.metadata.timeline.span(at: interval.lowerBound).offset
         let builder = PortHourBuilder(
             snapshot: snapshot, profiles: store.profiles.byAgent, numberings: store.profiles.numberings, offset: offset)
-        // What cannot be read lowers the coverage of its ports.
-        _ = builder.build(interval, in: partition) { agent, hours in
-            for start in stride(from: 0, to: hours.count, by: UsageRecorder.hoursPerEntry) {
-                var payload = Buffer()
-                for hour in hours[start...].prefix(UsageRecorder.hoursPerEntry) { payload.append(hour) }
-                let entry = Entry(arrival: interval.upperBound - 1, agent: agent, payloadBytes: payload.count)
-                recorder.append(entry, to: Layer.usage) { output in payload.withBytes { output.put($0) } }
-            }
+        var hours: [(IPAddress, [PortHour])] = []
+        let unreadable = builder.build(interval, in: partition) { hours.append(($0, $1)) }
+        return (hours, unreadable)
+    }
+
+    private func write(_ hours: [PortHour], of agent: IPAddress) {
+        for start in stride(from: 0, to: hours.count, by: UsageRecorder.hoursPerEntry) {
+            var payload = Buffer()
+            for hour in hours[start...].prefix(UsageRecorder.hoursPerEntry) { payload.append(hour) }
+            let entry = Entry(arrival: interval.upperBound - 1, agent: agent, payloadBytes: payload.count)
+            recorder.append(entry, to: Layer.usage) { output in payload.withBytes { output.put($0) } }
         }
     }
 }
