@@ -76,6 +76,8 @@ package actor SNMPPoller {
     /// Those beyond `agentsMax`.
     private var rejected: Set<IPAddress> = []
     private var directory: DeviceDirectory = [:], nameCount = 0
+    /// Unit: nanoseconds since the Unix epoch.
+    private var readTimes: [IPAddress: Int64] = [:]
     /// Whether the names that the workers have from earlier leaders were taken over.
     private var hasAdopted = false
     /// Agents that are due, the most urgent last; those that are being polled; and those of them whose poll began in
@@ -133,6 +135,7 @@ package actor SNMPPoller {
         agents = [:]
         rejected = []
         directory = [:]
+        readTimes = [:]
         nameCount = 0
         queue = []
         hasAdopted = false
@@ -161,8 +164,10 @@ package actor SNMPPoller {
         }
     }
 
-    /// nil when polling is disabled.
-    package var names: DeviceDirectory? { configuration.client == nil ? nil : directory }
+    /// The names, and when the last poll that read those of each agent began; nil when polling is disabled.
+    package var names: (directory: DeviceDirectory, times: [IPAddress: Int64])? {
+        configuration.client == nil ? nil : (directory, readTimes)
+    }
 
     /// Evidence for topology discovery.
     package var devices: [PolledDevice] {
@@ -217,6 +222,7 @@ package actor SNMPPoller {
 
     private func remove(_ address: IPAddress) {
         agents[address] = nil
+        readTimes[address] = nil
         set(nil, of: address)
     }
 
@@ -295,6 +301,7 @@ package actor SNMPPoller {
         case .success(let read):
             agent.error = read.failure
             inventory = read
+            readTimes[address] = began
         case .failure(let error): agent.error = error.description
         }
         if let names = inventory?.names, directory[address] == nil || names != knownNames(of: address) {

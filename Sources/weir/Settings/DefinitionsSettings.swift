@@ -21,8 +21,13 @@ package final class DefinitionsKeys: Sendable {
     package let prune = SettingKey<Bool>(
         "prune", .boolean, default: false, for: [.definitions], scope: .commandLineOnly,
         help: "Also delete the definitions that the file lacks, except those of scripts and DDoS mitigation")
+    package let rulesFrom = SettingKey<String?>(
+        "from", .optional(.text), default: nil, for: [.definitions], scope: .commandLineOnly,
+        help: "Time from which the changed label rules apply, such as now, -7d or 2026-01-31T12:00:00Z")
     package let format = SettingKey<DocumentFormat>(
         "format", .choice, default: .yaml, for: [.definitions], scope: .commandLineOnly, help: "Format of an export")
 
-    var group: SettingGroup { SettingGroup("Definition files", definitionsAction, definitionsFile, prune, format) }
+    var group: SettingGroup {
+        SettingGroup("Definition files", definitionsAction, definitionsFile, prune, rulesFrom, format)
+    }
 }

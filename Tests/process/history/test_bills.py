@@ -3,8 +3,10 @@
 import csv
 import json
 import random
+import re
 
 import pytest
+from api.test_definition_files import apply, run
 from weirtest import capture, check, equal, wait_equal
 from weirtest.customers import LETTERS, MIDNIGHT, Customers, Port
 from weirtest.inputs import input_file
@@ -42,6 +44,8 @@ def test_bill(name):
         equal("its ports add up", sum(float(row["in.bytes"]) for row in ports), pytest.approx(float(bill["in.bytes"])))
         rates = sorted(float(row["in.p95"]) for row in table(server, "label.customer=acme&sum=true&step=5m"))
         equal("the percentile can be recomputed", rates[-1 - len(rates) // 20], float(bill["in.p95"]))
+        if name == "deleted":
+            equal("a deleted port is not missed", bill["warnings"], "")
         if name == "retired":
             equal("the retirement", server.ask("/inventory/switch/10.0.0.1/json", "DELETE").status, 204)
             wait_equal("takes effect", lambda: server.json("/labels/10.0.0.1/json"), {})
@@ -148,6 +152,59 @@ def test_times_of_rules():
         equal("a deletion leaves it too", gigabytes(server), corrected)
         server.ask("/label/acme/json?from=0", "DELETE")
         equal("unless it is a correction", gigabytes(server), {})
+
+
+def port_rule(port, customer):
+    return {"ports": [f"edge1:{port}"], "labels": {"customer": customer}}
+
+
+def test_an_apply_leaves_closed_bills():
+    with operation("unreachable") as server:
+        original = run(server, "export").stdout
+        takeover = json.dumps({"labels": {"hooli": port_rule("swp1", "hooli")}})
+        check("no effect is announced", "past" not in run(server, "diff", takeover, "--prune").stdout)
+        apply(server, takeover, "--prune")
+        equal("a new rule takes no past", gigabytes(server), {"acme": 2851})
+        equal("only the present", gigabytes(server, "groupBy=label.customer&labels=current"), {"hooli": 2851})
+        apply(server, original, "--prune")
+        equal("nor does the old file", gigabytes(server), {"acme": 2851})
+
+        addition = json.dumps({"labels": {"new": port_rule("swp20", "globex")}})
+        effect = "customer of edge1:swp20: (none) -> globex, from the oldest data to 2023-11-15T"
+        check("the comparison shows what is filled", effect in run(server, "diff", addition).stdout)
+        check("and so does the apply", effect in apply(server, addition))
+        equal("an unlabeled past is filled", sorted(gigabytes(server)), ["acme", "globex"])
+
+        handover = json.dumps({"labels": {"zeta": port_rule("swp1", "zeta")}})
+        start = "--from", "2023-11-15T04:00:00+01:00"
+        effect = "customer of edge1:swp1: acme -> zeta, from 2023-11-15T03:00:00.000Z"
+        check("--from is compared", effect in run(server, "diff", handover, *start).stdout)
+        apply(server, handover, *start)
+        bills = gigabytes(server)
+        equal("and divides the bill", bills["acme"] + bills["zeta"], pytest.approx(2851, abs=1))
+
+
+def test_warnings_name_the_repair():
+    with operation("unreachable") as server:
+
+        def request(method, path, rule=None):
+            response = server.ask(path, method, body=rule and json.dumps(rule))
+            equal(path, response.status, 204)
+            return re.findall(r"send (PUT|DELETE) (\S+?)\.? ", " ".join(response.headers.get_all("warning") or []))
+
+        wrong, right = port_rule("swp1", "hooli"), port_rule("swp20", "hooli")
+        [repair] = request("PUT", "/label/hooli/json", wrong)
+        equal("a single rule replaces the past", gigabytes(server), {"hooli": 2851})
+        equal("a correction warns too", request("PUT", "/label/hooli/json", right), [repair])
+        equal("the repair does not", request(*repair, right), [])
+        repaired = gigabytes(server)
+        equal("and restores the bill", (sorted(repaired), repaired["acme"]), (["acme", "hooli"], 2851))
+        [repair] = request("DELETE", "/label/hooli/json")
+        request(*repair)
+        equal("a deleted mistake", gigabytes(server), {"acme": 2851})
+        equal("the console's request", request("PUT", "/label/other/json?past=fill", wrong), [])
+        equal("changes no bill", gigabytes(server), {"acme": 2851})
+        equal("an invalid mode", server.ask("/label/other/json?past=x", "PUT", body=json.dumps(wrong)).status, 400)
 
 
 def test_a_new_rule_labels_a_deleted_port():

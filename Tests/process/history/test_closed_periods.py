@@ -60,6 +60,11 @@ class Audit:
             self.simulate(operations[2 * number - 2 : 2 * number] if number else [], pauses)
             if number in (2, 3):
                 network.change_rule()
+            if number == 3:
+                network.rename_rules()
+            if number == 4:
+                network.hand_over_by_new_rule()
+                network.add_wrong_rule()
             datagrams = [one for one in network.sent if one[0] >= downtime]
             network.sent.clear()
             with start(directory, datagrams) as server:
@@ -81,8 +86,11 @@ class Audit:
     def configure(self, server):
         server.json("/labels/json")
         for path, method, body in self.network.requests:
+            status = 200 if path.startswith("/definitions/") else 204
             wait_equal(
-                path, lambda request=(path, method), body=body: server.ask(*request, body=json.dumps(body)).status, 204
+                path,
+                lambda request=(path, method), body=body: server.ask(*request, body=json.dumps(body)).status,
+                status,
             )
         self.network.requests.clear()
 

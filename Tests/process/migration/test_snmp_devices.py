@@ -5,6 +5,7 @@ import itertools
 
 import pytest
 from weirtest import (
+    capture,
     check,
     counters_sample,
     datagram,
@@ -16,8 +17,10 @@ from weirtest import (
     wait_equal,
     wait_until,
 )
+from weirtest.captures import replay
 from weirtest.clusters import clustered
 from weirtest.inputs import input_file
+from weirtest.leaves import between
 
 from migration.snmp_agents import Device, agents, read_snmprec
 from migration.test_forwarding import packet, put
@@ -282,6 +285,39 @@ def test_labels_from_descriptions():
         send_udp(server.sflow, [counters(LEAF, 1, 1), counters(LEAF, 2, 2)])
         path = "/dump/ALL/ifname/json?label.provider=cogent"
         wait_equal("the port", lambda: [row["metricValue"] for row in server.json(path)], ["Te0/2"], 30)
+
+
+def test_late_names_date_from_the_reboot(directory):
+    """A spare switch has the customer's port at ifIndex 2, and SNMP responds after half an hour."""
+    rates = {"Te0/1": 1_000_000, "Te0/2": 3_000_000}
+
+    @contextlib.contextmanager
+    def recording(boot, ports):
+        datagrams = []
+        for number, uptime in enumerate(range(0, 1801, 30), 1):
+            records = [generic_interface(index, 10**9, uptime * rates[name], 0) for index, name in enumerate(ports, 1)]
+            samples = [counters_sample(number, 0, index, record) for index, record in enumerate(records, 1)]
+            datagrams.append((boot + uptime, LEAF, datagram(LEAF, number, *samples, uptime=1000 * uptime + 1)))
+        folders = "--data-dir", directory / "data", "--history-dir", directory / "history"
+        with serving(*replay(capture(directory / "a.pcap", datagrams), *folders, *SNMP)) as server:
+            server.wait_line("replayed ", 60)
+            yield server
+            equal("the server stops", server.terminate(60), 0)
+
+    def device(ports):
+        return {LEAF: Device({f"{IF_NAME}.{index}": name for index, name in enumerate(ports, 1)})}
+
+    def billed(server, start):
+        rows = server.json(f"/history/usage/ALL/json?groupBy=label.customer&{between(start, start + 1200)}")["rows"]
+        return [round(row["in"]["mean"] / 8e6) for row in rows]
+
+    with agents(PORT, device(rates)), recording(0, rates) as server:
+        put(server, "/label/acme", {"ports": ["Te0/1"], "labels": {"customer": "acme"}})
+        wait_equal("the first bill", lambda: billed(server, 300), [1], 30)
+    spare = list(reversed(rates))
+    with recording(2100, spare) as server, agents(PORT, device(spare)):
+        wait_equal("the bill since the reboot", lambda: billed(server, 2400), [1], 40)
+        equal("the earlier one", billed(server, 300), [1])
 
 
 def test_credentials_by_label(directory):

@@ -42,6 +42,7 @@ class Customers:
         self.random, self.polling, self.now = random, polling, MIDNIGHT
         self.numbers = itertools.count(1)
         self.owners = {letter: f"{letter}-corp" for letter in LETTERS}
+        self.rule_names = {letter: letter for letter in LETTERS}
         self.switches = [self.new_switch() for _ in range(3)]
         self.bytes = collections.Counter()
         self.sent, self.requests = [], []
@@ -158,7 +159,22 @@ class Customers:
     def change_rule(self):
         letter = self.random.choice(LETTERS)
         self.owners[letter] = f"{letter}-corp{next(self.numbers)}"
-        self.requests.append((f"/label/{letter}/json", "PUT", self.rule(letter)))
+        self.requests.append((f"/label/{self.rule_names[letter]}/json", "PUT", self.rule(letter)))
+
+    def rename_rules(self):
+        self.rule_names = {letter: f"rule{next(self.numbers)}" for letter in LETTERS}
+        document = {"labels": {name: self.rule(letter) for letter, name in self.rule_names.items()}}
+        self.requests.append(("/definitions/json?prune=true", "PUT", document))
+
+    def hand_over_by_new_rule(self):
+        self.owners[LETTERS[0]] = f"successor{next(self.numbers)}"
+        self.rename_rules()
+
+    def add_wrong_rule(self):
+        """It is added as in the console, and corrected at once."""
+        path = f"/label/wrong{next(self.numbers)}/json"
+        for query, ports in ("?past=fill", f"{LETTERS[0]}-*"), ("", "unused"):
+            self.requests.append((path + query, "PUT", {"ports": [ports], "labels": {"customer": "wrong"}}))
 
     OPERATIONS = (
         reassign_port,

@@ -88,6 +88,12 @@ private struct DefinitionResource: Sendable {
     /// nil for other kinds than label rules.
     private var ruleMonitor: LabelMonitor? { kind == .label ? configuration.labels : nil }
 
+    private func ruleChange(of request: RouteRequest) async throws -> RuleChange? {
+        guard let ruleMonitor else { return nil }
+        await ruleMonitor.loadFacts()
+        return try RuleChange(request, ruleMonitor, default: .replace)
+    }
+
     // MARK: Routes
 
     var list: Route {
@@ -144,9 +150,9 @@ private struct DefinitionResource: Sendable {
             {
                 return HTTPResponse(status: 204)
             }
-            let correction = try ruleMonitor?.correction(of: request)
+            let change = try await ruleChange(of: request)
             let response = try await service.change(.put(name: name, definition).by(request.caller.script))
-            try await ruleMonitor?.applyRules(named: [name], correction, for: request)
+            try await change?.finish(named: [name])
             return response
         }
     }
@@ -160,11 +166,11 @@ private struct DefinitionResource: Sendable {
         ) { request in
             var document = JSONObject()
             document.set(kind.member, try request.json(bytesMax: configuration.bytesMax(of: kind)))
-            let correction = try ruleMonitor?.correction(of: request)
+            let change = try await ruleChange(of: request)
             let response = try await answering {
                 try await service.apply(DefinitionDocument(json: .object(document)), by: request.caller.script)
             }
-            try await ruleMonitor?.applyRules(named: document[kind.member]?.object?.members.map(\.name) ?? [], correction, for: request)
+            try await change?.finish(named: document[kind.member]?.object?.members.map(\.name) ?? [])
             return response
         }
     }
@@ -174,9 +180,9 @@ private struct DefinitionResource: Sendable {
             .delete, named: named, summary: "Delete the \(kind.noun)", details: "Succeeds even if the definition does not exist.",
             queryParameters: timeParameters, answer: .nothing
         ) { request in
-            let correction = try ruleMonitor?.correction(of: request)
+            let change = try await ruleChange(of: request)
             let response = try await service.change(.delete(kind, name: request.parameter("name")))
-            try await ruleMonitor?.applyRules(named: [request.parameter("name")], correction, for: request)
+            try await change?.finish(named: [request.parameter("name")])
             return response
         }
     }
@@ -189,10 +195,7 @@ private struct DefinitionResource: Sendable {
         }
     }
 
-    private var timeParameters: [Route.Parameter] {
-        let from = Route.Parameter("from", "Corrects the past: the change applies from this time on (default: now).", example: "-7d")
-        return kind == .label ? [from] : []
-    }
+    private var timeParameters: [Route.Parameter] { kind == .label ? RuleChange.parameters : [] }
 
     private static let keepSecrets = Route.Parameter(
         "keepSecrets", "With `true`, a body without `url` retains the stored URL, and the key or password unless it has one.",

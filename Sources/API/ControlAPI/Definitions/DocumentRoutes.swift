@@ -5,6 +5,7 @@ internal import DataFiles
 internal import Definitions
 internal import HTTPRouter
 internal import JSON
+internal import Monitors
 internal import NetworkModel
 internal import NIOCore
 internal import QueryScope
@@ -33,8 +34,9 @@ struct DocumentRoutes: Sendable {
             .post, "/definitions/diff/json", needs: .read, group: Self.group,
             summary: "Compare a document with the definitions",
             details:
-                "Takes JSON or YAML, and changes nothing. Each of the `changes` has its `previous` and new `value`.",
-            queryParameters: [Self.prune], requestSchema: Self.schema, answer: .object,
+                "Takes JSON or YAML, and changes nothing. Each of the `changes` has its `previous` and new `value`. "
+                + "`past` lists the labels of earlier times that would change, if there are any.",
+            queryParameters: [Self.prune] + RuleChange.parameters, requestSchema: Self.schema, answer: .object,
             problems: [400: "invalid document"]
         ) { try await respond(to: $0, applies: false) }
         // The handler checks the role for each change.
@@ -42,7 +44,7 @@ struct DocumentRoutes: Sendable {
         let apply = Route(
             .put, "/definitions/json", needs: permission, group: Self.group, summary: "Apply a document of definitions",
             details: "Takes JSON or YAML, and makes all of its `changes` or none. Omitted secrets are retained.",
-            queryParameters: [Self.prune], requestSchema: Self.schema, answer: .object,
+            queryParameters: [Self.prune] + RuleChange.parameters, requestSchema: Self.schema, answer: .object,
             problems: [400: "invalid document", 403: "changes are not allowed", 507: "insufficient storage"]
         ) { try await respond(to: $0, applies: true) }
         return [export, diff, apply]
@@ -65,13 +67,24 @@ struct DocumentRoutes: Sendable {
                 throw HTTPProblem.badRequest(text.describe(error))
             }
         }
-        guard applies else { return response(try makePlan(await service.declared)) }
+        guard applies else { return try await compare(try makePlan(await service.declared), request) }
+        let ruleChange = try ruleChange(of: request)
         guard request.caller.script == nil else { throw HTTPProblem(403, "scripts change definitions one by one") }
         let plan = try await refusingInvalidChanges { try await service.apply(plan: makePlan) }
         audit(plan, request)
-        let rules = plan.changed.filter { $0.kind == .label }.map(\.name)
-        if !rules.isEmpty { try await configuration.labels?.applyRules(named: rules, nil, for: request) }
-        return response(plan)
+        if !plan.changedRules.isEmpty { try await ruleChange?.finish(named: plan.changedRules) }
+        return response(plan, ruleChange)
+    }
+
+    private func compare(_ plan: DefinitionPlan, _ request: RouteRequest) async throws -> HTTPResponse {
+        if !plan.changedRules.isEmpty { await configuration.labels?.loadFacts() }
+        let ruleChange = try ruleChange(of: request)
+        ruleChange?.warnAboutMistakes(in: plan.new.labelRules, changed: plan.changedRules)
+        return response(plan, ruleChange)
+    }
+
+    private func ruleChange(of request: RouteRequest) throws -> RuleChange? {
+        try configuration.labels.map { try RuleChange(request, $0, default: .fill) }
     }
 
     private func text(of request: RouteRequest) async throws -> DefinitionText {
@@ -112,13 +125,18 @@ struct DocumentRoutes: Sendable {
         }
     }
 
-    private func response(_ plan: DefinitionPlan) -> HTTPResponse {
+    private func response(_ plan: DefinitionPlan, _ ruleChange: RuleChange?) -> HTTPResponse {
         let changes = plan.changed.map { id in
             JSONValue.members([
                 "kind": .string(id.kind.name), "name": id.kind.isOnlyOne ? nil : .string(id.name),
                 "previous": plan.old.exported(id), "value": plan.new.exported(id),
             ])
         }
-        return .json(indent: 0) { $0.value(.members(["changes": .array(changes)])) }
+        let effects = ruleChange?.effects(of: plan.new.labelRules, changed: plan.changedRules)
+        return .json(indent: 0) { $0.value(.members(["changes": .array(changes), "past": effects])) }
     }
+}
+
+extension DefinitionPlan {
+    fileprivate var changedRules: [String] { changed.filter { $0.kind == .label }.map(\.name) }
 }

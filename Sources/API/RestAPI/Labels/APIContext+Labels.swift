@@ -1,12 +1,12 @@
 // Resolves the label selector of a request, and warns about labels that nothing has.
 
 package import AgentRecords
-package import Bytes
+internal import Bytes
 package import Definitions
 internal import FlowLanguage
 package import HTTPRouter
 package import Labels
-package import Monitors
+internal import Monitors
 package import NetworkModel
 internal import QueryDistribution
 package import QueryScope
@@ -109,34 +109,7 @@ extension LabelTable {
 }
 
 extension LabelMonitor {
-    /// The parameter `from` of a change of rules, and the rules before it.
-    package typealias Correction = (start: Int64, earlier: PersistentDictionary<String, LabelRule>)
-
-    package nonisolated func correction(of request: RouteRequest) throws -> Correction? {
-        let now = queries.now.nanoseconds / 1_000_000 + 1
-        guard let start = try request.time("from", now: now) else { return nil }
-        guard start <= now else { throw HTTPProblem.badRequest("from: a change of a rule cannot begin in the future") }
-        // Such a mistake would relabel all of the past.
-        guard start == 0 || start > now / 1_000 else {
-            throw HTTPProblem.badRequest("from: expected epoch milliseconds, not seconds; 0 corrects all of the past")
-        }
-        return (start * 1_000_000, queries.definitions().labelRules)
-    }
-
-    /// Waits for a change of the rules to take effect, and reports on those that the request has defined.
-    package nonisolated func applyRules(named names: [String], _ correction: Correction?, for request: RouteRequest)
-        async throws
-    {
-        await applyRules()
-        let created = Set(names.filter { correction?.earlier[$0] == nil })
-        guard await storeRules(named: names, created: created, from: correction?.start) else {
-            throw HTTPProblem(
-                503, "the change applies from now on, because no history is available to correct; try again")
-        }
-        await warnAboutRules(named: names.filter { queries.definitions().labelRules[$0] != nil }, in: request)
-    }
-
-    private nonisolated func warnAboutRules(named names: [String], in request: RouteRequest) async {
+    nonisolated func warnAboutRules(named names: [String], in request: RouteRequest) async {
         for name in names {
             guard let outcome = await outcome(ofRule: name) else {
                 return request.warnings.add("the rules are still being applied; see 'state' in /label/json")

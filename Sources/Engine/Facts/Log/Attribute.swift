@@ -28,6 +28,8 @@ enum Attribute: UInt32 {
     case retainedLabels = 11
     /// The former addresses and ifIndexes of a switch, as the inventory stores them.
     case identity = 12
+    /// The time of a restart, in nanoseconds. Its end means that SNMP has read the device's names since then.
+    case unpolledRestart = 13
 
     // The subject is a partition of the hosts, and an item is an address.
 

@@ -5,17 +5,20 @@ internal import Definitions
 internal import JSON
 internal import Labels
 
-/// The value of a fact: a line with `start` and `limitsCreation`, and one with the JSON.
+/// The value of a fact: a line with `start`, `onlyFills` and `limitsCreation`, and one with the JSON.
 struct RuleVersion {
     /// Unit: nanoseconds since the Unix epoch.
     var start: Int64
+    /// Whether it only fills missing values before the rule's creation. Release 0.5 ignores this field.
+    var onlyFills = false
     /// Whether it replaces the previous fact, which created the rule without a start.
     var limitsCreation = false
     /// nil if the rule was deleted.
     let json: String?
 
     /// A clock that is further behind, as after a boot in 1970, must not rewrite the past.
-    private static let clockErrorMax = 24 * 60 * minute
+    static let clockErrorMax = 24 * 60 * minute
+    private static let fillsField = "fills"
 
     init(rule: LabelRule?, following known: [Fact], at now: Int64) {
         let previous = known.last?.since ?? 0
@@ -27,45 +30,103 @@ struct RuleVersion {
         let lines = text.lines
         let fields = lines.first?.fields(separatedBy: " ") ?? []
         start = fields.first.flatMap { Int64($0) } ?? 0
+        onlyFills = fields.contains(Self.fillsField)
         limitsCreation = fields.last == "true"
         json = lines.dropFirst().first
     }
 
-    /// The times of these facts only give their order.
-    func fact(following known: [Fact], at now: Int64) -> Fact {
-        Fact(
-            since: max(now, (known.last?.since ?? 0) + millisecond), value: "\(start) \(limitsCreation)\n\(json ?? "")")
+    var text: String { "\(start) \(onlyFills ? Self.fillsField + " " : "")\(limitsCreation)\n\(json ?? "")" }
+}
+
+/// The versions of the rule with one name.
+struct RuleHistory {
+    /// The beginning of a rule, which ends with its deletion.
+    struct Creation: Hashable, Sendable {
+        /// The time of its fact. Rules that were created together have the same.
+        let order: Int64
+        let time: Int64
+        /// The earliest time to which the rule applies by default: the deletion of an earlier one with its name.
+        let reach: Int64
     }
+
+    struct State: Hashable, Sendable {
+        let json: String
+        let creation: Creation
+        let onlyFills: Bool
+        /// The time of its fact.
+        let recorded: Int64
+    }
+
+    private(set) var timeline = Dated<State?>(nil)
+    /// That of the current rule, or of the last one if it is deleted.
+    private(set) var creation: Creation?
+
+    init(_ facts: [Fact]) {
+        var previous = timeline
+        for (index, fact) in facts.enumerated() {
+            guard let version = fact.value.map(RuleVersion.init(text:)) else { continue }
+            let isNew = timeline.last == nil
+            if version.limitsCreation { timeline = previous }
+            let absentSince = timeline.changes.last?.time ?? 0
+            let isUnlimited = timeline.last == nil && !version.limitsCreation
+            let start = isUnlimited ? min(version.start, absentSince) : version.start
+            if isNew, version.json != nil {
+                creation = Creation(order: fact.since, time: version.start, reach: min(version.start, absentSince))
+            }
+            // Copying the timeline for every version would take quadratic time.
+            if index + 1 < facts.count, facts[index + 1].ruleVersion?.limitsCreation == true { previous = timeline }
+            timeline.set(state(of: version, recorded: fact.since), from: start)
+        }
+    }
+
+    private func state(of version: RuleVersion, recorded: Int64) -> State? {
+        guard let json = version.json, let creation else { return nil }
+        return State(json: json, creation: creation, onlyFills: version.onlyFills, recorded: recorded)
+    }
+}
+
+extension Fact {
+    var ruleVersion: RuleVersion? { value.map(RuleVersion.init(text:)) }
 }
 
 /// One version of a rule.
 struct DatedRule: Equatable, Sendable {
+    let name: String
     let rule: LabelRule
     let isActive: Dated<Bool>
+    /// See `RuleHistory.Creation.order`.
+    let order: Int64
+    /// Before this time, it applies only where earlier rules and imports have no value; nil if it always applies.
+    let fillsUntil: Int64?
 
     /// The versions of all rules, in the order of their names.
     static func all(in series: Series) -> [DatedRule] {
-        series.items.ordered { $0.key < $1.key }.flatMap { _, facts in
-            let timeline = timeline(of: facts)
-            return Set(timeline.values).compactMap(\.self).ordered().compactMap { text in
+        series.items.ordered { $0.key < $1.key }.flatMap { name, facts in
+            let timeline = RuleHistory(facts).timeline.map { $0.map(Variant.init) }
+            let variants = Set(timeline.values).compactMap(\.self)
+            return variants.ordered { $0.sortKey < $1.sortKey }.compactMap { variant -> DatedRule? in
                 var warnings: [DefinitionWarning] = []
-                let rule = try? LabelRule(json: RelaxedJSON.parse(Array(text.utf8), sizeMax: .max), &warnings)
-                return rule.map { DatedRule(rule: $0, isActive: timeline.map { $0 == text }) }
+                let json = try? RelaxedJSON.parse(Array(variant.json.utf8), sizeMax: .max)
+                guard let json, let rule = try? LabelRule(json: json, &warnings) else { return nil }
+                return DatedRule(
+                    name: name, rule: rule, isActive: timeline.map { $0 == variant }, order: variant.order,
+                    fillsUntil: variant.fillsUntil)
             }
         }
     }
 
-    private static func timeline(of facts: [Fact]) -> Dated<String?> {
-        var versions: [RuleVersion] = []
-        for version in facts.compactMap(\.value).map(RuleVersion.init(text:)) {
-            if version.limitsCreation { _ = versions.popLast() }
-            versions.append(version)
+    /// Versions that differ only in their times are evaluated once.
+    private struct Variant: Hashable {
+        let json: String
+        let order: Int64
+        let fillsUntil: Int64?
+
+        init(_ state: RuleHistory.State) {
+            json = state.json
+            order = state.creation.order
+            fillsUntil = state.onlyFills ? state.creation.time : nil
         }
-        return versions.reduce(into: Dated(nil)) { timeline, version in
-            // A new rule applies to the past, back to the deletion of an earlier one with its name.
-            let isUnlimited = timeline.last == nil && !version.limitsCreation
-            let absentSince = timeline.changes.last?.time ?? 0
-            timeline.set(version.json, from: isUnlimited ? min(version.start, absentSince) : version.start)
-        }
+
+        var sortKey: (String, Int64, Int64) { (json, order, fillsUntil ?? 0) }
     }
 }

@@ -54,9 +54,11 @@ final class DeviceHistory {
 
     /// Workers know only the name that the agent reports, and not those from SNMP and the topology.
     private func names(observed: [Fact], reported: [Fact], aliases: (String) -> [String]?) -> Dated<[String]>? {
-        // A source of names that is added later also names the past.
-        let additions = zip(observed, observed.dropFirst()).prefix {
-            Set($1.value?.lines ?? []).isSuperset(of: $0.value?.lines ?? [])
+        // A source of names that is added later also names the past. One source that changes before another does not.
+        let additions = zip(observed, observed.dropFirst()).prefix { old, new in
+            let (before, after) = (old.value?.lines ?? [], new.value?.lines ?? [])
+            let hasAnotherSource = after.count > before.count
+            return Set(after) == Set(before) || hasAnotherSource && Set(after).isSuperset(of: before)
         }
         let extended = additions.last?.1
         let later = observed.timeline.clamped(to: (extended?.since ?? 0)..<Int64.max).map(\.lines)
@@ -69,6 +71,9 @@ final class DeviceHistory {
     // MARK: Other attributes
 
     func ofDevice(_ attribute: Attribute) -> [Fact] { (successor ?? self).subject[attribute, Item.device] }
+
+    /// When the first value of an attribute was recorded.
+    func start(of attribute: Attribute) -> Int64? { (successor ?? self).subject[attribute].start }
 
     /// By ifIndex, and 0 for the device.
     var retainedLabels: [UInt32: String] {
@@ -124,6 +129,15 @@ final class DeviceHistory {
         let all = observed.filter { $0.value != Dated("") }.merging(reported) { own, _ in own }
         return all.mapValues { $0.map { UInt32($0) } }
     }()
+
+    /// A port inherits from its LAG, and then from the device.
+    /// - Parameter assigned: by ifIndex, and 0 for the device.
+    func value(of ifIndex: UInt32, in assigned: [UInt32: Dated<Assignment?>]) -> Dated<Assignment?> {
+        let own = assigned[ifIndex] ?? Dated(nil)
+        guard ifIndex > 0, !assigned.isEmpty else { return own }
+        let ofLAG = lags[ifIndex]?.flatMap { lag in lag.flatMap { assigned[$0] } ?? Dated(nil) }
+        return own.inheriting(ofLAG ?? Dated(nil)).inheriting(assigned[0] ?? Dated(nil))
+    }
 
     /// nil if the device has never had a LAG.
     var lagRoles: PortTimelines<LAGRole?>? {

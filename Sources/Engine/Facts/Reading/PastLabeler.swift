@@ -18,25 +18,45 @@ struct PastLabeler: Equatable, Sendable {
         self.rules = rules.filter { $0.rule.labels[name] != nil }
     }
 
+    // MARK: Prefixes
+
     func prefixes(imported: Series) -> [AddressPrefix: Dated<String?>] {
-        var all: [AddressPrefix: Dated<String?>] = [:]
-        for (item, facts) in imported.items {
-            if let prefix = AddressPrefix(item) { all[prefix] = value(in: facts.timeline) }
-        }
-        for dated in rules {
-            let assigned = dated.isActive.map { $0 ? value(in: dated.rule.labels) : nil }
-            for prefix in dated.rule.prefixes { all[prefix] = assigned.inheriting(all[prefix] ?? Dated(nil)) }
-        }
-        return all.filter { $0.value != Dated(nil) }
+        assignments(toPrefixes: imported).mapValues { $0.map { $0?.value } }.filter { $0.value != Dated(nil) }
     }
+
+    func assignments(toPrefixes imported: Series) -> [AddressPrefix: Dated<Assignment?>] {
+        var ofImport = ValueSource<AddressPrefix>(order: Self.order(ofImportAt: imported.start), values: [:])
+        for (item, facts) in imported.items {
+            if let prefix = AddressPrefix(item) { ofImport.values[prefix] = Dated(value(in: facts.timeline), by: "") }
+        }
+        let ofRules = rules.map { dated -> ValueSource<AddressPrefix> in
+            let assigned = Dated(dated.isActive.map { $0 ? value(in: dated.rule.labels) : nil }, by: dated.name)
+            let values = Dictionary(dated.rule.prefixes.map { ($0, assigned) }) { first, _ in first }
+            return ValueSource(order: dated.order, fillsUntil: dated.fillsUntil, values: values)
+        }
+        return assignedValues(of: [ofImport] + ofRules, effective: Self.value(of:in:))
+    }
+
+    /// The longest prefix that has a value wins.
+    static func value(of prefix: AddressPrefix, in assigned: [AddressPrefix: Dated<Assignment?>]) -> Dated<Assignment?>
+    {
+        guard !assigned.isEmpty else { return Dated(nil) }
+        return (0...prefix.length).reduce(Dated(nil)) { shorter, length in
+            AddressPrefix(prefix.address, length: length).flatMap { assigned[$0] }?.inheriting(shorter) ?? shorter
+        }
+    }
+
+    /// An import precedes the rules of the same instant.
+    private static func order(ofImportAt start: Int64?) -> Int64 { (start ?? 0) - 1 }
+
+    // MARK: Devices and ports
 
     /// - Parameter current: supplies the labels whose inputs were never recorded, as for a switch that has been silent
     ///   since before an upgrade.
     func label(_ device: DeviceHistory, current: DeviceLabels?) -> PortTimelines<String?> {
         let placement = value(in: device.ofDevice(.placement).settledTimeline)
-        var ofDevice = value(in: device.ofDevice(.importedLabels).timeline).inheriting(placement)
-        var ofPorts = device.ofPorts(.importedLabels).mapValues(value(in:))
-        applyRules(to: device, &ofDevice, &ofPorts)
+        var ofPorts: [UInt32: Dated<String?>] = assignments(to: device).mapValues { $0.map { $0?.value } }
+        var ofDevice = ofPorts.removeValue(forKey: 0)?.inheriting(placement) ?? placement
 
         func inherit(_ inherited: Dated<String?>, at ifIndex: UInt32) {
             ofPorts[ifIndex] = ofPorts[ifIndex]?.inheriting(inherited) ?? inherited
@@ -69,28 +89,60 @@ struct PastLabeler: Equatable, Sendable {
         }
     }
 
-    private func applyRules(
-        to device: DeviceHistory, _ ofDevice: inout Dated<String?>, _ ofPorts: inout [UInt32: Dated<String?>]
-    ) {
-        guard !rules.isEmpty else { return }
+    /// False if no rule's conditions on the switch have ever held.
+    func mayApply(to device: DeviceHistory) -> Bool {
+        identities(of: device).contains { identity in
+            var work = 0
+            return rules.contains {
+                RuleMatch($0.rule, at: identity, work: &work, limit: RuleMatch.workLimit(after: work)) != nil
+            }
+        }
+    }
+
+    /// The values from the import and the rules, without inherited ones: by ifIndex, and 0 for the device.
+    func assignments(to device: DeviceHistory) -> [UInt32: Dated<Assignment?>] {
+        var imported = device.ofPorts(.importedLabels)
+        imported[0] = device.ofDevice(.importedLabels).timeline
+        let values = imported.mapValues { Dated<Assignment?>(value(in: $0), by: "") }.filter { $0.value != Dated(nil) }
+        var sources = ruleSources(at: device)
+        if !values.isEmpty {
+            sources.append(
+                ValueSource(order: Self.order(ofImportAt: device.start(of: .importedLabels)), values: values))
+        }
+        return assignedValues(of: sources, effective: device.value(of:in:))
+    }
+
+    private func identities(of device: DeviceHistory) -> [LabeledDevice] {
+        Set(device.deviceNames.values).map { LabeledDevice(agent: device.agent, names: $0) }
+    }
+
+    private func ruleSources(at device: DeviceHistory) -> [ValueSource<UInt32>] {
+        guard !rules.isEmpty else { return [] }
         let names = device.deviceNames
         lazy var descriptions = device.ofPorts(.description)
-        for identity in Set(names.values).map({ LabeledDevice(agent: device.agent, names: $0) }) {
+        // These values of a departed device came from rules and imports whose inputs are unknown.
+        let retained = device.retainedLabels.filter { $0.value.label(name) != nil }
+        let departure = retained.isEmpty ? nil : device.end
+        var sources: [ValueSource<UInt32>] = []
+        for identity in identities(of: device) {
             var work = 0
             for dated in rules {
                 let limit = RuleMatch.workLimit(after: work)
                 guard let match = RuleMatch(dated.rule, at: identity, work: &work, limit: limit) else { continue }
+                var matches =
+                    match.deviceLabels.map { [0: Dated(value(in: $0))] }
+                    ?? ports(of: device, descriptions, matching: match, &work, limit: limit)
+                if let departure, let fillsUntil = dated.fillsUntil, departure <= fillsUntil {
+                    matches = matches.filter { retained[$0.key] == nil && retained[0] == nil }
+                }
                 let applies = dated.isActive.combined(with: names) { $0 && $1 == identity.names }
-                if let labels = match.deviceLabels {
-                    ofDevice = applies.map { $0 ? value(in: labels) : nil }.inheriting(ofDevice)
-                    continue
+                let values = matches.mapValues { matched in
+                    Dated<Assignment?>(matched.combined(with: applies) { $1 ? $0 : nil }, by: dated.name)
                 }
-                for (ifIndex, matched) in ports(of: device, descriptions, matching: match, &work, limit: limit) {
-                    let assigned = matched.combined(with: applies) { $1 ? $0 : nil }
-                    ofPorts[ifIndex] = assigned.inheriting(ofPorts[ifIndex] ?? Dated(nil))
-                }
+                sources.append(ValueSource(order: dated.order, fillsUntil: dated.fillsUntil, values: values))
             }
         }
+        return sources
     }
 
     /// A rule that is too expensive matches no port.

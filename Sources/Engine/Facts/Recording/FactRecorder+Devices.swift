@@ -13,9 +13,10 @@ extension FactRecorder {
     package mutating func record(_ observed: ObservedDevice, namesSince: Int64? = nil, at now: Int64) {
         let device = observed.device
         guard !isFull || log[device.agent].isDevice else { return }
-        recordNames(of: observed, since: namesSince, at: now)
-        let ages = PortAges(log[device.agent], unobserved: unobservedTimes[device.agent], now: now)
-        recordKinds(of: observed, at: now)
+        let restart = recordPolling(of: observed, at: now)
+        recordNames(of: observed, since: namesSince, restart: restart, at: now)
+        let ages = PortAges(log[device.agent], unobserved: unobservedTimes[device.agent], restart: restart, now: now)
+        recordKinds(of: observed, restart: restart, at: now)
 
         /// - Parameter isComplete: whether an empty value means that there is none.
         func record(_ attribute: Attribute, _ values: [UInt32: String?], hasSource: Bool, isComplete: Bool) {
@@ -58,7 +59,8 @@ extension FactRecorder {
         update(.identity, of: device.agent, at: now) { $0.set(Item.device, to: identity) }
     }
 
-    private mutating func recordNames(of observed: ObservedDevice, since: Int64?, at now: Int64) {
+    /// - Parameter restart: see `recordPolling`.
+    private mutating func recordNames(of observed: ObservedDevice, since: Int64?, restart: Int64?, at now: Int64) {
         let device = observed.device
         let hasAllNames = observed.isComplete && device.hasDescriptions
         var names = device.ports.mapValues(\.names)
@@ -77,20 +79,27 @@ extension FactRecorder {
                 // A worker may have reported a renaming that is newer than this observation.
                 let isOutdated: Bool = known != current && update.known[item].last?.since ?? 0 > now + Self.instantMax
                 if isOutdated, update.known[item].timeline[now].lines == current { continue }
-                update.set(item, to: texts[ifIndex], since: since)
+                // The names from sFlow may have changed at the same restart.
+                let afterPrevious = (update.known[item].last?.since ?? 0) + millisecond
+                update.set(item, to: texts[ifIndex], since: restart.map { max($0, since ?? 0, afterPrevious) } ?? since)
             }
         }
     }
 
-    private mutating func recordKinds(of observed: ObservedDevice, at now: Int64) {
+    private mutating func recordKinds(of observed: ObservedDevice, restart: Int64?, at now: Int64) {
         let ports = observed.device.ports
         lazy var currentNames = Set(ports.values.flatMap(\.names))
         let agent = observed.device.agent
         let kinds = ports.compactMapValues { $0.labels[ModelLabel.kind.rawValue] }
         let changed = Series.ports(in: log[agent].bytes(of: .kind), differingFrom: kinds, at: now)
-        let ages = PortAges(log[agent], ports: changed, unobserved: unobservedTimes[agent], now: now)
+        let ages = PortAges(log[agent], ports: changed, unobserved: unobservedTimes[agent], restart: restart, now: now)
         update(.kind, of: agent, ports: changed, at: now) { update in
-            for ifIndex in changed {
+            // The samples of a removed interface outlast its counters, and would give it another kind.
+            let removed = changed.filter { ifIndex in
+                let recorded = update.known[String(ifIndex)].last { $0.value != nil }?.value
+                return observed.lags[ifIndex] == nil && Kind.isLogical(recorded) && !Kind.isLogical(kinds[ifIndex])
+            }
+            for ifIndex in changed.subtracting(removed) {
                 guard let kind = kinds[ifIndex] else { continue }
                 let item = String(ifIndex)
                 // The samples that show a kind take a while after each restart.
@@ -100,10 +109,14 @@ extension FactRecorder {
             // A physical port that is not reported may still carry traffic, as when a line card is silent.
             for ifIndex in update.known.ports.keys where observed.isComplete && observed.lags[ifIndex] == nil {
                 let item = String(ifIndex)
-                guard let kind = update.value(of: item), ports[ifIndex]?.labels.isEmpty != false else { continue }
+                if removed.contains(ifIndex) {
+                    let afterPrevious = (update.known[item].last?.since ?? 0) + millisecond
+                    update.set(item, to: nil, since: max(now - observed.removalDelay, afterPrevious))
+                    continue
+                }
                 let hasMoved =
                     ports[ifIndex] == nil && ages.names[item].timeline.last.lines.contains { currentNames.contains($0) }
-                if kind == Kind.virtual || kind == Kind.lag || hasMoved { update.set(item, to: nil) }
+                if hasMoved { update.set(item, to: nil) }
             }
         }
     }
@@ -153,6 +166,9 @@ extension FactRecorder {
 /// The values of the label `kind` that facts treat specially.
 enum Kind {
     static let unknown = "unknown", unused = "unused", virtual = "virtual", lag = "lag"
+
+    /// Whether ports of this kind are created and removed by configuration.
+    static func isLogical(_ kind: String?) -> Bool { kind == virtual || kind == lag }
 }
 
 /// The other attributes of a new or renumbered port are found some time after its name.
@@ -161,15 +177,18 @@ final class PortAges {
     /// The only ports that are looked up; nil for all.
     private let ports: Set<UInt32>?
     private let unobserved: ClosedRange<Int64>?
+    /// See `FactRecorder.recordPolling`.
+    private let restart: Int64?
     private let now: Int64
     private(set) lazy var names = ports.map { Series(encodedNames, ports: $0) } ?? Series(encodedNames)
 
     static let delayMax = 10 * minute
 
-    init(_ subject: Subject, ports: Set<UInt32>? = nil, unobserved: ClosedRange<Int64>?, now: Int64) {
+    init(_ subject: Subject, ports: Set<UInt32>? = nil, unobserved: ClosedRange<Int64>?, restart: Int64?, now: Int64) {
         self.unobserved = unobserved.flatMap { now - $0.upperBound < Self.delayMax ? $0 : nil }
         encodedNames = subject.bytes(of: .names)
         self.ports = ports
+        self.restart = restart
         self.now = now
     }
 
@@ -177,6 +196,7 @@ final class PortAges {
 
     func renaming(of item: String) -> Int64? {
         guard names[item].count > 1 else { return nil }
+        if let since = names[item].last?.since, followsRestart(since) { return since }
         let named = names[item].filter { $0.value?.lines.isEmpty == false }
         // A renaming whose time was corrected has two equal facts.
         guard let former = named.lastIndex(where: { $0.value != named.last?.value }) else { return nil }
@@ -185,6 +205,11 @@ final class PortAges {
 
     private func recent(_ fact: Fact?) -> Int64? {
         guard let since = fact?.since, since <= now else { return nil }
-        return now - since < Self.delayMax || unobserved?.contains(since) == true ? since : nil
+        let wasUnobserved = unobserved?.contains(since) == true || followsRestart(since)
+        return now - since < Self.delayMax || wasUnobserved ? since : nil
+    }
+
+    private func followsRestart(_ time: Int64) -> Bool {
+        restart.map { $0 - millisecond < time && time <= now } ?? false
     }
 }

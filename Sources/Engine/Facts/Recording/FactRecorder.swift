@@ -2,7 +2,7 @@
 // change.
 
 package import Bytes
-package import Definitions
+internal import Definitions
 package import Labels
 
 package struct FactRecorder: Sendable {
@@ -17,7 +17,7 @@ package struct FactRecorder: Sendable {
     var unobservedTimes: [IPAddress: ClosedRange<Int64>] = [:]
     // These are the inputs as they were last recorded.
     var digests: [IPAddress: [Attribute: Int]] = [:]
-    private var rules: PersistentDictionary<String, LabelRule>?
+    var rules: PersistentDictionary<String, LabelRule>?
     private var prefixes: [AddressPrefix: LabelSet]?
     private(set) var currentPorts = AccessPorts()
     private(set) var currentPrimaries = PersistentDictionary<IPAddress, IPAddress>()
@@ -86,33 +86,7 @@ package struct FactRecorder: Sendable {
         update(.importedArchive, of: .network, at: now) { $0.set(name, to: version) }
     }
 
-    // MARK: Rules and prefixes
-
-    package mutating func record(rules current: PersistentDictionary<String, LabelRule>, at now: Int64) {
-        guard exchange(&rules, with: current) != current else { return }
-        let known = log[.network][.rule]
-        var added = Series()
-        for name in Set(current.keys).union(known.items.keys) {
-            let version = RuleVersion(rule: current[name], following: known[name], at: now)
-            guard version.json != known[name].last?.value.flatMap({ RuleVersion(text: $0).json }) else { continue }
-            added.items[name] = [version.fact(following: known[name], at: now)]
-        }
-        append(added, to: .rule, of: .network)
-    }
-
-    /// Makes the current state of some rules apply from an earlier time on.
-    /// - Parameter created: those of them that are new, and would otherwise apply to all of the past.
-    package mutating func backdate(rules names: [String], created: Set<String> = [], to start: Int64, at now: Int64) {
-        let known = log[.network][.rule]
-        var added = Series()
-        for name in names {
-            guard var version = known[name].last?.value.map(RuleVersion.init(text:)) else { continue }
-            version.start = start
-            version.limitsCreation = created.contains(name) && version.json != nil
-            added.items[name] = [version.fact(following: known[name], at: now)]
-        }
-        append(added, to: .rule, of: .network)
-    }
+    // MARK: Prefixes
 
     package mutating func record(prefixesOf imported: ImportedLabels, at now: Int64) {
         guard exchange(&prefixes, with: imported.prefixes) != imported.prefixes else { return }

@@ -4,12 +4,25 @@ internal import Bytes
 package import Definitions
 
 package struct ObservedDevice: Equatable, Sendable {
+    /// When SNMP has last read a device. The times are nanoseconds since the Unix epoch.
+    package enum Polling: Hashable, Sendable {
+        /// Since its last restart, or SNMP is disabled.
+        case current
+        case precedesRestart(Int64)
+        /// Before its worker first heard it, which may only mean that the worker has restarted.
+        case precedesFirstArrival(Int64)
+        case unknown
+    }
+
     /// It has the labels of the network model, and no others.
     let device: LabeledDevice
     /// The same device with only its imported labels; nil while an import is expected.
     package var imported: LabeledDevice?
     package var hasImport = false
     package var hasSNMP = false
+    package var polling = Polling.current
+    /// The time between the last poll of a port and its removal from `lags`. Unit: nanoseconds.
+    package var removalDelay: Int64 = 0
     /// Whether it is sending, and all of its ports have been read.
     package var isComplete = false
     /// The same, except that some ports may not have been polled since an interruption.
@@ -38,6 +51,7 @@ package struct ObservedDevice: Equatable, Sendable {
         hasher.combine(links)
         hasher.combine(formerLinks)
         hasher.combine(identity)
+        hasher.combine(polling)
         return hasher.finalize()
     }
 }

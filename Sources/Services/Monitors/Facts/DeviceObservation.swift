@@ -18,6 +18,9 @@ extension FabricReport {
         observed.identity = liveness.inventory.switches[device.agent]?.past.fact
         guard let state = state(of: device.agent) else { return observed }
         observed.links[0] = state.node
+        // The leader notices within another interval that counters have expired.
+        let interval = state.pollingInterval
+        observed.removalDelay = interval > 0 ? Expiry.standard.lifetime(interval: interval) + interval : 0
         observed.lags.reserveCapacity(state.ports.count)
         let sendsOnlySamples = state.sendsOnlySamples
         for index in state.ports.indices where state.ports[index].counters.polled > 0 || sendsOnlySamples {
@@ -44,6 +47,15 @@ extension FabricReport {
         let interval = liveness.pollingInterval(agent)
         // After a renumbering, the model waits for ports that are missing.
         return (0...delay + 2 * interval + silenceLimit(interval)).contains(time - since) ? since : nil
+    }
+
+    /// - Parameter lastPoll: when SNMP has last read the agent's names; nil if not in this leader term.
+    func polling(of agent: IPAddress, lastPoll: Int64?) -> ObservedDevice.Polling {
+        guard let state = state(of: agent), let since = state.facts?.namesSince else { return .unknown }
+        if let lastPoll, lastPoll >= since { return .current }
+        // An earlier leader may have polled the agent since an old restart.
+        guard lastPoll != nil || recentRenaming(of: agent) != nil else { return .unknown }
+        return since > state.firstArrival ? .precedesRestart(since) : .precedesFirstArrival(since)
     }
 
     private func state(of agent: IPAddress) -> DeviceState? {

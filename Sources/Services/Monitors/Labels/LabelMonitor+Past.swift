@@ -54,16 +54,29 @@ extension LabelMonitor {
         await JobClock.machine.wait(for: task, atMost: Self.loadingTimeMax)
     }
 
+    /// Gives a new leader a moment to load the facts.
+    package nonisolated func loadFacts() async {
+        if queries.now.nanoseconds > 0 { await waitForFacts() }
+    }
+
+    /// The facts with the current rules; nil unless they are loaded.
+    package nonisolated func currentFacts() -> FactRecorder? {
+        let now = queries.now.nanoseconds
+        facts.record { $0.record(rules: queries.definitions().labelRules, at: now) }
+        return facts.loaded?.recorder
+    }
+
     /// Stores the state of some rules after a change.
-    /// - Parameter start: the time from which it applies, if that is not the present.
-    /// - Returns: false if that time could not be recorded.
-    package nonisolated func storeRules(named names: [String], created: Set<String>, from start: Int64?) async -> Bool {
-        if start != nil { await waitForFacts() }
-        guard facts.loaded != nil else { return start == nil }
+    /// - Returns: false if the start of the change could not be recorded.
+    package nonisolated func storeRules(named names: [String], created: Set<String>, by dating: RuleDating) async
+        -> Bool
+    {
+        if dating.start != nil { await waitForFacts() }
+        guard facts.loaded != nil else { return dating.start == nil }
         let now = queries.now.nanoseconds
         facts.record { recorder in
             recorder.record(rules: queries.definitions().labelRules, at: now)
-            if let start { recorder.backdate(rules: names, created: created, to: start, at: now) }
+            recorder.date(rules: names, created: created, by: dating, at: now)
         }
         await JobClock.machine.wait(
             for: Task.detached { try? await self.facts.synchronize() }, atMost: Self.loadingTimeMax)

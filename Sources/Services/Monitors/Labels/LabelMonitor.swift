@@ -2,7 +2,7 @@
 // processes that evaluate flows and thresholds.
 
 package import AgentRecords
-internal import Bytes
+package import Bytes
 package import Clocks
 package import Definitions
 internal import FabricHealth
@@ -27,12 +27,15 @@ package actor LabelMonitor: PersistentService {
         let factGeneration: UInt64?
     }
 
+    /// The names from SNMP, and when the last poll that read those of each agent began.
+    package typealias PolledNames = (directory: DeviceDirectory, times: [IPAddress: Int64])
+
     package var persistence: Persistence
     package nonisolated let facts: FactMonitor
     package nonisolated let queries: QueryCoordinator
     private let fabric: FabricMonitor
     private let hosts: HostMonitor
-    private let polledNames: @Sendable () async -> DeviceDirectory?
+    private let polledNames: @Sendable () async -> PolledNames?
     private let deliver: @Sendable (LabelTable) async -> Void
     private let store: RecordStore
     private let clock: JobClock
@@ -79,7 +82,7 @@ package actor LabelMonitor: PersistentService {
     package init(
         queries: QueryCoordinator, fabric: FabricMonitor, hosts: HostMonitor, records: RecordBackend,
         leader: LeaderStatus, clock: JobClock, logger: Logger, awaitsImport: Bool = false,
-        polledNames: @escaping @Sendable () async -> DeviceDirectory?,
+        polledNames: @escaping @Sendable () async -> PolledNames?,
         deliver: @escaping @Sendable (LabelTable) async -> Void
     ) {
         self.queries = queries

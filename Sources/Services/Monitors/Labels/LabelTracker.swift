@@ -16,6 +16,7 @@ struct LabelTracker {
         var portsRevision: Int?, neighborsRevision: Int?
         let names: [String]
         let polled: ObjectIdentifier?
+        let polling: ObservedDevice.Polling
         let placement: SwitchPlacement?
         let hasAllPorts: Bool
         let hasLatestPolls: Bool
@@ -110,10 +111,12 @@ struct LabelTracker {
 
     /// Begins or continues a pass over the devices.
     /// - Parameter polled: nil if SNMP is disabled.
-    mutating func update(_ report: FabricReport, polled: DeviceDirectory?, until deadline: ContinuousClock.Instant) {
+    mutating func update(
+        _ report: FabricReport, polled: LabelMonitor.PolledNames?, until deadline: ContinuousClock.Instant
+    ) {
         if pending.isEmpty { beginPass(report) }
         while let agent = pending.popLast() {
-            update(agent, report, polled: polled?[agent], expectsSNMP: polled != nil)
+            update(agent, report, snmp: polled)
             if ContinuousClock.now >= deadline { break }
         }
         guard pending.isEmpty else { return }
@@ -161,8 +164,9 @@ struct LabelTracker {
         }
     }
 
-    private mutating func update(_ agent: IPAddress, _ report: FabricReport, polled: DeviceNames?, expectsSNMP: Bool) {
-        let inputs = inputs(of: agent, report, polled: polled, expectsSNMP: expectsSNMP)
+    private mutating func update(_ agent: IPAddress, _ report: FabricReport, snmp: LabelMonitor.PolledNames?) {
+        let polled = snmp?.directory[agent]
+        let inputs = inputs(of: agent, report, snmp: snmp)
         let previous = records[agent]
         if var known = previous {
             let isLarge = report.survey.portCount > DeviceReader.pageSize
@@ -176,8 +180,9 @@ struct LabelTracker {
         if let pod = inputs.placement?.pod { device.labels.assign([ModelLabel.pod.rawValue: pod]) }
         device.addPorts(from: report.survey.graph, polled: polled)
         device.hasAllPorts = inputs.hasAllPorts
-        device.hasDescriptions = !expectsSNMP || polled != nil
+        device.hasDescriptions = snmp == nil || polled != nil
         var observed = report.observe(device)
+        observed.polling = inputs.polling
         var record = Record(
             inputs: inputs, polled: polled, digest: observed.digest, pass: pass, outcomes: previous?.outcomes ?? [:])
         defer { records[agent] = record }
@@ -200,8 +205,9 @@ struct LabelTracker {
         if labels != table.devices[agent] { table.devices[agent] = labels }
     }
 
-    private func inputs(of agent: IPAddress, _ report: FabricReport, polled: DeviceNames?, expectsSNMP: Bool) -> Inputs
-    {
+    private func inputs(of agent: IPAddress, _ report: FabricReport, snmp: LabelMonitor.PolledNames?) -> Inputs {
+        let polled = snmp?.directory[agent]
+        let polling = snmp.map { report.polling(of: agent, lastPoll: $0.times[agent]) } ?? .current
         let index = report.survey.graph.inventory.indexOfAgent[agent]
         let state = index.map { report.survey.graph.inventory.devices[$0] }
         let stored = report.liveness.inventory.switches[agent].map {
@@ -211,12 +217,13 @@ struct LabelTracker {
         let isReporting = state?.isSilent(at: report.time) == false
         let wasPolled = state.map { $0.hasPolledAllPorts || $0.lastArrival - $0.firstArrival > Self.settlingTime }
         let hasAllPorts = isReporting && wasPolled == true
-        let awaitsName = expectsSNMP && polled == nil && reported.isEmpty
+        let awaitsName = snmp != nil && polled == nil && reported.isEmpty
         let revision = index.map { report.survey.revision(of: $0) }
         return Inputs(
             portsRevision: revision?.ports, neighborsRevision: revision?.neighbors,
             names: reported.isEmpty ? [stored?.node, stored?.hostName].compactMap(\.self) : reported,
-            polled: polled.map(ObjectIdentifier.init), placement: isReporting ? placements.byAgent[agent] : nil,
+            polled: polled.map(ObjectIdentifier.init), polling: polling,
+            placement: isReporting ? placements.byAgent[agent] : nil,
             hasAllPorts: hasAllPorts, hasLatestPolls: report.liveness.hasLatestPolls(of: agent, at: report.time),
             past: stored?.past, isSettled: hasAllPorts && imported != nil && !awaitsName)
     }

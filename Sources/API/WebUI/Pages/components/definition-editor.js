@@ -50,15 +50,16 @@ export const putDefinition = (route, name, body, query = '') =>
 /**
  * Never replaces a definition.
  * @param {string} route @param {string} chosen by the user; may be empty @param {string} suggested @param {Body} body
+ * @param {string} [query]
  * @returns {Promise<string>} its name
  */
-export async function addDefinition(route, chosen, suggested, body) {
+export async function addDefinition(route, chosen, suggested, body, query = '') {
   const taken = Object.keys(await get(`${route}/json`));
   if (taken.includes(chosen)) throw new Error(`The name '${chosen}' is in use. Choose another, or edit that entry.`);
   const stem = suggested.replace(/[^\w.-]+/g, '_').slice(0, 60);
   let name = chosen || stem;
   for (let number = 2; taken.includes(name); number += 1) name = `${stem}-${number}`;
-  await putDefinition(route, name, body);
+  await putDefinition(route, name, body, query);
   return name;
 }
 

@@ -5,7 +5,7 @@ import { counted } from '../format.js';
 import { filterText, listText, parseList, parsePair, parsePairs } from '../data/form-text.js';
 import { pageURL } from '../data/urls.js';
 import { numberColumn, sentenceColumn, viewColumn, wide } from './columns.js';
-import { addDefinition, definitionSection, putDefinition, toggle } from './definition-editor.js';
+import { addDefinition, definitionSection, putDefinition } from './definition-editor.js';
 import { badge, byId, formById, link } from './elements.js';
 
 /** @typedef {import('./definition-editor.js').Body} Body */
@@ -33,6 +33,7 @@ function matchesOf({ state }) {
 
 export function showLabelRules() {
   const [, fields] = formById('label-form');
+  const startQuery = () => fields.start.value && `?from=${Date.parse(`${fields.start.value}Z`)}`;
   const open = definitionSection({
     route: 'label',
     noun: 'label rule',
@@ -45,7 +46,9 @@ export function showLabelRules() {
       viewColumn('Matches', ({ body }) => matchesOf(body)[0], ({ body }) => badge(...matchesOf(body))),
     ],
     fill(body, isNew) {
-      toggle(fields.correction, !isNew);
+      byId('label-past').textContent = isNew
+        ? 'A new rule also labels the past, but only where these labels had no value.'
+        : 'A change applies from now on.';
       for (const name of lists) fields[name].value = listText(body[name]);
       fields.labels.value = filterText(body.labels);
       fields.pattern.value = body.name ?? '';
@@ -59,10 +62,9 @@ export function showLabelRules() {
     }),
     create(name, body) {
       const words = Object.entries(body.labels).flat().filter((word) => !String(word).includes('$'));
-      return addDefinition('label', name, words.slice(0, 2).join('-') || 'rule', body);
+      return addDefinition('label', name, words.slice(0, 2).join('-') || 'rule', body, startQuery() || '?past=fill');
     },
-    replace: (name, body) =>
-      putDefinition('label', name, body, fields.start.value && `?from=${Date.parse(`${fields.start.value}Z`)}`),
+    replace: (name, body) => putDefinition('label', name, body, startQuery()),
   });
   byId('new-label').onclick = () => open({});
 }

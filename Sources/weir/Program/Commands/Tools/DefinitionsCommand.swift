@@ -43,7 +43,8 @@ struct DefinitionsCommand {
 
     /// Prints the changes, and returns their number.
     private func submit(_ method: String, _ path: String) async throws -> Int {
-        let response = try await request(method, "\(path)?prune=\(settings.prune)", body: contentsOfFile())
+        let response = try await request(
+            method, "\(path)?prune=\(settings.prune)\(fromParameter)", body: contentsOfFile())
         guard case .array(let changes)? = response["changes"] else {
             throw CommandError("\(settings.server) has sent an unexpected response")
         }
@@ -54,6 +55,7 @@ struct DefinitionsCommand {
             let details = old == new ? ["  a secret or the owner differs"] : Self.differences(old, new)
             say((["\(verb) \(title)"] + details).map { escapingControlCharacters($0) + "\n" }.joined())
         }
+        reportPastLabels(in: response)
         return changes.count
     }
 
