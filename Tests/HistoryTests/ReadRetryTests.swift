@@ -7,6 +7,7 @@ import Glibc
 import Logging
 import QueryScope
 import SFlow
+import Synchronization
 import Testing
 
 @testable import History

@@ -174,7 +174,8 @@ class Customers:
         """It is added as in the console, and corrected at once."""
         path = f"/label/wrong{next(self.numbers)}/json"
         for query, ports in ("?past=fill", f"{LETTERS[0]}-*"), ("", "unused"):
-            self.requests.append((path + query, "PUT", {"ports": [ports], "labels": {"customer": "wrong"}}))
+            rule = {"switches": ["edge*"], "ports": [ports], "labels": {"customer": "wrong"}}
+            self.requests.append((path + query, "PUT", rule))
 
     OPERATIONS = (
         reassign_port,
