@@ -70,6 +70,15 @@ private let get = "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n"
         }
     }
 
+    @Test(arguments: ["/stream", "/broken"]) func version10ResetsAnIncompleteBody(path: String) async throws {
+        try await withServer { server in
+            let client = try await RawClient.connect(port: server.port)
+            try await client.send("GET \(path) HTTP/1.0\r\n\r\n")
+            _ = try await client.receiveAll()
+            #expect(try await client.wasReset == (path == "/broken"))
+        }
+    }
+
     @Test func continueIsSentWhenExpected() async throws {
         try await withServer {
             $0.maxBodyBytes = 10

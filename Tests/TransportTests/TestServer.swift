@@ -45,6 +45,7 @@ final class RawClient: Sendable {
     struct Inbox {
         var bytes: [UInt8] = []
         var isClosed = false
+        var wasReset = false
         var waiter: (isEnough: @Sendable ([UInt8]) -> Bool, promise: EventLoopPromise<[UInt8]>)?
     }
 
@@ -93,6 +94,10 @@ final class RawClient: Sendable {
     func receiveAll() async throws -> [UInt8] { try await receive { _ in false } }
     func receiveAllText() async throws -> String { String(decoding: try await receiveAll(), as: UTF8.self) }
 
+    var wasReset: Bool {
+        get async throws { try await channel.eventLoop.submit { [inbox] in inbox.value.wasReset }.get() }
+    }
+
     func close() async { try? await channel.close() }
 
     private final class Collector: ChannelInboundHandler {
@@ -123,6 +128,9 @@ final class RawClient: Sendable {
             inbox.value.waiter = nil
         }
 
-        func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
+        func errorCaught(context: ChannelHandlerContext, error: any Error) {
+            if (error as? IOError)?.errnoCode == ECONNRESET { inbox.value.wasReset = true }
+            context.close(promise: nil)
+        }
     }
 }

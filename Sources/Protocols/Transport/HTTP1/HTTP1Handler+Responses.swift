@@ -27,6 +27,7 @@ extension HTTP1Handler: ExchangeHost {
                 // HTTP/1.0 has no chunked coding: only closing the connection ends a body of unknown length.
                 outgoing.isKeepAlive = false
                 head.headers.replaceOrAdd(name: "connection", value: "close")
+                context.triggerUserOutboundEvent(ConnectionEvent.unframedBody, promise: nil)
             }
         }
         context.writeAndFlush(wrapOutboundOut(.head(head)), promise: nil)

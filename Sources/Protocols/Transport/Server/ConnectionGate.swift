@@ -2,6 +2,7 @@
 // the timer ticks, closes connections whose peer has stopped reading, and keeps refused ones open until the peer has read the
 // refusal.
 
+private import Glibc
 internal import NIOCore
 
 final class ConnectionGate: ChannelDuplexHandler {
@@ -16,6 +17,7 @@ final class ConnectionGate: ChannelDuplexHandler {
     private var ticking: RepeatedTask?
     private var isLingering = false
     private var lingerDeadline: Scheduled<Void>?
+    private var resetsOnClose = false
     private var unsentBytes = 0
     private var stalledTicks = 0
     private var idleTicks = 0
@@ -67,11 +69,26 @@ final class ConnectionGate: ChannelDuplexHandler {
     }
 
     func triggerUserOutboundEvent(context: ChannelHandlerContext, event: Any, promise: EventLoopPromise<Void>?) {
-        guard case ConnectionEvent.linger? = event as? ConnectionEvent else {
-            return context.triggerUserOutboundEvent(event, promise: promise)
+        switch event as? ConnectionEvent {
+        case .linger?: if !isLingering { linger(context) }
+        case .unframedBody?: setResetsOnClose(true, context.channel)
+        default: return context.triggerUserOutboundEvent(event, promise: promise)
         }
-        if !isLingering { linger(context) }
         promise?.succeed()
+    }
+
+    func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
+        guard resetsOnClose, mode == .all else { return context.close(mode: mode, promise: promise) }
+        // Bypass TLS, whose closing message is an orderly end too.
+        let tls = try? context.pipeline.syncOperations.context(handlerType: TLSHandler.self)
+        (tls ?? context).close(promise: promise)
+    }
+
+    /// As an option of the socket, it also takes effect when the process is killed.
+    private func setResetsOnClose(_ resets: Bool, _ channel: any Channel) {
+        guard resets != resetsOnClose else { return }
+        resetsOnClose = resets
+        _ = (channel as? any SocketOptionProvider)?.setSoLinger(Glibc.linger(l_onoff: resets ? 1 : 0, l_linger: 0))
     }
 
     private func linger(_ context: ChannelHandlerContext) {
@@ -82,6 +99,7 @@ final class ConnectionGate: ChannelDuplexHandler {
         let seconds = lingerSeconds
         sent.futureResult.assumeIsolated().whenComplete { _ in
             guard channel.isActive else { return }
+            self.setResetsOnClose(false, channel)
             self.lingerDeadline = channel.eventLoop.scheduleTask(in: .nanoseconds(Int64(seconds * 1e9))) { channel.close(promise: nil) }
         }
         context.flush()

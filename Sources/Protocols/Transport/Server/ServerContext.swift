@@ -139,4 +139,7 @@ enum ConnectionEvent: Sendable {
     /// Outbound: send what is written, close the sending side, throw away input until the peer closes or
     /// ``HTTPServerConfiguration/lingerSeconds`` have passed.
     case linger
+    /// Outbound: a body begins that only the end of the connection delimits. Until ``linger`` has sent all of it, any
+    /// end resets the connection, because the peer would take an orderly one for the end of the body.
+    case unframedBody
 }
