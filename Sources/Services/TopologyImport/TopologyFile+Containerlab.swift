@@ -11,7 +11,7 @@ extension TopologyFile {
     mutating func readContainerlab(_ text: [UInt8]) throws {
         let lineMember = "weir:line"
         let document: JSONValue
-        do { document = try YAMLReader.parse(text, lineMember: lineMember) } catch {
+        do { document = try YAMLReader.parse(text, lineMember: lineMember, isStrict: true) } catch {
             throw ImportError(nil, "\(error)")
         }
         guard let topology = document["topology"], topology.object != nil else {

@@ -29,10 +29,15 @@ package struct YAMLReader {
     private var match: (length: Int, line: Int)?
 
     private static let repeatedBytesMax = 16 << 20
+    /// The memory of a value besides its text, and of a member that a merge key copies.
+    private static let valueBytes = 32, mergedMemberBytes = 64
+    private static let tooLarge = "the document is too large when its aliases are expanded"
+    private static let standardTagPrefix = "tag:yaml.org,2002:"
 
     /// - Parameters:
     ///   - lineMember: name of a member that is added to each mapping, with the line on which the mapping begins.
-    ///   - isStrict: rejects duplicate keys and further documents, instead of ignoring a part of the file.
+    ///   - isStrict: rejects unknown tags, keys that are duplicates or collections, and further documents, instead of
+    ///     ignoring a part of the file.
     package static func parse(_ text: [UInt8], lineMember: String? = nil, isStrict: Bool = false) throws -> JSONValue {
         guard !text.isEmpty else { return .null }
         return try reading(text) { reader in
@@ -72,6 +77,7 @@ package struct YAMLReader {
 
     private init(_ parser: UnsafeMutablePointer<yaml_parser_t>) { self.parser = parser }
 
+    /// The cause must not quote a value, tag or alias: each of them can be a password that lacks its quotes.
     private func failure(_ cause: String) -> SyntaxError { SyntaxError(description: "line \(line): \(cause)") }
 
     /// The next node; nil at the end of the enclosing collection or of the file.
@@ -94,30 +100,49 @@ package struct YAMLReader {
             return try next(depth: depth)
         case YAML_ALIAS_EVENT:
             let name = String(cString: event.data.alias.anchor)
-            guard let node = anchors[name] else { throw failure("unknown anchor \(JSONValue.quotedPrefix(of: name))") }
+            guard let node = anchors[name] else {
+                throw failure("unknown anchor; put a value that begins with * in quotes")
+            }
             repeatedBytes += node.bytes
             return node
-        case YAML_SCALAR_EVENT:
-            let scalar = event.data.scalar
-            let text = String(decoding: UnsafeBufferPointer(start: scalar.value, count: scalar.length), as: UTF8.self)
-            let value = scalar.plain_implicit == 1 ? YAMLReader.plainValue(text) : .string(text)
-            let isMergeKey = scalar.plain_implicit == 1 && text == "<<"
-            (node, anchor) = (
-                Node(value: value, bytes: scalar.length + 1, name: isMergeKey ? nil : text), scalar.anchor
-            )
-        case YAML_SEQUENCE_START_EVENT: (node, anchor) = (try sequence(depth: depth), event.data.sequence_start.anchor)
-        case YAML_MAPPING_START_EVENT: (node, anchor) = (try mapping(depth: depth), event.data.mapping_start.anchor)
+        case YAML_SCALAR_EVENT: (node, anchor) = (try scalar(event), event.data.scalar.anchor)
+        case YAML_SEQUENCE_START_EVENT:
+            _ = try standardTag(event.data.sequence_start.tag, among: ["seq"])
+            (node, anchor) = (try sequence(depth: depth), event.data.sequence_start.anchor)
+        case YAML_MAPPING_START_EVENT:
+            _ = try standardTag(event.data.mapping_start.tag, among: ["map"])
+            (node, anchor) = (try mapping(depth: depth), event.data.mapping_start.anchor)
         default: return nil
         }
         if let anchor { anchors[String(cString: anchor)] = node }
         return node
     }
 
+    private func scalar(_ event: yaml_event_t) throws -> Node {
+        let scalar = event.data.scalar
+        let text = String(decoding: UnsafeBufferPointer(start: scalar.value, count: scalar.length), as: UTF8.self)
+        let tag = try standardTag(scalar.tag, among: ["str", "int", "float", "bool", "null", "merge"])
+        let isPlain = tag.map { $0 != "str" } ?? (scalar.plain_implicit == 1)
+        let isMergeKey = isPlain && text == "<<"
+        return Node(
+            value: isPlain ? Self.plainValue(text) : .string(text), bytes: Self.valueBytes + scalar.length,
+            name: isMergeKey ? nil : text)
+    }
+
+    /// The name of a tag such as `!!str`; nil if there is none, or if it is ignored.
+    private func standardTag(_ tag: UnsafeMutablePointer<UInt8>?, among known: [String]) throws -> String? {
+        guard let tag else { return nil }
+        let text = String(cString: tag)
+        let name = known.first { Self.standardTagPrefix + $0 == text }
+        if name == nil, isStrict { throw failure("unsupported YAML tag; put a value that begins with ! in quotes") }
+        return name
+    }
+
     private mutating func child(of node: inout Node, depth: Int) throws -> Node? {
         guard let child = try next(depth: depth + 1) else { return nil }
         (node.bytes, node.depth) = (node.bytes + child.bytes, max(node.depth, child.depth + 1))
         guard repeatedBytes <= Self.repeatedBytesMax, node.depth <= RelaxedJSON.depthMax else {
-            throw failure("the document is too large when its aliases are expanded")
+            throw failure(Self.tooLarge)
         }
         valueCount += 1
         guard valueCount <= 2 * RelaxedJSON.valuesMax else { throw failure("the document has too many values") }
@@ -126,7 +151,7 @@ package struct YAMLReader {
 
     private mutating func sequence(depth: Int) throws -> Node {
         var values: [JSONValue] = []
-        var node = Node(value: .null, bytes: 1, depth: 1)
+        var node = Node(value: .null, bytes: Self.valueBytes, depth: 1)
         while let element = try child(of: &node, depth: depth) { values.append(element.value) }
         node.value = .array(values)
         return node
@@ -136,8 +161,12 @@ package struct YAMLReader {
         let firstLine = line
         var object = JSONObject()
         var names: Set<String> = []
-        var node = Node(value: .null, bytes: 1, depth: 1)
+        var node = Node(value: .null, bytes: Self.valueBytes, depth: 1)
         while let key = try child(of: &node, depth: depth) {
+            if isStrict, key.depth > 0 {
+                throw failure("expected a name as the key; put a value with { or [ in quotes")
+            }
+            let keyLine = line
             let name = key.name ?? key.value.text(indent: 0)
             if isStrict, !names.insert(name).inserted {
                 throw failure("duplicate key \(JSONValue.quotedPrefix(of: name))")
@@ -147,7 +176,8 @@ package struct YAMLReader {
             let value = try child(of: &node, depth: depth)?.value ?? .null
             path.removeLast()
             if key.name == nil, key.value == .string("<<") {
-                Self.merge(value, into: &object)
+                line = keyLine
+                try merge(value, into: &object)
             } else {
                 object.set(name, value)
             }
@@ -157,10 +187,15 @@ package struct YAMLReader {
         return node
     }
 
-    private static func merge(_ value: JSONValue, into object: inout JSONObject) {
+    private mutating func merge(_ value: JSONValue, into object: inout JSONObject) throws {
         let sources = if case .array(let list) = value { list } else { [value] }
-        for member in sources.flatMap({ $0.object?.members ?? [] }) where object[member.name] == nil {
-            object.set(member.name, member.value)
+        for source in sources {
+            guard let members = source.object?.members else {
+                throw failure("expected a mapping to merge, as in <<: *name")
+            }
+            repeatedBytes += members.count * Self.mergedMemberBytes
+            guard repeatedBytes <= Self.repeatedBytesMax else { throw failure(Self.tooLarge) }
+            for member in members where object[member.name] == nil { object.set(member.name, member.value) }
         }
     }
 

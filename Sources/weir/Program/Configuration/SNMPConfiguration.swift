@@ -54,7 +54,7 @@ func readSNMPCredentials<Entry>(
     var context = "snmp.credentials"
     do {
         let file = try WatchedFile(
-            path: path, sizeMax: 1 << 20, parse: { try YAMLReader.parse($0) }, onReload: { _ in })
+            path: path, sizeMax: 1 << 20, parse: { try YAMLReader.parse($0, isStrict: true) }, onReload: { _ in })
         guard case .array(let entries) = file.value else { throw SNMPError("expected a list") }
         return try entries.enumerated().map { index, entry in
             context = "snmp.credentials, entry \(index + 1)"
