@@ -81,6 +81,8 @@ package enum DefinitionChange: Equatable, Sendable {
     case deleteTemporary(name: String)
     /// Stores or forgets an operator's decision not to mitigate an attack.
     case ignoreAttack(name: String, Bool)
+    /// Sets the mode of protection to `watch`, and records that files must not undo it.
+    case emergencyStop
 
     /// The change on behalf of a script, if there is one.
     package func by(_ script: String?) -> DefinitionChange {
@@ -95,6 +97,7 @@ package enum DefinitionChange: Equatable, Sendable {
         case .delete(let kind, _): kind
         case .putTemporary, .deleteTemporary: .flow
         case .ignoreAttack: .baseline
+        case .emergencyStop: .protection
         }
     }
 }

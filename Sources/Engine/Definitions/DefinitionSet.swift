@@ -95,7 +95,7 @@ package struct DefinitionSet: Sendable {
     ) throws(DefinitionError) -> DefinitionSet {
         var set = self
         try set.apply(change, reservedMetricNames: reservedMetricNames)
-        if !set.isSame(as: self, in: change.kind) { set.version += 1 }
+        if !set.isSame(as: self, in: change.kind) || set.protectionState != protectionState { set.version += 1 }
         return set
     }
 
@@ -105,6 +105,9 @@ package struct DefinitionSet: Sendable {
         case .delete(let kind, let name): delete(kind, name)
         case .ignoreAttack(let name, true): protectionState.ignoredAttacks.insert(name)
         case .ignoreAttack(let name, false): protectionState.ignoredAttacks.remove(name)
+        case .emergencyStop:
+            replaceOnly(.protection, by: try protection.watching())
+            protectionState.isStopped = true
         case .deleteTemporary(let name):
             if temporaryFlows.contains(name) { delete(.flow, name) }
         case .putTemporary(let name, let flow):
@@ -151,6 +154,7 @@ package struct DefinitionSet: Sendable {
     }
 
     private mutating func replaceOnly(_ kind: DefinitionKind, by value: any DefinitionValue) {
+        if let settings = value as? ProtectionDefinition, settings.mayMitigate { protectionState.isStopped = false }
         guard var new = value as? Topology else { return tables[kind.rawValue][named: ""] = value }
         guard new != topology else { return }
         new.version = topology.version + 1

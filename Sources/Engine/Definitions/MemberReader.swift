@@ -84,14 +84,20 @@ struct MemberReader {
     }
 
     /// A list of texts, or one text. Each text is split at commas: see `splitList`.
-    func list(_ name: String, countMax: Int) throws(DefinitionError) -> [String] {
+    /// - Parameter allowsNumbers: only for lists that are stored as parsed, since earlier releases reject numbers.
+    func list(_ name: String, countMax: Int, allowsNumbers: Bool = false) throws(DefinitionError) -> [String] {
         let place = place(of: name)
         var items: [String] = []
         switch value(name) {
         case nil: return []
         case .string(let text)?: items = splitList(text)
+        case .number(let number)? where allowsNumbers: items = [JSONValue.number(number).text(indent: 0)]
         case .array(let elements)?:
             for (index, element) in elements.prefix(countMax + 1).enumerated() {
+                if allowsNumbers, case .number = element {
+                    items.append(element.text(indent: 0))
+                    continue
+                }
                 guard case .string(let text) = element else {
                     throw .wrongType(at: "\(place)[\(index)]", expected: "a string", found: element)
                 }

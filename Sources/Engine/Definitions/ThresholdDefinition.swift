@@ -76,7 +76,7 @@ extension ThresholdDefinition {
             metric: metric, value: value, filter: try ThresholdDefinition.readFilter(members),
             byFlow: try members.flag("byFlow") ?? false, timeout: timeout > 0 ? timeout : nil)
         aggregation = try members.choice("aggMode")
-        notify = try members.list("notify", countMax: 16)
+        notify = try members.list("notify", countMax: 16, allowsNumbers: true)
         // Earlier releases ignored these members, so scripts may use them for their own purposes.
         guard !notify.isEmpty else { return }
         for name in notify {

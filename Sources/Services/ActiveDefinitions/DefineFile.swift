@@ -32,6 +32,9 @@ package struct DefineFile: Sendable {
         do throws(DefinitionError) {
             let warnings = text.duplicates.map { "\(path): \($0)" }
             document = try DefinitionDocument(json: text.json)
+            for id in document.definitionIDs where text.isYAML {
+                do throws(DefinitionError) { try text.rejectEmptyMembers(of: id) } catch { throw id.locating(error) }
+            }
             var suspect: [DefinitionError] = []
             var empty = DefinitionSet.empty
             // The number of definitions is checked when they are merged with others.

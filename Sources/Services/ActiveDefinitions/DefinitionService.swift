@@ -199,7 +199,9 @@ package actor DefinitionService {
             for (name, old) in stored.neighbors where old.password != nil && set.neighbors[name]?.password == nil {
                 report("the --define file has removed the password of the BGP neighbor \(name)")
             }
-            if define.set.protection != .none, set.protection != define.set.protection {
+            if set.isEmergencyStopActive, define.set.protection.mayMitigate {
+                report("the emergency stop remains active despite the --define file; set the mode to resume mitigation")
+            } else if define.set.protection != .none, set.protection != define.set.protection {
                 report(
                     """
                     the protection settings in the --define file are unchanged since they were last applied; later \
@@ -293,6 +295,9 @@ package actor DefinitionService {
     /// Stores and activates a changed set.
     private func commit(_ set: DefinitionSet, _ programs: FlowPrograms, kinds: [DefinitionKind]) async throws {
         guard set.version != current.version else { return }
+        // A change of the protection settings can begin or end an emergency stop, which is stored with the baseline.
+        let changesState = set.protectionState != current.protectionState
+        let kinds = DefinitionKind.allCases.filter { kinds.contains($0) || $0 == .baseline && changesState }
         let ofUsers = kinds.filter { !set.hasOnlyScriptChanges(since: current, in: $0) }
         if store?.storesScriptDefinitions != true {
             try await keep(set, kinds: ofUsers)

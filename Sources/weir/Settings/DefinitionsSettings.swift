@@ -21,8 +21,13 @@ package final class DefinitionsKeys: Sendable {
     package let prune = SettingKey<Bool>(
         "prune", .boolean, default: false, for: [.definitions], scope: .commandLineOnly,
         help: "Also delete the definitions that the file lacks, except those of scripts and DDoS mitigation")
+    package let resumeMitigation = SettingKey<Bool>(
+        "resume.mitigation", .boolean, default: false, for: [.definitions], scope: .commandLineOnly,
+        help: "End an emergency stop if the file has a mode that mitigates")
     package let format = SettingKey<DocumentFormat>(
         "format", .choice, default: .yaml, for: [.definitions], scope: .commandLineOnly, help: "Format of an export")
 
-    var group: SettingGroup { SettingGroup("Definition files", definitionsAction, definitionsFile, prune, format) }
+    var group: SettingGroup {
+        SettingGroup("Definition files", definitionsAction, definitionsFile, prune, resumeMitigation, format)
+    }
 }

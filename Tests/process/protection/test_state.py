@@ -5,6 +5,7 @@ import json
 import pathlib
 
 import pytest
+from security.accounts import command
 from weirtest import check, equal, serving, wait_equal, wait_until
 from weirtest.floods import Flood, border
 from weirtest.tables import Peer
@@ -120,4 +121,9 @@ def test_decisions_survive_restarts(directory):
         wait_equal("nothing is announced", lambda: rules(server), [], 30)
     define.write_text(json.dumps({"protection": policy(hold=31)}))
     with serving(*arguments) as server:
-        equal("a changed file is applied", server.json("/protection/json"), policy(hold=31))
+        equal("a changed file retains the stop", server.json("/protection/json"), policy(hold=31, mode="watch"))
+        options = ["definitions", "apply", define, "--server", f"http://127.0.0.1:{server.http}"]
+        routine = command(*options)
+        check("as does an apply", "No changes" in routine.stdout and "emergency stop" in routine.stderr, routine)
+        command(*options, "--resume-mitigation")
+        equal("unless it is asked to resume", server.json("/protection/json"), policy(hold=31))

@@ -19,6 +19,8 @@ struct DocumentRoutes: Sendable {
     private static let schema = #"{"type":"object","example":{"flows":{"pairs":{"keys":"ipsource","value":"bytes"}}}}"#
     private static let prune = Route.Parameter(
         "prune", "true also deletes the named definitions that the document lacks.", example: "false")
+    private static let resumeMitigation = Route.Parameter(
+        "resumeMitigation", "true lets the document's `protection` end an emergency stop.", example: "false")
 
     var routes: [Route] {
         let export = Route(
@@ -34,7 +36,7 @@ struct DocumentRoutes: Sendable {
             summary: "Compare a document with the definitions",
             details:
                 "Takes JSON or YAML, and changes nothing. Each of the `changes` has its `previous` and new `value`.",
-            queryParameters: [Self.prune], requestSchema: Self.schema, answer: .object,
+            queryParameters: [Self.prune, Self.resumeMitigation], requestSchema: Self.schema, answer: .object,
             problems: [400: "invalid document"]
         ) { try await respond(to: $0, applies: false) }
         // The handler checks the role for each change.
@@ -42,7 +44,7 @@ struct DocumentRoutes: Sendable {
         let apply = Route(
             .put, "/definitions/json", needs: permission, group: Self.group, summary: "Apply a document of definitions",
             details: "Takes JSON or YAML, and makes all of its `changes` or none. Omitted secrets are retained.",
-            queryParameters: [Self.prune], requestSchema: Self.schema, answer: .object,
+            queryParameters: [Self.prune, Self.resumeMitigation], requestSchema: Self.schema, answer: .object,
             problems: [400: "invalid document", 403: "changes are not allowed", 507: "insufficient storage"]
         ) { try await respond(to: $0, applies: true) }
         return [export, diff, apply]
@@ -51,13 +53,14 @@ struct DocumentRoutes: Sendable {
     private func respond(to request: RouteRequest, applies: Bool) async throws -> HTTPResponse {
         let text = try await text(of: request)
         let prunes = try request.isSet(Self.prune.name)
+        let resumes = try request.isSet(Self.resumeMitigation.name)
         // Definitions can be applied before any worker has joined.
         let seen = await Completeness.$current.withValue(nil) {
             await configuration.seen(true).union(configuration.seen(false))
         }
         let makePlan = { @Sendable (declared: DeclaredDefinitions) throws -> DefinitionPlan in
             do {
-                let plan = try declared.plan(applying: text, prunes: prunes)
+                let plan = try declared.plan(applying: text, prunes: prunes, resumesMitigation: resumes)
                 try authorize(plan.withSecrets + (applies ? plan.changed : []), in: plan.old, for: request.caller)
                 try check(plan, seen: seen, request)
                 return plan
@@ -94,6 +97,11 @@ struct DocumentRoutes: Sendable {
 
     /// Names are looked up in the new set, so the order of the document does not matter.
     private func check(_ plan: DefinitionPlan, seen: Set<String>, _ request: RouteRequest) throws {
+        if plan.keepsEmergencyStop {
+            request.warnings.add(
+                "the emergency stop remains active, so the mode stays watch; "
+                    + "to end it, apply with --resume-mitigation (resumeMitigation=true)")
+        }
         for (id, definition, ofSyntax) in plan.parsed {
             let warnings = ofSyntax + configuration.warnings(about: definition, in: plan.new)
             if let refusal = warnings.refusal(knowing: seen) { throw id.locating(refusal) }

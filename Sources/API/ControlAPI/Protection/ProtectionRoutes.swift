@@ -123,15 +123,13 @@ package enum ProtectionRoutes {
     private static func emergencyStop(at path: String, _ service: DefinitionService) -> Route {
         Route(
             .delete, path, needs: .protect, group: "Protection", summary: "Emergency stop: withdraw all mitigations",
-            details: "Sets the mode to `watch` until the protection settings are changed.", answer: .nothing,
+            details: "Sets the mode to `watch` until a PUT of the protection settings has another mode.",
+            answer: .nothing,
             problems: [500: "the change cannot be stored"],
             state: { _ in service.active.audited(.protection, name: "") }
         ) { _ in
             do {
-                try await service.update { set in
-                    let watching = try set.protection.setting("mode", to: .string(Policy.Mode.watch.rawValue))
-                    return .put(name: "", .protection(watching))
-                }
+                try await service.update { _ in .emergencyStop }
             } catch let error as StoreError {
                 throw HTTPProblem(notKept: error)
             }

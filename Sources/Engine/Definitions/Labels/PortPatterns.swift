@@ -94,7 +94,7 @@ extension MemberReader {
     }
 
     func nameList(_ name: String) throws(DefinitionError) -> [String] {
-        let items = try list(name, countMax: DefinitionLimits.muteItems)
+        let items = try list(name, countMax: DefinitionLimits.muteItems, allowsNumbers: true)
         for item in items { try checkLength(item, at: name, bytesMax: DefinitionLimits.valueBytes) }
         return items
     }

@@ -203,6 +203,14 @@ package struct ProtectionDefinition: DefinitionValue {
         return try ProtectionDefinition(json: .object(changed), &warnings)
     }
 
+    /// The global mode `watch` overrides the modes of groups.
+    package var mayMitigate: Bool { policy.mode != .watch }
+
+    /// A copy that mitigates nothing.
+    package func watching() throws(DefinitionError) -> ProtectionDefinition {
+        try setting("mode", to: .string(Policy.Mode.watch.rawValue))
+    }
+
     /// A copy that also protects prefixes under the name of a group.
     package func protecting(_ prefixes: [String], as name: String) throws(DefinitionError) -> ProtectionDefinition {
         var group = JSONObject()

@@ -13,6 +13,9 @@ package struct ProtectionState: Hashable, Sendable {
     /// Digest of the protection settings in the `--define` file that was last applied.
     package var defineDigest: String?
 
+    /// Whether the mode `watch` comes from an emergency stop. Setting another mode ends it.
+    var isStopped = false
+
     /// In place of a group's name.
     static let member = "weir:state"
 
@@ -24,6 +27,7 @@ package struct ProtectionState: Hashable, Sendable {
             for case .string(let name) in names { ignoredAttacks.insert(name) }
         }
         if case .string(let digest)? = object?["defineDigest"] { defineDigest = digest }
+        isStopped = object?["emergencyStop"] == .bool(true)
     }
 
     func added(toBaseline json: JSONValue) -> JSONValue {
@@ -32,6 +36,7 @@ package struct ProtectionState: Hashable, Sendable {
         var hours = JSONObject()
         state.set("ignoredAttacks", .array(ignoredAttacks.ordered().map(JSONValue.string)))
         if let defineDigest { state.set("defineDigest", .string(defineDigest)) }
+        if isStopped { state.set("emergencyStop", .bool(true)) }
         hours.set("0", .object(state))
         groups.set(ProtectionState.member, .object(hours))
         return .object(groups)
@@ -39,8 +44,10 @@ package struct ProtectionState: Hashable, Sendable {
 }
 
 extension DefinitionSet {
+    package var isEmergencyStopActive: Bool { protectionState.isStopped && !protection.mayMitigate }
+
     /// Applies a `--define` file. Its protection settings are applied only if they differ from those of the previous
-    /// start: otherwise a restart or a failover would undo an emergency stop.
+    /// start: otherwise a restart or a failover would undo later changes. An emergency stop stays active in any case.
     package func applying(defineFile document: DefinitionDocument, reservedMetricNames: Set<String>)
         throws(DefinitionError)
         -> DefinitionSet
@@ -56,6 +63,7 @@ extension DefinitionSet {
         var document = document
         if protectionState.defineDigest == digest { document.entries.removeAll { $0.kind == .protection } }
         var set = try applying(document, reservedMetricNames: reservedMetricNames)
+        if isEmergencyStopActive { try set.apply(.emergencyStop, reservedMetricNames: reservedMetricNames) }
         set.protectionState.defineDigest = digest
         if set != self { set.continueVersions(after: version + 1, topology: 0) }
         return set

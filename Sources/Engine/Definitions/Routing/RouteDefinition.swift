@@ -75,7 +75,7 @@ package struct RouteDefinition: DefinitionValue, Hashable {
 
     private static func path(_ members: MemberReader) throws(DefinitionError) -> [UInt32] {
         var path: [UInt32] = []
-        for item in try members.list("aspath", countMax: DefinitionLimits.communities) {
+        for item in try members.list("aspath", countMax: DefinitionLimits.communities, allowsNumbers: true) {
             for part in item.split(whereSeparator: { "- ".contains($0) }) {
                 guard let system = UInt32(part), system > 0 else {
                     throw DefinitionError(

@@ -37,8 +37,12 @@ package struct DeclaredDefinitions: Sendable {
     }
 
     /// - Parameter prunes: deletes the named definitions that the text lacks.
-    package func plan(applying text: DefinitionText, prunes: Bool) throws(DefinitionError) -> DefinitionPlan {
+    /// - Parameter resumesMitigation: whether the text may end an emergency stop.
+    package func plan(applying text: DefinitionText, prunes: Bool, resumesMitigation: Bool = false)
+        throws(DefinitionError) -> DefinitionPlan
+    {
         let listed = try DefinitionDocument(json: text.json).definitionIDs
+        try text.rejectEmptySections()
         var plan = DefinitionPlan(old: set, new: set)
         if prunes {
             let wanted = Set(listed)
@@ -46,23 +50,38 @@ package struct DeclaredDefinitions: Sendable {
             plan.new = set.applying(removals: plan.changed.map { .delete($0.kind, name: $0.name) })
         }
         for id in listed {
-            let body = id.path.reduce(text.json) { $0.object?[$1] ?? .null }
+            let body = text.body(of: id)
             // What is active stays valid, even if this release would reject it.
             guard !contains(id) || body != set.exported(id) else { continue }
-            do throws(DefinitionError) { try add(body, as: id, to: &plan) } catch { throw id.locating(error) }
+            do throws(DefinitionError) {
+                try text.rejectEmptyMembers(of: id)
+                let isStopped = id.kind == .protection && set.isEmergencyStopActive && !resumesMitigation
+                try add(isStopped ? keepingEmergencyStop(in: body, &plan) : body, as: id, to: &plan)
+            } catch {
+                throw id.locating(error)
+            }
         }
         return plan
     }
 
+    private func keepingEmergencyStop(in body: JSONValue, _ plan: inout DefinitionPlan) throws(DefinitionError)
+        -> JSONValue
+    {
+        var warnings: [DefinitionWarning] = []
+        let settings = try ProtectionDefinition(json: body, &warnings)
+        plan.keepsEmergencyStop = settings.mayMitigate
+        return try settings.watching().json
+    }
+
     private func add(_ body: JSONValue, as id: DefinitionID, to plan: inout DefinitionPlan) throws(DefinitionError) {
         let secrets = id.kind.secretMembers(of: body)
-        // An unset variable or a stray comma in YAML must not remove a password or a condition.
-        let unset = id.kind.isOnlyOne ? nil : body.object?.members.first { $0.value == .null }
-        if let empty = unset ?? secrets.first(where: { $0.value == .string("") }) {
-            throw DefinitionError(.badValue, at: empty.name, "is empty; give it a value or omit it")
-        }
+        if let empty = secrets.first(where: { $0.value == .string("") }) { throw .emptyMember(at: empty.name) }
         var warnings: [DefinitionWarning] = []
         let definition = try Definition(id.kind, json: set.addingSecrets(to: body, of: id), &warnings)
+        // A wrongly indented definition looks like an unknown member of its neighbor, and would be pruned. Responses
+        // have `state`, and topologies have the members of other tools.
+        let unknown = warnings.map(\.error).first { $0.reason == .unknownMember && $0.place != "state" }
+        if let unknown, id.kind != .topology { throw unknown }
         let next = try plan.new.applying(.put(name: id.name, definition), reservedMetricNames: reservedMetricNames)
         if !secrets.isEmpty { plan.withSecrets.append(id) }
         if next.version != plan.new.version { plan.changed.append(id) }
@@ -75,6 +94,8 @@ package struct DefinitionPlan: Sendable {
     package let old: DefinitionSet
     package fileprivate(set) var new: DefinitionSet
     package fileprivate(set) var changed: [DefinitionID] = []
+    /// Whether the text has a mode that mitigates, which the plan leaves out because of an emergency stop.
+    package fileprivate(set) var keepsEmergencyStop = false
     /// Whether one of these changes reveals whether the text has guessed its secret.
     package fileprivate(set) var withSecrets: [DefinitionID] = []
     package fileprivate(set) var parsed: [(id: DefinitionID, definition: Definition, warnings: [DefinitionWarning])] =

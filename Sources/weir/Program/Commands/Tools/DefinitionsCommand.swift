@@ -43,7 +43,9 @@ struct DefinitionsCommand {
 
     /// Prints the changes, and returns their number.
     private func submit(_ method: String, _ path: String) async throws -> Int {
-        let response = try await request(method, "\(path)?prune=\(settings.prune)", body: contentsOfFile())
+        // Weir 0.5 does not know this parameter.
+        let resume = settings.resumeMitigation ? "&resumeMitigation=true" : ""
+        let response = try await request(method, "\(path)?prune=\(settings.prune)\(resume)", body: contentsOfFile())
         guard case .array(let changes)? = response["changes"] else {
             throw CommandError("\(settings.server) has sent an unexpected response")
         }

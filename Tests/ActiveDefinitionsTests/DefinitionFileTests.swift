@@ -1,0 +1,85 @@
+// What `weir definitions apply` makes of a file.
+
+import Definitions
+import JSON
+import Testing
+
+@testable import ActiveDefinitions
+
+@Suite struct DefinitionFileTests {
+    private static let mitigating = "protection:\n  mode: ask\n  groups: {web: {prefixes: [192.0.2.0/24]}}\n"
+
+    private func plan(_ yaml: String, for set: DefinitionSet = .empty, resumes: Bool = false) throws -> DefinitionPlan {
+        let text = try DefinitionText(Array(yaml.utf8), sizeMax: .max)
+        let declared = DeclaredDefinitions(set: set, scriptData: [], reservedMetricNames: [])
+        do throws(DefinitionError) {
+            return try declared.plan(applying: text, prunes: true, resumesMitigation: resumes)
+        } catch {
+            throw DefinitionError(error.reason, at: "", text.describe(error))
+        }
+    }
+
+    private static let errors: [(String, String)] = [
+        ("flows:\n  a:\n    value: bytes\n    filter: !(ipsource=10.0.0.0/8)\n", "line 4: unsupported YAML tag"),
+        ("flows:\n  a: {value: bytes, filter: ! vlan=1}\n", "line 2: unsupported YAML tag"),
+        ("flows: !all {}\n", "line 1: unsupported YAML tag"),
+        ("neighbors:\n  a:\n    password: !ENV hunter2\n", "line 3: unsupported YAML tag"),
+        ("neighbors:\n  a:\n    password: !hunter2\n", "line 3: unsupported YAML tag"),
+        ("neighbors:\n  a:\n    password: *hunter2\n", "line 3: unknown anchor"),
+        ("maps:\n  a: {{ values }}\n", "line 2: expected a name as the key"),
+        ("flows:\n  a:\n    <<: name\n    value: bytes\n", "line 3: expected a mapping to merge"),
+        ("x-a: &a {}\nflows: {<<: [*a, 1]}\n", "line 2: expected a mapping to merge"),
+        ("maps: {}\nflows:\n", "line 2: flows: is empty"),
+        (#"{"flows": null}"#, "line 1: flows: is empty"),
+        (mitigating + "  exceptions:\n", "line 4: protection: exceptions: is empty"),
+        ("protection:\n  groups:\n    web:\n", "line 3: protection: groups.web: is empty"),
+        ("topology:\n  links:\n", "line 2: topology: links: is empty"),
+        ("flows:\n  a:\n    value: bytes\n    other: {value: bytes}\n", #"line 4: flow "a": other: unknown member"#),
+    ]
+
+    @Test(arguments: errors) func errorsHaveTheirLine(yaml: String, message: String) {
+        let found = #expect(throws: DefinitionError.self) { try plan(yaml) }?.description ?? ""
+        #expect(found.hasPrefix(message))
+        #expect(!found.contains("hunter2"))
+    }
+
+    @Test func anchorsAndNumbers() throws {
+        let yaml = """
+            x-rack: &rack {switches: [1], labels: {rack: !!str 12}}
+            labels:
+              a: {<<: *rack, ports: [49, swp1]}
+              b: {<<: *rack, ports: 49}
+            routes:
+              a: {prefix: 203.0.113.7, nexthop: 198.51.100.1, aspath: [65001, 65002]}
+            """
+        let set = try plan(yaml).new
+        #expect(
+            set.json(of: .label, name: "a")?.text(indent: 0)
+                == #"{"switches":["1"],"ports":["49","swp1"],"labels":{"rack":"12"}}"#)
+        #expect(set.json(of: .label, name: "b")?.object?["ports"] == .array([.string("49")]))
+        #expect(try plan("labels: {}", for: set).changed.count == 3)
+    }
+
+    @Test func mergeKeysAreBounded() {
+        let members = (0..<2_000).map { "m\($0): 1" }.joined(separator: ",")
+        let copies = String(repeating: "{<<: *a},", count: 100)
+        let error = #expect(throws: DefinitionError.self) { try plan("x-a: &a {\(members)}\nx-b: [\(copies)]") }
+        #expect(error?.description == "line 2: the document is too large when its aliases are expanded")
+    }
+
+    @Test func anEmergencyStopSurvivesFiles() throws {
+        let stopped = try plan(Self.mitigating).new.applying(.emergencyStop, reservedMetricNames: [])
+        var restarted = DefinitionSet.empty
+        _ = restarted.restore(try DefinitionDocument(json: stopped.document()), reservedMetricNames: [])
+
+        let routine = try plan(Self.mitigating, for: restarted)
+        #expect(routine.keepsEmergencyStop && routine.changed.isEmpty)
+        let edited = try plan(Self.mitigating + "  hold: 31", for: restarted).new
+        #expect(edited.isEmergencyStopActive && edited.protection.json.object?["hold"] == .number(31))
+
+        let resumed = try plan(Self.mitigating, for: edited, resumes: true).new
+        #expect(resumed.protection.mayMitigate)
+        let watching = try plan("protection: {mode: watch}", for: resumed).new
+        #expect(try plan(Self.mitigating, for: watching).new.protection.mayMitigate, "only a stop is retained")
+    }
+}
