@@ -25,7 +25,9 @@ package struct RouteRequest: Sendable {
         auditedParts = AuditedParts(of: caller)
         let pairs = try RouteRequest.parse(http.query ?? "")
         query = pairs.filter { LabelSelector.labelName(in: $0.name) == nil }
-        labelParameters = pairs.filter { LabelSelector.labelName(in: $0.name) != nil }
+        // `**` is any value or none, which is no condition. Dashboards need a single value for that.
+        let unrestricted = Set(pairs.filter { $0.value == "**" }.map(\.name))
+        labelParameters = pairs.filter { LabelSelector.labelName(in: $0.name) != nil && !unrestricted.contains($0.name) }
     }
 
     /// The decoded value of a path parameter of this route.

@@ -134,7 +134,9 @@ extension HistoryRoutes {
         TableWriter.forEachRow(series: labels.count, steps: times.count, isByTime: wantsRows) { index, step in
             let series = result.series[index]
             table.cell(times[step])
-            for text in labels[index].prefix(subject.count) { table.cell(text) }
+            for (column, text) in zip(subject, labels[index]) {
+                if column == "ifname" { table.cell(name: text) } else { table.cell(text) }
+            }
             table.cell(series.points[step])
             table.cell(series.maxima.isEmpty ? nil : series.maxima[step])
         }

@@ -37,5 +37,5 @@ assert [workload["name"] for workload in get_workloads.sync(client=client).workl
 
 cables = File(io.BytesIO(b'graph g { "leaf1":"swp1" -- "spine1":"swp1"; }'))
 assert len(put_topology_import.sync(client=client, body=cables).links.additional_keys) == 1
-assert "time,metricName" in get_history_metric_by_agents_and_metrics_csv.sync("ALL", "ifinoctets", client=client)
+assert '"time","metricName"' in get_history_metric_by_agents_and_metrics_csv.sync("ALL", "ifinoctets", client=client)
 assert get_history_capture_by_agents_pcapng.sync("ALL", client=client).payload.read(4) == b"\n\r\r\n"

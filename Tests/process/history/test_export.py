@@ -6,7 +6,9 @@ import http.client
 import json
 import pathlib
 import re
+import socket
 import subprocess
+import urllib.parse
 import urllib.request
 
 import pytest
@@ -60,7 +62,7 @@ def test_samples_add_up(fabric):
             check("there are flows", expected)
             equal(f"{value} by {keys}", sums(table, keys.split(","), value), pytest.approx(expected))
     header = fabric.get("/history/samples/ALL/csv?keys=bytes&filter=vlan=4000").text
-    equal("columns are distinct", header, "time,agent,bytes_key,bytes,frames\r\n")
+    equal("columns are distinct", header, '"time","agent","bytes_key","bytes","frames"\r\n')
     equal("other modes", fabric.ask("/history/samples/ALL/csv?aggMode=max").status, 400)
 
 
@@ -104,28 +106,47 @@ def test_other_tools(fabric, directory):
 
 
 def test_grafana_requests(fabric):
-    fabric.ask("/label/a/json", "PUT", body='{"name": "leaf([12])", "labels": {"site": "ams", "rack": "r$1"}}')
     board = json.loads((ROOT / "deploy/grafana/infinity/history.json").read_text())
     _, site, label = board["templating"]["list"]
     reach = fabric.json("/history/json")
 
     def run(query, **variables):
         variables |= {"__from": reach["from"], "__to": reach["to"], "label": "rack"}
-        found = fabric.json(re.sub(r"\$\{(\w+)\}", lambda name: str(variables[name[1]]), query["url"]))
-        for step in filter(None, query["root_selector"].split(".")):
-            found = found[int(step) if step.isdigit() else step]
+        variables["site:percentencode"] = urllib.parse.quote(variables.get("site", ""))
+        found = fabric.json(re.sub(r"\$\{([\w:]+)\}", lambda name: str(variables[name[1]]), query["url"]))
+        if query["root_selector"] == "labels.#.values|@flatten":
+            found = [value for one in found["labels"] for value in one["values"]]
+        elif query["root_selector"]:
+            found = found[query["root_selector"]]
         return [{one["text"]: row[one["selector"]] for one in query["columns"]} or row for row in found]
 
-    equal("sites", run(site["query"]["infinityQuery"]), [{"value": "ams"}])
+    equal("no sites", run(site["query"]["infinityQuery"]), [])
+    check("ports without sites", run(board["panels"][2]["targets"][0], site=site["allValue"]))
+    fabric.ask("/label/a/json", "PUT", body='{"name": "leaf([12])", "labels": {"site": "R&D", "rack": "$1"}}')
+    equal("sites", run(site["query"]["infinityQuery"]), [{"value": "R&D"}])
     check("labels", {"name": "rack"} in run(label["query"]["infinityQuery"]))
-    for value in "ams", site["allValue"]:
+    samples = rows(fabric, "/history/samples/ALL/ndjson?keys=label:agent:rack,service")
+    equal("labels are text", {row["label:agent:rack"] for row in samples}, {"1", "2"})
+    check("ports are numbers", not any(isinstance(row["service"], str) for row in samples))
+    for value in "R&D", site["allValue"]:
         talkers, matrix, ports = (run(panel["targets"][0], site=value) for panel in board["panels"])
         equal("ten talkers and the rest", len({row["series"] for row in talkers if row["rate"]}), 11)
         pattern = board["panels"][1]["transformations"][0]["options"]["regex"]
         cells = [{re.sub(pattern, r"\1", name): cell for name, cell in row.items()} for row in matrix]
-        equal("a cell", sum((row["source"], row["destination"]) == ("r1", "r2") for row in cells), 1)
+        equal("a cell", sum((row["source"], row["destination"]) == ("1", "2") for row in cells), 1)
         check("columns", set(board["panels"][2]["transformations"][0]["options"]["include"]["names"]) <= set(ports[0]))
-        equal("the site selects", {row["switch"] for row in ports} == {"leaf1", "leaf2"}, value == "ams")
+        equal("the site selects", {row["switch"] for row in ports} == {"leaf1", "leaf2"}, value == "R&D")
+
+
+def test_a_stop_resets_an_export_over_http_10(directory):
+    """As nginx requests it by default. An orderly end of the connection would be the end of the body."""
+    with replayed(capture(directory / "a.pcap", steady("10.0.0.1", 100, 100))) as server:
+        client = socket.create_connection(("127.0.0.1", server.http))
+        client.sendall(f"GET /history/samples/ALL/csv?{WIDE} HTTP/1.0\r\n\r\n".encode())
+        check("it begins", client.recv(100).startswith(b"HTTP/1.0 200"))
+    with client, pytest.raises(ConnectionResetError):
+        while client.recv(1 << 20):
+            pass
 
 
 @pytest.mark.timeout(200)

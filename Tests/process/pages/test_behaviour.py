@@ -92,7 +92,7 @@ def test_filters_and_search(outage):
                 key["expression"] + "!=null",
             )
         rows = server.get(f"/history/flows/ALL/csv?layout=rows&n=1&keys={quote(key['expression'])}").text
-        check("and names their columns", name in rows.splitlines()[0].split(","), rows)
+        check("and names their columns", f'"{name}"' in rows.splitlines()[0].split(","), rows)
     for port, name in console.page.value("import('./data/services.js').then(module => module.services)").items():
         equal("and its services", server.json(f"/match/json?match=tcp+src+{name}")["filter"], f"tcpsourceport={port}")
     for text, page, selector, expected in [

@@ -21,6 +21,7 @@ struct FlowRows {
     }
 
     private let keys: [String]
+    private let keysAreText: [Bool]
     /// The positions of the keys whose values are hosts or switches.
     private let namedKeys: [Int]
     private let listsPorts: Bool
@@ -36,6 +37,7 @@ struct FlowRows {
         let fixed = ["time"] + Self.figures + (listsPorts ? Self.portColumns : [])
         let keys = ShortKey.columns(of: query.definition.keys, besides: fixed)
         self.keys = keys
+        keysAreText = (try? CompiledFlow(query.definition, environment: FlowEnvironment(seed: 0)))?.keysAreText ?? []
         namedKeys = keys.indices.filter { index in
             keys[index] == "agent" || Self.hostKeys.contains(String(keys[index].prefix { $0 != "." && $0 != ":" }))
         }
@@ -66,13 +68,15 @@ struct FlowRows {
             for one in series where step < one.flow.points.count {
                 let isRate = !one.flow.stepTotals.isEmpty
                 table.cell(time)
-                for component in one.components { table.cell(key: component) }
-                for index in namedKeys { table.cell(one.names[index]) }
+                for (index, component) in one.components.enumerated() {
+                    table.cell(key: component, isText: keysAreText.dropFirst(index).first ?? false)
+                }
+                for index in namedKeys { table.cell(name: one.names[index]) }
                 if listsPorts {
                     table.cell(one.flow.place?.agent.description)
                     table.cell(one.flow.place?.source.description)
                 }
-                table.cell(one.title)
+                table.cell(name: one.title)
                 table.cell(one.isOther)
                 table.cell(isRate ? one.flow.points[step] : nil)
                 table.cell(isRate ? one.flow.total(ofStep: step) : one.flow.points[step])

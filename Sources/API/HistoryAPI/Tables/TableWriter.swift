@@ -29,10 +29,13 @@ struct TableWriter {
         }
     }
 
-    mutating func cell(_ text: String?) { append(text.map(format.cell)) }
+    mutating func cell(_ text: String?) { append(text.map(format.cell(_:))) }
     mutating func cell(_ number: Double?) { append(number.map(format.cell)) }
     mutating func cell(_ flag: Bool) { append(Array("\(flag)".utf8)) }
-    mutating func cell(key: PackedKey.Component?) { append(key.map(format.cell(key:))) }
+    mutating func cell(name: String?) { append(name.map(format.cell(name:))) }
+    mutating func cell(key: PackedKey.Component?, isText: Bool) {
+        append(key.map { format.cell(key: $0, isText: isText) })
+    }
 
     /// A row ends with its last column.
     private mutating func append(_ cell: [UInt8]?) {

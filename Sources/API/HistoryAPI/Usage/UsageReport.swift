@@ -153,11 +153,11 @@ struct UsageReport {
 
     private func writeSubject(of row: Row, to table: inout TableWriter) {
         if label == nil {
-            for text in [row.usage.agent?.description, row.usage.ifIndex?.description, row.portName] {
-                table.cell(text)
-            }
+            table.cell(row.usage.agent?.description)
+            table.cell(row.usage.ifIndex?.description)
+            table.cell(name: row.portName)
         } else {
-            table.cell(row.name)
+            table.cell(name: row.name)
             table.cell(row.usage.portCount.map(Double.init))
         }
     }

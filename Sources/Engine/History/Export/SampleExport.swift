@@ -14,6 +14,7 @@ package actor SampleExport {
     private let admission: HistoryCoordinator.Admission
     /// The reader was warned of its gaps and its downsampling.
     private let announced: HistoryFlows
+    private let baseline: DownsamplingBaseline
     private var remaining: Intervals
     /// The next one is the last.
     private var pages: [Page] = []
@@ -25,11 +26,12 @@ package actor SampleExport {
 
     fileprivate init(
         _ plan: ScanPlan, _ layout: SampleRowsRequest.Layout, announced: HistoryFlows,
-        _ admission: HistoryCoordinator.Admission
+        _ baseline: DownsamplingBaseline, _ admission: HistoryCoordinator.Admission
     ) {
         self.plan = plan
         self.layout = layout
         self.announced = announced
+        self.baseline = baseline
         self.admission = admission
         remaining = plan.held
     }
@@ -39,7 +41,7 @@ package actor SampleExport {
         while let page = pages.last ?? beginWindow() {
             try Task.checkCancellation()
             let response = try await page.host.respond(to: SampleRowsRequest(selection: page.selection, layout: layout))
-            let substitutes = try substitutes(for: page, after: response.report)
+            let substitutes = try await substitutes(for: page, after: response.report)
             pages.removeLast()
             pages += substitutes ?? []
             largestPageBytes = max(largestPageBytes, response.result.bytes.count)
@@ -60,7 +62,7 @@ package actor SampleExport {
     }
 
     /// The pages to read instead of one that was too large or damaged; nil if it is complete.
-    private func substitutes(for page: Page, after report: ScanReport) throws -> [Page]? {
+    private func substitutes(for page: Page, after report: ScanReport) async throws -> [Page]? {
         guard let bounds = page.selection.bounds else { return [] }
         if report.isTruncated {
             guard bounds.count > 1 else { throw QueryError("too many samples have the same time; select fewer agents") }
@@ -70,8 +72,9 @@ package actor SampleExport {
                 (page.plan, page.host, page.selection.clamped(to: $0))
             }
         }
-        guard report.coarsest <= 1 || announced.oneIn > 1 else {
-            throw QueryError("a part of the history was downsampled during the export")
+        let mayHaveChanged = report.coarsest > announced.oneIn
+        if mayHaveChanged, try await !baseline.timesDownsampledSince(on: page.host, in: page.selection).isEmpty {
+            throw QueryError("a part of the history has expired or was downsampled during the export")
         }
         guard let readable = page.plan.excluding(report.unreadable) else { return nil }
         guard readable.excluded.clamped(to: bounds).subtracting(announced.unreadable).isEmpty else {
@@ -86,11 +89,15 @@ package actor SampleExport {
 }
 
 extension HistoryFlowsQuery {
+    /// nil if the definition is invalid.
+    var readsPayload: Bool? {
+        (try? CompiledFlow(definition, environment: FlowEnvironment(seed: 0))).map { FlowInputs($0).readsPayload }
+    }
+
     /// The cheapest query that reads the same data as an export of this one, and thus finds the same gaps.
     package var totalOfSamples: HistoryFlowsQuery {
-        let compiled = try? CompiledFlow(definition, environment: FlowEnvironment(seed: 0))
         var total = self
-        if let compiled, !FlowInputs(compiled).readsPayload { total.definition.keys = [] }
+        if readsPayload == false { total.definition.keys = [] }
         total.isExact = true
         total.allowsSummaries = false
         total.count = 1
@@ -110,7 +117,8 @@ extension HistoryCoordinator {
     ///   - query: counts bytes in the mode `sum` or `dedup`.
     ///   - total: the result of its ``HistoryFlowsQuery/totalOfSamples``.
     package func samples(
-        of query: HistoryFlowsQuery, total: HistoryFlows, as format: TableFormat, columns: [String]
+        of query: HistoryFlowsQuery, total: HistoryFlows, since baseline: DownsamplingBaseline, as format: TableFormat,
+        columns: [String]
     ) async throws -> SampleExport {
         guard await allNodesSupport(SampleRowsRequest.protocolVersion) else { throw HistoryError.unsupported }
         let admission = try admit(as: .download)
@@ -121,6 +129,6 @@ extension HistoryCoordinator {
             throw HostUnavailable(host: "a worker", why: "has left")
         }
         let layout = SampleRowsRequest.Layout(scan: run.scan, format: format, columns: columns)
-        return SampleExport(plan, layout, announced: total, admission)
+        return SampleExport(plan, layout, announced: total, baseline, admission)
     }
 }

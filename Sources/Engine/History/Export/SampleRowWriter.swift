@@ -7,17 +7,22 @@ internal import Vectors
 
 final class SampleRowWriter {
     private let format: TableFormat
+    private let keysAreText: [Bool]
     private var output = Buffer(), packed = Buffer()
     /// The texts that repeat. All ranges refer to it.
     private var texts = Buffer()
     private var prefixes: [Range<Int>] = []
     private var rowEnd = 0..<0, quote = 0..<0
     private var seconds: [Int64: Range<Int>] = [:]
-    private var components: [UInt32: Range<Int>] = [:]
+    private var components: [Component: Range<Int>] = [:]
     private var agents: [IPAddress: Range<Int>] = [:]
     private var generationOfCodes = 0
     /// The four digits of each number below 10,000.
     private var digits = Buffer()
+
+    private struct Component: Hashable {
+        let code: UInt32, isText: Bool
+    }
 
     /// Copying this much takes no call.
     private typealias ShortText = SIMD32<UInt8>
@@ -26,8 +31,9 @@ final class SampleRowWriter {
     static let bytesMax = 12 << 20
 
     /// - Parameter columns: the time, the agent, the keys, the bytes and the frames.
-    init(_ format: TableFormat, columns: [String]) {
+    init(_ format: TableFormat, columns: [String], keysAreText: [Bool]) {
         self.format = format
+        self.keysAreText = keysAreText
         output.reserve(2 * Self.bytesMax)
         for number in 0..<UInt32(10_000) {
             let each = SIMD4(repeating: number) / SIMD4(1_000, 100, 10, 1) % 10
@@ -62,7 +68,7 @@ final class SampleRowWriter {
                 write(agent)
                 for key in 0..<keyCount {
                     write(prefixes[2 + key])
-                    write(code: keys[key * arrivals.count + row], codes)
+                    write(code: keys[key * arrivals.count + row], isText: keysAreText[key], codes)
                 }
                 write(prefixes[2 + keyCount])
                 write(number: frames * lengths[row])
@@ -117,13 +123,16 @@ final class SampleRowWriter {
     }
 
     @inline(__always)
-    private func write(code: UInt32, _ codes: ValueCodes) {
-        if let number = UInt16(exactly: code &- ValueCodes.firstNumber) { return write(integer: UInt64(number)) }
+    private func write(code: UInt32, isText: Bool, _ codes: ValueCodes) {
+        if !isText, let number = UInt16(exactly: code &- ValueCodes.firstNumber) {
+            return write(integer: UInt64(number))
+        }
+        let component = Component(code: code, isText: isText)
         packed.removeAll()
         codes.append(code, to: &packed)
         // There can be too many of these for a cache.
         let isIPv4 = packed.count == 5 && packed.withBytes(PackedKey.isAddress)
-        guard isIPv4 else { return write(components[code] ?? storePackedComponent(as: code)) }
+        guard isIPv4 else { return write(components[component] ?? storePacked(as: component)) }
         write(quote)
         for offset in 1...4 {
             write(integer: UInt64(packed[offset, as: UInt8.self]))
@@ -132,9 +141,10 @@ final class SampleRowWriter {
         write(quote)
     }
 
-    private func storePackedComponent(as code: UInt32) -> Range<Int> {
-        let text = store(packed.withBytes(PackedKey.components).first.map(format.cell(key:)) ?? format.emptyCell)
-        components[code] = text
+    private func storePacked(as component: Component) -> Range<Int> {
+        let value = packed.withBytes(PackedKey.components).first
+        let text = store(value.map { format.cell(key: $0, isText: component.isText) } ?? format.emptyCell)
+        components[component] = text
         return text
     }
 

@@ -22,7 +22,7 @@ struct SampleRowsRequest: HistoryRequest {
 
     func respond(_ context: ScanContext) throws -> Scanned<Text> {
         let compiled = try layout.scan.compiled(for: context)
-        let rows = SampleRowWriter(layout.format, columns: layout.columns)
+        let rows = SampleRowWriter(layout.format, columns: layout.columns, keysAreText: compiled.keysAreText)
         let counter = FlowCounter(
             layout.scan, compiled, selection, countMax: context.cellCountMax, series: nil, rows: rows)
         var report = [CountedFlow(scan: layout.scan, compiled: compiled, counter: counter)].count(selection, context)

@@ -27,12 +27,15 @@ extension TrafficService {
     package func samples(of query: HistoryFlowsQuery, as format: TableFormat, columns: [String]) async throws -> (
         export: SampleExport, total: TrafficResult
     ) {
+        let baseline = try await history.downsamplingBaseline(for: query)
         let total = try await QueryClass.$current.withValue(.download) {
             try await flows(history.endingNow(query), variants: { [$0.totalOfSamples] })[0]
         }
         var counted = total.counted
         counted.definition = query.definition
-        return (try await history.samples(of: counted, total: total.result, as: format, columns: columns), total)
+        let export = try await history.samples(
+            of: counted, total: total.result, since: baseline, as: format, columns: columns)
+        return (export, total)
     }
 
     /// Runs several queries in one scan.
