@@ -24,10 +24,13 @@ package final class DefinitionsKeys: Sendable {
     package let rulesFrom = SettingKey<String?>(
         "from", .optional(.text), default: nil, for: [.definitions], scope: .commandLineOnly,
         help: "Time from which the changed label rules apply, such as now, -7d or 2026-01-31T12:00:00Z")
+    package let resumeMitigation = SettingKey<Bool>(
+        "resume.mitigation", .boolean, default: false, for: [.definitions], scope: .commandLineOnly,
+        help: "End an emergency stop if the file has a mode that mitigates")
     package let format = SettingKey<DocumentFormat>(
         "format", .choice, default: .yaml, for: [.definitions], scope: .commandLineOnly, help: "Format of an export")
 
     var group: SettingGroup {
-        SettingGroup("Definition files", definitionsAction, definitionsFile, prune, rulesFrom, format)
+        SettingGroup("Definition files", definitionsAction, definitionsFile, prune, rulesFrom, resumeMitigation, format)
     }
 }
