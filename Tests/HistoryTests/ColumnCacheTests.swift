@@ -125,6 +125,11 @@ private struct ChangingNetwork {
         ["hostaddress:[or:ipsource:ip6source]"], ["null:[label:inputifindex:pod]:-", "agent"],
     ]
 
+    private static let filters = [
+        "udpsourceport=1000", "ipsource=10.0.0.1", "ipsource=10.0.0.2&direction=ingress", "ipsource=10.0.0.9",
+        "ipsource=10.0.0.1&group:ipsource:site=null", "ipsource=10.0.0.1&label:ipsource:pod=null",
+    ]
+
     @Test(arguments: 0..<UInt64(4))
     func resultsFollowEveryChange(seed: UInt64) throws {
         var network = ChangingNetwork(seed: seed)
@@ -134,7 +139,9 @@ private struct ChangingNetwork {
             for keys in Self.keys {
                 var query = HistoryFlowsQuery(mode: .dedup)
                 query.definition.keys = keys
-                if network.random.chance(4) { query.definition.filter = "udpsourceport=1000" }
+                if network.random.chance(2) {
+                    query.definition.filter = Self.filters.randomElement(using: &network.random)
+                }
                 let expected = try network.totals(query.readingOriginals)
                 for _ in 0..<2 { #expect(try network.totals(query) == expected, "\(keys) after \(change)") }
             }
@@ -157,6 +164,16 @@ private struct ChangingNetwork {
         #expect(cache.byteCount == byteCount)
         #expect(network.history.store.releaseScanResults())
         #expect(cache.byteCount == 0)
+    }
+
+    @Test(arguments: ["10.0.0.1", "10.0.0.9"]) func queriesShareTheRowsOfAnAddress(address: String) throws {
+        let network = ChangingNetwork(seed: 1)
+        var query = HistoryFlowsQuery(keys: "udpsourceport")
+        query.definition.filter = "ipsource=\(address)"
+        _ = try network.totals(query)
+        query.definition.keys = ["ipdestination"]
+        #expect(try network.totals(query) == network.totals(query.readingOriginals))
+        #expect(network.history.store.columnCache.hitCount > 0)
     }
 
     @Test func memoryIsBounded() throws {

@@ -4,6 +4,7 @@
 import AgentCoverage
 import Bytes
 import DatagramBuilding
+import PacketBuilding
 import SeededRandom
 import SFlow
 import ShardEngine
@@ -51,6 +52,19 @@ private struct Traffic {
         let history = RecordedHistory()
         traffic.record(in: history)
         #expect(try await history.flows(HistoryFlowsQuery()).totals == traffic.totals)
+    }
+
+    @Test func onlyDiscardedPacketsHaveAReason() async throws {
+        let history = RecordedHistory()
+        let queueFull: UInt32 = 0x4000_0000 | 259
+        for (number, output) in zip(UInt32(1)..., [2, queueFull, 2, queueFull]) {
+            let sample = Framed.packetSample(number, ethernet(0x0800, ipv4(17, udp(1, 2))), length: 100, output: output)
+            let datagram = Datagram(agent: IPAddress(v4: 1), sequence: number, uptime: number, [sample])
+            history.ingest(datagram.bytes, at: start + Int64(number))
+        }
+        history.store.compact()
+        #expect(try await history.flows(HistoryFlowsQuery(keys: "reason")).flows.map(\.samples) == [2])
+        #expect(try await history.flows(HistoryFlowsQuery(keys: "null:reason:-")).flows.map(\.samples) == [2, 2])
     }
 
     @Test func downsampledTotalsAreUnbiasedAndWithinTheirErrors() async throws {

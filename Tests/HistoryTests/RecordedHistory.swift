@@ -101,16 +101,15 @@ extension ScanContext {
 }
 
 extension Framed {
-    /// Its output is port 2.
     static func packetSample(
         _ number: UInt32, _ packet: [UInt8], length: UInt32, rate: UInt32 = 10, port: UInt32 = 1, input: UInt32 = 1,
-        records: [Framed] = [], isDiscard: Bool = false
+        output: UInt32 = 2, records: [Framed] = [], isDiscard: Bool = false
     ) -> Framed {
         let header = Framed(1) { record in
             for word in [1, length, 4, UInt32(packet.count)] { record.u32(word) }
             record.fixed(packet)
         }
-        let fields: [UInt32] = isDiscard ? [0, port, 0, input, 0, 256] : [port, rate, rate * number, 0, input, 2]
+        let fields: [UInt32] = isDiscard ? [0, port, 0, input, 0, 256] : [port, rate, rate * number, 0, input, output]
         return Framed(isDiscard ? 5 : 1) { sample in
             for word in [number] + fields + [UInt32(1 + records.count)] { sample.u32(word) }
             for record in [header] + records { sample.framed(record.tag, record.body) }

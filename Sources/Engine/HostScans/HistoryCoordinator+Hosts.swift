@@ -83,15 +83,17 @@ extension HistoryCoordinator {
         }
         switch filter {
         case .address(let ip):
-            let condition = ip.isIPv6 ? "ip6source=\(ip)" : "(ipsource=\(ip)|arpipsender=\(ip))"
+            // ARP fields have no columns, so the cheaper comparisons come first.
+            let arp = "or:ipttl:ip6ttl=null&arpipsender=\(ip)"
+            let condition = ip.isIPv6 ? "ip6source=\(ip)" : "(ipsource=\(ip)|\(arp))"
             let key = ip.isIPv6 ? "ip6source" : "or:ipsource:arpipsender"
-            let found = try await observations(where: "direction=ingress&\(condition)", addressKey: key, in: interval)
+            let found = try await observations(where: "\(condition)&direction=ingress", addressKey: key, in: interval)
             guard found.all.isEmpty, await readsTunnels else { return found }
             // A guest whose hypervisor adds the tunnel.
             let inner = PacketKey.source.required(readsTunnels: true)
-            return try await observations(where: "direction=ingress&\(inner)=\(ip)", addressKey: inner, in: interval)
+            return try await observations(where: "\(inner)=\(ip)&direction=ingress", addressKey: inner, in: interval)
         case .macs(let macs):
-            return try await observations(where: "direction=ingress&macsource=\(list(macs))", in: interval)
+            return try await observations(where: "macsource=\(list(macs))&direction=ingress", in: interval)
         case .ports(let agents, let inputs):
             let condition = "direction=ingress" + (inputs.contains(0) ? "" : "&inputifindex=\(list(inputs))")
             // Without IP addresses, of which a router has any number.

@@ -38,7 +38,8 @@ struct DocumentRoutes: Sendable {
             details:
                 "Takes JSON or YAML, and changes nothing. Each of the `changes` has its `previous` and new `value`. "
                 + "`past` lists the labels of earlier times that would change, if there are any.",
-            queryParameters: [Self.prune, Self.resumeMitigation] + RuleChange.parameters, requestSchema: Self.schema, answer: .object,
+            queryParameters: [Self.prune, Self.resumeMitigation] + RuleChange.parameters, requestSchema: Self.schema,
+            answer: .object,
             problems: [400: "invalid document"]
         ) { try await respond(to: $0, applies: false) }
         // The handler checks the role for each change.
@@ -46,7 +47,8 @@ struct DocumentRoutes: Sendable {
         let apply = Route(
             .put, "/definitions/json", needs: permission, group: Self.group, summary: "Apply a document of definitions",
             details: "Takes JSON or YAML, and makes all of its `changes` or none. Omitted secrets are retained.",
-            queryParameters: [Self.prune, Self.resumeMitigation] + RuleChange.parameters, requestSchema: Self.schema, answer: .object,
+            queryParameters: [Self.prune, Self.resumeMitigation] + RuleChange.parameters, requestSchema: Self.schema,
+            answer: .object,
             problems: [400: "invalid document", 403: "changes are not allowed", 507: "insufficient storage"]
         ) { try await respond(to: $0, applies: true) }
         return [export, diff, apply]

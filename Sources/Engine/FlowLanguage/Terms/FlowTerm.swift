@@ -11,6 +11,8 @@ package struct FlowTerm: Sendable {
     package let isHostOfField: Bool
     /// Whether it is `null:`, so that every sample has a value.
     package let hasDefault: Bool
+    /// Whether it is `reason`, which only the samples of discarded packets have.
+    package let isDiscardReason: Bool
     /// Whether it uses `label:`, and whether it uses any other table that can change, such as a group.
     package private(set) var readsLabels = false, readsOtherTables = false
     /// Whether all of its keys are fields, so that their values can replace the sample.
@@ -31,6 +33,7 @@ package struct FlowTerm: Sendable {
         isField = program.fields(of: op) != nil
         isHostOfField = op.code == .hostAddress && program.operands(of: op).allSatisfy { program.fields(of: $0) != nil }
         hasDefault = op.code == .null
+        isDiscardReason = if case .sample(.reason) = op.origin { op.code == .key } else { false }
         portLabel = program.portLabel(of: op)
         add(op, of: program)
     }

@@ -44,6 +44,8 @@ let observations = [];
 let overlay;
 /** Whether it is both in an overlay and the endpoint of tunnels, whose inner headers are not its own. */
 let hasOwnTunnels = false;
+/** Without the location, the flows would be searched at all switches. @type {PromiseWithResolvers<void>} */
+const firstSearch = Promise.withResolvers();
 /** @param {Observation} row */
 const rowKey = (row) => `${keyOf(row.location)} ${row.mac} ${row.vlan}`;
 
@@ -84,6 +86,8 @@ function showFlows(id, label, keys, ends) {
     limit: 6,
   });
   return refresh(byId(id), async (signal) => {
+    await firstSearch.promise;
+    signal.throwIfAborted();
     // The keys read the header that has the address of the host.
     const isInner = overlay !== undefined && !hasOwnTunnels;
     const query = { keys, isInner, filter: filterAt(ends ? Object.keys(ends) : bothEnds, isInner) };
@@ -171,7 +175,8 @@ function showLocation(dependents) {
         }
         : null,
   );
-  refresh(byId('location'), async (signal) => {
+  /** @param {AbortSignal} signal */
+  const update = async (signal) => {
     const ports = () =>
         observations.map((row) => keyOf(row.location)).sort().join() + overlay?.endpoint + hasOwnTunnels,
       before = ports();
@@ -194,7 +199,8 @@ function showLocation(dependents) {
       'Sent',
       flowsPath({ keys: ['destination'], filter: filterAt(['source']) }),
     ]]);
-  }, { interval: 15_000 });
+  };
+  refresh(byId('location'), (signal) => update(signal).finally(firstSearch.resolve), { interval: 15_000 });
 }
 
 if (isIP(address) || isMAC(address)) {

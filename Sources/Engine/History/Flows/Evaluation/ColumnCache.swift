@@ -1,5 +1,5 @@
-// Columns that scans have derived from parts: the decisions of `dedup`, and computed keys. They take most of the time
-// of a console query, whose second scan and refreshes need the same ones again.
+// Columns that scans have derived from parts: the decisions of `dedup`, computed keys, and the rows with an address.
+// They take most of the time of a console query, whose second scan and refreshes need the same ones again.
 //
 // Nothing is ever invalidated. The key of a column is a hash of all its inputs, including the identity of its part,
 // so any change gives another key. `Hasher` has a secret seed, so sources cannot cause collisions.
@@ -39,6 +39,15 @@ struct DerivedColumn<Value: Sendable>: Sendable {
 
 extension DerivedColumn<UInt32> {
     var rows: Vector { values.gathered(valueOfRow) }
+
+    /// Only `values`, without rows; nil if there are too many.
+    init?(listing values: Vector) {
+        guard values.count <= Self.valuesMax else { return nil }
+        self.values = values
+        packing = BitPacking(for: [0])
+        bytes = []
+        count = 0
+    }
 }
 
 final class ColumnCache: Sendable {

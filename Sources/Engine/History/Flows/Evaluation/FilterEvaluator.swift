@@ -15,14 +15,20 @@ struct FilterEvaluator {
     private let firstState: UInt32
     private let inputs: InputColumns
     private let dependsOnlyOnHeader: Bool
+    private let text: String?
+    /// nil unless the filter searches for addresses, and reads nothing but its part.
+    private let cache: ColumnCache?
 
     /// The other states of a row are the indices of comparisons.
     private static let accepted = UInt32.max, rejected = UInt32.max - 1
     /// Each table of suffixes takes 64 kB.
     private static let suffixTablesMax = 64
 
-    init(_ terms: FlowTerms, _ context: TermContext) {
+    init(_ terms: FlowTerms, text: String?, _ context: TermContext) {
+        self.text = text
         inputs = context.inputs
+        let isSearch = terms.comparisons.contains { $0.addressSuffixes != nil }
+        cache = isSearch && terms.comparisons.allSatisfy(\.subject.readsOnlyItsPart) ? context.cache : nil
         firstState = Self.state(terms.firstStep)
         dependsOnlyOnHeader = terms.comparisons.map(\.subject).allSatisfy(context.dependsOnlyOnHeader)
         comparisons = terms.comparisons.map { term in
@@ -37,8 +43,19 @@ struct FilterEvaluator {
         }
     }
 
-    /// The rows that pass.
+    /// The samples that pass. The scans of a host or a path repeat their filter, and only the first one searches.
     func apply(to rows: PartRows) throws -> PartRows {
+        guard let cached = CachedRows(rows, in: cache) else { return try search(rows) }
+        let key = cached.key { $0.combine(text) }
+        if let known = cached.cache.column(key, of: UInt32.self) {
+            return PartRows(.samples, known.values, of: rows.part)
+        }
+        let found = try search(rows)
+        if let list = found.numbers.flatMap(DerivedColumn.init(listing:)) { cached.cache.insert(list, as: key) }
+        return found
+    }
+
+    private func search(_ rows: PartRows) throws -> PartRows {
         guard !comparisons.isEmpty else { return rows }
         let accepted = Self.accepted
         guard dependsOnlyOnHeader, let all = rows.fewerHeaders else {
@@ -104,5 +121,12 @@ struct FilterEvaluator {
         case .reject: rejected
         case .compare(let index): UInt32(index)
         }
+    }
+}
+
+extension FlowTerm {
+    fileprivate var readsOnlyItsPart: Bool {
+        let hasStoredInputs = inputs.allSatisfy { if case .field = $0 { true } else { $0 == .direction } }
+        return hasStoredInputs && !readsLabels && !readsOtherTables
     }
 }

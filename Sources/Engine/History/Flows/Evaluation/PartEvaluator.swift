@@ -18,9 +18,9 @@ final class PartEvaluator {
     private let cache: ColumnCache?
     private let value: TermEvaluator<FlowOperand>
     private let bytesFactor: Double?
-    private let isForNotifications: Bool, usesCurrentPorts: Bool
+    private let isForNotifications: Bool, readsOnlyDiscards: Bool, usesCurrentPorts: Bool
     private var fallbackRecords = FlowLayoutSet()
-    /// One that nearly all samples of an earlier part lacked, such as the reason for a drop. It acts as a filter.
+    /// One that nearly all samples of an earlier part lacked, such as a DNS field. It acts as a filter.
     private var rareKey: KeyEvaluator?
 
     private static let rowsPerRareKeyMin = 16
@@ -30,12 +30,13 @@ final class PartEvaluator {
         let shared = TermContext(flow, selection, context)
         counter = flow.counter
         inputs = shared.inputs
-        filter = FilterEvaluator(terms, shared)
+        filter = FilterEvaluator(terms, text: flow.scan.definition.filter, shared)
         cache = shared.cache
         keys = terms.keys.indices.map { KeyEvaluator(terms, at: $0, of: flow, shared) }
         value = TermEvaluator(terms.value, shared) { shared.interpreter.operand(terms.value, in: $0) }
         bytesFactor = FlowInputs(flow.compiled).bytesFactor
         isForNotifications = flow.scan.definition.dropped
+        readsOnlyDiscards = terms.keys.contains(where: \.isDiscardReason)
         usesCurrentPorts = flow.scan.usesCurrentPorts
         for term in terms.all { fallbackRecords.formUnion(term.fallbackRecords) }
     }
@@ -58,7 +59,8 @@ final class PartEvaluator {
         let sample = kind.sample
         guard sample.isRead(dropped: isForNotifications) else { return .skipped }
         let hasAllFields = sample.isCommon && !sample.flags.contains(.hasUnusualHeader)
-        return hasAllFields && !isForNotifications && !kind.hasAny(of: fallbackRecords) ? .columnar : .general
+        guard hasAllFields, !isForNotifications, !kind.hasAny(of: fallbackRecords) else { return .general }
+        return readsOnlyDiscards && sample.flowSample.output.kind != .discarded ? .skipped : .columnar
     }
 
     private func path(of agent: AgentIdentity) -> Path {

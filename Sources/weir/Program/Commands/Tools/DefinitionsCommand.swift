@@ -45,7 +45,8 @@ struct DefinitionsCommand {
     private func submit(_ method: String, _ path: String) async throws -> Int {
         // Weir 0.5 does not know this parameter.
         let resume = settings.resumeMitigation ? "&resumeMitigation=true" : ""
-        let response = try await request(method, "\(path)?prune=\(settings.prune)\(resume)\(fromParameter)", body: contentsOfFile())
+        let response = try await request(
+            method, "\(path)?prune=\(settings.prune)\(resume)\(fromParameter)", body: contentsOfFile())
         guard case .array(let changes)? = response["changes"] else {
             throw CommandError("\(settings.server) has sent an unexpected response")
         }
