@@ -110,6 +110,8 @@ SWEEPS = (
     r"|/aSimulatedYear\("
     r"|/(batchingChangesNothing|cutAtEveryByte|bytesChangedAtRandom)\(|\.ClosedLoopTests/scenarios\("
 )
+# Core tests that also run with the release build, in which a fault of the optimizer would show.
+OPTIMIZED_TOO = ("cluster/test_same.py", "deployment/test_released_data.py::test_stored_data")
 # Started first, or they would be left to run alone at the end.
 LONGEST = ["HistoryTests", "ShardEngineTests", "WorkerTests"]
 
@@ -552,7 +554,7 @@ def main() -> int:
     run = Run(SCRATCH / "reports" / kind)
     run.is_exhaustive = arguments.exhaustive
     if arguments.after_core:
-        run.omitted_tests = core_tests()
+        run.omitted_tests = [test for test in core_tests() if not test.endswith(OPTIMIZED_TOO)]
     if arguments.strict or arguments.allow_skips:
         run.allowed_skips = read_allowed_skips([ALLOWED_SKIPS, *arguments.allow_skips])
     for number in (signal.SIGINT, signal.SIGTERM):

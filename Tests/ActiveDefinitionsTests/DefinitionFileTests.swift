@@ -37,6 +37,11 @@ import Testing
         ("flows:\n  a:\n    value: bytes\n    other: {value: bytes}\n", #"line 4: flow "a": other: unknown member"#),
     ]
 
+    /// Other tools write null for unknown attributes, and so does the export of their topology.
+    @Test func aTopologyMayHaveNulls() throws {
+        _ = try plan("topology:\n  nodes:\n    leaf1:\n      tags:\n        rack: null\n")
+    }
+
     @Test(arguments: errors) func errorsHaveTheirLine(yaml: String, message: String) {
         let found = #expect(throws: DefinitionError.self) { try plan(yaml) }?.description ?? ""
         #expect(found.hasPrefix(message))

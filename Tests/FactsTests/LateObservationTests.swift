@@ -54,6 +54,15 @@ extension FactRecorder {
         }
     }
 
+    @Test func aNewHostNameDoesNotMoveTheRestart() {
+        var recorder = FactRecorder()
+        recorder.observe(sFlow: [], snmp: old, .current, at: Network.origin)
+        recorder.observe(sFlow: [], snmp: old, .precedesRestart(reboot), at: reboot + minute)
+        recorder.observe(sFlow: [], snmp: old, .precedesRestart(reboot + 20 * minute), at: reboot + 21 * minute)
+        recorder.observe(sFlow: [], snmp: new, .current, at: reboot + 30 * minute)
+        #expect(recorder.history.portNames[1]?.changes.map(\.time) == [reboot])
+    }
+
     @Test func aLaterChangeHasItsOwnTime() {
         var recorder = FactRecorder()
         recorder.observe(sFlow: [], snmp: old, .current, at: Network.origin)

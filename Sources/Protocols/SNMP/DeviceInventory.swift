@@ -12,6 +12,8 @@ package struct DeviceInventory: Sendable {
     }
 
     package private(set) var names = Names()
+    /// False if known names stand in for some that could not be read.
+    package let hasCurrentNames: Bool
     package let lldp: LLDPTables
     /// The columns that were not read completely, and why; nil if all were.
     package let failure: String?
@@ -50,6 +52,8 @@ package struct DeviceInventory: Sendable {
             reader.hasFailed(Self.ifDescr) ? known.interfaces : [:],
         ]
         names.interfaces = fallbacks.reduce(ifNames) { $0.merging($1) { first, _ in first } }
+        let lacksDescriptions = ifNames.isEmpty && reader.hasFailed(Self.ifDescr)
+        hasCurrentNames = !reader.hasFailed(Self.ifName) && !lacksDescriptions
 
         lldp = LLDPTables(&reader, names: names.interfaces, descriptions: descriptions, aliases: names.aliases)
         failure =

@@ -301,7 +301,7 @@ package actor SNMPPoller {
         case .success(let read):
             agent.error = read.failure
             inventory = read
-            readTimes[address] = began
+            if read.hasCurrentNames { readTimes[address] = began }
         case .failure(let error): agent.error = error.description
         }
         if let names = inventory?.names, directory[address] == nil || names != knownNames(of: address) {

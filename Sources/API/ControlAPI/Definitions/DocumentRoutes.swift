@@ -117,6 +117,11 @@ struct DocumentRoutes: Sendable {
                 "the emergency stop remains active, so the mode stays watch; "
                     + "to end it, apply with --resume-mitigation (resumeMitigation=true)")
         }
+        if request.text("from") != nil, plan.changedRules.isEmpty {
+            request.warnings.add(
+                "from has no effect, because no label rule changes; "
+                    + "to correct the past, send the rule with PUT /label/NAME/json?from=TIME")
+        }
         for (id, definition, ofSyntax) in plan.parsed {
             let warnings = ofSyntax + configuration.warnings(about: definition, in: plan.new)
             if let refusal = warnings.refusal(knowing: seen) { throw id.locating(refusal) }

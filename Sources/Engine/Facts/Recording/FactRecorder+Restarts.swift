@@ -12,9 +12,10 @@ extension FactRecorder {
             let isPending = update.value(of: Item.device) != nil
             switch observed.polling {
             case .current: update.set(Item.device, to: nil)
-            case .precedesRestart(let time): update.set(Item.device, to: String(time))
-            case .precedesFirstArrival(let time) where !isPending: update.set(Item.device, to: String(time))
-            case .precedesFirstArrival, .unknown: break
+            case .precedesRestart(let time), .precedesFirstArrival(let time):
+                // The time also advances with a later change of the agent's strings, such as its host name.
+                if !isPending { update.set(Item.device, to: String(time)) }
+            case .unknown: break
             }
         }
         // The names reach the leader's other sources within a while after the poll.

@@ -1,5 +1,6 @@
 // Reads the five-minute rates of the selected ports in one process. Hours that are not in the usage layer, such as the
-// current one, are computed from the port counters in the same way, so a result does not change when they are stored.
+// current one, are computed from the port counters in the same way. Storing them changes only the rounding, which is
+// relative to the peak of the hour.
 
 internal import Bytes
 internal import Labels

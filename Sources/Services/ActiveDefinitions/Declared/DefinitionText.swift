@@ -49,7 +49,7 @@ package struct DefinitionText: Sendable {
     /// An unset variable, a stray comma or a file that was cut off must not remove a password or a condition.
     func rejectEmptyMembers(of id: DefinitionID) throws(DefinitionError) {
         // A topology may come from other tools, which write null for unknown attributes.
-        let depthMax = id.kind == .topology && !isYAML ? 1 : RelaxedJSON.depthMax
+        let depthMax = id.kind == .topology ? 1 : RelaxedJSON.depthMax
         guard let path = body(of: id).pathOfNull(depthMax: depthMax) else { return }
         throw .emptyMember(at: path.joined(separator: "."))
     }

@@ -26,7 +26,8 @@ struct MergePolicy: Sendable {
     func isComplete(_ segment: Segment, before next: Extent) -> Bool {
         let grown = segment.extent.adding(next)
         let wouldExceedWindow = grown.interval.count > spanMax || grown.bytes > Self.entryBytesMax
-        return wouldExceedWindow && segment.fileBytes >= fileBytesMin
+        let canBeMerged = segment.fileBytes >= fileBytesMin && segment.extent.interval.count <= spanMax
+        return wouldExceedWindow && canBeMerged
     }
 
     /// For a segment that no longer grows. A merged one has a single batch.

@@ -23,6 +23,8 @@ final class MergeThread: Sendable {
     /// By segment: the monotonic time at which its merge failed. It is locked during a merge.
     private let failures = Mutex<[Int: Int64]>([:])
 
+    /// The key of a failure that all merges would have.
+    private static let allSegments = -1
     private static let retryInterval: Int64 = 600_000_000_000
 
     init(_ store: HistoryStore, scans: ScanThreads, logger: Logger) {
@@ -53,14 +55,15 @@ final class MergeThread: Sendable {
     private func mergeNext(_ failures: inout [Int: Int64], _ writer: Writer) -> Bool {
         guard !mustEnd else { return false }
         failures = failures.filter { monotonicNow - $0.value < Self.retryInterval }
+        guard failures[Self.allSegments] == nil else { return false }
         guard let merge = writer.nextMerge(Set(failures.keys)) else { return false }
         do {
             try writer.install(merge.run(proceed: yieldToIngest), merge)
             return true
         } catch {
-            // A full disk fails all merges alike.
             if failures.isEmpty { report(error, of: merge) }
-            failures[merge.source.number] = monotonicNow
+            let isDiskFull = (failure(error) as? StoreError)?.reason == .diskFull
+            failures[isDiskFull ? Self.allSegments : merge.source.number] = monotonicNow
             return false
         }
     }
@@ -70,11 +73,14 @@ final class MergeThread: Sendable {
         if mustEnd { throw CancellationError() }
     }
 
+    private func failure(_ error: any Error) -> any Error {
+        (error as? SystemError).map { StoreError(cannot: "merge it", $0) as any Error } ?? error
+    }
+
     private func report(_ error: any Error, of merge: SegmentMerge) {
         guard !(error is CancellationError || error is SegmentMerge.UnsupportedEncoding) else { return }
-        let cause = (error as? SystemError).map { StoreError(cannot: "merge it", $0) as any Error } ?? error
         logger.warning(
             "Failed to merge a segment of the history; queries for single agents are slower until a retry succeeds",
-            metadata: ["file": "\(merge.directory.path)/\(merge.source.name)", "error": "\(cause)"])
+            metadata: ["file": "\(merge.directory.path)/\(merge.source.name)", "error": "\(failure(error))"])
     }
 }

@@ -67,12 +67,23 @@ export function representativeSteps({ from, step, times, gaps }) {
   return steps.includes(true) ? steps : steps.map(() => true);
 }
 
+/** Of those that are known; null if none is. @param {Points} points */
+export function meanOf(points) {
+  const known = points.filter((point) => point !== null);
+  return known.length > 0 ? known.reduce((sum, point) => sum + point) / known.length : null;
+}
+
 /**
- * The points of a series at the times of another.
+ * The points of a series at the times of another, which may have longer steps.
  * @param {Timeline} timeline @param {Points} points @param {number[]} times
  */
-export const pointsAt = ({ from, step }, points, times) =>
-  times.map((time) => points[Math.floor((time - from) / step)] ?? null);
+export function pointsAt({ from, step }, points, times) {
+  const count = Math.max(1, Math.round((times[1] - times[0]) / step) || 1);
+  return times.map((time) => {
+    const first = Math.floor((time - from) / step - (count - 1) / 2);
+    return meanOf(points.slice(Math.max(0, first), Math.max(0, first + count)));
+  });
+}
 
 /**
  * @param {string} agents @param {string[]} metrics @param {Parameters} parameters @param {AbortSignal} signal
