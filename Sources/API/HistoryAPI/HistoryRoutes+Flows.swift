@@ -3,6 +3,7 @@
 internal import AgentCoverage
 internal import AgentRecords
 internal import Bytes
+internal import Definitions
 internal import History
 internal import HTTPRouter
 internal import JSON
