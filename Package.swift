@@ -451,8 +451,9 @@ let package = Package(
         .testTarget(
             name: "HistoryTests",
             dependencies: [
-                "AgentCoverage", "AgentRecords", "Bytes", "Capture", "CountingAnalysis", "CountingScans", "CZlib", "DataFiles", "DatagramBuilding",
-                "Datagrams", "Definitions", "Facts", "FlowLanguage", "History", "HistoryStorage", "HostLocation", "HostScans", "Labels", "NetworkModel", "NetworkTopology",
+                "AgentCoverage", "AgentRecords", "Bytes", "Capture", "CountingAnalysis", "CountingScans", "CZlib", "DataFiles",
+                "DatagramBuilding", "Datagrams", "Definitions", "Facts", "FlowLanguage", "History", "HistoryStorage", "HostLocation",
+                "HostScans", "Labels", "NetworkModel", "NetworkTopology",
                 "ObjectStorage", "PacketBuilding", "PacketCounting", "Packets", "Queries", "QueryScope", "RDMAScans", "SamplingScans",
                 "SeededRandom", "SFlow", "ShardEngine", "Vectors", "Wire", "Workloads", logging,
             ], swiftSettings: common),

@@ -211,8 +211,13 @@ private struct HistoryPair {
         }
     }
 
-    /// The datagrams are padded to 128 MB, which exceeds the budget of the first scan.
+    /// Only for jobs is so little data downsampled at all.
     @Test func theResolutionFollowsTheAccuracyOfTheLargestFlows() async throws {
+        try await QueryClass.$current.withValue(.job) { try await checkResolution() }
+    }
+
+    /// The datagrams are padded to 128 MB, which exceeds the budget of the first scan.
+    private func checkResolution() async throws {
         let history = RecordedHistory()
         let padding = Framed(4_000) { $0.fixed(zeros(8_000)) }
         for number in 1...UInt32(16_000) {

@@ -71,6 +71,9 @@ static const unsigned char components_definition_editor_js[] = {
 static const unsigned char components_destination_form_js[] = {
 #embed "../WebUI/Pages/components/destination-form.js"
 };
+static const unsigned char components_drop_reasons_js[] = {
+#embed "../WebUI/Pages/components/drop-reasons.js"
+};
 static const unsigned char components_drop_tables_js[] = {
 #embed "../WebUI/Pages/components/drop-tables.js"
 };
@@ -510,6 +513,7 @@ static const struct cpages_file files[] = {
     FILE_OF("components/current-verdict.js", components_current_verdict_js),
     FILE_OF("components/definition-editor.js", components_definition_editor_js),
     FILE_OF("components/destination-form.js", components_destination_form_js),
+    FILE_OF("components/drop-reasons.js", components_drop_reasons_js),
     FILE_OF("components/drop-tables.js", components_drop_tables_js),
     FILE_OF("components/elements.js", components_elements_js),
     FILE_OF("components/explanation.js", components_explanation_js),

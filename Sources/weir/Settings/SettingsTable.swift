@@ -36,7 +36,9 @@ package struct SettingsTable: Sendable {
         families = groups.flatMap(\.families)
         let names = settings.flatMap { [$0.name] + $0.aliases.map(\.name) } + families.map(\.prefix)
         // Applications may have used these prefixes before they named settings. A name close to a setting's is still an error.
-        let shared = ["account", "action", "anonymous", "auth", "format", "notify", "password", "prune", "resume", "role", "token", "users"]
+        let shared = [
+            "account", "action", "anonymous", "auth", "format", "from", "notify", "password", "prune", "resume", "role", "token", "users",
+        ]
         ownPrefixes = Set(names.map(SettingsTable.firstComponent)).subtracting(shared)
         self.withoutEffect = withoutEffect
         self.ofApplications = ofApplications

@@ -119,8 +119,9 @@ struct FlowQueryRun {
 
     func result(_ plan: ScanPlan, _ charts: OpenCharts) async throws -> HistoryFlows {
         let key = OpenCharts.Key(query, function)
-        if let key, let chart = charts[key], let refreshed = try await chart.refreshed(to: steps, scan, plan) {
-            return result(of: refreshed, plan)
+        if let key, let chart = charts[key] {
+            let read = plan.reading(level: chart.level)
+            if let refreshed = try await chart.refreshed(to: steps, scan, read) { return result(of: refreshed, read) }
         }
         let (counted, read) = try await count(isShown && plan.isSmall ? plan.reading(level: 0) : plan)
         if let key, let chart = OpenChart(counted, of: query, steps, read) { charts.retain(chart, as: key) }

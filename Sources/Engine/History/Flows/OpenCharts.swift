@@ -25,8 +25,8 @@ package final class OpenCharts: Sendable {
     private let charts = Mutex<[Key: OpenChart]>([:])
 
     package static let lifetimeSeconds = 60
-    /// Together they take at most about 20 MB.
-    private static let countMax = 32, pointsMax = 8_192
+    /// The console's largest chart has 100 flows of 120 points. Together they take at most about 30 MB.
+    private static let countMax = 32, pointsMax = 12_500
 
     subscript(key: Key) -> OpenChart? { charts.withLock { $0[key] } }
 
@@ -59,7 +59,7 @@ struct OpenChart: Sendable {
     private let counted: FlowPoints
     private let steps: Steps
     private let count: Int
-    private let level: Int
+    let level: Int
     private let held: Intervals
     /// The end of the last step that is reused.
     private let settledUntil: Int64
@@ -87,12 +87,13 @@ struct OpenChart: Sendable {
     fileprivate var pointCount: Int { counted.points.count }
 
     /// nil if all has to be counted again.
+    /// - Parameter plan: reads ``level``.
     func refreshed(to later: Steps, _ scan: FlowScan, _ plan: ScanPlan) async throws -> FlowPoints? {
         guard isContinued(by: later), plan.readsOnlyCompleteSamples else { return nil }
         let reused = later.interval.lowerBound..<settledUntil
         guard plan.held.clamped(to: reused) == held.clamped(to: reused) else { return nil }
 
-        let recent = plan.reading(level: level).restricted(to: Intervals(settledUntil..<later.interval.upperBound))
+        let recent = plan.restricted(to: Intervals(settledUntil..<later.interval.upperBound))
         var listed = CellIndex()
         for row in counted.ranking.top { _ = listed.insert(row.cell, of: counted.ranking.cells.index) }
         let layout = SeriesLayout(steps: later, cells: listed, count: listed.count, restHasAll: true)

@@ -23,7 +23,8 @@ import { range as timeRange } from './time-range.js';
 /** @typedef {import('./history.js').Points} Points */
 /**
  * @typedef {{keys: string[], agents?: string, filter?: string, unit?: string, mode?: string, dropped?: boolean, count?:
- *   number, byHost?: boolean, isInner?: boolean, hasOneStep?: boolean, from?: number, to?: number}} FlowQuery
+ *   number, byHost?: boolean, isInner?: boolean, hasOneStep?: boolean, hasFewSteps?: boolean, from?: number, to?:
+ *   number}} FlowQuery
  *   It may also have label selectors, such as `label.site`.
  */
 /**
@@ -117,12 +118,19 @@ export function modeOf(query) {
 /** From this length on, the server chooses the step, so that it can read summaries. Unit: milliseconds. */
 const summarizedLengthMin = 12 * 3_600_000;
 
+/** For a table without a chart: fewer points need fewer samples. */
+function fewSteps() {
+  const step = 3 * timeRange.step, { from } = timeRange.parameters;
+  return timeRange.isLive && typeof from === 'number' ? { step, from: from - from % step } : { step };
+}
+
 /** @param {FlowQuery} query @returns {[string, import('./api.js').Parameters]} */
 const request = (query) => [`flows/${segment(query.agents ?? 'ALL')}`, {
   ...definitionOf(query),
   ...labelsOf(query),
   aggMode: modeOf(query),
   n: query.count ?? 30,
+  ...(query.hasFewSteps && fewSteps()),
   ...(timeRange.length >= summarizedLengthMin && { step: '' }),
   // A live range is somewhat longer than its length.
   ...(query.hasOneStep && { step: 2 * timeRange.length }),

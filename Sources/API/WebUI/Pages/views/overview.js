@@ -5,7 +5,7 @@ import { scaled } from '../format.js';
 import { showCurl } from '../frame.js';
 import { get } from '../data/api.js';
 import { currentProblems, keyOf } from '../data/fabric.js';
-import { flowsPath, topFlows } from '../data/flows.js';
+import { flowsPath, topFlows, totalPoints } from '../data/flows.js';
 import { portMeans } from '../data/history.js';
 import { eventsInRange, incompleteness } from '../data/incidents.js';
 import { knownLabels } from '../data/label-values.js';
@@ -45,35 +45,47 @@ const pods = new FlowPanel({
 const podsQuery = { keys: ['null:[label:inputifindex:pod]:-'], mode: 'dedup' };
 /** With more traffic outside the listed sources, their chart is mostly grey. */
 const otherShareMax = 0.5;
+let showedSources = false;
 
-/** @param {import('../data/flows.js').FlowResult} result @param {AbortSignal} signal */
-async function needsPods({ flows, otherMean, mode }, signal) {
+/** @param {import('../data/flows.js').FlowResult} result */
+function isMostlyOther({ flows, otherMean, mode }) {
   const total = flows.reduce((sum, flow) => sum + (flow.mean ?? 0), otherMean);
-  if (hasScope || mode !== 'dedup' || otherMean <= otherShareMax * total) return false;
-  return (await knownLabels(signal)).some(({ name, valueCount }) => name === 'pod' && valueCount > 1);
+  return mode === 'dedup' && otherMean > otherShareMax * total;
+}
+
+/** The talkers, and whether the chart shows pods instead. @param {AbortSignal} signal */
+async function loadTalkers(signal) {
+  // The chart of the sources does not depend on the labels.
+  const labels = hasScope ? [] : await knownLabels(signal).catch(() => []);
+  const hasPods = labels.some(({ name, valueCount }) => name === 'pod' && valueCount > 1);
+  if (hasPods && !showedSources) {
+    const result = await topFlows({ ...talkersQuery, hasFewSteps: true }, signal);
+    if (isMostlyOther(result)) return { result, isByPod: true };
+  }
+  const result = await topFlows(talkersQuery, signal);
+  showedSources = !isMostlyOther(result);
+  return { result, isByPod: hasPods && !showedSources };
 }
 
 refresh(byId('traffic'), async (signal) => {
-  const result = await topFlows(talkersQuery, signal);
-  const total = (/** @type {number} */ index) =>
-    result.flows.reduce((sum, flow) => sum + (flow.points[index] ?? 0), result.other?.[index] ?? 0);
-  const peak = Math.max(0, ...result.times.map((_, index) => total(index)));
-  const isByPod = await needsPods(result, signal);
+  const { result, isByPod } = await loadTalkers(signal);
   byId('chart').hidden = isByPod;
   byId('by-pod').hidden = !isByPod;
+  const [, charted] = await Promise.all([
+    talkers.show(result).then(firstChart.resolve),
+    isByPod ? topFlows(podsQuery, signal) : result,
+  ]);
+  const peak = Math.max(0, ...totalPoints(charted).map((point) => point ?? 0));
   render(
     byId('traffic-note'),
     isByPod ? 'by source pod' : 'by source',
     result.mode === 'dedup' && ', each packet counted once',
-    peak > 0 && `; peak ${result.isLowerBound ? 'at least ' : ''}${scaled(peak, 'bit/s')}`,
-    result.pointError !== undefined &&
-      `; downsampled, so points vary by about ${Math.round(100 * result.pointError)} %`,
+    peak > 0 && `; peak ${charted.isLowerBound ? 'at least ' : ''}${scaled(peak, 'bit/s')}`,
+    charted.pointError !== undefined &&
+      `; downsampled, so points vary by about ${Math.round(100 * charted.pointError)} %`,
   );
   render(byId('explore'), element('a', { href: pageURL('flows') }, 'conversations'));
-  await Promise.all([
-    talkers.show(result).then(firstChart.resolve),
-    isByPod && topFlows(podsQuery, signal).then((byPod) => pods.show(byPod)),
-  ]);
+  if (isByPod) await pods.show(charted);
   showCurl([
     ['Incidents', 'incidents/json'],
     ['Top talkers', flowsPath({ ...talkersQuery, mode: result.mode })],

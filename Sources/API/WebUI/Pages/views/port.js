@@ -15,7 +15,7 @@ import { loadNames } from '../data/names.js';
 import { neighborsOf } from '../data/neighbors.js';
 import { range } from '../data/time-range.js';
 import { isPort, pageURL, parameter, switchURL } from '../data/urls.js';
-import { dropReasonTable } from '../components/drop-tables.js';
+import { dropReasonTable } from '../components/drop-reasons.js';
 import { byId, element, figure, notice, render, setTitle } from '../components/elements.js';
 import { FlowPanel } from '../components/flow-panel.js';
 import { showLink } from '../components/link-details.js';
@@ -158,9 +158,7 @@ function showDiscards() {
     // The server finds the output port of egress drops, which agents seldom name.
     const { ports } = await get('fabric/drops/json', { agent, maxRows: 10_000, ...range.parameters }, signal);
     reasons.show(
-      ports.find((/** @type {import('../components/drop-tables.js').DropPort} */ row) =>
-        row.location.ifindex === ifindex
-      )?.reasons ?? [],
+      ports.find((/** @type {{location: Location}} */ row) => row.location.ifindex === ifindex)?.reasons ?? [],
     );
   }, { interval: 10_000 });
 }
