@@ -75,6 +75,18 @@ private func chart(seconds: Range<Int64>, step: Int64, mode: HistoryFlowsQuery.M
         #expect(points.count == 10 && points.allSatisfy { abs($0 / truth - 1) < 0.05 })
     }
 
+    /// A count of distinct values cannot be scaled up.
+    @Test func countsReadMoreSamplesThanRates() async throws {
+        var traffic = SteadyTraffic(seed: 1)
+        traffic.record(seconds: 0..<100, datagramsPerSecond: 120)
+        traffic.history.costs = [16, 16, 4, 1]
+        var query = chart(seconds: 0..<100, step: 100)
+        query.definition.keys = []
+        #expect(try await traffic.flows(query).oneIn > 1)
+        query.definition.value = "count:ipsource"
+        #expect(try await traffic.flows(query).oneIn == 1)
+    }
+
     @Test func smallDataIsReadExactlyExceptByJobs() async throws {
         var traffic = SteadyTraffic(seed: 2)
         traffic.record(seconds: 0..<100, datagramsPerSecond: 30)
