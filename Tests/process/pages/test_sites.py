@@ -234,7 +234,9 @@ def test_incidents_do_not_wait_for_the_check(browser, directory):
             console.wait_text("#incidents", "is down")
             mark = console.page.value(f"getComputedStyle(document.getElementById('{panel}'), '::after').content")
             equal("the rest is marked", mark, '"Loading…"')
-        console.click("#incidents tbody a", leads_to="incident.html")
+        console.click("#incidents tbody a")
+        console.wait_text("#title", "is down")
+        console.wait_text("#figures", "Severity")
 
 
 def test_partial_data(browser, directory):

@@ -229,7 +229,6 @@ const reload = refresh(byId('incident'), async (signal) => {
     );
   }
   const traffic = isFirst && await trafficOf(found, signal);
-  render(byId('related'), await relatedView(found, signal));
   incident = { ...withTense(found), symptoms: found.symptoms.map(withTense) };
   setTitle(incident.summary);
   render(byId('title'), sentence(incident.summary));
@@ -253,9 +252,12 @@ const reload = refresh(byId('incident'), async (signal) => {
     incident.count > incident.symptoms.length && `${incident.symptoms.length} of ${count(incident.count)}`,
   );
   notifications.show(deliveries());
-  if (!isFirst) return;
-  byId('ticket').append(copyButton('Copy for ticket', ticketText));
-  if (!parameter('from')) selectRange();
-  if (traffic) showTraffic(traffic);
+  if (isFirst) {
+    byId('ticket').append(copyButton('Copy for ticket', ticketText));
+    if (!parameter('from')) selectRange();
+    if (traffic) showTraffic(traffic);
+  }
+  // The check of a large fabric takes seconds, so the rest does not wait for it.
+  render(byId('related'), await relatedView(found, signal));
 }, { isTimed: false });
 showCurl([['Incident', path]]);
