@@ -163,7 +163,8 @@ export class FlowPanel {
   }
 
   /** @param {FlowResult} result @param {string[]} keys @returns {import('./range-chart.js').Series[]} */
-  #series({ flows, other, isRecorded }, keys) {
+  #series(result, keys) {
+    const { flows, other, isRecorded } = result;
     // Results of functions such as `avg:bytes` have no sum.
     const kind = other || !isRecorded ? 'area' : 'line', rest = flows.filter((flow) => !this.#colours.has(flow.key));
     const series = flows.filter((flow) => this.#colours.has(flow.key)).map((flow) => ({
@@ -173,10 +174,8 @@ export class FlowPanel {
       colour: `--${this.colourOf(flow)}`,
       values: flow.points,
     })).sort((a, b) => a.colour.localeCompare(b.colour));
-    const values = other?.map((point, index) =>
-      point === null ? null : rest.reduce((sum, flow) => sum + (flow.points[index] ?? 0), point)
-    );
-    return values?.some(Boolean) ? [...series, { label: 'other', kind, colour: '--other', values }] : series;
+    const values = totalPoints({ ...result, flows: rest });
+    return values.some(Boolean) ? [...series, { label: 'other', kind, colour: '--other', values }] : series;
   }
 
   /** The table is built again when its columns change. @param {string[]} keys @param {FlowResult} result */
