@@ -90,9 +90,20 @@ final class CollectorConnection: Sendable {
                 }
             }
         }
-        return lastError.map {
-            "cannot send to \(address): \($0 == EAGAIN ? "the send buffer is full" : String(cString: strerror($0)))"
-        }
+        return lastError.map(describe)
+    }
+
+    /// Returns and clears the ICMP error that no call has reported yet. `sendmmsg` discards those that arrive between
+    /// its messages, and the one for the last datagram would have to wait for more traffic.
+    func takePendingError() -> String? {
+        var code: Int32 = 0
+        var size = socklen_t(MemoryLayout<Int32>.size)
+        getsockopt(socket.descriptor, SOL_SOCKET, SO_ERROR, &code, &size)
+        return code == 0 ? nil : describe(code)
+    }
+
+    private func describe(_ code: Int32) -> String {
+        "cannot send to \(address): \(code == EAGAIN ? "the send buffer is full" : String(cString: strerror(code)))"
     }
 }
 

@@ -35,6 +35,11 @@ final class Destination: Sendable {
 
     var statistics: ForwardingStatistics {
         state.withLock { state in
+            if case .success(let connection)? = state.connection, let error = connection.takePendingError() {
+                state.statistics.unreachable += 1
+                state.statistics.error = error
+                state.lastError = monotonicNow
+            }
             var statistics = state.statistics
             if monotonicNow - state.lastError > Destination.errorLifetime { statistics.error = nil }
             if case .failure(let failure)? = state.connection { statistics.error = failure.message }

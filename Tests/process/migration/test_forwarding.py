@@ -146,6 +146,14 @@ def test_datagrams_arrive_unchanged(directory):
         equal("nothing more for the deleted one", len(some.received), 60)
 
 
+def test_one_datagram_reveals_a_dead_collector():
+    with serving("--sflow-port", "0") as server:
+        forward(server, "dead", closed_port())
+        send_udp(server.sflow, traffic(1))
+        wait_equal("ICMP errors", lambda: state(server, "/forwarding/dead")["unreachable"], 1)
+        check("the error", "refused" in state(server, "/forwarding/dead")["error"])
+
+
 def test_invalid_definitions(server):
     filtered = {"collectorAddress": "127.0.0.1"}
     for path, body, words in [
