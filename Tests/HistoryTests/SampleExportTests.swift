@@ -54,6 +54,20 @@ import Wire
         await #expect(throws: QueryError.self) { while try await export.next() != nil {} }
     }
 
+    @Test func downsampledIntervalExpiresDuringACapture() async throws {
+        record(count: 40_000)
+        let complete = try await coordinator.datagrams(of: .all, in: olderHalf)
+        while try await complete.next() != nil {}
+        try #require(await complete.oneIn > 1)
+        #expect(await complete.gaps.isEmpty)
+
+        let interrupted = try await coordinator.datagrams(of: .all, in: olderHalf)
+        #expect(try await interrupted.next() != nil)
+        history.store.expire(before: start + 999 * second, followedBy: 0)
+        while try await interrupted.next() != nil {}
+        #expect(await interrupted.gaps.last?.interval.upperBound == olderHalf.upperBound)
+    }
+
     @Test func namesAreText() throws {
         let numbers = ["vlan", "null:vlan:-", "asn:ipsource", PacketKey.service.optional(readsTunnels: false)]
         let texts = ["label:agent:rack", "null:[label:agent:rack]:-", "null:vlan:none", "or:vlan:[map:vlan:names]"]

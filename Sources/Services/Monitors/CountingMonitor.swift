@@ -22,26 +22,8 @@ internal import ShardEngine
 package import Supervision
 
 package actor CountingMonitor: PersistentService {
-    private struct Request: Equatable {
-        let scope: CountingScope
-        let window: Range<Int64>
-        let topologyVersion: UInt64
-        let identities: IdentityHistory
-        let supportsTransitPorts: Bool
-
-        var includesPresent: Bool { window.upperBound == .max }
-    }
-
-    private struct Inference {
-        let request: Request
-        /// Has the uplinks and roles of the present, and the roles for workers of release 0.3.
-        let rules: InferredRules
-        let hasReleasedWorkers: Bool
-        let bgpAgents: Set<IPAddress>
-        let expiry: ContinuousClock.Instant
-        /// After its expiry, it serves queries until this time while the next one is made.
-        let usableUntil: ContinuousClock.Instant
-    }
+    private typealias Request = RecentInferences.Request
+    private typealias Inference = RecentInferences.Inference
 
     private struct UnsampledSearch {
         let agents: AgentSelector
@@ -61,13 +43,10 @@ package actor CountingMonitor: PersistentService {
     /// The recent epochs whose evidence was read, and the topology that applied.
     private var examined: [Range<Int64>] = []
     private var topologyVersion: UInt64?
-    /// The latest last.
-    private var inferences: [Inference] = []
+    private var inferences = RecentInferences()
     private var searches: [UnsampledSearch] = []
     /// The time for which the job has last prepared the rules.
     private var prepared: Int64?
-    /// The data time of the job's previous run.
-    private var previousRun: Int64?
     /// Past windows that the job skips. One with a gap cannot be reused, and would be inferred with every run.
     private var unreusableWindows: [Range<Int64>] = []
     /// One at a time, which bounds the memory. nil stands for an update of the timeline.
@@ -76,7 +55,11 @@ package actor CountingMonitor: PersistentService {
     private let presentComputations = SharedComputation<Request?>()
 
     private static let period = Duration.seconds(30)
-    private static let inferencesMax = 32
+    private static let searchesMax = 32
+    /// The number of ports above which an inference takes about a second.
+    private static let largeFabric = 10_000
+    /// A replay whose time stands still for so long has ended.
+    private static let replayPauseMax = Duration.seconds(2)
     /// The longest range with which a console page opens: one day. Unit: nanoseconds.
     private static let preparedLength: Int64 = 86_400_000_000_000
     /// A faster inference is repeated for each query. A slower one is reused for a multiple of the time that it took.
@@ -134,12 +117,29 @@ package actor CountingMonitor: PersistentService {
             $0.withCurrentAddresses(identities)
         }
         for window in CountingTimeline.windows(at: now).reversed() where !known.covers(window.clamped(to: interval)) {
+            if let rules = await provisionalRules(for: window, known) {
+                schedule.windows.append(CountingPeriod(window, rules))
+                continue
+            }
             let inference = try await inference(scope, window)
             schedule.windows += inference.rules.periods.filter { $0.interval.overlaps(interval) }
             if inference.hasReleasedWorkers { inference.rules.roles?.update(&roles) }
         }
         return (schedule, roles)
     }
+
+    /// Inferring the present all the time would cost a large fabric a twentieth of a core. So its first visitor gets
+    /// the rules of the previous epoch while those of the present are inferred. Jobs raise alerts, and therefore wait.
+    private func provisionalRules(for window: Range<Int64>, _ known: CountingTimeline) async -> CountingRules? {
+        guard window.upperBound == .max, QueryClass.current != .job, await isLargeFabric else { return nil }
+        guard let previous = known.periods.last, previous.interval.upperBound == window.lowerBound else { return nil }
+        let request = await request(.network, window)
+        guard request.supportsTransitPorts, !inferences.isUsable(request) else { return nil }
+        Task { try? await refresh(request) }
+        return previous.withCurrentAddresses(await queries.history.identities()).rules
+    }
+
+    private var isLargeFabric: Bool { get async { await fabric.report.survey.portCount > Self.largeFabric } }
 
     /// nil if all ports of the selected switches have sampled.
     /// - Throws: `HistoryError`.
@@ -159,7 +159,7 @@ package actor CountingMonitor: PersistentService {
             absence.hasPorts
             ? try await inference(CountingScope(agents: agents), presentWindow).rules.uplinks : UplinkEvidence()
         let result = UnsampledTraffic(absence, in: report.survey.graph, uplinks: uplinks, isSelected: isSelected)
-        if report.survey.portCount > DeviceReader.pageSize, searches.count < Self.inferencesMax {
+        if report.survey.portCount > DeviceReader.pageSize, searches.count < Self.searchesMax {
             searches.append(UnsampledSearch(agents: agents, absence: absence, result: result))
         }
         return result
@@ -189,34 +189,35 @@ package actor CountingMonitor: PersistentService {
     private func inference(_ scope: CountingScope, _ window: Range<Int64>, isForJob: Bool = false) async throws
         -> Inference
     {
-        let moves = await queries.history.identities().filter { $0.hasMoved && $0.affects(window) }
-        let request = Request(
-            scope: scope, window: window, topologyVersion: queries.definitions().topology.version, identities: moves,
-            supportsTransitPorts: await supportsTransitPorts)
-        if !isCurrent(request) {
-            let isUsable = inferences.contains { $0.request == request && $0.usableUntil > .now }
-            let queue = request.includesPresent ? presentComputations : computations
-            @Sendable func refresh() async throws { try await queue.run(request) { try await self.infer(request) } }
+        let request = await request(scope, window)
+        if !inferences.isCurrent(request) {
             let isPrepared = scope == .network && request.includesPresent && recentlyPrepared != nil
-            let isLeftToJob =
-                isPrepared && inferences.contains { $0.request == request && $0.usableUntil > .now + Self.period }
-            if !isUsable || isForJob {
-                try await refresh()
+            let isLeftToJob = isPrepared && inferences.isUsable(request, for: Self.period)
+            if !inferences.isUsable(request) || isForJob {
+                try await refresh(request)
             } else if !isLeftToJob {
-                Task { try? await refresh() }
+                Task { try? await refresh(request) }
             }
         }
-        guard let inference = inferences.last(where: { $0.request == request }) else { throw HistoryError.busy }
+        guard let inference = inferences[request] else { throw HistoryError.busy }
         return inference
     }
 
-    private func isCurrent(_ request: Request) -> Bool {
-        inferences.contains { $0.request == request && $0.expiry > .now }
+    private func request(_ scope: CountingScope, _ window: Range<Int64>) async -> Request {
+        let moves = await queries.history.identities().filter { $0.hasMoved && $0.affects(window) }
+        return Request(
+            scope: scope, window: window, topologyVersion: queries.definitions().topology.version, identities: moves,
+            supportsTransitPorts: await supportsTransitPorts)
+    }
+
+    private func refresh(_ request: Request) async throws {
+        let queue = request.includesPresent ? presentComputations : computations
+        try await queue.run(request) { try await self.infer(request) }
     }
 
     @concurrent
     private nonisolated func infer(_ request: Request) async throws {
-        guard await !isCurrent(request) else { return }
+        guard await !inferences.isCurrent(request) else { return }
         let begin = ContinuousClock.now
         let (collected, rules) = try await inferRules(request.scope, request.window)
         let duration = ContinuousClock.now - begin
@@ -237,11 +238,7 @@ package actor CountingMonitor: PersistentService {
         return ports.filter { !renumbered.contains($0.key) }
     }
 
-    private func retain(_ new: Inference) {
-        let outdated = ContinuousClock.now - Self.presentReuse.limit
-        inferences.removeAll { $0.request == new.request || $0.expiry < outdated }
-        inferences = inferences.suffix(Self.inferencesMax - 1) + [new]
-    }
+    private func retain(_ inference: Inference) { inferences.add(inference) }
 
     @concurrent
     private nonisolated func inferRules(
@@ -267,7 +264,7 @@ package actor CountingMonitor: PersistentService {
         var job = Job("counting-rules", every: Self.period, .leaderOnly) { clock in
             try await self.load()
             do {
-                if await self.beginRun(), !self.fabric.yieldsToIngest, await self.fabric.hasPolled {
+                if await self.mayPrepare(on: clock), !self.fabric.yieldsToIngest, await self.fabric.hasPolled {
                     try await self.prepare()
                 }
             } catch is HistoryError {
@@ -280,13 +277,14 @@ package actor CountingMonitor: PersistentService {
         return job
     }
 
-    /// Returns whether the job may prepare rules. The time of a fast replay runs ahead of its workers until it stands
-    /// still, and then only a huge fabric gains from them.
-    private func beginRun() async -> Bool {
-        let now = dataTime
-        let standsStill = exchange(&previousRun, with: now) == now
+    /// The time of a fast replay runs ahead of its workers until it stands still, and then only a large fabric gains
+    /// from prepared rules.
+    private func mayPrepare(on clock: JobClock) async -> Bool {
         guard isReplay() else { return true }
-        return await fabric.report.survey.portCount > FabricMonitor.hugeFabric && standsStill
+        guard await isLargeFabric else { return false }
+        let before = dataTime
+        await clock.sleep(Self.replayPauseMax)
+        return dataTime == before
     }
 
     private func prepare() async throws {

@@ -25,13 +25,17 @@ package actor DatagramPages {
     package private(set) var oneIn = 1
     private var plan: ScanPlan
     private let steps: Steps
+    private let baseline: DownsamplingBaseline
     private let admission: HistoryCoordinator.Admission
     private var needsPayload: Bool
     private var left: Intervals
     /// The length of the next page; it adapts to the rate of datagrams.
     private var window = second
 
-    fileprivate init(_ plan: ScanPlan, _ steps: Steps, _ admission: HistoryCoordinator.Admission, needsPayload: Bool) {
+    fileprivate init(_ plan: ScanPlan, _ steps: Steps, _ admission: HistoryCoordinator.Admission, needsPayload: Bool)
+        async throws
+    {
+        baseline = try await DownsamplingBaseline(of: plan, needsPayload: needsPayload)
         self.needsPayload = needsPayload
         self.plan = plan
         self.steps = steps
@@ -48,6 +52,9 @@ package actor DatagramPages {
             left = left.clamped(to: page.until..<historyTimeMax)
             oneIn = max(oneIn, report.coarsest)
             unreadable.formUnion(report.unreadable.clamped(to: interval.lowerBound..<page.until))
+            if report.coarsest > Layer.oneIn(level: plan.level, exemptLevels: 0) {
+                unreadable.formUnion(try await lostTimes(in: interval.lowerBound..<page.until))
+            }
             if page.until < interval.upperBound {
                 window = page.until - interval.lowerBound
             } else if page.byteCount < DatagramPage.bytesMax / 4, window < historyTimeMax / 4 {
@@ -58,6 +65,15 @@ package actor DatagramPages {
             }
         }
         return nil
+    }
+
+    /// The times that have expired or were downsampled since the first page.
+    private func lostTimes(in interval: Range<Int64>) async throws -> Intervals {
+        var lost = Intervals()
+        for (host, selection) in plan.restricted(to: Intervals(interval)).parts {
+            lost.formUnion(try await baseline.timesDownsampledSince(on: host, in: selection))
+        }
+        return lost
     }
 
     /// Reads damaged times from replicas. Where there is none, what is intact of them is better than nothing.
@@ -112,7 +128,7 @@ extension HistoryCoordinator {
         let admission = try admit(as: .download)
         let survey = SurveyRequest(agents: agents, interval: interval, reading: .datagrams, needsPayload: needsPayload)
         let plan = try await plan(survey, isExact: bytesMax == nil, costMax: bytesMax ?? 0)
-        return DatagramPages(plan, steps, admission, needsPayload: needsPayload)
+        return try await DatagramPages(plan, steps, admission, needsPayload: needsPayload)
     }
 }
 
