@@ -147,8 +147,7 @@ package actor CountingMonitor: PersistentService {
         -> UnsampledTraffic?
     {
         await fabric.waitForInventory()
-        let report = await fabric.report
-        let stored = report.liveness.inventory
+        let stored = await fabric.report.liveness.inventory
         func isSelected(_ agent: IPAddress) -> Bool { agents.selects(agent, in: stored) }
         let absence = stored.samplingAbsence(overlapping: interval, isSelected: isSelected)
         guard !absence.isEmpty else { return nil }
@@ -158,8 +157,9 @@ package actor CountingMonitor: PersistentService {
         let uplinks =
             absence.hasPorts
             ? try await inference(CountingScope(agents: agents), presentWindow).rules.uplinks : UplinkEvidence()
-        let result = UnsampledTraffic(absence, in: report.survey.graph, uplinks: uplinks, isSelected: isSelected)
-        if report.survey.portCount > DeviceReader.pageSize, searches.count < Self.searchesMax {
+        let survey = await fabric.surveyed().survey
+        let result = UnsampledTraffic(absence, in: survey.graph, uplinks: uplinks, isSelected: isSelected)
+        if survey.portCount > DeviceReader.pageSize, searches.count < Self.searchesMax {
             searches.append(UnsampledSearch(agents: agents, absence: absence, result: result))
         }
         return result

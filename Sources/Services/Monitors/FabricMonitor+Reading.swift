@@ -9,6 +9,13 @@ internal import QueryScope
 internal import ShardEngine
 
 extension FabricMonitor {
+    /// The last evaluation. Right after the start that is a new one, because only a survey adds the stored switches to
+    /// the graph.
+    func surveyed() async -> FabricReport {
+        guard !hasPolled else { return report }
+        return await Completeness.$current.withValue(nil) { await current() }
+    }
+
     func gather(
         at instant: Instant, _ evaluation: Evaluation
     ) async throws -> (reading: FabricReading, shardCount: Int) {
