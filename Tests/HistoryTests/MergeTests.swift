@@ -142,6 +142,25 @@ extension BucketProcess {
         #expect(after.downloads < before.downloads / 2)
     }
 
+    @Test(arguments: [false, true]) func damageCostsOnlyItsAgents(isTruncated: Bool) async throws {
+        let intact = try BucketProcess.restarted { $0.recordRandom(seed: 1, agents: 40, datagrams: 900) }
+        try intact.writer.mergeAll()
+        var query = HistoryFlowsQuery(
+            FlowDefinition(keys: ["agent"], value: "frames"), agents: .all,
+            interval: start + 10 * second..<start + 800 * second)
+        (query.mode, query.isExact, query.count) = (.sum, true, 40)
+        let expected = try await intact.coordinator.flows(query)
+        var files = try intact.files()
+        let name = try #require(intact.sampleFiles.max { files[$0]?.count ?? 0 < files[$1]?.count ?? 0 })
+        var bytes = try #require(files[name])
+        if isTruncated { bytes.removeLast() } else { bytes[bytes.count / 2] ^= 1 }
+        files[name] = bytes
+
+        let result = try await BucketProcess(MemoryBucket(), files: files, diskMax: 1 << 30).coordinator.flows(query)
+        #expect(expected.gaps.isEmpty && !result.gaps.isEmpty)
+        #expect((30..<40).contains(result.totals.count { expected.totals[$0.key] == $0.value }))
+    }
+
     @Test func aWindowIsNoLongerThanRetentionAllows() throws {
         let process = try BucketProcess(MemoryBucket(), diskMax: 1 << 30)
         process.writer.mergePolicy = MergePolicy(process.writer.sizes, retention: 2_400 * second, workingBytes: 0)

@@ -16,7 +16,8 @@ extension SegmentIndex {
         var asideCount = 0
         for number in Set(numbers).subtracting(index.segments.joined().map(\.number)) {
             if number < index.nextNumber {
-                // A crash interrupted its deletion.
+                // A crash interrupted its deletion, or it was copied from a backup.
+                logger.notice("Deleting a segment that was merged or has expired", metadata: ["segment": "\(number)"])
                 try? directory.remove(Segment.name(number))
             } else {
                 // It may be the only copy of its data, and a new segment would overwrite it.

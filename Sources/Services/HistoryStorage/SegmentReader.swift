@@ -26,6 +26,11 @@ struct SegmentReader: DiskSnapshot {
         return missing
     }
 
+    func mergedTimes(of layer: Int) -> Intervals {
+        let merged = index.segments[layer].filter { Layer.samples.contains(layer) && $0.batchCount == 1 }
+        return Intervals(union: merged.map(\.extent.interval))
+    }
+
     func cost(of layer: Int, in interval: Range<Int64>, agentHashes: [ClosedRange<UInt64>]?) -> Int {
         let segments = index.segments[layer].filter { $0.extent.interval.overlaps(interval) }
         guard !segments.isEmpty else { return 0 }

@@ -64,6 +64,7 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case usageExtras = 181
     case recordedSince = 182
     case portRepeatedShare = 190
+    case partlyReadableTimes = 191
     case isForJob = 195
     case retentionStart = 196
     case reusesColumns = 210

@@ -5,14 +5,18 @@ internal import Synchronization
 package final class PlannedHost: HistoryHost {
     private let host: any HistoryHost
     let selection: Selection
-    private let damage = Mutex(Intervals())
+    private let knownDamage: Intervals
+    private let damage = Mutex((unreadable: Intervals(), partlyReadable: Intervals()))
 
-    init(_ host: any HistoryHost, reading selection: Selection) {
+    /// - Parameter knownDamage: the times that the plan lists as gaps already, but still reads.
+    init(_ host: any HistoryHost, reading selection: Selection, knownDamage: Intervals = Intervals()) {
         self.host = host
+        self.knownDamage = knownDamage
         self.selection = selection
     }
 
-    var unreadable: Intervals { damage.withLock { $0 } }
+    var unreadable: Intervals { damage.withLock { $0.unreadable } }
+    var partlyReadable: Intervals { damage.withLock { $0.partlyReadable } }
     package var archive: ArchiveHost? { host as? ArchiveHost }
     var gapCause: GapCause? { archive?.failure.map { GapCause(times: unreadable, reason: $0) } }
 
@@ -20,9 +24,13 @@ package final class PlannedHost: HistoryHost {
         let response = try await host.respond(to: request)
         guard var scanned = response as? any ScanResponse, !scanned.report.unreadable.isEmpty else { return response }
         // A scan also passes over the times between the selected ones, which other hosts read.
-        let selected = scanned.report.unreadable.intersection(selection.allTimes)
+        let selected = scanned.report.unreadable.intersection(selection.allTimes).subtracting(knownDamage)
+        let partlyReadable = scanned.report.partlyReadable.intersection(selected)
         scanned.report.unreadable = selected
-        damage.withLock { $0.formUnion(selected) }
+        damage.withLock {
+            $0.unreadable.formUnion(selected)
+            $0.partlyReadable.formUnion(partlyReadable)
+        }
         return scanned as? Request.Response ?? response
     }
 }

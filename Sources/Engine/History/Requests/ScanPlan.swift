@@ -46,7 +46,7 @@ package struct ScanPlan: Sendable {
     package private(set) var held = Intervals()
     /// For each needed shard, the times that no host holds.
     private var missing: [Int: Intervals] = [:]
-    /// The times at which shards are left out because scans could not read them, and the number of such scans.
+    /// The times at which shards or agents are left out because scans could not read them, and the number of such scans.
     private(set) var excluded = Intervals(), exclusionCount = 0
     /// The times at which datagrams of any shard may have been lost before they reached a host. Those that did arrive
     /// are read.
@@ -155,7 +155,7 @@ package struct ScanPlan: Sendable {
                 let shard = Selection.shard(of: use.address, count: shardCount)
                 return !times[index][shard].isEmpty && !(use.isOnlyAddress && current.contains(shard))
             }
-            let host = PlannedHost(one.host, reading: selection)
+            let host = PlannedHost(one.host, reading: selection, knownDamage: one.survey.knownDamage)
             plannedHosts[index] = host
             parts.append((host, selection))
         }
@@ -208,8 +208,24 @@ package struct ScanPlan: Sendable {
         }
         plan.reassign(addingUnreadableTimesTo: \.withheld)
         for (shard, times) in plan.missing { plan.excluded.formUnion(times.subtracting(missing[shard] ?? Intervals())) }
+        if exclusionCount < ScanPlan.exclusionsMax { plan.readIntactAgents(of: plannedHosts) }
         plan.exclusionCount += 1
         return plan
+    }
+
+    /// One damaged part of a merged segment must not cost all agents up to an hour. So what no replica has is read
+    /// anyway, and is a lower bound like the traffic during an outage.
+    private mutating func readIntactAgents(of damagedHosts: [Int: PlannedHost]) {
+        let damage = damagedHosts.mapValues { $0.partlyReadable.intersection(excluded) }.filter { !$0.value.isEmpty }
+        guard !damage.isEmpty else { return }
+        for (index, times) in damage {
+            surveys[index].survey.withheld = surveys[index].survey.withheld.subtracting(times)
+            surveys[index].survey.lastResort.formUnion(times)
+            surveys[index].survey.knownDamage.formUnion(times)
+            outages.formUnion(times)
+        }
+        let times = assignShards().times
+        makeParts(times, level: level)
     }
 
     /// The plan that reads damaged times from replicas where there are any; nil if that changes nothing.

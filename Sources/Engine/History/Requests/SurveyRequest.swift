@@ -165,6 +165,8 @@ package struct Survey: Sendable {
 
     /// The times that must not be read from the host.
     var withheld = Intervals()
+    /// The times that are read although some agents are damaged.
+    var knownDamage = Intervals()
     /// The times at which only a cluster had traffic that may or may not be the host's own. They are read last of all.
     var bypassed = Intervals()
     /// The times at which another installation may have received datagrams that are not read.

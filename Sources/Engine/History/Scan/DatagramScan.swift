@@ -59,6 +59,7 @@ package final class DatagramScan {
         ) {
             if let datagram = select($0, of: $2) { body(datagram, $1) }
         }
+        report.partlyReadable = snapshot.partlyReadable.subtracting(report.unreadable)
         report.unreadable.formUnion(damaged)
         // Downsampling may have left nothing, which must not look like a complete result.
         if levelMax > 0, mayLackAgents() { report.coarsest = max(report.coarsest, oneInMax) }

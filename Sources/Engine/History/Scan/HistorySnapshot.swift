@@ -37,6 +37,12 @@ package final class HistorySnapshot {
     struct Piece {
         let part: Part, offset: Int64
         let older: Range<Int64>, newer: Range<Int64>
+
+        /// The times that the entries of these stored times describe.
+        fileprivate func clockTimes(of stored: Intervals) -> Intervals {
+            let described = stored.ranges.map { ($0.lowerBound - part.reach..<$0.upperBound).shifted(by: -offset) }
+            return Intervals(union: described).clamped(to: part.interval)
+        }
     }
 
     /// In stored time.
@@ -45,6 +51,8 @@ package final class HistorySnapshot {
     let disk: (any DiskSnapshot)?
     /// The times beyond the retention period. Queries that have begun can still read them.
     let expired: Intervals
+    /// After a read: the unreadable times at which only some parts of a merged segment are damaged.
+    private(set) var partlyReadable = Intervals()
     /// By layer. Sealed blocks do not change, so only the scans that read them make their slices.
     private var sealedBlocks: [[Block]], otherSlices: [[BlockSlice]], chunks: [[Chunk]]
     /// By layer: the stored time from which it is read from memory.
@@ -167,21 +175,22 @@ package final class HistorySnapshot {
         func filter(_ interval: Range<Int64>, _ piece: Piece) -> EntryFilter {
             EntryFilter(interval: interval, offset: piece.offset, agents: agents, hashRange: hashRange)
         }
-        func visit(_ frame: StoredFrame, _ encoding: FrameEncoding, _ interval: Range<Int64>, _ piece: Piece) {
-            guard !isCancelled() else { return }
+        /// - Returns: false if the frame is damaged.
+        func visit(_ frame: StoredFrame, _ encoding: FrameEncoding, _ interval: Range<Int64>, _ piece: Piece) -> Bool {
+            guard !isCancelled() else { return true }
             let filter = filter(interval, piece)
             do {
-                guard encoding == .uncompressed else { return try encoded(frame, encoding, filter, piece.part) }
-                let bytes = try frame.bytes
-                // Any bytes are valid values.
-                uncompressed(unsafe bytes.span.bytes, filter, piece.part)
+                if encoding == .uncompressed {
+                    let bytes = try frame.bytes
+                    // Any bytes are valid values.
+                    uncompressed(unsafe bytes.span.bytes, filter, piece.part)
+                } else {
+                    try encoded(frame, encoding, filter, piece.part)
+                }
+                return true
             } catch {
-                noteUnreadable(interval, piece)
+                return false
             }
-        }
-        func noteUnreadable(_ stored: Range<Int64>, _ piece: Piece) {
-            let described = stored.lowerBound - piece.part.reach..<stored.upperBound
-            unreadable.insert(described.shifted(by: -piece.offset).clamped(to: piece.part.interval))
         }
         var pendingSlices = Array(
             pieces.flatMap { piece in slices(of: piece, agentHashes: hashes).map { ($0, piece) } }.reversed())
@@ -191,17 +200,26 @@ package final class HistorySnapshot {
             slice.withBytes { uncompressed($0, filter(piece.newer, piece), piece.part) }
         }
         while let (chunk, piece) = pendingChunks.popLast(), !isCancelled() {
-            for frame in chunk.storedFrames(agentHashes: ranges) {
-                visit(frame, chunk.encoding, chunk.extent.interval.clamped(to: piece.newer), piece)
+            let times = chunk.extent.interval.clamped(to: piece.newer)
+            for frame in chunk.storedFrames(agentHashes: ranges) where !visit(frame, chunk.encoding, times, piece) {
+                unreadable.formUnion(piece.clockTimes(of: Intervals(times)))
             }
         }
         for piece in pieces where !piece.older.isEmpty {
-            let damaged = disk?.read(piece.part.layer, in: piece.older, agentHashes: ranges, isCancelled: isCancelled) {
-                visit($0, $1, $2, piece)
+            guard let disk else { break }
+            var intact = Intervals()
+            var damaged = Intervals()
+            let unread = disk.read(piece.part.layer, in: piece.older, agentHashes: ranges, isCancelled: isCancelled) {
+                if visit($0, $1, $2, piece) { intact.insert($2) } else { damaged.insert($2) }
             }
-            for range in damaged?.clamped(to: piece.older).ranges ?? [] { noteUnreadable(range, piece) }
+            damaged.formUnion(unread.clamped(to: piece.older))
+            guard !damaged.isEmpty else { continue }
+            let ofSomeAgents = damaged.intersection(intact).intersection(disk.mergedTimes(of: piece.part.layer))
+            partlyReadable.formUnion(piece.clockTimes(of: ofSomeAgents))
+            unreadable.formUnion(piece.clockTimes(of: damaged.subtracting(ofSomeAgents)))
         }
-        return unreadable
+        partlyReadable = partlyReadable.subtracting(unreadable)
+        return unreadable.union(partlyReadable)
     }
 
     func pieces(of parts: [Part]) -> [Piece] {

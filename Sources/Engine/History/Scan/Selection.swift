@@ -74,6 +74,8 @@ package struct ScanReport: Sendable, WireCodable {
     package var coarsest = 0
     /// Times that were selected, but are damaged or have been deleted.
     package var unreadable = Intervals()
+    /// Those of them at which only some agents are affected.
+    var partlyReadable = Intervals()
     /// Whether there were more keys or ports than a scan can count.
     package var isTruncated = false
     package var summaries = SummaryReport()
@@ -85,6 +87,7 @@ package struct ScanReport: Sendable, WireCodable {
     package mutating func merge(_ other: ScanReport) {
         coarsest = max(coarsest, other.coarsest)
         unreadable.formUnion(other.unreadable)
+        partlyReadable.formUnion(other.partlyReadable)
         isTruncated = isTruncated || other.isTruncated
         summaries.merge(other.summaries)
         columnarSurplus &+= other.columnarSurplus
@@ -96,6 +99,7 @@ package struct ScanReport: Sendable, WireCodable {
         writer.write(isTruncated)
         writer.write(summaries == SummaryReport() ? nil : summaries, tag: .summaryThreshold)
         writer.write(columnarSurplus == 0 ? nil : columnarSurplus, tag: .columnarSurplus)
+        writer.write(partlyReadable.isEmpty ? nil : partlyReadable, tag: .partlyReadableTimes)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -104,5 +108,6 @@ package struct ScanReport: Sendable, WireCodable {
         isTruncated = try reader.value()
         summaries = try reader.value(SummaryReport.self, tag: .summaryThreshold) ?? SummaryReport()
         columnarSurplus = try reader.value(Int.self, tag: .columnarSurplus) ?? 0
+        partlyReadable = try reader.value(Intervals.self, tag: .partlyReadableTimes) ?? Intervals()
     }
 }

@@ -17,6 +17,9 @@ package protocol DiskSnapshot: Sendable {
     /// The times whose entries were deleted, or have not been written.
     func missing(of layer: Int) -> Intervals
 
+    /// The times of the segments whose parts each have a few agents.
+    func mergedTimes(of layer: Int) -> Intervals
+
     /// The number of bytes in memory that take as long to scan as this part of the segments.
     /// - Parameter agentHashes: nil for all agents.
     func cost(of layer: Int, in interval: Range<Int64>, agentHashes: [ClosedRange<UInt64>]?) -> Int
