@@ -156,7 +156,9 @@ extension BucketProcess {
         if isTruncated { bytes.removeLast() } else { bytes[bytes.count / 2] ^= 1 }
         files[name] = bytes
 
-        let result = try await BucketProcess(MemoryBucket(), files: files, diskMax: 1 << 30).coordinator.flows(query)
+        let damaged = try BucketProcess(MemoryBucket(), files: files, diskMax: 1 << 30)
+        let result = try await damaged.coordinator.flows(query)
+        withExtendedLifetime(damaged) {}
         #expect(expected.gaps.isEmpty && !result.gaps.isEmpty)
         #expect((30..<40).contains(result.totals.count { expected.totals[$0.key] == $0.value }))
     }

@@ -12,7 +12,7 @@ struct SegmentFile {
 
     private let file: SegmentBytes
     private let byteCount: Int
-    private let isTruncated: Bool
+    let isTruncated: Bool
 
     /// - Parameter byteCount: the valid part of the file; nil for all.
     init(_ name: String, byteCount: Int? = nil, in files: any SegmentSource) throws {
@@ -22,12 +22,15 @@ struct SegmentFile {
     }
 
     /// Throws at the first batch that cannot be found.
-    /// - Parameter body: returns whether to continue.
-    func forEachBatch(_ body: (Batch) throws -> Bool) throws {
+    /// - Parameters:
+    ///   - allowsPartial: whether `body` also gets the batch in which a truncated file ends.
+    ///   - body: returns whether to continue.
+    func forEachBatch(allowsPartial: Bool = false, _ body: (Batch) throws -> Bool) throws {
         var offset = 0
         while offset < byteCount {
             let header = try BatchHeader(bytes(BatchHeader.byteCount, at: offset))
-            guard header.batchBytes <= byteCount - offset else { throw DamagedSegment() }
+            let isComplete = header.batchBytes <= byteCount - offset
+            guard isComplete || allowsPartial && isTruncated else { throw DamagedSegment() }
             guard try body(Batch(header: header, offset: offset)) else { return }
             offset += header.batchBytes
         }
@@ -80,13 +83,14 @@ extension Segment {
     /// Calls `body` with each batch of entries.
     /// - Returns: the times of those that cannot be found.
     func forEachBatch(
-        of layer: Int, in files: any SegmentSource, onError: (any Error) -> Void = { _ in },
+        of layer: Int, in files: any SegmentSource, allowsPartial: Bool = false,
+        onError: (any Error) -> Void = { _ in },
         _ body: (SegmentFile, SegmentFile.Batch, FrameEncoding) throws -> Bool
     ) -> Intervals {
         var readUntil = extent.interval.lowerBound
         do {
             let file = try SegmentFile(name, byteCount: fileBytes, in: files)
-            try file.forEachBatch { batch in
+            try file.forEachBatch(allowsPartial: allowsPartial) { batch in
                 guard let encoding = batch.header.encoding else { return true }
                 let continues = try body(file, batch, encoding)
                 // Batches are only roughly in order of time, so the last good one counts as well. Those of pins are in

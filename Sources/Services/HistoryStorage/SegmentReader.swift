@@ -27,7 +27,7 @@ struct SegmentReader: DiskSnapshot {
     }
 
     func mergedTimes(of layer: Int) -> Intervals {
-        let merged = index.segments[layer].filter { Layer.samples.contains(layer) && $0.batchCount == 1 }
+        let merged = index.segments[layer].filter { $0.isMerged(in: layer) }
         return Intervals(union: merged.map(\.extent.interval))
     }
 
@@ -61,8 +61,12 @@ struct SegmentReader: DiskSnapshot {
         for segment in index.segments[layer] where segment.extent.interval.overlaps(interval) && !isCancelled() {
             let wanted = interval.clamped(to: segment.extent.interval)
             // A bucket returns entire objects anyway. Once damage is known, all queries must agree on its gap.
-            let readsSections = damage?.numbers.contains(segment.number) == false
-            let rest = segment.forEachBatch(of: layer, in: files) { file, batch, encoding in
+            let isUndamaged = damage?.numbers.contains(segment.number) == false
+            // The parts before the end of a truncated file are intact.
+            let allowsPartial = segment.isMerged(in: layer)
+            let rest = segment.forEachBatch(of: layer, in: files, allowsPartial: allowsPartial) {
+                file, batch, encoding in
+                let readsSections = isUndamaged && !file.isTruncated
                 let times = batch.header.interval.clamped(to: wanted)
                 guard !times.isEmpty else { return true }
                 func note(_ error: any Error) {
@@ -87,4 +91,8 @@ struct SegmentReader: DiskSnapshot {
         }
         return unreadable
     }
+}
+
+extension Segment {
+    fileprivate func isMerged(in layer: Int) -> Bool { Layer.samples.contains(layer) && batchCount == 1 }
 }
