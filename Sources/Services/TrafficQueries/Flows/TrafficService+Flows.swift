@@ -88,7 +88,8 @@ extension TrafficService {
         }
         if let routers = try await bgpAgents(for: query) { query.agents = routers }
         let scope = CountingScope(agents: query.agents, source: query.source)
-        (query.schedule, query.roles) = try await counting.schedule(for: scope, in: query.interval)
+        (query.schedule, query.roles) = try await counting.schedule(
+            for: scope, in: query.interval, isExact: query.isExact)
         if query.source == nil {
             query.unsampled = try await counting.unsampledTraffic(among: query.agents, in: query.interval)
         }
