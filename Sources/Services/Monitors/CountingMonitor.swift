@@ -103,10 +103,10 @@ package actor CountingMonitor: PersistentService {
     // MARK: Queries
 
     /// The rules for an interval, and the roles that replace them on workers of release 0.3.
-    /// - Parameter isExact: whether to wait for the rules of the present in any case.
+    /// - Parameter mayBeStale: whether the client accepts rules that lag behind the present.
     /// - Throws: `HistoryError`.
     package func schedule(
-        for scope: CountingScope, in interval: Range<Int64>, isExact: Bool = false
+        for scope: CountingScope, in interval: Range<Int64>, mayBeStale: Bool = false
     ) async throws -> (schedule: CountingSchedule, roles: PortRoles) {
         let now = now
         if scope == .network { try await updateTimeline(at: now) }
@@ -118,7 +118,7 @@ package actor CountingMonitor: PersistentService {
             $0.withCurrentAddresses(identities)
         }
         for window in CountingTimeline.windows(at: now).reversed() where !known.covers(window.clamped(to: interval)) {
-            if !isExact, let rules = await provisionalRules(for: window, known) {
+            if mayBeStale, let rules = await provisionalRules(for: window, known) {
                 schedule.windows.append(CountingPeriod(window, rules))
                 continue
             }
@@ -130,9 +130,9 @@ package actor CountingMonitor: PersistentService {
     }
 
     /// Inferring the present all the time would cost a large fabric a twentieth of a core. So its first visitor gets
-    /// the rules of the previous epoch while those of the present are inferred. Jobs and exports wait for them.
+    /// the rules of the previous epoch while those of the present are inferred.
     private func provisionalRules(for window: Range<Int64>, _ known: CountingTimeline) async -> CountingRules? {
-        guard window.upperBound == .max, QueryClass.current == .request, await isLargeFabric else { return nil }
+        guard window.upperBound == .max, await isLargeFabric else { return nil }
         guard let previous = known.periods.last, previous.interval.upperBound == window.lowerBound else { return nil }
         let request = await request(.network, window)
         guard request.supportsTransitPorts, !inferences.isUsable(request) else { return nil }

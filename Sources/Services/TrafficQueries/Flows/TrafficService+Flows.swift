@@ -89,7 +89,7 @@ extension TrafficService {
         if let routers = try await bgpAgents(for: query) { query.agents = routers }
         let scope = CountingScope(agents: query.agents, source: query.source)
         (query.schedule, query.roles) = try await counting.schedule(
-            for: scope, in: query.interval, isExact: query.isExact)
+            for: scope, in: query.interval, mayBeStale: query.refreshableWithDefinitions != nil && !query.isExact)
         if query.source == nil {
             query.unsampled = try await counting.unsampledTraffic(among: query.agents, in: query.interval)
         }
