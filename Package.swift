@@ -195,7 +195,12 @@ let package = Package(
         module(
             "Engine/RDMAScans", ["Bytes", "FlowLanguage", "History", "Packets", "QueryScope", "SFlow", "Wire"],
             pure + busy + quicklyOptimized),
-        module("Engine/HistoryMessages", ["CountingScans", "History", "HostScans", "RDMAScans", "SamplingScans", "Wire"], pure + cold),
+        module(
+            "Engine/Billing", ["AgentCoverage", "AgentRecords", "Bytes", "History", "Labels", "QueryScope", "Vectors", "Wire"],
+            pure + busy + quicklyOptimized),
+        module(
+            "Engine/HistoryMessages", ["Billing", "CountingScans", "History", "HostScans", "RDMAScans", "SamplingScans", "Wire"],
+            pure + cold),
         module(
             "Engine/FabricHealth",
             [
@@ -261,7 +266,7 @@ let package = Package(
         module(
             "Services/Monitors",
             [
-                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Bytes", "Clocks", "ClusterStore", "CountingAnalysis",
+                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Billing", "Bytes", "Clocks", "ClusterStore", "CountingAnalysis",
                 "CountingScans", "Definitions", "EventLogs", "FabricHealth", "Facts", "FlowLanguage", "History", "HostLocation",
                 "HostScans", "JSON", "Labels", "NetworkModel", "NetworkTopology", "PacketCounting", "Queries", "QueryDistribution",
                 "QueryScope", "RecordStorage", "SamplingScans", "SFlow", "ShardEngine", "Supervision", "Wire", "Workloads", logging,
@@ -275,9 +280,9 @@ let package = Package(
         module(
             "Services/TrafficQueries",
             [
-                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Alerts", "BGP", "BGPSpeaker", "Bytes", "Clocks", "ClusterStore",
-                "CountingAnalysis", "CountingScans", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "HostLocation",
-                "HostScans", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel", "NetworkTopology",
+                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Alerts", "BGP", "BGPSpeaker", "Billing", "Bytes", "Clocks",
+                "ClusterStore", "CountingAnalysis", "CountingScans", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History",
+                "HostLocation", "HostScans", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel", "NetworkTopology",
                 "OutboundHTTP", "PacketCounting", "Queries", "QueryDistribution", "QueryScope", "RecordStorage", "SFlow", "ShardEngine",
                 "Supervision",
             ], common + requests),
@@ -366,8 +371,8 @@ let package = Package(
         module(
             "API/HistoryAPI",
             [
-                "AgentCoverage", "AgentRecords", "Bytes", "Capture", "Definitions", "FabricHealth", "Facts", "FlowLanguage", "History",
-                "HostLocation", "HTTPRouter", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel", "Protection",
+                "AgentCoverage", "AgentRecords", "Billing", "Bytes", "Capture", "Definitions", "FabricHealth", "Facts", "FlowLanguage",
+                "History", "HostLocation", "HTTPRouter", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel", "Protection",
                 "ProtectionService", "Queries", "QueryDistribution", "QueryScope", "RestAPI", "SFlow", "ShardEngine", "Timestamps",
                 "TrafficQueries", "Transport", nioCore,
             ], common + requests),
@@ -451,7 +456,7 @@ let package = Package(
         .testTarget(
             name: "HistoryTests",
             dependencies: [
-                "AgentCoverage", "AgentRecords", "Bytes", "Capture", "CountingAnalysis", "CountingScans", "CZlib", "DataFiles",
+                "AgentCoverage", "AgentRecords", "Billing", "Bytes", "Capture", "CountingAnalysis", "CountingScans", "CZlib", "DataFiles",
                 "DatagramBuilding", "Datagrams", "Definitions", "Facts", "FlowLanguage", "History", "HistoryStorage", "HostLocation",
                 "HostScans", "Labels", "NetworkModel", "NetworkTopology",
                 "ObjectStorage", "PacketBuilding", "PacketCounting", "Packets", "Queries", "QueryScope", "RDMAScans", "SamplingScans",
@@ -621,7 +626,7 @@ if isFuzzing {
         excerpts.map(\.key) + [
             "Alerts", "Definitions", "History", "HistoryStorage", "NetworkModel", "NetworkTopology", "Protection", "Queries", "Settings",
             "TopologyImport", "YAML", "AgentCoverage", "CountingAnalysis", "CountingScans", "HostLocation", "HostScans", "PacketCounting",
-            "QueryScope", "RDMAScans", "SamplingScans",
+            "QueryScope", "RDMAScans", "SamplingScans", "Billing",
         ]
     for target in package.targets where unoptimized.contains(target.name) {
         target.swiftSettings?.append(.unsafeFlags(instrumentation + ["-Onone", "-enable-testing"]))
@@ -630,7 +635,7 @@ if isFuzzing {
         .executableTarget(
             name: "weir-fuzz",
             dependencies: [
-                "Access", "AgentRecords", "Alerts", "BGP", "Bytes", "Capture", "ClusterStore", "CountingScans", "DataFiles",
+                "Access", "AgentRecords", "Alerts", "BGP", "Billing", "Bytes", "Capture", "ClusterStore", "CountingScans", "DataFiles",
                 "DatagramForwarding", "Datagrams", "Definitions", "ExactStatistics", "FlowLanguage", "History", "HistoryMessages",
                 "HistoryStorage", "HTTPRouter", "JSON", "MetricCatalogue", "NetworkTopology", "Packets", "Queries", "QueryScope",
                 "RDMAScans", "RestAPI", "Settings", "SFlow", "ShardEngine", "Timestamps", "TopologyImport", "Transport", "Wire", nioCore,

@@ -2,6 +2,7 @@
 // directory, which is then opened, queried, merged and maintained. Checksums are computed here, because the fuzzer
 // cannot guess them.
 
+import Billing
 import Bytes
 import CountingScans
 import DataFiles

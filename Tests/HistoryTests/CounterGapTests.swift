@@ -3,6 +3,7 @@
 import Bytes
 import Testing
 
+@testable import Billing
 @testable import History
 
 @Suite struct CounterGapTests {

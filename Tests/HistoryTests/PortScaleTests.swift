@@ -11,6 +11,7 @@ import QueryScope
 import Synchronization
 import Testing
 
+@testable import Billing
 @testable import History
 @testable import HistoryStorage
 @testable import SamplingScans

@@ -1,5 +1,6 @@
 // Usage and rollups wait for polls that are unreadable for a while.
 
+import Billing
 import Bytes
 import DataFiles
 import DatagramBuilding

@@ -2,6 +2,7 @@
 
 import Testing
 
+@testable import Billing
 @testable import History
 
 @Suite struct UsageForecastTests {

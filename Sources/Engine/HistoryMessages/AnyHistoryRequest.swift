@@ -1,5 +1,6 @@
 // Lists the requests of the history and of all its readers, for messages between nodes.
 
+internal import Billing
 internal import CountingScans
 package import History
 internal import HostScans
@@ -18,6 +19,7 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
     /// Release 0.4 also used the number 200, and treats its refusal as unknown activity.
     private static let types: [any HistoryRequest.Type] =
         RequestTypes.history + RequestTypes.counting + RequestTypes.hosts + RequestTypes.sampling + RequestTypes.rdma
+        + RequestTypes.billing
 
     package init(_ request: any HistoryRequest) {
         self.request = request

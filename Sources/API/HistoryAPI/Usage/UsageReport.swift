@@ -1,5 +1,6 @@
 // The rows of a usage query with their names and warnings, as JSON and as CSV.
 
+internal import Billing
 internal import Bytes
 internal import Facts
 internal import History
@@ -28,20 +29,7 @@ struct UsageReport {
 
     /// The polls of the last seconds are always missing.
     static let completeCoverage = 0.98
-    /// A row warns about less, because it may become a bill: about the accuracy of volumes.
-    private static let billableCoverage = 0.999
-    /// With less, the true 95th percentile may be above all known rates.
-    private static let percentileCoverage = 0.95
     private static let figures: [UsageQuery.Ranking] = [.bytes, .mean, .p95, .peak, .utilization, .growth]
-    private static let warningTexts: [(UsageWarnings, String)] = [
-        (.impossibleRate, "a counter jumped by more than its port can carry, and that poll is left out"),
-        (
-            .unknownLAGMembers,
-            "an agent does not report the members of a LAG, so they are inferred from their traffic"
-        ),
-        (.beyondSpeed, "a port has counted more than twice its speed, so either its speed or its counter is wrong"),
-        (.silentDevice, "a switch with some of these ports has no counters in the interval"),
-    ]
 
     /// - Parameter count: the number of rows.
     init(_ result: PortUsage, _ selection: UsageSelection, count: Int, currentName: (IPAddress) -> String?) {
@@ -63,8 +51,8 @@ struct UsageReport {
                 selection.label == nil
                 ? (row.details.address ?? row.agent).map { switchNames[$0] ?? $0.description } : selection.values[index]
             // A port of a breakdown counts only for some of the time.
-            let coverage = selection.query.listsPeriods ? [] : Self.warnings(about: row.total)
-            let found = Self.texts(of: row.details.warnings)
+            let coverage = selection.query.listsPeriods ? [] : row.total.coverageWarnings
+            let found = row.details.warnings.texts
             return Row(usage: row, name: name, warnings: found + coverage + common)
         }
         if label != nil { rankGroups(count: count) }
@@ -73,19 +61,7 @@ struct UsageReport {
     /// Coverage describes only the ports that were found, so it does not show those of a missing shard.
     private static func caveats(of result: PortUsage, in interval: Range<Int64>) -> [Caveat] {
         let partialShare = result.gaps.partialSeconds * 1e9 / Double(interval.count)
-        return partialShare > 1 - billableCoverage ? [.missingShards] : []
-    }
-
-    static func texts(of warnings: UsageWarnings) -> [String] {
-        warningTexts.filter { warnings.contains($0.0) }.map(\.1)
-    }
-
-    private static func warnings(about figures: UsageFigures) -> [String] {
-        func text(_ subject: String, _ share: Double) -> String {
-            "the \(subject) covers only \((1_000 * share).rounded(.down) / 10) % of the time"
-        }
-        if figures.volumeCoverage < billableCoverage { return [text("volume", figures.volumeCoverage)] }
-        return figures.coverage < percentileCoverage ? [text("percentile", figures.coverage)] : []
+        return partialShare > 1 - UsageFigures.billableCoverage ? [.missingShards] : []
     }
 
     private mutating func rankGroups(count: Int) {

@@ -1,5 +1,6 @@
 // Routes for the volume, the 95th percentile and the growth of ports.
 
+internal import Billing
 internal import Bytes
 internal import History
 internal import HTTPRouter
@@ -135,6 +136,6 @@ enum UsageRoutes {
             request.warnings.add(
                 "the sum may be too low: the counters of its ports cover \(Int(100 * coverage)) % of the interval")
         }
-        for text in UsageReport.texts(of: UsageWarnings(rows.map(\.details.warnings))) { request.warnings.add(text) }
+        for text in UsageWarnings(rows.map(\.details.warnings)).texts { request.warnings.add(text) }
     }
 }

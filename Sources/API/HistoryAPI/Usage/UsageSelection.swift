@@ -1,6 +1,7 @@
 // The ports of a usage query: those that its labels select, and their groups. Each group is a sum of its own, so its
 // rates are added before the percentile is taken.
 
+internal import Billing
 internal import Bytes
 internal import Facts
 internal import History

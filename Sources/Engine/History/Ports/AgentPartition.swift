@@ -2,13 +2,13 @@
 // hash, so a partition reads little of the others.
 
 internal import Bytes
-internal import QueryScope
+package import QueryScope
 package import Wire
 
 package struct AgentPartition: Sendable {
     let hashes: ClosedRange<UInt64>
 
-    static let all = AgentPartition(hashes: 0...UInt64.max)
+    package static let all = AgentPartition(hashes: 0...UInt64.max)
     private static let splitsMax = 12
 
     /// All agents in so many equal partitions.
@@ -17,18 +17,18 @@ package struct AgentPartition: Sendable {
         return zip(starts, starts.dropFirst().map { $0 - 1 } + [.max]).map { AgentPartition(hashes: $0...$1) }
     }
 
-    var canSplit: Bool { hashes.upperBound - hashes.lowerBound > UInt64.max >> AgentPartition.splitsMax }
+    package var canSplit: Bool { hashes.upperBound - hashes.lowerBound > UInt64.max >> AgentPartition.splitsMax }
 
     func contains(_ agent: IPAddress) -> Bool { hashes.contains(agent.stableHash) }
 
     /// nil if none of its agents is in the part.
-    func limited(to part: AgentPart?) -> AgentPartition? {
+    package func limited(to part: AgentPart?) -> AgentPartition? {
         guard let part else { return self }
         return hashes.overlaps(part.hashes) ? AgentPartition(hashes: hashes.clamped(to: part.hashes)) : nil
     }
 
     /// Requires `canSplit`.
-    var halves: [AgentPartition] {
+    package var halves: [AgentPartition] {
         let middle = hashes.lowerBound + (hashes.upperBound - hashes.lowerBound) / 2
         return [
             AgentPartition(hashes: hashes.lowerBound...middle), AgentPartition(hashes: middle + 1...hashes.upperBound),

@@ -5,11 +5,13 @@ internal import Bytes
 internal import Wire
 
 /// Ordered as in a result: the highest rank comes first.
-struct RankedPort: Comparable, Sendable {
+package struct RankedPort: Comparable, Sendable {
     let port: PortID
     let rank: Double, mean: Double
 
-    static func < (a: RankedPort, b: RankedPort) -> Bool { (b.rank, b.mean, a.port) < (a.rank, a.mean, b.port) }
+    package init(port: PortID, rank: Double, mean: Double) { (self.port, self.rank, self.mean) = (port, rank, mean) }
+
+    package static func < (a: RankedPort, b: RankedPort) -> Bool { (b.rank, b.mean, a.port) < (a.rank, a.mean, b.port) }
 }
 
 extension RankedPort {

@@ -24,7 +24,7 @@ package struct PortFilter: Equatable, Sendable {
     func lists(_ port: PortID) -> Bool { list == nil || list?[port.agent]?.contains(port.ifIndex) == true }
 
     /// The agents that a scan has to read, of the selected ones; nil for all.
-    func agents(among selected: Set<IPAddress>?) -> Set<IPAddress>? {
+    package func agents(among selected: Set<IPAddress>?) -> Set<IPAddress>? {
         guard let list, list.count <= QueryLimits.agentsMax else { return selected }
         return selected?.intersection(list.keys) ?? Set(list.keys)
     }

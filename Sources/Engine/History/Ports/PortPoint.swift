@@ -20,7 +20,7 @@ package struct PortPoint {
     package var means: Values, maxima: Values
 
     static let metricCount = 12
-    static let millisecond: Int64 = 1_000_000
+    package static let millisecond: Int64 = 1_000_000
 
     var start: Int64 { PortPoint.start(of: interval) }
 

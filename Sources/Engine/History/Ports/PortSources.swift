@@ -4,15 +4,15 @@
 
 internal import AgentCoverage
 
-struct PortSources: Sendable {
-    typealias Part = (host: any HistoryHost, selection: Selection)
+package struct PortSources: Sendable {
+    package typealias Part = (host: any HistoryHost, selection: Selection)
 
-    let parts: [Part]
+    package let parts: [Part]
     /// The shards of the switches' current addresses, in ascending order.
     private let shards: [Int]
     private let spreadShards: Set<Int>
 
-    init(_ parts: [Part]) {
+    package init(_ parts: [Part]) {
         self.parts = parts
         let moved = Set(parts.flatMap(\.selection.shardsOfMovedSwitches))
         let all = parts.first.map { $0.selection.portShards ?? Array($0.selection.times.indices) } ?? []
@@ -24,8 +24,8 @@ struct PortSources: Sendable {
     }
 
     /// The shards that are read from one host, and those that are read from several.
-    var exclusive: PortSources { limited(to: Set(shards).subtracting(spreadShards)) }
-    var spread: PortSources { limited(to: spreadShards) }
+    package var exclusive: PortSources { limited(to: Set(shards).subtracting(spreadShards)) }
+    package var spread: PortSources { limited(to: spreadShards) }
 
     /// Takes the shards in batches, which shrink until the coordinator has room for their ports.
     /// - Parameter attempt: returns false to get smaller batches, which requires `canSplit`.
@@ -44,7 +44,7 @@ struct PortSources: Sendable {
     }
 
     /// Queries all hosts concurrently, and merges the results as they arrive.
-    func gather<Result: Sendable>(
+    package func gather<Result: Sendable>(
         _ query: @escaping @Sendable (Part) async throws -> Result, merge: (Result) throws -> Void
     ) async throws {
         try await withThrowingTaskGroup(of: Result.self) { group in

@@ -139,7 +139,7 @@ private struct ListedPorts {
 extension Steps {
     /// Calls `body` with each step that overlaps a part of the query's interval, and with the length of the overlap.
     @inline(__always)
-    func forEach(overlapping range: Range<Int64>, _ body: (_ step: Int, _ overlap: Int64) -> Void) {
+    package func forEach(overlapping range: Range<Int64>, _ body: (_ step: Int, _ overlap: Int64) -> Void) {
         guard !range.isEmpty else { return }
         for step in index(of: range.lowerBound)...index(of: range.upperBound - 1) {
             body(step, Int64(self[step].clamped(to: range).count))

@@ -1,7 +1,7 @@
 // Selects the polls and rollups that a scan of port counters reads, and finds the ports to which they belong now.
 
 internal import AgentCoverage
-internal import AgentRecords
+package import AgentRecords
 package import Bytes
 internal import SFlow
 internal import Vectors
@@ -62,7 +62,7 @@ package struct PortScope {
 extension ScannedAgent {
     /// The port that had an ifIndex at these times, as it is now; nil if it is not selected.
     @inline(__always)
-    func port(_ ifIndex: UInt32, from start: Int64, to end: Int64, _ filter: PortFilter, _ wanted: PortClass?)
+    package func port(_ ifIndex: UInt32, from start: Int64, to end: Int64, _ filter: PortFilter, _ wanted: PortClass?)
         -> PortID?
     {
         let agent = at(end)
@@ -135,7 +135,7 @@ extension ScanContext {
 
 extension HistorySnapshot {
     /// The longest polling interval for which a poll that arrives after the end of a query is found.
-    static let pollingMax = 300 * second
+    package static let pollingMax = 300 * second
 
     /// The arrivals of the polls that a tier includes.
     func rolledUp(tier: Int) -> Intervals { timeline.clockTimes(Intervals(0..<metadata.rolledUntil[tier])) }

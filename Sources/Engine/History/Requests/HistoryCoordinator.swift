@@ -94,7 +94,7 @@ package final class HistoryCoordinator: Sendable {
         return status
     }
 
-    var past: Range<Int64> { 0..<min(max(0, now()), historyTimeMax - 1) + 1 }
+    package var past: Range<Int64> { 0..<min(max(0, now()), historyTimeMax - 1) + 1 }
 
     /// Counts a query as running until the result is released.
     func admit(as queryClass: QueryClass = .current) throws -> Admission {

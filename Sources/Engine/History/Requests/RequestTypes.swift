@@ -3,9 +3,8 @@
 package enum RequestTypes {
     package static let history: [any HistoryRequest.Type] = [
         ArchiveListRequest.self, StorageRequest.self, FactPagesRequest.self, ReportedDevicesRequest.self,
-        ResumptionsRequest.self, LastCountersRequest.self, StoreGapsRequest.self, NamesakesRequest.self,
         CoverageRequest.self, SubAgentStatusRequest.self, RetireSubAgentRequest.self, FilteredPortsRequest.self,
-        PortDigestRequest.self, UsageRowsRequest.self, UsageTalliesRequest.self, UsageSumRequest.self,
+        PortDigestRequest.self,
         SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self,
         PinRequest.self, CellsRequest.self, SampleRowsRequest.self, RestoredDatagramsRequest.self,
         PayloadTiersRequest.self,

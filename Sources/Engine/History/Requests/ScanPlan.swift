@@ -2,7 +2,7 @@
 // is an outage of the collector.
 
 internal import AgentCoverage
-internal import Bytes
+package import Bytes
 internal import Labels
 internal import QueryScope
 
@@ -199,7 +199,7 @@ package struct ScanPlan: Sendable {
     /// The plan with which to run a query again if scans could not read some of their times. What is left of them on
     /// those hosts is an unknown share of the traffic, so they are read from a replica, or count as not recorded.
     /// - Returns: nil if everything was readable.
-    func excluding(_ unreadable: Intervals) -> ScanPlan? {
+    package func excluding(_ unreadable: Intervals) -> ScanPlan? {
         guard !held.intersection(unreadable).isEmpty else { return nil }
         var plan = self
         // The query must end even if each attempt finds more damage.
@@ -230,10 +230,10 @@ package struct ScanPlan: Sendable {
     }
 
     /// By shard: the times that no host holds.
-    var unheld: [Intervals] { (0..<shardCount).map { missing[$0] ?? Intervals() } }
+    package var unheld: [Intervals] { (0..<shardCount).map { missing[$0] ?? Intervals() } }
 
     /// The times at which an agent's shard is held.
-    func held(of agent: IPAddress) -> Intervals {
+    package func held(of agent: IPAddress) -> Intervals {
         held.subtracting(missing[Selection.shard(of: agent, count: shardCount)] ?? Intervals())
     }
 

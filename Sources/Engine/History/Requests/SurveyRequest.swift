@@ -38,9 +38,11 @@ package struct SurveyRequest: HistoryRequest {
 
     package static let number: UInt8 = 0
     package static let needsMemory = false
+    /// The first version of the protocol between nodes that can read usage.
+    package static let usageVersion = 6
 
     package var contentVersion: Int {
-        max(reading == .usage ? UsageRowsRequest.protocolVersion : 0, agents.protocolVersion)
+        max(reading == .usage ? Self.usageVersion : 0, agents.protocolVersion)
     }
 
     package var namedAgents: AgentSelector? {

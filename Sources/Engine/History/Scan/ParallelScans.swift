@@ -1,6 +1,6 @@
 // Divides a large scan among threads. Their results merge exactly, like those of the workers of a cluster.
 
-internal import Bytes
+package import Bytes
 internal import Synchronization
 
 /// The threads that a scan can use, and how much work is worth one.
@@ -43,7 +43,7 @@ extension ScanContext {
     /// - Parameters:
     ///   - agents: those that the scan reads; nil for all.
     ///   - merge: is called by one thread at a time, in any order.
-    func scanPartitions<Part, Total: Sendable>(
+    package func scanPartitions<Part, Total: Sendable>(
         of agents: Set<IPAddress>?, into initial: Total, _ scan: @escaping @Sendable (AgentPartition) -> Scanned<Part>,
         merge: @escaping @Sendable (inout Total, Part) -> Void
     ) -> (total: Total, report: ScanReport) {

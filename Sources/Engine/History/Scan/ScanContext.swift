@@ -1,6 +1,6 @@
 // The dependencies of a scan.
 
-internal import AgentCoverage
+package import AgentCoverage
 package import AgentRecords
 package import BGP
 package import Bytes
@@ -22,8 +22,8 @@ package struct ScanContext: Sendable {
     let workloads: WorkloadTable, hasLoadedWorkloads: Bool
     /// nil until the leader has sent them.
     package let labels: LabelTable?
-    let profiles: [IPAddress: AgentProfile]
-    let numberings: [IPAddress: [FormerNumbering]]
+    package let profiles: [IPAddress: AgentProfile]
+    package let numberings: [IPAddress: [FormerNumbering]]
     let parallelism: ScanParallelism
     package let isCancelled: @Sendable () -> Bool
 

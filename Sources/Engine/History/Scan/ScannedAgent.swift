@@ -19,7 +19,7 @@ package final class ScannedAgent {
     fileprivate(set) var isInScope = true
     package let times: Intervals, pins: Intervals
     private let pinLevels: PinLevels
-    let profile: AgentProfile?
+    package let profile: AgentProfile?
     package let naming: AgentNaming
     /// Whether any of its datagrams has counted.
     var isSeen = false
@@ -103,7 +103,7 @@ package final class ScannedAgent {
 
     /// Divides an interval where its selected ports or its links change.
     @inline(__always)
-    func forEachFactPeriod(in interval: Range<Int64>, _ body: (Range<Int64>) -> Void) {
+    package func forEachFactPeriod(in interval: Range<Int64>, _ body: (Range<Int64>) -> Void) {
         var start = interval.lowerBound
         for change in factChanges[periodIndex(at: start)...].prefix(
             while: interval.contains)
@@ -124,12 +124,12 @@ package final class ScannedAgent {
     }
 
     /// Whether all of its ports are selected, under their recorded address and ifIndex.
-    var hasOnlySelectedPorts: Bool { isUnchanging && isInScope && !isRestricted }
+    package var hasOnlySelectedPorts: Bool { isUnchanging && isInScope && !isRestricted }
 
     /// The times between two changes of its address or of a port that an hour of usage covers. A switch that has
     /// returned to the address with the same names continues its hour.
     /// - Parameter time: one that the hour certainly covers.
-    func periods(of ifIndex: UInt32, inHourAt time: Int64) -> [Range<Int64>] {
+    package func periods(of ifIndex: UInt32, inHourAt time: Int64) -> [Range<Int64>] {
         guard !former.isEmpty else { return Self.always }
         let unrelated = Set(succession.changes.filter { !$0.affects(ifIndex) }.map(\.time))
         let bounds = former.map(\.until).filter { !unrelated.contains($0) }
@@ -139,9 +139,9 @@ package final class ScannedAgent {
         return Array(Set(periods))
     }
 
-    func currentIfIndex(_ ifIndex: UInt32) -> UInt32 { renumbering?[ifIndex] ?? ifIndex }
+    package func currentIfIndex(_ ifIndex: UInt32) -> UInt32 { renumbering?[ifIndex] ?? ifIndex }
 
-    func reportedName(of ifIndex: UInt32, at time: Int64) -> String? {
+    package func reportedName(of ifIndex: UInt32, at time: Int64) -> String? {
         (numberings.first { time < $0.until }?.profile ?? profile)?.interfaceNames[ifIndex]
     }
 

@@ -1,7 +1,7 @@
 // Joins what the leader knows about the former addresses and ifIndexes of switches with the names that this host has
 // recorded.
 
-internal import AgentCoverage
+package import AgentCoverage
 internal import AgentRecords
 package import Bytes
 internal import QueryScope
@@ -18,14 +18,14 @@ struct RecordedSwitch {
     var renumbering: PortRenumbering?
 }
 
-final class ScannedIdentities {
+package final class ScannedIdentities {
     private typealias Entry = (use: AddressUse, missed: PortRenumbering?)
 
     private let context: ScanContext
     private let agents: AgentSelector
     private var byAddress: [IPAddress: [Entry]] = [:], byCurrentAddress: [IPAddress: [Entry]] = [:]
 
-    init(_ context: ScanContext, _ selection: Selection) {
+    package init(_ context: ScanContext, _ selection: Selection) {
         self.context = context
         agents = selection.agents
         guard !selection.identities.uses.isEmpty else { return }
@@ -93,7 +93,7 @@ final class ScannedIdentities {
     }
 
     /// - Parameter port: with its current address and ifIndex.
-    func name(of port: PortID) -> String? {
+    package func name(of port: PortID) -> String? {
         let entries = byCurrentAddress[port.agent] ?? []
         let hasOutdatedNames = entries.contains { !$0.use.hasEnded && $0.missed != nil }
         if !hasOutdatedNames, let name = recordedName(of: port) { return name }
@@ -124,7 +124,7 @@ extension ScanContext {
 extension IdentityHistory {
     /// What has to be read for the switches whose current address is in a partition.
     /// - Parameter listed: nil for all of them.
-    func reads(of listed: Set<IPAddress>?, in partition: AgentPartition) -> [(
+    package func reads(of listed: Set<IPAddress>?, in partition: AgentPartition) -> [(
         agents: Set<IPAddress>?, partition: AgentPartition
     )] {
         let outside = uses.filter { use in

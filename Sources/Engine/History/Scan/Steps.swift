@@ -4,19 +4,19 @@ package import QueryScope
 package import Wire
 
 package struct Steps: Sendable {
-    let interval: Range<Int64>
+    package let interval: Range<Int64>
     /// The last step may be shorter.
-    let length: Int64
+    package let length: Int64
 
     static let countMax = 10_000
     /// Limit for all series of a query together.
     static let pointsMax = 250_000
 
-    var count: Int { Int((Int64(interval.count) - 1) / length) + 1 }
+    package var count: Int { Int((Int64(interval.count) - 1) / length) + 1 }
 
     /// Many processors take ten times as long to divide integers, so this corrects a floating-point quotient.
     @inline(__always)
-    func index(of time: Int64) -> Int {
+    package func index(of time: Int64) -> Int {
         let elapsed = time - interval.lowerBound
         guard interval.contains(time) else { return Int(elapsed / length) }
         let estimate = Int64(Double(elapsed) / Double(length))
@@ -24,7 +24,7 @@ package struct Steps: Sendable {
         return Int(estimate) + (remainder < 0 ? -1 : remainder < length ? 0 : 1)
     }
 
-    subscript(index: Int) -> Range<Int64> {
+    package subscript(index: Int) -> Range<Int64> {
         let start = interval.lowerBound + Int64(index) * length
         return start..<start + min(length, interval.upperBound - start)
     }
@@ -44,7 +44,7 @@ extension Steps {
         }
     }
 
-    func check(seriesCount: Int, pointsMax: Int = Steps.pointsMax) throws(QueryError) {
+    package func check(seriesCount: Int, pointsMax: Int = Steps.pointsMax) throws(QueryError) {
         guard seriesCount * count <= pointsMax else {
             throw QueryError(
                 """

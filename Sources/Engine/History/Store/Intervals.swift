@@ -82,7 +82,7 @@ package struct Intervals: Hashable, Sendable {
     package func intersection(_ other: Intervals) -> Intervals { subtracting(subtracting(other)) }
 
     /// The smallest superset with at most so many ranges.
-    func joined(to countMax: Int) -> Intervals {
+    package func joined(to countMax: Int) -> Intervals {
         guard ranges.count > countMax, let bounds else { return self }
         let pauses = Intervals(bounds).subtracting(self).ranges.ordered { $0.count < $1.count }
         return Intervals(union: ranges + pauses.prefix(ranges.count - countMax))

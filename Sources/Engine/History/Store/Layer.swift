@@ -33,7 +33,7 @@ package enum Layer {
     package static let summaries = 25..<27
     /// Five-minute rates of ports; see ``PortHour``.
     static let usage = 27
-    /// See ``Checkpoint`` and ``CounterGap``.
+    /// See ``Checkpoint``, and `CounterGap` in Billing.
     package static let checkpoints = 28, counterGaps = 29
     package static let count = 30
 

@@ -177,5 +177,5 @@ extension Timeline: WireCodable {
 }
 
 extension Range<Int64> {
-    func shifted(by offset: Int64) -> Range<Int64> { lowerBound + offset..<upperBound + offset }
+    package func shifted(by offset: Int64) -> Range<Int64> { lowerBound + offset..<upperBound + offset }
 }

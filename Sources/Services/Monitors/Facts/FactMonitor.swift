@@ -1,6 +1,7 @@
 // Owns the dated facts on a single server or the leading coordinator: loads them from the histories, stores them
 // there, and expires them with the history. `LabelMonitor` records them.
 
+internal import Billing
 internal import Bytes
 internal import Clocks
 internal import Facts

@@ -3,6 +3,7 @@
 internal import AgentRecords
 package import BGP
 internal import BGPSpeaker
+package import Billing
 internal import Bytes
 internal import Definitions
 internal import FabricHealth

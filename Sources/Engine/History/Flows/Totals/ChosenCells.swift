@@ -113,8 +113,8 @@ extension [Double] {
 
 extension Sequence {
     /// The first elements of the sorted sequence. Complexity: O(n × log count).
-    @inline(__always)
-    func smallest(_ count: Int, by precedes: (Element, Element) -> Bool) -> [Element] {
+    @inlinable @inline(__always)
+    package func smallest(_ count: Int, by precedes: (Element, Element) -> Bool) -> [Element] {
         guard count > 0 else { return [] }
         var best: [Element] = []
         var hasDiscarded = false

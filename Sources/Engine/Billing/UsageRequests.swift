@@ -1,6 +1,7 @@
 // The usage of single ports. A host ranks the ports whose entire history it has, and sends tallies for the others.
 
 internal import Bytes
+internal import History
 internal import QueryScope
 internal import Vectors
 internal import Wire
@@ -124,7 +125,7 @@ struct UsageRowsRequest: HistoryRequest {
     let ranking: UsageRanking
 
     static let number: UInt8 = 71
-    static let protocolVersion = 6
+    static let protocolVersion = SurveyRequest.usageVersion
 
     func respond(_ context: ScanContext) -> Scanned<[UsageRow]> {
         let agents = scan.filter.agents(among: context.addresses(scan.selection.agents))
@@ -147,7 +148,7 @@ struct UsageTalliesRequest: HistoryRequest {
     let partition: AgentPartition
 
     static let number: UInt8 = 72
-    static let protocolVersion = 6
+    static let protocolVersion = SurveyRequest.usageVersion
 
     func respond(_ context: ScanContext) -> Scanned<PortTallies> {
         let all = PortTallies.scan(scan, context, in: partition, bytesMax: PortTallies.messageBytesMax)

@@ -1,6 +1,7 @@
 // Runs a query for the usage of ports on all hosts. It always reads five-minute rates, whatever that costs.
 
 internal import Bytes
+package import History
 internal import Labels
 internal import QueryScope
 
@@ -179,7 +180,8 @@ private struct UsageRun {
 
 extension PortFilter {
     fileprivate func limited(to rows: [UsageRow]) -> PortFilter {
-        let list = rows.compactMap(\.port).reduce(into: List()) { $0[$1.agent, default: []].insert($1.ifIndex) }
-        return PortFilter(attributes: attributes, list: list)
+        var filter = self
+        filter.list = rows.compactMap(\.port).reduce(into: List()) { $0[$1.agent, default: []].insert($1.ifIndex) }
+        return filter
     }
 }

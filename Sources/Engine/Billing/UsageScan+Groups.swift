@@ -2,6 +2,7 @@
 
 internal import AgentCoverage
 internal import Bytes
+internal import History
 internal import Labels
 
 extension UsageScan {

@@ -1,6 +1,7 @@
 // A query for the volume, the 95th percentile and the growth of ports, and its result.
 
 package import Bytes
+package import History
 package import Labels
 package import QueryScope
 package import Wire

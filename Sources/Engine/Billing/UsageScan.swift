@@ -1,8 +1,7 @@
-// Reads the five-minute rates of the selected ports in one process. Hours that are not in the usage layer, such as the
-// current one, are computed from the port counters in the same way. Storing them changes only the rounding, which is
-// relative to the peak of the hour.
+// Reads the five-minute rates of the selected ports in one process.
 
 internal import Bytes
+internal import History
 internal import Labels
 internal import QueryScope
 internal import Wire
@@ -81,7 +80,9 @@ struct UsageScan: Sendable {
         var unreadable = Intervals()
         let slots = PortHour.slots(overlapping: wanted).interval
         for (recorded, part) in selection.identities.reads(of: listed, in: partition) {
-            unreadable.formUnion(readHours(in: slots, recorded, in: part, context, isCancelled: isCancelled, visit))
+            let damaged = context.readPortHours(
+                of: selection, in: slots, agents: recorded, partition: part, isCancelled: isCancelled, visit)
+            unreadable.formUnion(damaged)
             readGaps(from: wanted.lowerBound, recorded, in: part, context, isCancelled: isCancelled, visit)
         }
         return unreadable
@@ -96,59 +97,13 @@ struct UsageScan: Sendable {
         guard unheld.count == selection.times.count else { return }
         let snapshot = HistorySnapshot(context.store)
         // Without its stored hours, a time is read from rollups, whose means span the gaps.
-        let evicted = snapshot.missing(of: Layer.usage).union(snapshot.expired)
-        let parts = [HistorySnapshot.Part(layer: Layer.counterGaps, interval: start..<historyTimeMax)]
-        _ = snapshot.read(parts, agents: listed, hashRange: partition.hashes, isCancelled: isCancelled) {
-            entry, payload, _ in
-            // The bytes are copied at once.
-            guard let found = try? AgentGaps(wireBytes: unsafe payload.withUnsafeBytes { unsafe Array($0) }) else {
-                return
-            }
-            visit(
-                entry.agent,
-                AgentGaps(
-                    gaps: found.gaps.filter { !evicted.contains($0.interval.upperBound) }, unrecorded: found.unrecorded)
-            )
+        let evicted = snapshot.evictedUsageTimes
+        snapshot.readCounterGaps(from: start, agents: listed, in: partition, isCancelled: isCancelled) {
+            agent, payload in
+            guard let found = try? AgentGaps(wireBytes: payload) else { return }
+            let retained = found.gaps.filter { !evicted.contains($0.interval.upperBound) }
+            visit(agent, AgentGaps(gaps: retained, unrecorded: found.unrecorded))
         }
-    }
-
-    private func readHours(
-        in interval: Range<Int64>, _ listed: Set<IPAddress>?, in partition: AgentPartition, _ context: ScanContext,
-        isCancelled: () -> Bool,
-        _ visit: (IPAddress, Range<Int64>, _ count: Int, (Int) -> PortHour) -> Void
-    ) -> Intervals {
-        let snapshot = HistorySnapshot(context.store)
-        // The polls before and after a restart can share a slot, which must be read once.
-        let held = selection.allTimes.ranges.map { PortHour.slots(overlapping: $0).interval }
-        let wanted = Intervals(union: held).clamped(to: interval)
-        let stored = wanted.intersection(snapshot.usageTimes)
-        // An entry has the time of the end of its hour.
-        let parts = stored.ranges.map { HistorySnapshot.Part(layer: Layer.usage, interval: $0, reach: PortHour.length) }
-        var rows = Buffer()
-        var unreadable = HistorySnapshot(snapshot).read(
-            parts, agents: listed, hashRange: partition.hashes, isCancelled: isCancelled
-        ) { entry, payload, part in
-            rows.removeAll()
-            rows.append(bytes: payload)
-            let interval = PortHour.interval(at: entry.arrival).clamped(to: part.interval)
-            visit(entry.agent, interval, rows.count / PortHour.byteCount) { rows[row: $0] }
-        }
-        let builder = PortHourBuilder(snapshot: snapshot, profiles: context.profiles, numberings: context.numberings)
-        for range in wanted.subtracting(stored).ranges {
-            var hour = PortHour.interval(at: range.lowerBound)
-            while hour.overlaps(range), !isCancelled() {
-                // A single slot would not show on which side of a change its port was.
-                let margins = range.lowerBound - PortHour.slotLength..<range.upperBound + PortHour.slotLength
-                let slots = PortHour.slots(overlapping: hour.clamped(to: margins)).interval
-                let damaged = builder.build(slots, agents: listed, in: partition, isCancelled: isCancelled) {
-                    agent, hours in
-                    visit(agent, hour.clamped(to: range), hours.count) { hours[$0] }
-                }
-                unreadable.formUnion(damaged)
-                hour = hour.shifted(by: PortHour.length)
-            }
-        }
-        return unreadable
     }
 }
 
@@ -166,34 +121,8 @@ extension ScannedAgent {
     }
 }
 
-extension HistorySnapshot {
-    /// The times that the usage layer has.
-    var usageTimes: Intervals {
-        timeline.clockTimes(Intervals(0..<metadata.usageUntil)).subtracting(missing(of: Layer.usage))
-    }
-}
-
 extension Intervals {
     var firstSlot: Int64 { PortHour.slots(overlapping: bounds ?? 0..<0).interval.lowerBound }
-}
-
-extension PortHour {
-    static func slots(overlapping interval: Range<Int64>) -> Steps {
-        let start = interval.lowerBound / slotLength * slotLength
-        let end = (interval.upperBound + slotLength - 1) / slotLength * slotLength
-        return Steps(interval: start..<end, length: slotLength)
-    }
-
-    /// A time at which the port had its ifIndex. Slots may be covered only in part, but a boundary between two covered
-    /// ones is certain. A single slot is covered towards the edge of the hour, if the port exists beyond it.
-    fileprivate func coveredTime(inHourOf time: Int64) -> Int64 {
-        let start = PortHour.interval(at: time).lowerBound
-        let first = PortHour.slots.first { covers[$0].seconds > 0 } ?? 0
-        let slot = PortHour.slots(overlapping: PortHour.interval(at: time))[first]
-        if let known = covers[first].coveredTime(in: slot) { return known }
-        let isOnlyAtStart = first == 0 && covers[1].seconds == 0
-        return isOnlyAtStart ? start : start + Int64(first + 1) * PortHour.slotLength
-    }
 }
 
 extension UsageScan: WireCodable {

@@ -1,5 +1,6 @@
 // The five-minute rate of a sum of ports.
 
+internal import History
 internal import Wire
 
 /// One slot of all ports. Merging gives the same result in any order.

@@ -4,8 +4,8 @@
 internal import AgentCoverage
 internal import AgentRecords
 internal import Bytes
+internal import History
 internal import Labels
-internal import Synchronization
 internal import Wire
 
 struct Resumptions: Sendable {
@@ -24,14 +24,14 @@ struct ResumptionsRequest: HistoryRequest {
     func respond(_ context: ScanContext) -> Resumptions {
         let settled = (context.store.seen?.upperBound ?? 0) - Self.lateness
         let snapshot = HistorySnapshot(context.store, inStoredTime: true)
-        let start = snapshot.metadata.gapsFilledUntil
+        let start = snapshot.gapsFilledUntil
         guard start < settled else { return Resumptions() }
         var end = settled
         var found: [(arrival: Int64, resumption: Resumption)] = []
         _ = snapshot.readCheckpoints(in: start..<settled, agents: nil, isCancelled: context.isCancelled) {
             port, stored, checkpoint in
             guard checkpoint.gapRateMax > 0, stored < end else { return }
-            let arrival = stored - snapshot.metadata.timeline.span(at: stored).offset
+            let arrival = snapshot.clockTime(ofStored: stored)
             let resumption = Resumption(
                 port: port, counters: checkpoint.reading(arrival: arrival),
                 bootTime: checkpoint.bootTime(arrival: arrival),
@@ -85,8 +85,7 @@ struct LastCountersRequest: HistoryRequest {
         }
         let values = addingPolls(to: checkpoints, indices, snapshot, context, &report)
         // Polls without a checkpoint, as those of release 0.4, must not be taken for a gap. Neither must evicted ones.
-        report.unreadable.formUnion(snapshot.missing(of: Layer.checkpoints))
-        report.unreadable.formUnion(snapshot.missing(of: Layer.ports.upperBound - 1))
+        report.unreadable.formUnion(snapshot.timesWithoutCounters)
         return Scanned(report: report, result: values)
     }
 
@@ -101,23 +100,13 @@ struct LastCountersRequest: HistoryRequest {
         var values = checkpoints
         // A replica that was not interrupted has a poll across the resumption.
         let arrivals = start..<max(start, window.upperBound) + HistorySnapshot.pollingMax
-        let parts = snapshot.portParts(in: arrivals, tier: 0)
-        let damaged = HistorySnapshot(snapshot).readPorts(
-            parts, metrics: [0, 1], agents: agents, hashRange: nil, isCancelled: context.isCancelled
-        ) { columns, part in
-            for group in columns.groups {
-                for row in group.rows {
-                    let rates = OctetCounts(Double(columns.means[0][row]), Double(columns.means[1][row]))
-                    guard rates.sum().isFinite else { continue }
-                    for index in indices[PortID(agent: group.agent, ifIndex: columns.ifIndexes[row])] ?? [] {
-                        let times = columns.interval(row, of: group).clamped(to: part.interval).clamped(
-                            to: spans[index])
-                        guard times.count >= CounterGap.lengthMin, let known = values[index] else { continue }
-                        values[index] = CounterValue(
-                            time: max(known.time, times.upperBound),
-                            octets: known.octets + rates * Double(times.count) / 1e9)
-                    }
-                }
+        let damaged = snapshot.readOctetRates(in: arrivals, agents: agents, isCancelled: context.isCancelled) {
+            port, polled, rates in
+            for index in indices[port] ?? [] {
+                let times = polled.clamped(to: spans[index])
+                guard times.count >= CounterGap.lengthMin, let known = values[index] else { continue }
+                values[index] = CounterValue(
+                    time: max(known.time, times.upperBound), octets: known.octets + rates * Double(times.count) / 1e9)
             }
         }
         report.unreadable.formUnion(damaged)
@@ -135,26 +124,7 @@ struct StoreGapsRequest: HistoryRequest {
     static let needsMemory = false
 
     func respond(_ context: ScanContext) -> Bool {
-        let store = context.store
-        guard let now = store.seen?.upperBound else { return false }
-        return store.add(chunk(at: now - 1, in: store.memory), to: Layer.counterGaps) {
-            $0.gapsFilledUntil == searched.lowerBound
-        } update: {
-            $0.gapsFilledUntil = min(searched.upperBound, now)
-        }
-    }
-
-    private func chunk(at arrival: Int64, in memory: BlockMemory) -> EncodedChunk? {
-        guard !gaps.isEmpty else { return nil }
-        let payloads = gaps.mapValues(\.wireBytes)
-        let block = Block(capacity: payloads.values.reduce(0) { $0 + Entry.headerBytes + $1.count }, in: memory)
-        for (agent, payload) in payloads {
-            // Any bytes are valid values.
-            block.append(Entry(arrival: arrival, agent: agent, payloadBytes: payload.count)) {
-                $0.put(unsafe payload.span.bytes)
-            }
-        }
-        return ChunkEncoder().encode([BlockSlice(block, from: 0)], as: .counters)
+        context.store.addCounterGaps(gaps.mapValues(\.wireBytes), searched: searched)
     }
 }
 

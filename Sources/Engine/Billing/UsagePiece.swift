@@ -1,6 +1,7 @@
 // A part of one port's hour, in which nothing that a query selects by changes.
 
 internal import Bytes
+internal import History
 
 struct UsagePiece {
     /// It has the port's current address and ifIndex, and `agent` has the names of the time.
@@ -18,18 +19,16 @@ struct UsagePiece {
     /// Whether it is unknown if they do.
     var isAmbiguous = false
 
-    var hasData: Bool { PortHour.slots.contains { hour.covers[$0].seconds > 0 && interval(of: $0).overlaps(times) } }
+    var hasData: Bool { hour.hasData(during: times) }
 
     var warnings: UsageWarnings {
         var warnings: UsageWarnings = isAmbiguous ? .unknownLAGMembers : []
         guard !isRepeated else { return warnings }
-        let capacity = PortRates.capacity(megabits: hour.speed) ?? .infinity
-        if max(hour.input.peak, hour.output.peak) > capacity, agent.profile?.isVirtual(hour.ifIndex) != true {
+        let capacity = hour.capacity ?? .infinity
+        if hour.peak > capacity, agent.profile?.isVirtual(hour.ifIndex) != true {
             forEachSlot { if max($0.input, $0.output) > capacity { warnings.insert(.beyondSpeed) } }
         }
-        for slot in PortHour.slots where hour.covers[slot].hasRejectedPoll {
-            if interval(of: slot).overlaps(times) { warnings.insert(.impossibleRate) }
-        }
+        if hour.hasRejectedPoll(during: times) { warnings.insert(.impossibleRate) }
         return warnings
     }
 
@@ -56,23 +55,12 @@ struct UsagePiece {
     }
 
     @inline(__always)
-    private func interval(of slot: Int) -> Range<Int64> {
-        (0..<PortHour.slotLength).shifted(
-            by: PortHour.interval(at: times.lowerBound).lowerBound + Int64(slot) * PortHour.slotLength)
-    }
-
-    @inline(__always)
     func forEachSlot(_ body: (SlotRates) -> Void) {
-        let first = interval(of: 0)
-        for slot in PortHour.slots where hour.covers[slot].seconds > 0 {
-            let cover = hour.covers[slot]
-            let interval = first.shifted(by: Int64(slot) * PortHour.slotLength)
-            let seconds = cover.seconds(during: times, of: interval, read: read)
-            guard seconds > 0 else { continue }
+        hour.forEachSlot(during: times, read: read) { [isGap] slot in
             body(
                 SlotRates(
-                    start: interval.lowerBound, input: hour.input[slot], output: hour.output[slot], seconds: seconds,
-                    isCoarse: cover.isCoarse, isGap: isGap))
+                    start: slot.start, input: slot.input, output: slot.output, seconds: slot.seconds,
+                    isCoarse: slot.isCoarse, isGap: isGap))
         }
     }
 }

@@ -2,14 +2,14 @@
 // one wherever polls resume. The counters at any other time follow from the rates since then.
 
 internal import AgentRecords
-internal import Bytes
-internal import Wire
+package import Bytes
+package import Wire
 
 /// Received and sent.
-typealias OctetCounts = SIMD2<Double>
+package typealias OctetCounts = SIMD2<Double>
 
 /// The payload of an entry is a sequence of these, as they are in memory (little-endian).
-struct Checkpoint: BitwiseCopyable, Sendable {
+package struct Checkpoint: BitwiseCopyable, Sendable {
     /// The counters at the start of a poll, which is also the start of a rollup. A double is within 1 kB of any
     /// counter.
     private let input: Double, output: Double
@@ -18,7 +18,7 @@ struct Checkpoint: BitwiseCopyable, Sendable {
     private let duration: UInt32, uptime: UInt32
     /// The highest rate that the port can have carried in the preceding gap; 0 if there was none. Unit: bytes per
     /// second.
-    let gapRateMax: Float
+    package let gapRateMax: Float
 
     /// For ports without a credible speed: 100 Gbit/s.
     private static var defaultRateMax: Float { 12.5e9 }
@@ -38,22 +38,27 @@ struct Checkpoint: BitwiseCopyable, Sendable {
         gapRateMax = poll.followsGap ? max(capacity, 2 * rates.larger) : 0
     }
 
-    func reading(arrival: Int64) -> CounterValue {
+    package func reading(arrival: Int64) -> CounterValue {
         CounterValue(
             time: max(0, arrival - Int64(duration) * PortPoint.millisecond), octets: OctetCounts(input, output))
     }
 
-    func bootTime(arrival: Int64) -> Int64 { arrival - Int64(uptime) * PortPoint.millisecond }
+    package func bootTime(arrival: Int64) -> Int64 { arrival - Int64(uptime) * PortPoint.millisecond }
 }
 
-struct CounterValue: Sendable {
-    var time: Int64
-    var octets: OctetCounts
+package struct CounterValue: Sendable {
+    package var time: Int64
+    package var octets: OctetCounts
+
+    package init(time: Int64, octets: OctetCounts) {
+        self.time = time
+        self.octets = octets
+    }
 }
 
 extension HistorySnapshot {
     /// - Returns: the times that could not be read.
-    func readCheckpoints(
+    package func readCheckpoints(
         in arrivals: Range<Int64>, agents: Set<IPAddress>?, isCancelled: () -> Bool,
         _ body: (PortID, _ arrival: Int64, Checkpoint) -> Void
     ) -> Intervals {
@@ -71,13 +76,13 @@ extension HistorySnapshot {
 }
 
 extension CounterValue: WireCodable {
-    func encode(into writer: inout WireWriter) {
+    package func encode(into writer: inout WireWriter) {
         writer.write(time)
         writer.write(octets.x)
         writer.write(octets.y)
     }
 
-    init(from reader: inout WireReader) throws(WireError) {
+    package init(from reader: inout WireReader) throws(WireError) {
         time = Int64(try reader.integer(in: 0...Int(historyTimeMax)))
         octets = OctetCounts(try reader.number(), try reader.number())
     }

@@ -4,9 +4,9 @@
 
 internal import Bytes
 
-struct PortHour: BitwiseCopyable {
+@usableFromInline package struct PortHour: BitwiseCopyable {
     /// The rates of one direction. Unit: bytes per second.
-    struct Rates: BitwiseCopyable {
+    package struct Rates: BitwiseCopyable {
         private(set) var peak: Float = 0
         /// The distance of each rate from the peak, as a floating-point number without its last bits. The peak and
         /// steady rates are therefore exact, and others are within 0.1 %.
@@ -35,23 +35,30 @@ struct PortHour: BitwiseCopyable {
         }
 
         @inline(__always)
-        static func isPlausible(_ rate: Float) -> Bool { rate >= 0 && rate <= rateMax }
+        package static func isPlausible(_ rate: Float) -> Bool { rate >= 0 && rate <= rateMax }
     }
 
-    let ifIndex: UInt32
+    package let ifIndex: UInt32
     /// 0 if unknown. Unit: Mbit/s.
-    let speed: Float
+    package let speed: Float
     let input: Rates, output: Rates
     let covers: InlineArray<12, SlotCoverage>
 
-    static var slots: Range<Int> { 0..<12 }
-    static var slotSeconds: Double { 300 }
-    static var slotLength: Int64 { 300 * second }
-    static var length: Int64 { 3_600 * second }
+    @inlinable package static var slots: Range<Int> { 0..<12 }
+    @inlinable package static var slotSeconds: Double { 300 }
+    /// Unit: nanoseconds.
+    @inlinable package static var slotLength: Int64 { 300_000_000_000 }
+    @inlinable package static var length: Int64 { 12 * slotLength }
     static var byteCount: Int { MemoryLayout<PortHour>.size }
 
     /// The hour that has a time of the clock.
-    static func interval(at time: Int64) -> Range<Int64> { (0..<length).shifted(by: time - time % length) }
+    package static func interval(at time: Int64) -> Range<Int64> { (0..<length).shifted(by: time - time % length) }
+
+    package static func slots(overlapping interval: Range<Int64>) -> Steps {
+        let start = interval.lowerBound / slotLength * slotLength
+        let end = (interval.upperBound + slotLength - 1) / slotLength * slotLength
+        return Steps(interval: start..<end, length: slotLength)
+    }
 }
 
 /// The hours of a compact frame, after its `EntryTable`.

@@ -2,7 +2,7 @@
 // slot by the time that they share, so the slots of all ports are aligned, and can be added.
 
 internal import AgentCoverage
-internal import AgentRecords
+package import AgentRecords
 internal import Bytes
 internal import Vectors
 
@@ -109,7 +109,7 @@ extension UsagePolls {
 
 extension AgentProfile {
     /// The speed of such a port does not limit its traffic.
-    func isVirtual(_ ifIndex: UInt32) -> Bool {
+    package func isVirtual(_ ifIndex: UInt32) -> Bool {
         let type = interfacesByType.first { $0.value.contains(ifIndex) }?.key
         return InterfaceMedium(type: type ?? "", name: interfaceNames[ifIndex] ?? "") == .virtual
     }

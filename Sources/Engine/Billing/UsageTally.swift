@@ -2,6 +2,7 @@
 // so a month takes 4 kB. The tallies of different times merge exactly.
 
 internal import Bytes
+internal import History
 internal import Wire
 
 /// What is known of one slot, or of a part of it.

@@ -3,6 +3,7 @@
 
 internal import AgentRecords
 internal import Bytes
+internal import History
 internal import Labels
 internal import Wire
 

@@ -2,19 +2,8 @@
 
 internal import AgentRecords
 package import Bytes
+package import History
 package import Wire
-
-/// The reasons why the figures of a row may be wrong.
-package struct UsageWarnings: OptionSet, Sendable {
-    package let rawValue: UInt32
-
-    package init(rawValue: UInt32) { self.rawValue = rawValue }
-
-    package static let impossibleRate = UsageWarnings(rawValue: 1)
-    package static let unknownLAGMembers = UsageWarnings(rawValue: 2)
-    package static let silentDevice = UsageWarnings(rawValue: 4)
-    package static let beyondSpeed = UsageWarnings(rawValue: 8)
-}
 
 package struct UsageDetails: Equatable, Sendable {
     package internal(set) var warnings: UsageWarnings = []

@@ -5,6 +5,7 @@
 // omits the members, all other selected ports stand in for them, and the row has a warning.
 
 internal import Bytes
+internal import History
 internal import Labels
 
 struct LAGChoice {

@@ -1,6 +1,7 @@
 // The usage of several ports together. Their rates are added slot by slot, and the percentile is taken of that sum.
 
 internal import Bytes
+internal import History
 internal import Labels
 internal import Wire
 
@@ -131,7 +132,7 @@ struct UsageSumRequest: HistoryRequest {
     let groups: [DatedPorts]?
 
     static let number: UInt8 = 73
-    static let protocolVersion = 6
+    static let protocolVersion = SurveyRequest.usageVersion
 
     /// The number of groups that fit in one response: about 30 for a month.
     static func groupsMax(in interval: Range<Int64>) -> Int {

@@ -3,6 +3,7 @@
 
 internal import AgentCoverage
 internal import Bytes
+package import History
 internal import QueryScope
 
 extension HistoryCoordinator {

@@ -2,7 +2,7 @@
 
 internal import Vectors
 
-struct PortSequence: Sendable {
+package struct PortSequence: Sendable {
     struct Port: BitwiseCopyable {
         let key: UInt64, number: Int
     }
@@ -12,9 +12,11 @@ struct PortSequence: Sendable {
     /// That of the last port.
     private var position = 0
 
+    package init() {}
+
     /// - Parameter makeNumber: is called for a new port; nil if there is no room for it.
     @inline(__always)
-    mutating func number(of key: UInt64, makeNumber: () -> Int?) -> Int? {
+    package mutating func number(of key: UInt64, makeNumber: () -> Int?) -> Int? {
         let isNext = position + 1 < ports.count && ports[position + 1].key == key
         position = isNext ? position + 1 : ports.partitionPoint { $0.key < key }
         if position < ports.count, ports[position].key == key { return ports[position].number }

@@ -1,5 +1,7 @@
 // When a port will need an upgrade, by a straight line through the 95th percentiles of its steps.
 
+internal import History
+
 extension UsageRow {
     /// Unit: percent of the port's latest speed.
     private static let upgradeUtilization = 80.0

@@ -2,6 +2,7 @@
 // volumes, but not towards percentiles, because its course is unknown.
 
 internal import Bytes
+internal import History
 internal import Wire
 
 struct CounterGap: Sendable {
@@ -42,11 +43,7 @@ struct CounterGap: Sendable {
     }
 
     /// An hour that lies entirely within the gap.
-    var hour: PortHour {
-        PortHour(
-            ifIndex: ifIndex, speed: 0, input: PortHour.Rates { _ in input }, output: PortHour.Rates { _ in output },
-            covers: InlineArray(repeating: .entire))
-    }
+    var hour: PortHour { PortHour(ifIndex: ifIndex, steadyInput: input, steadyOutput: output) }
 }
 
 /// The payload of an entry, which has the time at which the gaps were found.

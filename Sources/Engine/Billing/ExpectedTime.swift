@@ -2,6 +2,7 @@
 // A deleted VM or a port that has gone to another customer then does not lower the coverage.
 
 internal import Bytes
+internal import History
 internal import Labels
 
 struct ExpectedTime {

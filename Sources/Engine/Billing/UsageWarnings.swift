@@ -1,0 +1,40 @@
+// When a row of usage is not reliable enough for a bill.
+
+/// The reasons why the figures of a row may be wrong.
+package struct UsageWarnings: OptionSet, Sendable {
+    package let rawValue: UInt32
+
+    package init(rawValue: UInt32) { self.rawValue = rawValue }
+
+    package static let impossibleRate = UsageWarnings(rawValue: 1)
+    package static let unknownLAGMembers = UsageWarnings(rawValue: 2)
+    package static let silentDevice = UsageWarnings(rawValue: 4)
+    package static let beyondSpeed = UsageWarnings(rawValue: 8)
+
+    private static let warningTexts: [(UsageWarnings, String)] = [
+        (.impossibleRate, "a counter jumped by more than its port can carry, and that poll is left out"),
+        (
+            .unknownLAGMembers,
+            "an agent does not report the members of a LAG, so they are inferred from their traffic"
+        ),
+        (.beyondSpeed, "a port has counted more than twice its speed, so either its speed or its counter is wrong"),
+        (.silentDevice, "a switch with some of these ports has no counters in the interval"),
+    ]
+
+    package var texts: [String] { Self.warningTexts.filter { contains($0.0) }.map(\.1) }
+}
+
+extension UsageFigures {
+    /// A row warns about less, because it may become a bill: about the accuracy of volumes.
+    package static let billableCoverage = 0.999
+    /// With less, the true 95th percentile may be above all known rates.
+    private static let percentileCoverage = 0.95
+
+    package var coverageWarnings: [String] {
+        func text(_ subject: String, _ share: Double) -> String {
+            "the \(subject) covers only \((1_000 * share).rounded(.down) / 10) % of the time"
+        }
+        if volumeCoverage < Self.billableCoverage { return [text("volume", volumeCoverage)] }
+        return coverage < Self.percentileCoverage ? [text("percentile", coverage)] : []
+    }
+}

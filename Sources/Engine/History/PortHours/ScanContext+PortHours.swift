@@ -1,0 +1,59 @@
+// Reads the five-minute rates of ports. Hours that are not in the usage layer, such as the current one, are computed
+// from the port counters in the same way. Storing them changes only the rounding, which is relative to the peak of the
+// hour.
+
+package import Bytes
+
+extension ScanContext {
+    /// - Parameters:
+    ///   - agents: nil for all.
+    ///   - visit: gets an agent, the times that were read of one hour, and the agent's hours by index.
+    /// - Returns: the times that could not be read.
+    package func readPortHours(
+        of selection: Selection, in interval: Range<Int64>, agents: Set<IPAddress>?, partition: AgentPartition,
+        isCancelled: () -> Bool, _ visit: (IPAddress, Range<Int64>, _ count: Int, (Int) -> PortHour) -> Void
+    ) -> Intervals {
+        let snapshot = HistorySnapshot(store)
+        // The polls before and after a restart can share a slot, which must be read once.
+        let held = selection.allTimes.ranges.map { PortHour.slots(overlapping: $0).interval }
+        let wanted = Intervals(union: held).clamped(to: interval)
+        let stored = wanted.intersection(snapshot.usageTimes)
+        // An entry has the time of the end of its hour.
+        let parts = stored.ranges.map { HistorySnapshot.Part(layer: Layer.usage, interval: $0, reach: PortHour.length) }
+        var rows = Buffer()
+        var unreadable = HistorySnapshot(snapshot).read(
+            parts, agents: agents, hashRange: partition.hashes, isCancelled: isCancelled
+        ) { entry, payload, part in
+            rows.removeAll()
+            rows.append(bytes: payload)
+            let interval = PortHour.interval(at: entry.arrival).clamped(to: part.interval)
+            visit(entry.agent, interval, rows.count / PortHour.byteCount) { rows[row: $0] }
+        }
+        let builder = PortHourBuilder(snapshot: snapshot, profiles: profiles, numberings: numberings)
+        for range in wanted.subtracting(stored).ranges {
+            var hour = PortHour.interval(at: range.lowerBound)
+            while hour.overlaps(range), !isCancelled() {
+                // A single slot would not show on which side of a change its port was.
+                let margins = range.lowerBound - PortHour.slotLength..<range.upperBound + PortHour.slotLength
+                let slots = PortHour.slots(overlapping: hour.clamped(to: margins)).interval
+                let damaged = builder.build(slots, agents: agents, in: partition, isCancelled: isCancelled) {
+                    agent, hours in
+                    visit(agent, hour.clamped(to: range), hours.count) { hours[$0] }
+                }
+                unreadable.formUnion(damaged)
+                hour = hour.shifted(by: PortHour.length)
+            }
+        }
+        return unreadable
+    }
+}
+
+extension HistorySnapshot {
+    /// The times that the usage layer has.
+    var usageTimes: Intervals {
+        timeline.clockTimes(Intervals(0..<metadata.usageUntil)).subtracting(missing(of: Layer.usage))
+    }
+
+    /// The times whose stored hours have been evicted or have expired.
+    package var evictedUsageTimes: Intervals { missing(of: Layer.usage).union(expired) }
+}
