@@ -66,7 +66,7 @@ let pinned: [Target.Dependency] = [
     .product(name: "SystemPackage", package: "swift-system", condition: .when(platforms: [.windows])),
 ]
 
-/// A module in `Sources`, named after its folder. The path is `TIER/MODULE`; Sources/ARCHITECTURE.md describes the tiers.
+/// A module in `Sources`, named after its folder. The path is `TIER/MODULE` or `TIER/FEATURE/MODULE`; see Sources/ARCHITECTURE.md.
 func module(_ path: String, _ dependencies: [Target.Dependency] = [], _ settings: [SwiftSetting]? = nil, exclude: [String] = []) -> Target {
     .target(name: moduleName(path), dependencies: dependencies, path: "Sources/" + path, exclude: exclude, swiftSettings: settings)
 }
@@ -82,7 +82,7 @@ func program(_ path: String, _ dependencies: [Target.Dependency]) -> Target {
         linkerSettings: [.unsafeFlags(compactly, .when(configuration: .release))])
 }
 
-func moduleName(_ path: String) -> String { String(path.drop { $0 != "/" }.dropFirst()) }
+func moduleName(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }
 
 let package = Package(
     name: "weir",
@@ -134,18 +134,18 @@ let package = Package(
         module("Protocols/Simulator", ["Bytes", "Capture"], pure + busy),
         module("Protocols/Transport", ["CNghttp2", "COpenSSL", "CZlib", nioCore, nioPosix, nioHTTP1, logging], pure),
 
-        module("Engine/Labels", ["Bytes", "Wire"], pure),
-        module("Engine/Workloads", ["Bytes", "Wire"], pure + busy),
-        module("Engine/FloodSampling", ["Bytes", "Packets", "SFlow", "Wire"], pure + busy),
+        module("Engine/Network/Labels", ["Bytes", "Wire"], pure),
+        module("Engine/Hosts/Workloads", ["Bytes", "Wire"], pure + busy),
+        module("Engine/DDoS/FloodSampling", ["Bytes", "Packets", "SFlow", "Wire"], pure + busy),
         module("Engine/FlowLanguage", ["BGP", "Bytes", "Labels", "Packets", "SFlow", "Wire", "Workloads"], pure + busy),
         module("Engine/NetworkTopology", ["Bytes", "JSON"], pure),
-        module("Engine/Protection", ["Bytes", "FloodSampling", "Packets"], pure + busy),
+        module("Engine/DDoS/Protection", ["Bytes", "FloodSampling", "Packets"], pure + busy),
         module(
             "Engine/Definitions",
             ["BGP", "Bytes", "FlowLanguage", "JSON", "Labels", "NetworkTopology", "Packets", "Protection", "Timestamps"],
             pure + requests),
-        module("Engine/Facts", ["Bytes", "Definitions", "JSON", "Labels", "Wire"], pure + requests),
-        module("Engine/Alerts", ["Bytes", "Definitions", "JSON", "Labels", "Timestamps"], pure + requests),
+        module("Engine/Network/Facts", ["Bytes", "Definitions", "JSON", "Labels", "Wire"], pure + requests),
+        module("Engine/Health/Alerts", ["Bytes", "Definitions", "JSON", "Labels", "Timestamps"], pure + requests),
         module("Engine/MetricCatalogue", ["Bytes", "SFlow", "Wire"], pure + requests),
         module("Engine/AgentRecords", ["Bytes", "MetricCatalogue", "NetworkTopology", "SFlow", "Wire"], pure + busy),
         module("Engine/QueryScope", ["AgentRecords", "Bytes", "Labels", "MetricCatalogue", "NetworkTopology", "Wire"], pure + requests),
@@ -156,12 +156,12 @@ let package = Package(
                 "NetworkTopology", "Packets", "QueryScope", "SFlow", "Wire", "Workloads",
             ],
             pure + busy),
-        module("Engine/AgentCoverage", ["AgentRecords", "Bytes", "SFlow", "Wire"], pure),
-        module("Engine/PacketCounting", ["AgentCoverage", "AgentRecords", "Bytes", "Packets", "SFlow", "Vectors", "Wire"], pure),
-        module("Engine/CountingAnalysis", ["AgentRecords", "Bytes", "PacketCounting", "SFlow", "Wire"], pure),
-        module("Engine/HostLocation", ["AgentRecords", "Bytes", "Packets", "Wire"], pure),
+        module("Engine/Network/AgentCoverage", ["AgentRecords", "Bytes", "SFlow", "Wire"], pure),
+        module("Engine/Counting/PacketCounting", ["AgentCoverage", "AgentRecords", "Bytes", "Packets", "SFlow", "Vectors", "Wire"], pure),
+        module("Engine/Counting/CountingAnalysis", ["AgentRecords", "Bytes", "PacketCounting", "SFlow", "Wire"], pure),
+        module("Engine/Hosts/HostLocation", ["AgentRecords", "Bytes", "Packets", "Wire"], pure),
         module(
-            "Engine/NetworkModel",
+            "Engine/Network/NetworkModel",
             ["AgentCoverage", "AgentRecords", "Bytes", "CountingAnalysis", "JSON", "Labels", "NetworkTopology", "PacketCounting"], pure,
             exclude: ["README.md"]),
         module(
@@ -172,7 +172,7 @@ let package = Package(
             ], pure
         ),
         module(
-            "Engine/History",
+            "Engine/History/History",
             [
                 "AgentCoverage", "AgentRecords", "BGP", "Bytes", "CPrefetch", "CZstd", "FlowLanguage", "JSON", "Labels", "MetricCatalogue",
                 "NetworkTopology", "PacketCounting", "Packets", "QueryScope", "SFlow", "Timestamps", "Vectors", "Wire", "Workloads",
@@ -180,36 +180,37 @@ let package = Package(
             pure + busy + quicklyOptimized),
 
         module(
-            "Engine/CountingScans",
+            "Engine/Counting/CountingScans",
             [
                 "AgentCoverage", "AgentRecords", "Bytes", "CountingAnalysis", "FlowLanguage", "History", "NetworkTopology",
                 "PacketCounting", "Packets", "QueryScope", "SFlow", "Vectors", "Wire",
             ], pure),
         module(
-            "Engine/HostScans",
+            "Engine/Hosts/HostScans",
             [
                 "AgentCoverage", "AgentRecords", "Bytes", "FlowLanguage", "History", "HostLocation", "Labels", "Packets", "QueryScope",
                 "SFlow", "Vectors", "Wire",
             ], pure),
-        module("Engine/SamplingScans", ["AgentCoverage", "AgentRecords", "Bytes", "History", "QueryScope", "SFlow", "Wire"], pure),
+        module("Engine/Health/SamplingScans", ["AgentCoverage", "AgentRecords", "Bytes", "History", "QueryScope", "SFlow", "Wire"], pure),
         module(
-            "Engine/RDMAScans", ["Bytes", "FlowLanguage", "History", "Packets", "QueryScope", "SFlow", "Wire"],
+            "Engine/GPU/RDMAScans", ["Bytes", "FlowLanguage", "History", "Packets", "QueryScope", "SFlow", "Wire"],
             pure + busy + quicklyOptimized),
         module(
             "Engine/Billing", ["AgentCoverage", "AgentRecords", "Bytes", "History", "Labels", "QueryScope", "Vectors", "Wire"],
             pure + busy + quicklyOptimized),
         module(
-            "Engine/HistoryMessages", ["Billing", "CountingScans", "History", "HostScans", "RDMAScans", "SamplingScans", "Wire"],
+            "Engine/History/HistoryMessages", ["Billing", "CountingScans", "History", "HostScans", "RDMAScans", "SamplingScans", "Wire"],
             pure + cold),
         module(
-            "Engine/FabricHealth",
+            "Engine/Health/FabricHealth",
             [
                 "AgentCoverage", "AgentRecords", "Bytes", "FlowLanguage", "HostLocation", "JSON", "Labels", "NetworkModel",
                 "NetworkTopology", "Packets",
             ],
             pure),
         module(
-            "Engine/GPUJobs", ["AgentRecords", "Bytes", "FabricHealth", "History", "HostLocation", "JSON", "RDMAScans", "Workloads"], pure),
+            "Engine/GPU/GPUJobs", ["AgentRecords", "Bytes", "FabricHealth", "History", "HostLocation", "JSON", "RDMAScans", "Workloads"],
+            pure),
 
         module("Cluster/Membership", ["Bytes", "Wire"], pure + requests, exclude: ["README.md"]),
         module(

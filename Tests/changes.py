@@ -5,25 +5,23 @@ import pathlib
 import subprocess
 
 
-def changed_modules(top: pathlib.Path) -> set[str]:
-    """The modules and test targets with uncommitted changes; if there are none, those changed by the last commit."""
+def changed_files(top: pathlib.Path) -> list[str]:
+    """The files with uncommitted changes; if there are none, those changed by the last commit."""
     uncommitted = _git(top, "status", "--porcelain", "--untracked-files=all", "-z")
     paths = [entry[3:] for entry in uncommitted if entry]
     if not any(path.endswith(".swift") for path in paths):
         paths = _git(top, "diff", "--name-only", "-z", "HEAD~1", "HEAD")
-    parts = [path.split("/") for path in paths]
-    # Sources/TIER/MODULE/… and Tests/TARGET/…
-    modules = {part[2] for part in parts if len(part) > 3 and part[0] == "Sources"}
-    return modules | {part[1] for part in parts if len(part) > 2 and part[0] == "Tests"}
+    return paths
 
 
-def affected_tests(changed: set[str], top: pathlib.Path) -> list[str]:
+def affected_tests(changed: list[str], top: pathlib.Path) -> list[str]:
     """The names of the test targets to run."""
     text = subprocess.run(
         ["swift", "package", "dump-package"], cwd=top, capture_output=True, text=True, check=True
     ).stdout
     targets = json.loads(text)["targets"]
-    affected = set(changed)
+    folders = {target["name"]: target.get("path") or f"Tests/{target['name']}" for target in targets}
+    affected = {name for name, folder in folders.items() if any(path.startswith(f"{folder}/") for path in changed)}
     while True:
         more = {target["name"] for target in targets if affected & _needs(target)} - affected
         if not more:

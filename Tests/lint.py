@@ -17,6 +17,8 @@ from typing import NamedTuple
 # The folders of Sources, from bottom to top. A module may import modules of its own tier and of lower ones; the package manager
 # rejects cycles.
 TIERS = ["Support", "Protocols", "Engine", "Cluster", "Services", "API", "weir"]
+# The folders of a tier that group the modules of a feature.
+FEATURES = {"Engine": {"Counting", "DDoS", "GPU", "Health", "History", "Hosts", "Network"}}
 # Modules without side effects: their input is bytes and times, their output is state and answers. They import only each other.
 PURE_TIER = "Engine"
 PURE_ELSEWHERE = {"BGP", "Bytes", "Diagnosis", "ExactStatistics", "JSON", "Membership", "Packets", "SFlow", "Timestamps", "Vectors", "Wire"}
@@ -55,20 +57,28 @@ class Finding(NamedTuple):
         return f"{self.path}:{self.line}: {self.rule}: {self.advice}"
 
 
+def module_folder(path):
+    """The parts of Sources/TIER/MODULE or Sources/TIER/FEATURE/MODULE; None for a file in no such folder."""
+    parts = path.split("/")
+    if parts[0] != "Sources" or len(parts) < 4:
+        return None
+    depth = 4 if parts[2] in FEATURES.get(parts[1], ()) else 3
+    return parts[:depth] if len(parts) > depth else None
+
+
 class Repository:
-    def __init__(self, files, dependencies=None):
+    def __init__(self, files, dependencies=None, target_paths=None):
         self.files = files  # text by path; binary files have none
         self.dependencies = dependencies or {}  # names by target, as Package.swift gives them
+        self.target_paths = target_paths  # None if they are unknown
         self.code = {path: blanked(text) for path, text in files.items() if path.endswith(".swift")}
-        folders = [path.split("/") for path in files if path.startswith("Sources/") and path.count("/") > 2]
-        self.tiers = {parts[2]: parts[1] for parts in folders}  # by module
+        self.tiers = {parts[-1]: parts[1] for parts in map(module_folder, files) if parts}  # by module
         self.pure = PURE_ELSEWHERE | {module for module, tier in self.tiers.items() if tier == PURE_TIER}
 
     def sources(self):
         for path, code in self.code.items():
-            parts = path.split("/")
-            if parts[0] == "Sources" and len(parts) > 3:
-                yield path, parts[2], code
+            if parts := module_folder(path):
+                yield path, parts[-1], code
 
     def matching(self, pattern):
         return [path for path in self.files if re.fullmatch(pattern, path)]
@@ -124,10 +134,12 @@ def check_layers(repository):
     """Compares the imports of modules with their dependencies in Package.swift and with the tiers."""
     used = {}
     height = {module: TIERS.index(tier) for module, tier in repository.tiers.items() if tier in TIERS}
-    for path in repository.code:
-        parts = path.split("/")
-        if parts[0] == "Sources" and (len(parts) < 4 or parts[1] not in TIERS):
-            yield Finding(path, 1, "layers", f"sources belong in Sources/TIER/MODULE; the tiers are {', '.join(TIERS)}")
+    for path in repository.matching(r"Sources/.*\.swift"):
+        parts = module_folder(path)
+        if not parts or parts[1] not in TIERS:
+            yield Finding(path, 1, "layers", f"sources belong in Sources/TIER/[FEATURE/]MODULE; the tiers are {', '.join(TIERS)}")
+        elif repository.target_paths and "/".join(parts) not in repository.target_paths:
+            yield Finding(path, 1, "layers", f"{'/'.join(parts)} is not a target of Package.swift: move the file to its module")
     for path, module, code in repository.sources():
         for found in IMPORT.finditer(code) if module in height else ():
             name, line = found[1].split(".")[0], line_of(code, found.start(1))
@@ -217,7 +229,7 @@ def check_references(repository):
 def check_code_names(repository):
     """Checks the names in backticks in the pages among the sources: `Module/File` must be a file or folder there, and `SomeType`
     or `SomeType.member` must occur in the code."""
-    sources = [path.split("/", depth)[-1] for path in repository.files if path.startswith("Sources/") for depth in (1, 2)]
+    sources = [path.split("/", depth)[-1] for path in repository.files if path.startswith("Sources/") for depth in (1, 2, 3)]
     words = {path.rsplit("/", 1)[-1].partition(".")[0] for path in repository.files}
     pages = repository.matching(r"Sources/.*\.md")
     for code in repository.code.values() if pages else ():
@@ -285,19 +297,23 @@ def load(top):
             files[path] = ""
         except (FileNotFoundError, IsADirectoryError):
             continue
-    return Repository(files, dependencies(top))
+    targets = package_targets(top)
+    return Repository(files, dependencies(targets), {target.get("path") for target in targets})
 
 
-def dependencies(top):
-    """The dependencies of each target, as the package manager reads them from Package.swift. It uses a separate build folder,
-    because builds may be running."""
+def package_targets(top):
+    """The targets as the package manager reads them from Package.swift. It uses a separate build folder, because builds may be
+    running."""
     with tempfile.TemporaryDirectory() as scratch:
         answer = subprocess.run(
             ["swift", "package", "--package-path", top, "--scratch-path", scratch, "dump-package"],
             capture_output=True, text=True, check=False)
     if answer.returncode:
         sys.exit(f"Package.swift:1: layers: the package manager cannot read it:\n{answer.stderr}")
-    targets = json.loads(answer.stdout)["targets"]
+    return json.loads(answer.stdout)["targets"]
+
+
+def dependencies(targets):
     return {
         (target.get("path") or target["name"]).rsplit("/", 1)[-1]: {next(iter(entry.values()))[0] for entry in target["dependencies"]}
         for target in targets if target["type"] != "test"
@@ -321,6 +337,9 @@ def bad_repositories():
     yield "layers", 2, source("Sources/Protocols/Packets/A.swift", "import Queries\n")
     yield "layers", 1, Repository({"Sources/Novel/A.swift": head})
     yield "layers", 1, Repository({"Sources/Novel/Module/A.swift": head})
+    yield "layers", 1, Repository({"Sources/Engine/Counting/A.swift": head})
+    yield "layers", 1, Repository({"Sources/Engine/Alerts/A.swift": head}, target_paths={"Sources/Engine/Health/Alerts"})
+    yield "layers", 2, source("Sources/Engine/Health/Alerts/A.swift", "import Foundation\n")
     yield "layers", 1, Repository({**modules, "Sources/Protocols/SFlow/A.swift": head + "import Bytes\n"}, {"SFlow": {"Other"}})
     yield "layers", 1, Repository({**modules, "Sources/Protocols/SFlow/A.swift": head}, {"Bytes": {"SFlow"}})
     unused = {**modules, "Sources/Services/Worker/A.swift": head + "import Bytes\n"}

@@ -24,7 +24,7 @@ import tempfile
 from collections.abc import Callable, Iterable
 from functools import partial
 
-from changes import affected_tests, changed_modules
+from changes import affected_tests, changed_files
 from process_tests import ProcessTest, core_tests, pytest_command, read_report
 from skips import ALLOWED_SKIPS, AllowedSkip, Skip, read_allowed_skips
 from steps import SKIPPED, Outcome, Results, Sessions, SwiftTests
@@ -500,7 +500,7 @@ def quick(run: Run) -> None:
     os.environ["FEW_SEEDS"] = "1"
 
     def tests() -> None:
-        modules = affected_tests(changed_modules(TOP), TOP)
+        modules = affected_tests(changed_files(TOP), TOP)
         if run.build_tests():
             whole = partial(run.process, "test_serve_replay", DEBUG_PROGRAM)
             in_parallel([partial(run.swift_modules, modules), whole], 2)

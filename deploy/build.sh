@@ -23,8 +23,9 @@ if_there_is_news() {
 
 # The package manager's own counter seems to be near its end all the time, because it discovers its steps on the way.
 with_progress() {
-    local line compiled=0 modules
-    modules=$(find "$top/Sources" -mindepth 3 -name '*.swift' -printf '%P\n' | cut -d/ -f2 | sort -u)
+    local line compiled=0 folders modules
+    folders=$(grep -oE '"\w+(/\w+)+"' "$top/Package.swift" | tr -d '"')
+    modules=$(find "$top/Sources" -name '*.swift' -printf '%P\n' | grep -oF "$folders" | sed 's|.*/||' | sort -u)
     while IFS= read -r line; do
         if [[ $line =~ ^\[[0-9/]+\]\ Compiling\ ([A-Za-z0-9]+)\  ]] && grep -qx "${BASH_REMATCH[1]}" <<<"$modules"; then
             echo "[$((++compiled)) of $(wc -l <<<"$modules") modules, $((SECONDS / 60)) min] ${BASH_REMATCH[1]}"
