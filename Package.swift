@@ -66,7 +66,7 @@ let pinned: [Target.Dependency] = [
     .product(name: "SystemPackage", package: "swift-system", condition: .when(platforms: [.windows])),
 ]
 
-/// A module in `Sources`, named after its folder. The path is `TIER/MODULE`; Sources/ARCHITECTURE.md describes the tiers.
+/// A module in `Sources`, named after its folder. The path is `TIER/MODULE` or `TIER/FEATURE/MODULE`; see Sources/ARCHITECTURE.md.
 func module(_ path: String, _ dependencies: [Target.Dependency] = [], _ settings: [SwiftSetting]? = nil, exclude: [String] = []) -> Target {
     .target(name: moduleName(path), dependencies: dependencies, path: "Sources/" + path, exclude: exclude, swiftSettings: settings)
 }
@@ -82,7 +82,7 @@ func program(_ path: String, _ dependencies: [Target.Dependency]) -> Target {
         linkerSettings: [.unsafeFlags(compactly, .when(configuration: .release))])
 }
 
-func moduleName(_ path: String) -> String { String(path.drop { $0 != "/" }.dropFirst()) }
+func moduleName(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }
 
 let package = Package(
     name: "weir",
@@ -134,18 +134,18 @@ let package = Package(
         module("Protocols/Simulator", ["Bytes", "Capture"], pure + busy),
         module("Protocols/Transport", ["CNghttp2", "COpenSSL", "CZlib", nioCore, nioPosix, nioHTTP1, logging], pure),
 
-        module("Engine/Labels", ["Bytes", "Wire"], pure),
-        module("Engine/Workloads", ["Bytes", "Wire"], pure + busy),
-        module("Engine/FloodSampling", ["Bytes", "Packets", "SFlow", "Wire"], pure + busy),
+        module("Engine/Network/Labels", ["Bytes", "Wire"], pure),
+        module("Engine/Hosts/Workloads", ["Bytes", "Wire"], pure + busy),
+        module("Engine/DDoS/FloodSampling", ["Bytes", "Packets", "SFlow", "Wire"], pure + busy),
         module("Engine/FlowLanguage", ["BGP", "Bytes", "Labels", "Packets", "SFlow", "Wire", "Workloads"], pure + busy),
         module("Engine/NetworkTopology", ["Bytes", "JSON"], pure),
-        module("Engine/Protection", ["Bytes", "FloodSampling", "Packets"], pure + busy),
+        module("Engine/DDoS/Protection", ["Bytes", "FloodSampling", "Packets"], pure + busy),
         module(
             "Engine/Definitions",
             ["BGP", "Bytes", "FlowLanguage", "JSON", "Labels", "NetworkTopology", "Packets", "Protection", "Timestamps"],
             pure + requests),
-        module("Engine/Facts", ["Bytes", "Definitions", "JSON", "Labels", "Wire"], pure + requests),
-        module("Engine/Alerts", ["Bytes", "Definitions", "JSON", "Labels", "Timestamps"], pure + requests),
+        module("Engine/Network/Facts", ["Bytes", "Definitions", "JSON", "Labels", "Wire"], pure + requests),
+        module("Engine/Health/Alerts", ["Bytes", "Definitions", "JSON", "Labels", "Timestamps"], pure + requests),
         module("Engine/MetricCatalogue", ["Bytes", "SFlow", "Wire"], pure + requests),
         module("Engine/AgentRecords", ["Bytes", "MetricCatalogue", "NetworkTopology", "SFlow", "Wire"], pure + busy),
         module("Engine/QueryScope", ["AgentRecords", "Bytes", "Labels", "MetricCatalogue", "NetworkTopology", "Wire"], pure + requests),
@@ -156,12 +156,12 @@ let package = Package(
                 "NetworkTopology", "Packets", "QueryScope", "SFlow", "Wire", "Workloads",
             ],
             pure + busy),
-        module("Engine/AgentCoverage", ["AgentRecords", "Bytes", "SFlow", "Wire"], pure),
-        module("Engine/PacketCounting", ["AgentCoverage", "AgentRecords", "Bytes", "Packets", "SFlow", "Vectors", "Wire"], pure),
-        module("Engine/CountingAnalysis", ["AgentRecords", "Bytes", "PacketCounting", "SFlow", "Wire"], pure),
-        module("Engine/HostLocation", ["AgentRecords", "Bytes", "Packets", "Wire"], pure),
+        module("Engine/Network/AgentCoverage", ["AgentRecords", "Bytes", "SFlow", "Wire"], pure),
+        module("Engine/Counting/PacketCounting", ["AgentCoverage", "AgentRecords", "Bytes", "Packets", "SFlow", "Vectors", "Wire"], pure),
+        module("Engine/Counting/CountingAnalysis", ["AgentRecords", "Bytes", "PacketCounting", "SFlow", "Wire"], pure),
+        module("Engine/Hosts/HostLocation", ["AgentRecords", "Bytes", "Packets", "Wire"], pure),
         module(
-            "Engine/NetworkModel",
+            "Engine/Network/NetworkModel",
             ["AgentCoverage", "AgentRecords", "Bytes", "CountingAnalysis", "JSON", "Labels", "NetworkTopology", "PacketCounting"], pure,
             exclude: ["README.md"]),
         module(
@@ -172,7 +172,7 @@ let package = Package(
             ], pure
         ),
         module(
-            "Engine/History",
+            "Engine/History/History",
             [
                 "AgentCoverage", "AgentRecords", "BGP", "Bytes", "CPrefetch", "CZstd", "FlowLanguage", "JSON", "Labels", "MetricCatalogue",
                 "NetworkTopology", "PacketCounting", "Packets", "QueryScope", "SFlow", "Timestamps", "Vectors", "Wire", "Workloads",
@@ -180,31 +180,37 @@ let package = Package(
             pure + busy + quicklyOptimized),
 
         module(
-            "Engine/CountingScans",
+            "Engine/Counting/CountingScans",
             [
                 "AgentCoverage", "AgentRecords", "Bytes", "CountingAnalysis", "FlowLanguage", "History", "NetworkTopology",
                 "PacketCounting", "Packets", "QueryScope", "SFlow", "Vectors", "Wire",
             ], pure),
         module(
-            "Engine/HostScans",
+            "Engine/Hosts/HostScans",
             [
                 "AgentCoverage", "AgentRecords", "Bytes", "FlowLanguage", "History", "HostLocation", "Labels", "Packets", "QueryScope",
                 "SFlow", "Vectors", "Wire",
             ], pure),
-        module("Engine/SamplingScans", ["AgentCoverage", "AgentRecords", "Bytes", "History", "QueryScope", "SFlow", "Wire"], pure),
+        module("Engine/Health/SamplingScans", ["AgentCoverage", "AgentRecords", "Bytes", "History", "QueryScope", "SFlow", "Wire"], pure),
         module(
-            "Engine/RDMAScans", ["Bytes", "FlowLanguage", "History", "Packets", "QueryScope", "SFlow", "Wire"],
+            "Engine/GPU/RDMAScans", ["Bytes", "FlowLanguage", "History", "Packets", "QueryScope", "SFlow", "Wire"],
             pure + busy + quicklyOptimized),
-        module("Engine/HistoryMessages", ["CountingScans", "History", "HostScans", "RDMAScans", "SamplingScans", "Wire"], pure + cold),
         module(
-            "Engine/FabricHealth",
+            "Engine/Billing", ["AgentCoverage", "AgentRecords", "Bytes", "History", "Labels", "QueryScope", "Vectors", "Wire"],
+            pure + busy + quicklyOptimized),
+        module(
+            "Engine/History/HistoryMessages", ["Billing", "CountingScans", "History", "HostScans", "RDMAScans", "SamplingScans", "Wire"],
+            pure + cold),
+        module(
+            "Engine/Health/FabricHealth",
             [
                 "AgentCoverage", "AgentRecords", "Bytes", "FlowLanguage", "HostLocation", "JSON", "Labels", "NetworkModel",
                 "NetworkTopology", "Packets",
             ],
             pure),
         module(
-            "Engine/GPUJobs", ["AgentRecords", "Bytes", "FabricHealth", "History", "HostLocation", "JSON", "RDMAScans", "Workloads"], pure),
+            "Engine/GPU/GPUJobs", ["AgentRecords", "Bytes", "FabricHealth", "History", "HostLocation", "JSON", "RDMAScans", "Workloads"],
+            pure),
 
         module("Cluster/Membership", ["Bytes", "Wire"], pure + requests, exclude: ["README.md"]),
         module(
@@ -261,7 +267,7 @@ let package = Package(
         module(
             "Services/Monitors",
             [
-                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Bytes", "Clocks", "ClusterStore", "CountingAnalysis",
+                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Billing", "Bytes", "Clocks", "ClusterStore", "CountingAnalysis",
                 "CountingScans", "Definitions", "EventLogs", "FabricHealth", "Facts", "FlowLanguage", "History", "HostLocation",
                 "HostScans", "JSON", "Labels", "NetworkModel", "NetworkTopology", "PacketCounting", "Queries", "QueryDistribution",
                 "QueryScope", "RecordStorage", "SamplingScans", "SFlow", "ShardEngine", "Supervision", "Wire", "Workloads", logging,
@@ -275,9 +281,9 @@ let package = Package(
         module(
             "Services/TrafficQueries",
             [
-                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Alerts", "BGP", "BGPSpeaker", "Bytes", "Clocks", "ClusterStore",
-                "CountingAnalysis", "CountingScans", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History", "HostLocation",
-                "HostScans", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel", "NetworkTopology",
+                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Alerts", "BGP", "BGPSpeaker", "Billing", "Bytes", "Clocks",
+                "ClusterStore", "CountingAnalysis", "CountingScans", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History",
+                "HostLocation", "HostScans", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel", "NetworkTopology",
                 "OutboundHTTP", "PacketCounting", "Queries", "QueryDistribution", "QueryScope", "RecordStorage", "SFlow", "ShardEngine",
                 "Supervision",
             ], common + requests),
@@ -366,8 +372,8 @@ let package = Package(
         module(
             "API/HistoryAPI",
             [
-                "AgentCoverage", "AgentRecords", "Bytes", "Capture", "Definitions", "FabricHealth", "Facts", "FlowLanguage", "History",
-                "HostLocation", "HTTPRouter", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel", "Protection",
+                "AgentCoverage", "AgentRecords", "Billing", "Bytes", "Capture", "Definitions", "FabricHealth", "Facts", "FlowLanguage",
+                "History", "HostLocation", "HTTPRouter", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel", "Protection",
                 "ProtectionService", "Queries", "QueryDistribution", "QueryScope", "RestAPI", "SFlow", "ShardEngine", "Timestamps",
                 "TrafficQueries", "Transport", nioCore,
             ], common + requests),
@@ -451,7 +457,7 @@ let package = Package(
         .testTarget(
             name: "HistoryTests",
             dependencies: [
-                "AgentCoverage", "AgentRecords", "Bytes", "Capture", "CountingAnalysis", "CountingScans", "CZlib", "DataFiles",
+                "AgentCoverage", "AgentRecords", "Billing", "Bytes", "Capture", "CountingAnalysis", "CountingScans", "CZlib", "DataFiles",
                 "DatagramBuilding", "Datagrams", "Definitions", "Facts", "FlowLanguage", "History", "HistoryStorage", "HostLocation",
                 "HostScans", "Labels", "NetworkModel", "NetworkTopology",
                 "ObjectStorage", "PacketBuilding", "PacketCounting", "Packets", "Queries", "QueryScope", "RDMAScans", "SamplingScans",
@@ -621,7 +627,7 @@ if isFuzzing {
         excerpts.map(\.key) + [
             "Alerts", "Definitions", "History", "HistoryStorage", "NetworkModel", "NetworkTopology", "Protection", "Queries", "Settings",
             "TopologyImport", "YAML", "AgentCoverage", "CountingAnalysis", "CountingScans", "HostLocation", "HostScans", "PacketCounting",
-            "QueryScope", "RDMAScans", "SamplingScans",
+            "QueryScope", "RDMAScans", "SamplingScans", "Billing",
         ]
     for target in package.targets where unoptimized.contains(target.name) {
         target.swiftSettings?.append(.unsafeFlags(instrumentation + ["-Onone", "-enable-testing"]))
@@ -630,7 +636,7 @@ if isFuzzing {
         .executableTarget(
             name: "weir-fuzz",
             dependencies: [
-                "Access", "AgentRecords", "Alerts", "BGP", "Bytes", "Capture", "ClusterStore", "CountingScans", "DataFiles",
+                "Access", "AgentRecords", "Alerts", "BGP", "Billing", "Bytes", "Capture", "ClusterStore", "CountingScans", "DataFiles",
                 "DatagramForwarding", "Datagrams", "Definitions", "ExactStatistics", "FlowLanguage", "History", "HistoryMessages",
                 "HistoryStorage", "HTTPRouter", "JSON", "MetricCatalogue", "NetworkTopology", "Packets", "Queries", "QueryScope",
                 "RDMAScans", "RestAPI", "Settings", "SFlow", "ShardEngine", "Timestamps", "TopologyImport", "Transport", "Wire", nioCore,

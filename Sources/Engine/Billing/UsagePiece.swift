@@ -1,0 +1,66 @@
+// A part of one port's hour, in which nothing that a query selects by changes.
+
+internal import Bytes
+internal import History
+
+struct UsagePiece {
+    /// It has the port's current address and ifIndex, and `agent` has the names of the time.
+    var port: PortID
+    let agent: ScannedAgent
+    var hour: PortHour
+    var times: Range<Int64>
+    /// The times of the hour that this host reads, whatever the query selects of them.
+    let read: Intervals
+    var isGap = false
+    /// The index of its sum.
+    var group = 0
+    /// Whether the same bytes count at its LAG, or at its members.
+    var isRepeated = false
+    /// Whether it is unknown if they do.
+    var isAmbiguous = false
+
+    var hasData: Bool { hour.hasData(during: times) }
+
+    var warnings: UsageWarnings {
+        var warnings: UsageWarnings = isAmbiguous ? .unknownLAGMembers : []
+        guard !isRepeated else { return warnings }
+        let capacity = hour.capacity ?? .infinity
+        if hour.peak > capacity, agent.profile?.isVirtual(hour.ifIndex) != true {
+            forEachSlot { if max($0.input, $0.output) > capacity { warnings.insert(.beyondSpeed) } }
+        }
+        if hour.hasRejectedPoll(during: times) { warnings.insert(.impossibleRate) }
+        return warnings
+    }
+
+    /// The common case: the ports of an agent whose address and ifIndexes are the current ones.
+    static func forEach(
+        count: Int, _ hours: (Int) -> PortHour, of agent: ScannedAgent, times: Range<Int64>, read: Intervals,
+        _ body: (UsagePiece) -> Void
+    ) {
+        guard count > 0 else { return }
+        var piece = UsagePiece(
+            port: PortID(agent: agent.address, ifIndex: 0), agent: agent, hour: hours(0), times: times, read: read)
+        for index in 0..<count {
+            piece.hour = hours(index)
+            piece.port = PortID(agent: agent.address, ifIndex: piece.hour.ifIndex)
+            body(piece)
+        }
+    }
+
+    @inline(__always)
+    func limited(to part: Range<Int64>) -> UsagePiece {
+        var piece = self
+        piece.times = times.clamped(to: part)
+        return piece
+    }
+
+    @inline(__always)
+    func forEachSlot(_ body: (SlotRates) -> Void) {
+        hour.forEachSlot(during: times, read: read) { [isGap] slot in
+            body(
+                SlotRates(
+                    start: slot.start, input: slot.input, output: slot.output, seconds: slot.seconds,
+                    isCoarse: slot.isCoarse, isGap: isGap))
+        }
+    }
+}

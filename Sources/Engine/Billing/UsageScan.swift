@@ -1,0 +1,147 @@
+// Reads the five-minute rates of the selected ports in one process.
+
+internal import Bytes
+internal import History
+internal import Labels
+internal import QueryScope
+internal import Wire
+
+struct UsageScan: Sendable {
+    let selection: Selection
+    let steps: Steps
+    let filter: PortFilter
+
+    /// By shard: the times that no host holds. It is empty if the coordinator does not know counter gaps.
+    var unheld: [Intervals] = []
+    /// It is set if each byte must count once. Groups then have the addresses and ifIndexes of their time.
+    var lagRoles: [IPAddress: PortTimelines<LAGRole?>]?
+    var listsPeriods = false
+    /// The first slot that any host holds.
+    var recordedSince: Int64 = 0
+
+    /// - Parameter subset: limits the scan to these of the selected agents.
+    /// - Returns: the times that could not be read.
+    func readPieces(
+        _ context: ScanContext, in partition: AgentPartition, among subset: Set<IPAddress>?,
+        until isDone: () -> Bool, _ body: (UsagePiece) -> Void
+    ) -> Intervals {
+        guard let partition = partition.limited(to: selection.agents.restriction.part) else { return Intervals() }
+        var listed = filter.agents(among: context.addresses(selection.agents))
+        if let subset { listed = listed?.intersection(subset) ?? subset }
+        let wanted = steps.interval
+        let portClass = selection.agents.portClass
+        let hasNoFilter = filter.list == nil && filter.attributes == .none && portClass == nil
+        var agents = ScannedAgents(context, selection, partition: partition)
+        func isCancelled() -> Bool { context.isCancelled() || isDone() }
+        /// - Parameter read: lies within one hour, in which the ifIndex belongs to one port.
+        func emit(_ hour: PortHour, of agent: ScannedAgent, during read: Intervals, isGap: Bool) {
+            for range in read.ranges {
+                agent.forEachFactPeriod(in: range.clamped(to: wanted)) { times in
+                    let start = times.lowerBound
+                    guard let port = agent.port(hour.ifIndex, from: start, to: start, filter, portClass) else { return }
+                    body(
+                        UsagePiece(
+                            port: port, agent: agent.at(start), hour: hour, times: times, read: read, isGap: isGap))
+                }
+            }
+        }
+
+        func visit(_ address: IPAddress, during interval: Range<Int64>, count: Int, _ hours: (Int) -> PortHour) {
+            guard let agent = agents[address] else { return }
+            let read = agent.times.clamped(to: interval)
+            if hasNoFilter, agent.hasOnlySelectedPorts {
+                for times in read.clamped(to: wanted).ranges {
+                    UsagePiece.forEach(count: count, hours, of: agent, times: times, read: read, body)
+                }
+                return
+            }
+            for index in 0..<count where !read.isEmpty {
+                let hour = hours(index)
+                let covered = hour.coveredTime(inHourOf: interval.lowerBound)
+                for period in agent.periods(of: hour.ifIndex, inHourAt: covered) {
+                    let isEntire = interval.clamped(to: period) == interval
+                    emit(hour, of: agent, during: isEntire ? read : read.clamped(to: period), isGap: false)
+                }
+            }
+        }
+        func visit(_ address: IPAddress, _ found: AgentGaps) {
+            guard let agent = agents[address] else { return }
+            let returned = found.unrecorded.subtracting(unheld[selection.shard(of: address)])
+            for gap in found.gaps where agent.owns(gap) {
+                var rest = gap.interval.clamped(to: wanted)
+                while !rest.isEmpty {
+                    let part = rest.clamped(to: PortHour.interval(at: rest.lowerBound))
+                    emit(gap.hour, of: agent, during: Intervals(part).subtracting(returned), isGap: true)
+                    rest = part.upperBound..<rest.upperBound
+                }
+            }
+        }
+
+        var unreadable = Intervals()
+        let slots = PortHour.slots(overlapping: wanted).interval
+        for (recorded, part) in selection.identities.reads(of: listed, in: partition) {
+            let damaged = context.readPortHours(
+                of: selection, in: slots, agents: recorded, partition: part, isCancelled: isCancelled, visit)
+            unreadable.formUnion(damaged)
+            readGaps(from: wanted.lowerBound, recorded, in: part, context, isCancelled: isCancelled, visit)
+        }
+        return unreadable
+    }
+
+    /// Gaps that cannot be read only lower the coverage.
+    private func readGaps(
+        from start: Int64, _ listed: Set<IPAddress>?, in partition: AgentPartition, _ context: ScanContext,
+        isCancelled: () -> Bool,
+        _ visit: (IPAddress, AgentGaps) -> Void
+    ) {
+        guard unheld.count == selection.times.count else { return }
+        let snapshot = HistorySnapshot(context.store)
+        // Without its stored hours, a time is read from rollups, whose means span the gaps.
+        let evicted = snapshot.evictedUsageTimes
+        snapshot.readCounterGaps(from: start, agents: listed, in: partition, isCancelled: isCancelled) {
+            agent, payload in
+            guard let found = try? AgentGaps(wireBytes: payload) else { return }
+            let retained = found.gaps.filter { !evicted.contains($0.interval.upperBound) }
+            visit(agent, AgentGaps(gaps: retained, unrecorded: found.unrecorded))
+        }
+    }
+}
+
+extension ScannedAgent {
+    /// Whether this host counts a gap, which its replicas have too, and both ends belong to one port.
+    fileprivate func owns(_ gap: CounterGap) -> Bool {
+        let resumed = gap.interval.upperBound + PortPoint.millisecond
+        let (before, after) = (at(gap.interval.lowerBound), at(resumed))
+        // A later renaming can change the current ifIndex of one end, but not its name at that time.
+        let name = reportedName(of: gap.ifIndex, at: gap.interval.lowerBound)
+        let hasOneName = name != nil && name == reportedName(of: gap.ifIndex, at: resumed)
+        let isOnePort = hasOneName || before.currentIfIndex(gap.ifIndex) == after.currentIfIndex(gap.ifIndex)
+        return isOnePort && before.currentAddress == after.currentAddress
+            && times.contains(resumed)
+    }
+}
+
+extension Intervals {
+    var firstSlot: Int64 { PortHour.slots(overlapping: bounds ?? 0..<0).interval.lowerBound }
+}
+
+extension UsageScan: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        writer.write(selection)
+        writer.write(steps)
+        writer.write(filter)
+        writer.write(unheld, tag: .unheldTimes)
+        writer.write(lagRoles, tag: .lagRoles)
+        writer.write(flag: listsPeriods, tag: .listsPeriods)
+        writer.write(recordedSince, tag: .recordedSince)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(selection: try reader.value(), steps: try reader.value(), filter: try reader.value())
+        unheld = try reader.value([Intervals].self, tag: .unheldTimes) ?? []
+        lagRoles = try reader.value([IPAddress: PortTimelines<LAGRole?>].self, tag: .lagRoles)
+        listsPeriods = try reader.flag(tag: .listsPeriods)
+        recordedSince = try reader.value(Int64.self, tag: .recordedSince) ?? 0
+        guard steps.interval.count <= UsageQuery.lengthMax else { throw reader.fault(.badValue) }
+    }
+}

@@ -1,0 +1,153 @@
+// Computes the five-minute rates of an hour from the finest port counters that are left of it. A poll counts for each
+// slot by the time that they share, so the slots of all ports are aligned, and can be added.
+
+internal import AgentCoverage
+package import AgentRecords
+internal import Bytes
+internal import Vectors
+
+struct PortHourBuilder {
+    let snapshot: HistorySnapshot
+    let profiles: [IPAddress: AgentProfile]
+    let numberings: [IPAddress: [FormerNumbering]]
+    /// The snapshot's time minus the clock's.
+    var offset: Int64 = 0
+
+    /// About 48 MB.
+    fileprivate static let portsMax = 56_000
+
+    /// - Parameters:
+    ///   - interval: within one hour.
+    ///   - agents: nil for all.
+    /// - Returns: the times that could not be read.
+    func build(
+        _ interval: Range<Int64>, agents: Set<IPAddress>? = nil, in all: AgentPartition = .all,
+        isCancelled: () -> Bool = { false }, _ body: (IPAddress, [PortHour]) -> Void
+    ) -> Intervals {
+        let start = PortHour.interval(at: interval.lowerBound - offset).lowerBound + offset
+        // Earlier polls show the speed that a port had before.
+        let arrivals =
+            max(0, interval.lowerBound - HistorySnapshot.pollingMax)..<interval.upperBound + HistorySnapshot.pollingMax
+        let parts = snapshot.portParts(in: arrivals, tier: 0)
+        var unreadable = Intervals()
+        all.forEach { partition in
+            var byAgent: [IPAddress: PolledAgent] = [:]
+            var sums = HourSums(
+                hour: start..<start + PortHour.length, counted: interval,
+                expectedPorts: agents == nil ? Self.portsMax : 0)
+            var isFull: Bool { sums.portCount == Self.portsMax }
+            let damaged = HistorySnapshot(snapshot).readPorts(
+                parts, metrics: Set(PortTable.speedMetrics), agents: agents, hashRange: partition.hashes,
+                isCancelled: { isFull && partition.canSplit || isCancelled() }
+            ) { columns, part in
+                add(columns, during: part.interval.clamped(to: interval), to: &sums, &byAgent)
+            }
+            if isFull, partition.canSplit { return false }
+            unreadable.formUnion(damaged)
+            for (address, agent) in byAgent {
+                var hours: [PortHour] = []
+                hours.reserveCapacity(agent.sequence.ports.count)
+                for port in agent.sequence.ports {
+                    let ifIndex = UInt32(port.key >> 32)
+                    sums.finish(port.number, as: ifIndex, into: &hours) {
+                        profiles[address]?.isVirtual(ifIndex) ?? false
+                    }
+                }
+                body(address, hours)
+            }
+            return true
+        }
+        return unreadable
+    }
+
+    private func add(
+        _ columns: PollColumns, during wanted: Range<Int64>, to sums: inout HourSums,
+        _ byAgent: inout [IPAddress: PolledAgent]
+    ) {
+        var polls = UsagePolls(columns)
+        var start = 0
+        while start < columns.groups.count {
+            // Frames have the polls of an agent in a row.
+            let address = columns.groups[start].agent
+            let end =
+                (start..<columns.groups.count).first { columns.groups[$0].agent != address } ?? columns.groups.count
+            let known = byAgent[address]
+            let agent = known ?? PolledAgent(succession(of: address))
+            agent.number(start..<end, of: columns, &polls.ports, in: &sums)
+            if known == nil, !agent.sequence.ports.isEmpty { byAgent[address] = agent }
+            start = end
+        }
+        sums.add(polls, during: wanted)
+    }
+
+    private func succession(of agent: IPAddress) -> PortSuccession {
+        PortSuccession(numberings[agent] ?? [], current: profiles[agent], offset: offset)
+    }
+}
+
+extension UsagePolls {
+    /// The ports have no numbers yet.
+    fileprivate init(_ columns: PollColumns) {
+        var runs: [Run] = []
+        runs.reserveCapacity(columns.groups.count)
+        for group in columns.groups {
+            var start = group.rows.lowerBound
+            while start < group.rows.upperBound {
+                let interval = columns.interval(start, of: group)
+                var end = start + 1
+                while end < group.rows.upperBound, columns.interval(end, of: group) == interval { end += 1 }
+                runs.append(Run(start: start, end: end, from: interval.lowerBound, until: interval.upperBound))
+                start = end
+            }
+        }
+        // Positions in `PortReading.metrics`.
+        self.init(
+            octets: (columns.means[0], columns.means[1]), utilizations: (columns.means[4], columns.means[5]),
+            ports: Vector(repeating: Self.noPort, count: columns.ifIndexes.count), runs: runs)
+    }
+}
+
+extension AgentProfile {
+    /// The speed of such a port does not limit its traffic.
+    package func isVirtual(_ ifIndex: UInt32) -> Bool {
+        let type = interfacesByType.first { $0.value.contains(ifIndex) }?.key
+        return InterfaceMedium(type: type ?? "", name: interfaceNames[ifIndex] ?? "") == .virtual
+    }
+}
+
+private final class PolledAgent {
+    /// By ifIndex, and then by generation.
+    private(set) var sequence = PortSequence()
+    private let succession: PortSuccession
+
+    init(_ succession: PortSuccession) { self.succession = succession }
+
+    /// Sets the port number of each row of these groups.
+    @inline(never)
+    func number(_ groups: Range<Int>, of columns: PollColumns, _ allNumbers: inout Vector, in sums: inout HourSums) {
+        let isRenumbered = !succession.changes.isEmpty
+        var numbers = allNumbers.mutableSpan
+        // A local variable stays in registers.
+        var sequence = exchange(&self.sequence, with: PortSequence())
+        for index in groups {
+            let group = columns.groups[index]
+            for row in group.rows {
+                let ifIndex = columns.ifIndexes[row]
+                let generation = isRenumbered ? generation(of: ifIndex, during: columns.interval(row, of: group)) : 0
+                guard let generation else { continue }
+                let port = sequence.number(of: UInt64(high: ifIndex, low: generation)) {
+                    sums.portCount < PortHourBuilder.portsMax ? sums.addPort() : nil
+                }
+                if let port { numbers[row] = UInt32(truncatingIfNeeded: port) }
+            }
+        }
+        self.sequence = sequence
+    }
+
+    /// nil for a poll across a renumbering, which mixes two ports.
+    private func generation(of ifIndex: UInt32, during poll: Range<Int64>) -> UInt32? {
+        let generation = succession.generation(of: ifIndex, at: poll.upperBound)
+        return generation == succession.generation(of: ifIndex, at: PortPoint.start(of: poll))
+            ? UInt32(generation) : nil
+    }
+}
