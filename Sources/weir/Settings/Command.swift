@@ -103,7 +103,7 @@ package enum ReplayPace: String, CaseIterable, Sendable {
 /// Behaviour at the end of a capture.
 package enum ReplayEnd: String, CaseIterable, Sendable {
     case loop
-    /// Time stops at the last packet, and answers stay as they are.
+    /// Keeps serving. After a fast replay, time stops at the last packet, so responses no longer change.
     case hold
     case exit
 }
