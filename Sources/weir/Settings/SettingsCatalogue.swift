@@ -55,9 +55,9 @@ package final class SettingKeys: Sendable {
         "replay.end", .choice, default: .loop, for: [.serve, .ingest],
         help:
             """
-            What to do at the end of the capture: restart it, keep serving, or exit (with status 1 if the capture is corrupt or \
-            contains no sFlow). With hold, the clock stops after a fast replay; at the recorded pace it keeps running, so the \
-            metrics expire
+            What to do at the end of the capture: restart it, keep serving, or exit (with status 1 if the capture is \
+            corrupt or contains no sFlow). With hold, the clock stops after a fast replay; at the recorded pace it \
+            keeps running, so the metrics expire
             """)
     package let demo = SettingKey<Demo>(
         "demo", .demo, default: .no, for: [.serve, .ingest],
