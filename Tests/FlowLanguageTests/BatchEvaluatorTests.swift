@@ -23,7 +23,7 @@ struct BatchEvaluatorTests {
         "null:[group:ipdestination:sites]:elsewhere", "map:[group:ipsource:sites]:protocols",
         "eq:inputifindex:outputifindex",
         "concat:-:direction:ipsource", "oui:macsource", "null:[link:inputifindex]", "uri:httpuri:path", "ipsource.1",
-        "vlan.1",
+        "vlan.1", "source", "service", "transport", "guestdestination", "sourceport.inner", "sourceworkload",
         "usid:ip6source:0", "usid:srv6finalsegment",
         "null:icmptype:" + String(repeating: "x", count: 250), "null:icmpcode:" + String(repeating: "y", count: 600),
     ]

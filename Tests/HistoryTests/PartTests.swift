@@ -70,6 +70,23 @@ extension RecordedHistory {
         #expect(nonemptyCount > 25)
     }
 
+    /// The second traits must not get the cached columns of the first.
+    @Test(arguments: EndKey.Level.allCases) func endKeys(at level: EndKey.Level) async throws {
+        var random = SeededGenerator(seed: 1)
+        let history = RecordedHistory(&random)
+        for endpoints in [["10.1.0.1", "10.2.0.2", "2001:DB8::A01:1"], ["10.1.0.2", "10.2.7.1", "10.2.0.1"]] {
+            var traits = TrafficTraits()
+            traits.switchEndpoints = endpoints
+            for field in [EndKey.Field.source, .destinationAddress, .sourcePort, .transport, .service] {
+                var query = HistoryFlowsQuery(value: "bytes", mode: .sum)
+                query.definition.keys = [EndKey(field, at: level).name]
+                query.definition.filter = field == .service ? "\(EndKey(.source, at: level).name)!=10.1.7.1" : nil
+                query.definition.traits = traits
+                #expect(try await history.expectGeneralResult(query) > 0, "\(field)")
+            }
+        }
+    }
+
     /// Sections are copied from their chunk, and single rows are read without their column.
     @Test(arguments: seeds(1)) func singleRowsEqualThoseOfEntireColumns(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)

@@ -42,7 +42,7 @@ extension HistoryRoutes {
         }
         query.definition.keys.removeAll { $0 == "agent" }
         let (leading, trailing) = (["time", "agent"], ["bytes", "frames"])
-        let columns = leading + ShortKey.columns(of: query.definition.keys, besides: leading + trailing) + trailing
+        let columns = leading + KeyColumnNames.of(query.definition.keys, besides: leading + trailing) + trailing
         let (export, total) = try await context.traffic.samples(of: query, as: format, columns: columns)
         request.warn(about: total.caveats)
         request.warn(gaps: total.result.gaps, oneIn: total.result.oneIn)

@@ -76,21 +76,27 @@ struct MatchTerm: Sendable {
         }
         switch referent {
         case .host(let addresses): return addressCondition(addresses.map(\.description))
-        case .workload: return atEnds { "\(Self.workloadKey($0))=\"\(name)\"" }
+        case .workload:
+            return atEnds { end in
+                let keys = Self.anyHeader.map { "or:[workload:ip\(end)\($0)]:[workload:ip6\(end)\($0)]" }
+                return Self.anyOf(keys.map { "\($0)=\"\(name)\"" })
+            }
         }
     }
 
     private var canBeHost: Bool { transport == nil && [nil, "host", "net"].contains(kind) }
 
+    /// `source=10.1.1.1` means the same as `src 10.1.1.1`.
     private var comparison: String {
         let subject = text.prefix { !"=!~".contains($0) }
-        let name = String(subject).trimmed
-        guard let key = Self.shortKeys[name] else { return text }
+        guard let end = PacketEnd(rawValue: String(subject).trimmed) else { return text }
         let test = text[subject.endIndex...]
-        guard ["sourceport", "destinationport"].contains(name) else { return key + test }
-        // Like `PacketKey.ofOneHeader`, but summaries cannot compare the result of its `if:`.
-        let isUDP = PacketKey.ipProtocol.optional(readsTunnels: false) + "=17"
-        return "(\(isUDP)&null:udp\(name):-\(test)|!(\(isUDP))&\(key)\(test))"
+        let isExclusion = test.hasPrefix("!=")
+        guard isExclusion || test.hasPrefix("=") else { return text }
+        let values = test.dropFirst(isExclusion ? 2 : 1).split(separator: ",").map { String($0).trimmed }
+        guard !values.isEmpty, values.allSatisfy({ AddressPrefix($0) != nil }) else { return text }
+        let condition = Self.condition(values, at: end.rawValue)
+        return isExclusion ? "!\(condition)" : condition
     }
 
     /// nil unless the operand is a number, an address, a protocol or a service.
@@ -118,10 +124,15 @@ struct MatchTerm: Sendable {
     }
 
     private func addressCondition(_ addresses: [String]) -> String {
+        atEnds { Self.condition(addresses, at: $0) }
+    }
+
+    private static func condition(_ addresses: [String], at end: String) -> String {
         let families = Dictionary(grouping: addresses) { $0.contains(":") ? "ip6" : "ip" }.ordered { $0.key < $1.key }
-        return atEnds { end in
-            Self.anyOf(families.map { "\($0.key)\(end)=\($0.value.joined(separator: ",").lowercased())" })
+        let comparisons = families.flatMap { family in
+            anyHeader.map { "\(family.key)\(end)\($0)=\(family.value.joined(separator: ",").lowercased())" }
         }
+        return anyOf(comparisons)
     }
 
     private func atEnds(_ condition: (String) -> String) -> String {
@@ -152,21 +163,8 @@ extension MatchTerm {
         transport.map { "\($0)\(end)port" } ?? "or:tcp\(end)port:udp\(end)port"
     }
 
-    private static func workloadKey(_ end: String) -> String { "or:[workload:ip\(end)]:[workload:ip6\(end)]" }
-
-    /// The keys that the console offers for IPv4 and IPv6 together.
-    private static let shortKeys: [String: String] = {
-        var keys = [
-            "transport": "null:[or:ipprotocol:ip6nexthdr]:-",
-            "service": PacketKey.service.ofOneHeader(isInner: false),
-        ]
-        for end in ["source", "destination"] {
-            keys[end] = "or:ip\(end):ip6\(end):mac\(end)"
-            keys[end + "port"] = "null:[\(portKey(end))]:-"
-            keys[end + "workload"] = "null:[\(workloadKey(end))]:-"
-        }
-        return keys
-    }()
+    /// The suffixes of a switch's tunnel, the hosts, and their guests. All releases know them.
+    private static let anyHeader = ["", ".1", ".2"]
 
     private static let protocols = [
         "tcp": "or:ipprotocol:ip6nexthdr=6", "udp": "or:ipprotocol:ip6nexthdr=17",

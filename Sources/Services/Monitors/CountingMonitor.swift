@@ -37,7 +37,6 @@ package actor CountingMonitor: PersistentService {
         /// Has the uplinks and roles of the present, and the roles for workers of release 0.3.
         let rules: InferredRules
         let hasReleasedWorkers: Bool
-        let bgpAgents: Set<IPAddress>
         let expiry: ContinuousClock.Instant
         /// After its expiry, it serves queries until this time while the next one is made.
         let usableUntil: ContinuousClock.Instant
@@ -52,6 +51,7 @@ package actor CountingMonitor: PersistentService {
 
     let queries: QueryCoordinator
     let fabric: FabricMonitor
+    package nonisolated let switchEndpoints = RecentProbes<[String]>(), highServicePorts = RecentProbes<[UInt16]>()
     private let store: RecordStore
     private let logger: Logger
     private let isReplay: @Sendable () -> Bool
@@ -175,15 +175,6 @@ package actor CountingMonitor: PersistentService {
         return roles
     }
 
-    /// The agents whose samples have AS numbers.
-    package func bgpAgents(in scope: CountingScope, during interval: Range<Int64>) async throws -> Set<IPAddress> {
-        var agents: Set<IPAddress> = []
-        for window in CountingTimeline.windows(at: now) where window.overlaps(interval) {
-            agents.formUnion(try await inference(scope, window).bgpAgents)
-        }
-        return agents
-    }
-
     // MARK: Inference
 
     private func inference(_ scope: CountingScope, _ window: Range<Int64>, isForJob: Bool = false) async throws
@@ -227,7 +218,7 @@ package actor CountingMonitor: PersistentService {
         await retain(
             Inference(
                 request: request, rules: rules, hasReleasedWorkers: collected.hasReleasedWorkers,
-                bgpAgents: collected.bgpAgents, expiry: .now + lifetime, usableUntil: .now + lifetime * 2))
+                expiry: .now + lifetime, usableUntil: .now + lifetime * 2))
     }
 
     private nonisolated func unsampledPorts(since start: Int64) async -> [IPAddress: Set<UInt32>] {

@@ -28,7 +28,8 @@ def test_match(directory):
             match="src 10.1.1.1 && not not tcp dst https",
             filter="vlan=1|vlan=2",
         )
-        expected = "(vlan=1|vlan=2)&(ipsource=10.1.1.1&tcpdestinationport=443)"
+        source = "ipsource=10.1.1.1|ipsource.1=10.1.1.1|ipsource.2=10.1.1.1"
+        expected = f"(vlan=1|vlan=2)&(({source})&tcpdestinationport=443)"
         equal("a definition stores the filter", server.json("/flow/web/json")["filter"], expected)
         put(server, "/flow/named/json", value="bytes", match="src HOST1")
         check("with the addresses of a host", "ipsource=10.1.1.1" in server.json("/flow/named/json")["filter"])

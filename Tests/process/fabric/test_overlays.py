@@ -5,7 +5,7 @@ import socket
 import struct
 
 import pytest
-from alerts.support import hooks
+from alerts.support import hooks, put
 from weirtest import check, equal, wait_equal, wait_until
 from weirtest.faults import simulate_faults
 from weirtest.switches import Network, cables, mac, replayed
@@ -131,3 +131,41 @@ def test_keys_and_filters_read_the_same_header(directory):
         for key, has_tunnels in ("ipsource", False), ("ipsource.inner", True):
             found = server.json(f"/history/compare/ALL/json?from=-20s&aggMode=dedup&filter={key}=10.1.1.1")
             equal(f"whether Explain looks into tunnels with {key}", "tunnels" in found["dimensions"], has_tunnels)
+
+
+def test_hosts_guests_and_tunnels(directory):
+    """host1 has a tunnel of its own, which carries 172.16.0.1."""
+    simulate_faults(directory / "a.pcap", "--overlay", "--duration", 45)
+    with replayed(directory / "a.pcap") as server:
+
+        def totals(query, agents="ALL"):
+            flows = server.json(f"/history/flows/{agents}/json?n=1000&{query}")["flows"]
+            return {flow["key"]: flow["total"] for flow in flows}
+
+        vteps = set(totals("keys=source&aggMode=sum", "spine1"))
+        equal("the switches' tunnels", set(totals("keys=tunnelsource&aggMode=sum", "spine1")), vteps)
+        hosts = set(totals("keys=hostsource&aggMode=sum"))
+        check("hosts at any port", "10.1.1.1" in hosts and not hosts & (vteps | {"172.16.0.1"}), hosts)
+        check("guests", "172.16.0.1" in totals("keys=guestsource&aggMode=dedup"))
+        equal(
+            "a filter finds a guest", list(totals("keys=hostsource&aggMode=dedup&match=src+172.16.0.1")), ["10.1.1.1"]
+        )
+        put(server, "/workload/pod/json", addresses=["172.16.0.1"], start=0)
+        check("and so do workloads", "pod" in totals("keys=sourceworkload&aggMode=dedup"))
+        equal("by name", list(totals("keys=guestsource&aggMode=dedup&match=src+pod")), ["172.16.0.1"])
+        at_spines = totals("keys=vxlanvni&aggMode=sum", "spine1;spine2")["10000"]
+        once = totals("keys=vxlanvni&aggMode=dedup")["10000"]
+        check("a VNI counts where it is added", abs(once / at_spines - 1) < 0.05, (once, at_spines))
+
+
+def test_a_service_on_a_high_port(directory):
+    net = Network()
+    net.switches("leaf1")
+    for client in range(33000, 33010):
+        for ports in (client, 47001), (47001, client):
+            net.receive(
+                "leaf1", 1, mac(2) + mac(1) + ip("10.1.0.1", "10.2.0.1", 17, 64) + struct.pack(">4H", *ports, 700, 0)
+            )
+    with replayed(net.write(directory / "a.pcap")) as server:
+        flows = server.json("/history/flows/ALL/json?keys=service")["flows"]
+        equal("one service", [flow["key"] for flow in flows], ["47001"])

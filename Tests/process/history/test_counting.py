@@ -54,7 +54,8 @@ def test_keys_that_only_later_hops_have():
         near("an AS counts at the first router", rates["64510"], 20_000, 0.1)
     with replayed(input_file("sites/evpn.pcap")) as server:
         response = server.get(f"{TOTAL}&filter=udpdestinationport=4789")
-        check("a tunnel gets a warning", "use aggMode=max" in str(response.headers), response.headers)
+        at_links = server.json(f"{TOTAL.replace('dedup', 'sum')}&filter=udpdestinationport=4789")["flows"][0]["rate"]
+        near("a tunnel counts at one of its two hops", response.json["flows"][0]["rate"], at_links / 2, 0.1)
 
 
 def test_rules_follow_the_network(directory):

@@ -28,21 +28,30 @@ from weirtest.traffic import packet_sample
 
 pytestmark = pytest.mark.timeout(240)
 
-EITHER = "(ipsource=10.0.0.1|ipdestination=10.0.0.1)"
+
+def anywhere(key, value):
+    return f"({key}={value}|{key}.1={value}|{key}.2={value})"
+
+
+FROM = anywhere("ipsource", "10.0.0.1")
+FROM_NET = anywhere("ipsource", "10.0.0.0/8")
+EITHER = f"({FROM}|{anywhere('ipdestination', '10.0.0.1')})"
 FILTERS = {
     "10.0.0.1": EITHER,
     "host 10.0.0.1 AND not udp": f"{EITHER}&!(or:ipprotocol:ip6nexthdr=17)",
-    "src 10.0.0.0/8 or dst fd00::/8": "ipsource=10.0.0.0/8|ip6destination=fd00::/8",
+    "src 10.0.0.0/8 or dst fd00::/8": f"{FROM_NET}|{anywhere('ip6destination', 'fd00::/8')}",
     "not (10.0.0.1 or vlan=7)": f"!({EITHER}|vlan=7)",
     "02:00:00:00:0a:01": "(macsource=020000000A01|macdestination=020000000A01)",
-    "source=10.0.0.1": "or:ipsource:ip6source:macsource=10.0.0.1",
+    "source=10.0.0.1": FROM,
+    "source!=10.0.0.1": f"!{FROM}",
+    "service=443": None,
     "dst port 443": "or:tcpdestinationport:udpdestinationport=443",
     "tcp port 443": "(tcpsourceport=443|tcpdestinationport=443)",
     "udp src port dns and vlan 101": "udpsourceport=53&(vlan=101|(vlansource=101|vlandestination=101))",
-    "tcp dst portrange 1-1023 and src net 10.0.0.0/8": "range:[tcpdestinationport]:1:1023=true&ipsource=10.0.0.0/8",
+    "tcp dst portrange 1-1023 and src net 10.0.0.0/8": f"range:[tcpdestinationport]:1:1023=true&{FROM_NET}",
     "tcp dst port 80 or https or arp": "tcpdestinationport=80|tcpdestinationport=443|ethernetprotocol=2054",
     "src vlan 10 or 20": "vlansource=10|vlansource=20",
-    "src host 10.0.0.1 or 10.0.0.2": "ipsource=10.0.0.1|ipsource=10.0.0.2",
+    "src host 10.0.0.1 or 10.0.0.2": f"{FROM}|{anywhere('ipsource', '10.0.0.2')}",
     "ip6 or arp": "ip6source!=null|ethernetprotocol=2054",
     # The server's own language is unchanged.
     "or:ipsource:ip6source=10.0.0.1,10.0.0.2&!(vlan=null)": None,
@@ -74,24 +83,16 @@ def test_filters_and_search(outage):
             server.ask("/flow/f/json", "PUT", body=json.dumps({"value": "bytes", "filter": expanded})).status,
             204,
         )
-    keys = console.page.value("import('./data/flow-language.js').then(module => [...module.shortKeys])")
-    for name, key in keys:
-        if name in ("sourceport", "destinationport"):
-            # Their filters have another form, which summaries can evaluate.
-            query = f"/history/flows/ALL/json?aggMode=sum&exact=true&n=5&keys={quote(key['expression'])}"
+    for name in console.page.value("import('./data/flow-language.js').then(module => [...module.shortKeys.keys()])"):
+        if name in ("sourceport", "destinationport", "service"):
+            query = f"/history/flows/ALL/json?aggMode=sum&exact=true&n=5&keys={name}"
             largest = server.json(query)["flows"]
             equal("there are ports to compare", len(largest), 5)
             for flow in largest:
                 equal(
                     "the server selects that port", server.json(f"{query}&match={name}={flow['key']}")["flows"], [flow]
                 )
-        else:
-            equal(
-                "the server has the console's keys",
-                server.json(f"/match/json?match={name}!%3Dnull")["filter"],
-                key["expression"] + "!=null",
-            )
-        rows = server.get(f"/history/flows/ALL/csv?layout=rows&n=1&keys={quote(key['expression'])}").text
+        rows = server.get(f"/history/flows/ALL/csv?layout=rows&n=1&keys={name}").text
         check("and names their columns", f'"{name}"' in rows.splitlines()[0].split(","), rows)
     for port, name in console.page.value("import('./data/services.js').then(module => module.services)").items():
         equal("and its services", server.json(f"/match/json?match=tcp+src+{name}")["filter"], f"tcpsourceport={port}")

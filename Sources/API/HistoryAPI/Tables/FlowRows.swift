@@ -29,17 +29,18 @@ struct FlowRows {
     private var series: [Series] = []
 
     private static let figures = ["series", "other", "rate", "total"], portColumns = ["agent", "dataSource"]
-    private static let hostKeys = ["", "ip", "ip6"].flatMap { [$0 + "source", $0 + "destination"] } + ["hostaddress"]
+    private static let hostKeys = ["ip", "ip6"].flatMap { [$0 + "source", $0 + "destination"] } + ["hostaddress"]
 
     init(_ result: HistoryFlows, _ query: HistoryFlowsQuery, _ context: APIContext) async {
         let interval = query.interval
         listsPorts = query.mode == .ports
         let fixed = ["time"] + Self.figures + (listsPorts ? Self.portColumns : [])
-        let keys = ShortKey.columns(of: query.definition.keys, besides: fixed)
+        let keys = KeyColumnNames.of(query.definition.keys, besides: fixed)
         self.keys = keys
         keysAreText = (try? CompiledFlow(query.definition, environment: FlowEnvironment(seed: 0)))?.keysAreText ?? []
         namedKeys = keys.indices.filter { index in
-            keys[index] == "agent" || Self.hostKeys.contains(String(keys[index].prefix { $0 != "." && $0 != ":" }))
+            let stem = String(keys[index].prefix { $0 != "." && $0 != ":" })
+            return keys[index] == "agent" || Self.hostKeys.contains(stem) || EndKey(name: stem)?.field.isAddress == true
         }
         times = Array(
             stride(from: interval.lowerBound, to: interval.upperBound, by: result.step.map(Int.init) ?? interval.count))

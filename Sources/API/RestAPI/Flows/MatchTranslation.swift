@@ -2,6 +2,8 @@
 
 internal import Bytes
 internal import Definitions
+internal import FlowLanguage
+internal import History
 internal import HostLocation
 package import HTTPRouter
 internal import JSON
@@ -63,10 +65,22 @@ package struct MatchTranslation: Sendable {
 
     /// The handler reports what else is wrong with the body, and combines the result with its `filter`.
     private func translatingBody(of request: RouteRequest) async throws -> RouteRequest {
-        guard var definition = try? request.json(bytesMax: Self.definitionBytesMax).object,
-            case .string(let match)? = definition["match"]
-        else { return request }
-        definition.set("match", .string(try await filter(match)))
+        guard var definition = try? request.json(bytesMax: Self.definitionBytesMax).object else { return request }
+        var isChanged = false
+        if case .string(let match)? = definition["match"] {
+            definition.set("match", .string(try await filter(match)))
+            isChanged = true
+        }
+        // The console defines flows with its keys, also during a rolling upgrade.
+        if case .string(let keys)? = definition["keys"], await !context.allNodesSupport(EndKey.protocolVersion) {
+            let typed = FlowDefinition(keys: [keys], value: "frames")
+            let customFields = await context.seenNames(forThresholds: false)
+            if !typed.mentions.contains(where: { customFields.contains($0.name) && EndKey(name: $0.name) != nil }) {
+                definition.set("keys", .string(await context.history.portable(typed).keys[0]))
+                isChanged = true
+            }
+        }
+        guard isChanged else { return request }
         var translated = request
         translated.http.body = ByteBuffer(bytes: JSONValue.object(definition).bytes(indent: 0))
         return translated
@@ -79,7 +93,7 @@ package struct MatchTranslation: Sendable {
             let filter = try await expression.filter(and: other, referents: referents(of: expression.names), &warnings)
             let seen = warnings.contains { $0.missing != nil } ? await context.seenNames(forThresholds: false) : []
             if let refusal = warnings.refusal(knowing: seen) { throw refusal }
-            return filter
+            return await context.history.portable(FlowDefinition(value: "frames", filter: filter)).filter ?? filter
         } catch let error as DefinitionError {
             throw HTTPProblem.badRequest(error.description)
         }

@@ -18,10 +18,9 @@ package enum RequestedFlow {
         var warnings: [DefinitionWarning] = []
         members.set("dropped", .bool(isDropped))
         members.set("value", .string(isDropped ? "frames" : "bytes"))
-        for name in ["value", "filter", "fs"] {
+        for name in ["keys", "value", "filter", "fs"] {
             if let text = request.text(name) { members.set(name, .string(text)) }
         }
-        if let keys = request.text("keys") { members.set("keys", .string(await expandingShortKeys(keys, context))) }
         if let value { members.set("value", .string(value)) }
         let definition: FlowDefinition
         do { definition = try FlowDefinition(json: .object(members), &warnings) } catch {
@@ -37,19 +36,19 @@ package enum RequestedFlow {
         for warning in context.labels?.latest?.table.warnings(about: .flow(definition)) ?? [] {
             request.warnings.add(warning)
         }
-        return definition
+        return await preferringCustomFields(definition, context)
     }
 
-    /// A field of custom flows with the same name takes precedence.
-    private static func expandingShortKeys(_ list: String, _ context: APIContext) async -> String {
-        var keys = list.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
-        let names = keys.map(LabelSyntax.trimmed)
-        guard names.contains(where: ShortKey.expressions.keys.contains) else { return list }
-        let customFields = await context.seenNames(forThresholds: false)
-        for (index, name) in names.enumerated() where !customFields.contains(name) {
-            let followsEscapedComma = index > 0 && keys[index - 1].hasSuffix("\\")
-            if !followsEscapedComma, let expression = ShortKey.expressions[name] { keys[index] = expression }
+    /// A key such as `service` leaves the packets out if custom flows have a field of that name.
+    private static func preferringCustomFields(_ definition: FlowDefinition, _ context: APIContext) async
+        -> FlowDefinition
+    {
+        let names = definition.keys.filter { EndKey(name: $0) != nil }
+        guard !names.isEmpty, await !context.seenNames(forThresholds: false).isDisjoint(with: names) else {
+            return definition
         }
-        return keys.joined(separator: ",")
+        var custom = definition
+        custom.filter = (definition.filter.map { "(\($0))&" } ?? "") + "inputifindex=null"
+        return custom
     }
 }

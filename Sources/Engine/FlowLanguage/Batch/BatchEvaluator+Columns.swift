@@ -70,6 +70,14 @@ extension BatchEvaluator {
 
     @inline(never)
     private func compute(_ column: Int, _ rows: RowSet) -> Selection {
+        let mayBeCustom = plan.columns[column].hasCustomField ? rows & ~samples.common : 0
+        var outcome = computeFromOperands(column, rows & ~mayBeCustom)
+        if mayBeCustom != 0 { outcome.formUnion(set(column, mayBeCustom) { interpret(column, $0) }) }
+        return outcome
+    }
+
+    @inline(__always)
+    private func computeFromOperands(_ column: Int, _ rows: RowSet) -> Selection {
         switch plan.columns[column].kind {
         case .key(let key): read(key, column, rows)
         case .function(let isCached): apply(column, rows, isCached: isCached)

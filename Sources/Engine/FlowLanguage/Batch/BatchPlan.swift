@@ -23,6 +23,8 @@ struct Column: BitwiseCopyable {
     let expression: Int32
     /// The operands' columns, in `BatchPlan.lists`.
     let operands: BatchPlan.List
+    /// Whether a field of a custom flow can replace the result.
+    var hasCustomField = false
 }
 
 struct BatchPlan: ~Copyable {
@@ -103,7 +105,9 @@ struct BatchPlan: ~Copyable {
                 + operands.dropFirst().map { column($0, of: flow) }
         case .function, .range, .group, .or, .null, .workload: inputs = operands.map { column($0, of: flow) }
         }
-        return add(Column(kind: kind, flow: Uncounted(flow), expression: expression, operands: list(inputs)), signature)
+        var new = Column(kind: kind, flow: Uncounted(flow), expression: expression, operands: list(inputs))
+        new.hasCustomField = op.customField >= 0
+        return add(new, signature)
     }
 
     private mutating func column(_ test: Test, _ signature: [UInt8], of flow: CompiledFlow) -> Int {

@@ -72,7 +72,8 @@ struct CommonKey: BitwiseCopyable {
         self = .absent
         switch origin {
         case _ where occurrence == TunnelOccurrence.inner: self = .interpreted
-        case _ where occurrence == TunnelOccurrence.tunnel: self = .inFurtherLayer
+        case _ where occurrence == TunnelOccurrence.tunnel || IPHeader.isOccurrence(Int(occurrence)):
+            self = .inFurtherLayer
         case .record(let field): records.insert(field.layout)
         case .routing(let attribute) where !attribute.isLearned: records.insert(attribute.layout.index)
         case .routing, .socket: self = .interpreted

@@ -59,13 +59,15 @@ package enum KeyFunction: String, Sendable, CaseIterable {
 
 extension Compiler {
     /// Compiles a key or a function.
-    mutating func compile(_ term: Term, _ reader: TermReader) throws(FlowSyntaxError) -> Compiled {
+    mutating func compile(
+        _ term: Term, _ reader: TermReader, role: KeyMention.Role = .subject
+    ) throws(FlowSyntaxError) -> Compiled {
         guard let function = KeyFunction(rawValue: term.name) else {
             guard term.parts.count == 1 else {
                 let hint = KnownWords.hint(function: term.name, in: reader.part)
                 throw reader.error("a key function before ':', found \(shownWord(term.name))\(hint)", at: term.position)
             }
-            return try compileKey(term.name, at: term.position, reader)
+            return try compileKey(term.name, at: term.position, role: role, reader)
         }
         guard function.argumentCounts.contains(term.arguments.count) else {
             throw reader.error(function.usage, at: term.position)
@@ -77,7 +79,7 @@ extension Compiler {
 
     /// A name that is in no table may be a field of named flows. The caller knows those, and decides whether it is a mistake.
     private mutating func compileKey(
-        _ name: String, at position: Int, _ reader: TermReader
+        _ name: String, at position: Int, role: KeyMention.Role, _ reader: TermReader
     ) throws(FlowSyntaxError) -> Compiled {
         let isName = name.utf8.allSatisfy {
             $0.isLetterOrDigit || $0 == UInt8(ascii: "-") || $0 == UInt8(ascii: "_") || $0 == UInt8(ascii: ".")
@@ -85,12 +87,17 @@ extension Compiler {
         guard isName, name.utf8.count <= Limits.nameBytes else {
             throw reader.error("a key name of up to \(Limits.nameBytes) letters, digits, -, _ and .", at: position)
         }
+        program.mentions.append(KeyMention(name: name, part: reader.part, position: position, role: role))
+        if let (key, occurrence) = FlowKeys.find(name) { return append(key, occurrence: occurrence, named: name) }
+        if let key = EndKey(name: name) { return compile(key, isKey: role == .key) }
+        warn(at: position, reader, unknownKey: name) { "a known flow key" }
+        program.names.append(name)
+        return Compiled(place: append(Op(code: .key, table: Int32(truncatingIfNeeded: program.names.count - 1))), form: nil)
+    }
+
+    mutating func append(_ key: FlowKey, occurrence: Int, named name: String) -> Compiled {
         let place = Int32(truncatingIfNeeded: program.names.count)
         program.names.append(name)
-        guard let (key, occurrence) = FlowKeys.find(name) else {
-            warn(at: position, reader, unknownKey: name) { "a known flow key" }
-            return Compiled(place: append(Op(code: .key, table: place)), form: nil)
-        }
         var next: Int32 = -1
         for (rank, origin) in key.origins(occurrence: occurrence).enumerated().reversed() {
             note(origin)
@@ -123,7 +130,7 @@ extension Compiler {
     }
 
     /// Adds a function and its operands to the program.
-    private mutating func append(
+    mutating func append(
         _ op: Op, _ operands: [Int32], form: FlowKey.Form?, readings: Set<ValueReading> = [.text]
     ) -> Compiled {
         var op = op
@@ -133,7 +140,7 @@ extension Compiler {
         return Compiled(place: append(op), form: form, readings: readings)
     }
 
-    private mutating func literal(_ text: String) -> Int32 {
+    mutating func literal(_ text: String) -> Int32 {
         program.literals.append(Array(text.utf8.prefix(FlowLimits.valueTextBytes)))
         return Int32(truncatingIfNeeded: program.literals.count - 1)
     }
@@ -146,7 +153,7 @@ extension Compiler {
         guard KeyFunction(rawValue: part.text) == nil else {
             throw reader.error("a key; enclose a nested function in brackets", at: part.position)
         }
-        return try compileKey(part.text, at: part.position, reader)
+        return try compileKey(part.text, at: part.position, role: .argument, reader)
     }
 
     private func text(_ part: Term.Part, _ what: String, _ reader: TermReader) throws(FlowSyntaxError) -> String {
@@ -175,7 +182,7 @@ extension Compiler {
         return UInt8(place)
     }
 
-    private func union(_ compiled: [Compiled]) -> Set<ValueReading> { compiled.reduce(into: []) { $0.formUnion($1.readings) } }
+    func union(_ compiled: [Compiled]) -> Set<ValueReading> { compiled.reduce(into: []) { $0.formUnion($1.readings) } }
 
     private mutating func hostAttribute(_ part: Term.Part, _ reader: TermReader) throws(FlowSyntaxError) -> String {
         let name = try text(part, "an attribute such as host_name", reader)

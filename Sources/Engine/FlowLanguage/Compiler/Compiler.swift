@@ -15,11 +15,13 @@ struct Compiler {
     var program = Program()
     let seed: UInt64
     var patternStateCount = 0
+    var traits = TrafficTraits()
 
     init(seed: UInt64) { self.seed = seed }
 
     static func compile(_ definition: FlowDefinition, seed: UInt64) throws(FlowSyntaxError) -> Program {
         var compiler = Compiler(seed: seed)
+        compiler.traits = definition.traits ?? TrafficTraits()
         try compiler.checkAttributes(definition)
         try compiler.compileKeys(definition)
         try compiler.compileValue(definition)
@@ -45,7 +47,7 @@ struct Compiler {
             guard program.keys.count < FlowLimits.keys else {
                 throw reader.error("at most \(FlowLimits.keys) keys", at: term.position)
             }
-            program.keys.append(try compile(term, reader).place)
+            program.keys.append(try compile(term, reader, role: .key).place)
         }
     }
 

@@ -13,6 +13,9 @@ package struct DefinitionInputs: OptionSet, Sendable {
     package static let workloads = DefinitionInputs(rawValue: 4)
     package static let ipAddresses = DefinitionInputs(rawValue: 8)
     package static let outputPort = DefinitionInputs(rawValue: 16)
+    /// The members of ``TrafficTraits``.
+    package static let switchEndpoints = DefinitionInputs(rawValue: 32)
+    package static let highServicePorts = DefinitionInputs(rawValue: 64)
 
     fileprivate init(_ op: Op) {
         switch op.origin {
@@ -28,8 +31,13 @@ package struct DefinitionInputs: OptionSet, Sendable {
 extension FlowDefinition {
     /// Empty if it is invalid.
     package var inputs: DefinitionInputs {
-        let ops = (try? Compiler.compile(self, seed: 0))?.ops ?? []
-        return ops.reduce([]) { $0.union(DefinitionInputs($1)) }
+        guard let program = try? Compiler.compile(self, seed: 0) else { return [] }
+        var inputs: DefinitionInputs = program.ops.reduce([]) { $0.union(DefinitionInputs($1)) }
+        for key in program.endKeys.values {
+            if key.needsSwitchEndpoints { inputs.insert(.switchEndpoints) }
+            if key.field == .service { inputs.insert(.highServicePorts) }
+        }
+        return inputs
     }
 
     package var filterInputs: DefinitionInputs { FlowDefinition(keys: [], value: "frames", filter: filter).inputs }

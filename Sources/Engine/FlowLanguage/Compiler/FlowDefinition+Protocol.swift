@@ -4,12 +4,16 @@
 internal import Packets
 
 extension FlowDefinition {
+    /// Also the first version with labels.
+    static let hostAddressVersion = 6
+
     /// The first version of the node protocol that has all keys and functions of the definition; 0 if all do, or if it
     /// is invalid.
     package var protocolVersion: Int {
         guard let program = try? Compiler.compile(self, seed: 0) else { return 0 }
+        if !program.endKeys.isEmpty { return EndKey.protocolVersion }
         if program.ops.contains(where: { $0.occurrence >= TunnelOccurrence.tunnel }) { return PacketKey.tunnelsVersion }
-        if program.usesHostAddresses || !program.labelNames.isEmpty { return 6 }
+        if program.usesHostAddresses || !program.labelNames.isEmpty { return Self.hostAddressVersion }
         let hasNewKey = program.ops.contains {
             if case .fabric = $0.origin { true } else { [.microSIDs, .workload].contains($0.code) }
         }

@@ -26,6 +26,8 @@ struct Op: BitwiseCopyable {
     var tableCount: Int32 = 0
     /// The instruction to try next if a key is absent; -1 for none.
     var next: Int32 = -1
+    /// For an ``EndKey``: the index of its name, because a custom flow may have such a field. Otherwise -1.
+    var customField: Int32 = -1
     /// A number of the function: see ``Compiler``. For `first` of the stack: its words as a set of layers.
     var number: UInt64 = 0
     var secondNumber: UInt64 = 0
@@ -106,6 +108,10 @@ struct Program {
     var filterEntry = Test.accept
     /// By instruction and by test: equal for those that were written alike, in any definition.
     var signatures: [[UInt8]] = [], testSignatures: [[UInt8]] = []
+
+    /// By the instruction that gives their value.
+    var endKeys: [Int32: EndKey] = [:]
+    var mentions: [KeyMention] = []
 
     var names: [String] = []
     var literals: [[UInt8]] = []

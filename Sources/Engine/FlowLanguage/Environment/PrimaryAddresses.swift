@@ -4,9 +4,18 @@ package import Bytes
 internal import Synchronization
 
 package final class PrimaryAddresses: Sendable {
+    /// One version of the table, which all threads of all scans read without a lock.
+    struct Snapshot: Sendable {
+        let table: [IPAddress: IPAddress]
+        /// For each 16-bit number: whether an address in the table ends with it.
+        let suffixes: [Bool]
+    }
+
     private struct State {
         var version: UInt64 = 0
         var table: [IPAddress: IPAddress] = [:]
+        /// nil until a scan needs them.
+        var suffixes: [Bool]?
     }
 
     private let state = Mutex(State())
@@ -14,8 +23,15 @@ package final class PrimaryAddresses: Sendable {
     /// The primary address of the host that has this address, or else the address itself.
     func primary(of address: IPAddress) -> IPAddress { state.withLock { $0.table[address] } ?? address }
 
-    /// The addresses that are not the primary one of their host.
-    var aliases: some Sequence<IPAddress> { state.withLock { $0.table }.keys }
+    var snapshot: Snapshot {
+        state.withLock { state in
+            if let suffixes = state.suffixes { return Snapshot(table: state.table, suffixes: suffixes) }
+            var suffixes = [Bool](repeating: false, count: 1 << 16)
+            for address in state.table.keys { suffixes[Int(address.low & 0xFFFF)] = true }
+            state.suffixes = suffixes
+            return Snapshot(table: state.table, suffixes: suffixes)
+        }
+    }
 
     /// - Parameters:
     ///   - changes: an address that maps to itself is removed.
@@ -25,6 +41,7 @@ package final class PrimaryAddresses: Sendable {
         state.withLock { state in
             guard base == nil || base == state.version else { return false }
             if base == nil { state.table = [:] }
+            if base == nil || !changes.isEmpty { state.suffixes = nil }
             for (address, primary) in changes { state.table[address] = address == primary ? nil : primary }
             state.version = version
             return true

@@ -10,6 +10,7 @@ extension CompiledFlow {
     func function(
         _ op: Op, _ facts: SampleFacts, _ datagram: RawSpan, _ header: RawSpan, _ scratch: inout Scratch
     ) -> Value {
+        if op.customField >= 0, let value = customField(op.customField, facts, &scratch) { return value }
         switch op.code {
         case .key: return named(op, facts, datagram, header, &scratch)
         case .or:
@@ -163,20 +164,23 @@ extension CompiledFlow {
     private func named(
         _ op: Op, _ facts: SampleFacts, _ datagram: RawSpan, _ header: RawSpan, _ scratch: inout Scratch
     ) -> Value {
-        guard let flow = facts.named else { return facts.givenValues[Int(op.table)] }
-        let name = program.names[Int(op.table)]
-        if let field = flow.fields.first(where: { $0.name == name }) {
-            switch field.value {
-            case .text(let string): return scratch.text.appendText(string)
-            case .mac(let mac): return .mac(mac)
-            case .address(let address): return .address(address)
-            case .unsigned(let number): return .number(number)
-            case .float(let number): return .float(number)
-            }
-        }
+        guard facts.named != nil else { return facts.givenValues[Int(op.table)] }
+        if let value = customField(op.table, facts, &scratch) { return value }
         switch op.origin {
         case .sample: return facts.read(op.origin, occurrence: 0, datagram, header, &scratch.text)
         default: return .null
+        }
+    }
+
+    /// - Parameter name: an index in the program's names.
+    private func customField(_ name: Int32, _ facts: SampleFacts, _ scratch: inout Scratch) -> Value? {
+        guard let field = facts.named?.fields.first(where: { $0.name == program.names[Int(name)] }) else { return nil }
+        switch field.value {
+        case .text(let string): return scratch.text.appendText(string)
+        case .mac(let mac): return .mac(mac)
+        case .address(let address): return .address(address)
+        case .unsigned(let number): return .number(number)
+        case .float(let number): return .float(number)
         }
     }
 }

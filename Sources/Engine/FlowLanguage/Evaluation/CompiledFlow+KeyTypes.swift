@@ -8,6 +8,7 @@ extension CompiledFlow {
 
 extension Program {
     fileprivate func isText(_ expression: Int32) -> Bool {
+        if let key = endKeys[expression] { return key.field.isAddress || key.field.isWorkload }
         let op = ops[Int(expression)]
         let arguments = operands[Int(op.firstOperand)..<Int(op.firstOperand + op.operandCount)]
         switch op.code {

@@ -41,6 +41,7 @@ package struct SummaryInputs: Sendable {
 
     /// - Returns: whether summaries have the expression.
     private mutating func add(_ expression: Int32, of program: Program) -> Bool {
+        if let key = program.endKeys[expression] { return add(key) }
         let op = program.ops[Int(expression)]
         let signature = program.signatures[Int(expression)]
         let operands = program.operands(of: op)
@@ -52,6 +53,11 @@ package struct SummaryInputs: Sendable {
             return true
         }
         return op.code == .key ? add(op.origin) : operands.allSatisfy { add($0, of: program) }
+    }
+
+    private mutating func add(_ key: EndKey) -> Bool {
+        if key.field.end != .source { readsOnlySource = false }
+        return !key.field.isPort
     }
 
     private mutating func add(_ origin: KeyOrigin) -> Bool {
@@ -78,6 +84,7 @@ extension Program {
 
     /// Whether the expression's value is a TCP or UDP port, or a text in place of a missing one.
     fileprivate func isPort(_ expression: Int32) -> Bool {
+        if let key = endKeys[expression] { return key.field.isPort }
         let op = ops[Int(expression)]
         if op.code == .or || op.code == .null { return operands(of: op).allSatisfy(isPort) }
         guard case .transport(let field) = op.origin else { return false }

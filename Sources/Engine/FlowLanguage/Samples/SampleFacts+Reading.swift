@@ -14,7 +14,10 @@ extension SampleFacts {
     func read(
         _ origin: KeyOrigin, occurrence: Int, _ datagram: RawSpan, _ header: RawSpan, _ text: inout FixedBytes
     ) -> Value {
-        switch origin {
+        guard let occurrence = IPHeader.isOccurrence(occurrence) ? number(of: origin, in: occurrence) : occurrence else {
+            return .null
+        }
+        return switch origin {
         case .ipv4(let attribute): readIPv4(attribute, occurrence, header, &text)
         case .transport(let attribute): readTransport(attribute, occurrence, header, &text)
         case .sample(let attribute): readSample(attribute, datagram, header, &text)
@@ -27,6 +30,12 @@ extension SampleFacts {
         case .record(let field): read(field, occurrence: occurrence, datagram, &text)
         case .unknown: .null
         }
+    }
+
+    /// The numeric occurrence of an attribute in an ``IPHeader``; nil if that lacks it.
+    @inline(never)
+    func number(of origin: KeyOrigin, in header: Int) -> Int? {
+        origin.layerInIPHeader.flatMap { IPHeader(rawValue: header)?.occurrence(of: $0, in: stack) }
     }
 
     func readSample(

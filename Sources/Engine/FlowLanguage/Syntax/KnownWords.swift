@@ -9,12 +9,12 @@ enum KnownWords {
 
     /// Names that other tools use for some keys.
     private static let elsewhere: [String: [String]] = [
-        "ipsource": ["srcip", "sourceip", "ipsrc", "source", "src", "saddr"],
-        "ipdestination": ["dstip", "destip", "destinationip", "ipdst", "destination", "dst", "daddr"],
+        "ipsource": ["srcip", "sourceip", "ipsrc", "src", "saddr"],
+        "ipdestination": ["dstip", "destip", "destinationip", "ipdst", "dst", "daddr"],
         "ipprotocol": ["proto", "ipproto"], "macsource": ["srcmac", "smac", "ethsrc"],
         "macdestination": ["dstmac", "dmac", "ethdst"],
-        "tcpsourceport": ["sport", "srcport", "sourceport", "tcpsport", "tcpsrcport"],
-        "tcpdestinationport": ["dport", "dstport", "destinationport", "port", "tcpdport", "tcpdstport"],
+        "tcpsourceport": ["sport", "srcport", "tcpsport", "tcpsrcport"],
+        "tcpdestinationport": ["dport", "dstport", "port", "tcpdport", "tcpdstport"],
         "ethernetprotocol": ["ethertype", "ethtype"], "frames": ["packets", "pkts", "packet"], "bytes": ["octets"],
         "inputifindex": ["ifindex", "inif", "input", "interface"], "outputifindex": ["outif", "output"],
         "vlan": ["vlanid"],

@@ -59,7 +59,7 @@ package struct RequiredAddresses: Sendable {
     private static func isAddress(_ part: Term.Part) -> Bool {
         if let nested = part.nested { return isAddress(nested) }
         let withoutOccurrence = part.text.prefix { $0 != "." }
-        return keys.contains(withoutOccurrence)
+        return keys.contains(withoutOccurrence) || EndKey(name: part.text)?.field.isAddress == true
     }
 
     /// A text such as 192.168.100.200 is valid both as an IP and as a MAC address.

@@ -30,14 +30,6 @@ package final class TermInterpreter {
     /// Whether any result since the last call has depended on the time of its sample, through `PastFacts`.
     package func takeDependenceOnTime() -> Bool { exchange(&tables.hasReadChangingFact, with: false) }
 
-    /// For each 16-bit number: whether `hostaddress:` may change an address that ends with it.
-    package func aliasSuffixes() -> [Bool] {
-        var isUsed = [Bool](repeating: false, count: 1 << 16)
-        for address in flow.environment.primaryAddresses.aliases { isUsed[Int(address.low & 0xFFFF)] = true }
-        for address in (tables.past?.primaryAddresses ?? [:]).keys { isUsed[Int(address.low & 0xFFFF)] = true }
-        return isUsed
-    }
-
     /// Sets a field of a term that reads only fields, in place of a sample.
     /// - Parameter component: a packed address or number; empty if the field is absent.
     package func setInput(_ input: Int, of term: FlowTerm, to component: RawSpan) {
@@ -89,7 +81,7 @@ package final class TermInterpreter {
 }
 
 extension Value {
-    fileprivate init(field component: RawSpan) throws(OutOfBounds) {
+    init(field component: RawSpan) throws(OutOfBounds) {
         switch try component.uint8(at: 0) {
         case KeyTag.ipv4: self = .ipv4(try component.uint32(at: 1))
         case KeyTag.ipv6: self = .address(try component.ipv6(at: 1))

@@ -22,7 +22,7 @@ struct FlowScan: Sendable {
 
     enum KeptCell: UInt8, Sendable, WireCodable { case largest, smallest }
 
-    let definition: FlowDefinition
+    private(set) var definition: FlowDefinition
     var grouping: Grouping
     /// Restricts the query to the edge ports, or to the core ports.
     let isEdge: Bool, isCore: Bool
@@ -191,6 +191,7 @@ extension FlowScan: WireCodable {
         writer.write(keptCell, tag: .keptCell)
         writer.write(flag: usesCurrentPorts, tag: .usesCurrentPorts)
         writer.write(flag: reusesColumns, tag: .reusesColumns)
+        writer.write(definition.traits.map(EncodedTraits.init), tag: .retentionStart)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -207,6 +208,23 @@ extension FlowScan: WireCodable {
         keptCell = try reader.value(KeptCell.self, tag: .keptCell)
         usesCurrentPorts = try reader.flag(tag: .usesCurrentPorts)
         reusesColumns = try reader.flag(tag: .reusesColumns)
+        self.definition.traits = try reader.value(EncodedTraits.self, tag: .retentionStart)?.traits
+    }
+}
+
+private struct EncodedTraits: WireCodable {
+    var traits = TrafficTraits()
+
+    init(_ traits: TrafficTraits) { self.traits = traits }
+
+    func encode(into writer: inout WireWriter) {
+        writer.write(traits.switchEndpoints)
+        writer.write(traits.highServicePorts.map { UInt32($0) })
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        traits.switchEndpoints = try reader.value()
+        traits.highServicePorts = try reader.value([UInt32].self).compactMap { UInt16(exactly: $0) }
     }
 }
 

@@ -9,6 +9,9 @@ internal import QueryScope
 extension HistoryCoordinator {
     /// - Throws: `QueryError` for an invalid query, and ``HistoryError``.
     package func flows(_ query: HistoryFlowsQuery) async throws -> HistoryFlows {
+        var portable = query
+        portable.definition = await self.portable(query.definition)
+        let query = portable
         let run = try FlowQueryRun(query)
         var result = try await admitted {
             var needs = query.summaryNeeds(run.compiled)
@@ -23,10 +26,19 @@ extension HistoryCoordinator {
         return result
     }
 
+    /// The definition as all nodes can evaluate it.
+    package func portable(_ definition: FlowDefinition) async -> FlowDefinition {
+        var version = EndKey.protocolVersion
+        while version > 0, await !allNodesSupport(version) { version -= 1 }
+        return version == EndKey.protocolVersion ? definition : definition.released(version: version)
+    }
+
     private func flows(_ query: HistoryFlowsQuery, _ run: FlowQueryRun, _ needs: SummaryNeeds?, attempt: Int = 0)
         async throws -> HistoryFlows
     {
-        let plan = try await plan(run.survey(summaries: needs), isExact: query.isExact, past: query.past)
+        let costMax = query.isProbe ? ScanPlan.probeCostMax : ScanPlan.costMax
+        let plan = try await plan(
+            run.survey(summaries: needs), isExact: query.isExact, costMax: costMax, past: query.past)
         let sources = FlowSources(plan)
         var adapted = sources.hasSummaries ? try FlowQueryRun(query.adapted(to: sources)) : run
         let coverage = try await plan.agentCoverage(adapted.steps)
@@ -102,7 +114,7 @@ struct FlowQueryRun {
     }
 
     /// Background jobs allow for the sampling error, whereas people take it for traffic.
-    private var isShown: Bool { QueryClass.current != .job }
+    private var isShown: Bool { QueryClass.current != .job && !query.isProbe }
 
     func survey(summaries: SummaryNeeds?) -> SurveyRequest {
         var survey = SurveyRequest(
@@ -203,13 +215,14 @@ struct FlowQueryRun {
     private func describe(_ margins: CountingMargins, in result: inout HistoryFlows) {
         let total = margins.counted.value
         result.uncertainty = CountingUncertainty(of: total, within: margins.range(around: total))
-        result.matchesOnlyRepeats = total == 0 && margins.uncounted.value > 0
+        result.hasRepeats = margins.uncounted.value > 0
+        result.matchesOnlyRepeats = total == 0 && result.hasRepeats
         if total > 0 { result.samplesPerPacket = 1 + margins.uncounted.value / total }
         if function == .rate { result.range = margins.range(around: total, resolution: margins.resolution) }
     }
 
     private func refined(_ plan: ScanPlan, after scan: CellCollection) -> ScanPlan? {
-        guard plan.canBeRefined, !needsPayload, !scan.cells.isTruncated else { return nil }
+        guard plan.canBeRefined, !needsPayload, !query.isProbe, !scan.cells.isTruncated else { return nil }
         if let finer = plan.refined(forFilterOf: query.definition, after: scan.cells) { return finer }
         // Queries that share a scan would each choose another level. Their callers allow for the errors.
         guard query.handle == nil else { return nil }

@@ -46,6 +46,8 @@ package struct HistoryFlowsQuery: Sendable {
     package var step: Int64?
     /// Whether all retained datagrams are read, however long that takes.
     package var isExact = false
+    /// Whether a small share of the samples suffices, however rough the result is.
+    package var isProbe = false
     /// For callers that report ``HistoryFlows/sources`` and ``HistoryFlows/upperBound``.
     package var allowsSummaries = false
     /// nil for the more precise one.
@@ -112,6 +114,8 @@ package struct HistoryFlows: Sendable {
     package var range: ClosedRange<Double>?
     /// For `dedup`: the mean number of ports that sample a packet.
     var samplesPerPacket = 1.0
+    /// Whether any matching sample is at a port where its packet does not count.
+    package var hasRepeats = false
     /// Whether samples match, but none at the port where its packet counts.
     package var matchesOnlyRepeats = false
     /// The coarsest downsampling of the datagrams that were read.

@@ -150,12 +150,17 @@ struct HeaderShape: Hashable, NumberingKey, BitwiseCopyable {
         return depths.dropFirst(skipped).first.map { FieldColumn(attribute: field.attribute, depth: $0) }
     }
 
-    /// The byte offsets of the headers that a `TunnelOccurrence` selects; nil for a number.
+    /// The byte offsets of the headers that a `TunnelOccurrence` or an `IPHeader` selects; nil for a number.
     private func offsets(of occurrence: Int) -> Range<Int>? {
         let inner = header(.ip, depth: 1)?.offset ?? 0
         switch occurrence {
         case TunnelOccurrence.inner: return inner..<Int.max
         case TunnelOccurrence.tunnel: return 0..<inner
+        case IPHeader.encapsulating.rawValue:
+            return inner == 0 && IPHeader.tunnelLayers.contains(where: has) ? 0..<Int.max : 0..<inner
+        case IPHeader.second.rawValue: return inner == 0 ? 0..<0 : inner..<Int.max
+        // Packets with three IP headers have no shape.
+        case IPHeader.third.rawValue: return 0..<0
         default: return nil
         }
     }

@@ -66,6 +66,8 @@ package struct ScanPlan: Sendable {
 
     /// The work of one scan, as a number of bytes in memory. A query should take less than a second.
     package static let costMax = 96 << 20
+    /// See ``HistoryFlowsQuery/isProbe``.
+    static let probeCostMax = costMax / 8
     /// Passing over a sample costs a small part of evaluating it.
     static let selectiveCostMax = 32 * costMax
     /// For other filters, which are evaluated for every sample.

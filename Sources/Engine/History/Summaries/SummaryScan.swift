@@ -57,6 +57,9 @@ final class SummaryScan: HitConsumer {
     private let bytesFactor: Double?
     private let readsOnlySource: Bool
     private let usesWorkloads: Bool
+    /// Rows have masked these destination ports, like all ephemeral ones.
+    private let highServicePorts: Set<UInt16>
+    private var restored = Buffer()
     private let listed: Set<IPAddress>?
     private let recorded: ListeningTimes
     private let stack = LayerStack()
@@ -82,6 +85,8 @@ final class SummaryScan: HitConsumer {
         bytesFactor = FlowInputs(definition).bytesFactor
         readsOnlySource = bytesFactor != nil && SummaryInputs(definition)?.readsOnlySource == true
         usesWorkloads = definition.usesWorkloads
+        let services = (flow.scan.definition.traits ?? TrafficTraits()).allHighServicePorts
+        highServicePorts = flow.scan.definition.inputs.contains(.highServicePorts) ? Set(services) : []
         listed = context.recordedAddresses(selection)
         recorded = ListeningTimes(context.store)
         agents = ScannedAgents(context, selection)
@@ -140,8 +145,12 @@ final class SummaryScan: HitConsumer {
             if usesWorkloads, changesOwner(sample, at: arrival, in: period) { row.quantum += row.bytes }
             guard share == 1 || cut(&row, offset: offset) else { return }
             waiting.append(row)
-            evaluator.add(
-                sample: sample, isInferredEgress: row.flags.contains(.isInferredEgress), label: waiting.count - 1)
+            let (isEgress, label) = (row.flags.contains(.isInferredEgress), waiting.count - 1)
+            guard !highServicePorts.isEmpty, highServicePorts.contains(row.ephemeralPort) else {
+                return evaluator.add(sample: sample, isInferredEgress: isEgress, label: label)
+            }
+            SummaryHeader.restore(ephemeralPort: row.ephemeralPort, in: sample, stack, to: &restored)
+            restored.withBytes { evaluator.add(sample: $0, isInferredEgress: isEgress, label: label) }
         }
     }
 

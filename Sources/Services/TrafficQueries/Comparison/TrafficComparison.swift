@@ -34,16 +34,23 @@ package struct TrafficComparison {
     package init(_ query: HistoryFlowsQuery, baseline: Range<Int64>, groupsByHost: Bool, _ traffic: TrafficService)
         async throws
     {
-        let isOuter = TrafficDimension.selectsOuterAddresses(query.definition.filter ?? "")
-        let readsTunnels = await traffic.history.readsTunnels && !isOuter
+        let selectsHosts = TrafficDimension.selectsHosts(query.definition.filter ?? "")
+        let readsTunnels = await traffic.history.readsTunnels && !selectsHosts
+        let level: EndKey.Level = readsTunnels ? .inner : .host
         let all = TrafficDimension.allCases
             .filter { $0 != .keys || !query.definition.keys.isEmpty }
             .filter { $0 != .tunnels || readsTunnels }
         func variants(of query: HistoryFlowsQuery) -> [HistoryFlowsQuery] {
-            all.map { $0.applied(to: query, groupsByHost: groupsByHost, readsTunnels: readsTunnels) }
+            all.map { $0.applied(to: query, groupsByHost: groupsByHost, at: level) }
         }
+        var both = query
+        both.interval =
+            min(baseline.lowerBound, query.interval.lowerBound)..<max(baseline.upperBound, query.interval.upperBound)
+        // Both sides need the same keys.
+        let traits = try await traffic.traits(for: variants(of: query).map(\.definition), in: both.interval)
         func read(_ interval: Range<Int64>) async throws -> Side {
             var query = query
+            query.definition.traits = traits
             query.interval = interval
             query.usesCurrentPorts = true
             query.count = Self.depth
@@ -54,9 +61,6 @@ package struct TrafficComparison {
             return side
         }
         self.traffic = traffic
-        var both = query
-        both.interval =
-            min(baseline.lowerBound, query.interval.lowerBound)..<max(baseline.upperBound, query.interval.upperBound)
         queryCaveats = await traffic.caveats(of: both)
         before = try await read(baseline)
         during = try await read(query.interval)

@@ -1,6 +1,5 @@
 // The ways in which a comparison divides traffic.
 
-internal import Definitions
 internal import FabricHealth
 internal import FlowLanguage
 internal import History
@@ -18,21 +17,21 @@ package enum TrafficDimension: String, CaseIterable, Sendable {
         key.unicodeScalars.split(separator: separator, omittingEmptySubsequences: false).map { String($0) }
     }
 
-    /// Whether a filter has IP addresses, and all of them are those of the first header. The lists must then read that
-    /// header too, or the selected host would lack the traffic of its own tunnels.
-    static func selectsOuterAddresses(_ filter: String) -> Bool {
+    /// Whether a filter selects by the addresses of the first header, and not by the innermost ones. The lists must
+    /// then be those of the hosts, or the selected one would lack the traffic of its own tunnels.
+    static func selectsHosts(_ filter: String) -> Bool {
         // An exclusion selects no host.
-        let equalities = filter.split { "&|()".contains($0) }.filter { !$0.contains("!") }.joined(separator: " ")
-        let names = PacketEnd.allCases.flatMap { ["ip\($0.rawValue)", "ip6\($0.rawValue)"] }
-        let words = equalities.split { !$0.isLetter && !$0.isNumber && $0 != "." }.map(String.init)
-        let keys = words.filter { word in names.contains { word.hasPrefix($0) } }
-        return !keys.isEmpty && keys.allSatisfy { names.contains($0) }
+        let equalities = filter.split { "&|()".contains($0) }.filter { !$0.contains("!") }.joined(separator: "|")
+        let names = FlowDefinition(value: "frames", filter: equalities).mentions.map(\.name)
+        let outer = PacketEnd.allCases.flatMap { end in ["ip", "ip6", "", "host"].map { $0 + end.rawValue } }
+        return names.contains(where: outer.contains) && !names.contains { $0.hasSuffix(".inner") }
     }
 
-    func applied(to query: HistoryFlowsQuery, groupsByHost: Bool, readsTunnels: Bool) -> HistoryFlowsQuery {
+    func applied(to query: HistoryFlowsQuery, groupsByHost: Bool, at level: EndKey.Level) -> HistoryFlowsQuery {
         func address(_ end: PacketEnd) -> String {
-            let key = "\(end.key.required(readsTunnels: readsTunnels)):mac\(end.rawValue)"
-            return groupsByHost ? "hostaddress:[\(key)]" : key
+            let fields: [EndKey.Field] =
+                groupsByHost ? [.source, .destination] : [.sourceAddress, .destinationAddress]
+            return EndKey(fields[end == .source ? 0 : 1], at: level).name
         }
         var query = query
         query.definition.fs = String(Self.separator)
@@ -41,12 +40,12 @@ package enum TrafficDimension: String, CaseIterable, Sendable {
             case .conversations: [address(.source), address(.destination)]
             case .sources: [address(.source)]
             case .destinations: [address(.destination)]
-            case .services: [PacketKey.ipProtocol, .service].map { $0.ofOneHeader(isInner: readsTunnels) }
+            case .services: [EndKey.Field.transport, .service].map { EndKey($0, at: level).name }
             case .inputPorts: ["agent", "inputifindex", "null:direction:-"]
             case .outputPorts: ["agent", "outputifindex", "null:direction:-"]
             case .tunnels:
                 Tunnel.keys.map {
-                    $0 == .vni ? $0.optional(readsTunnels: readsTunnels) : $0.required(readsTunnels: readsTunnels)
+                    $0 == .vni ? $0.optional(readsTunnels: true) : $0.required(readsTunnels: true)
                 }
             case .keys: query.definition.keys
             }

@@ -28,7 +28,7 @@ extension TrafficService {
         var query = query
         if definition.dropped {
             query.roles = PortRoles(unlisted: .edge)
-        } else if survey.isSufficient, !definition.inputs.contains(.bgpAttributes) {
+        } else if survey.isSufficient, definition.pathDependence != .addedOnPath {
             survey.update(&query.roles)
         } else {
             return try await recountedFlows(query, definition, at: instant)
@@ -48,6 +48,8 @@ extension TrafficService {
         let length = Int64(2e9 * max(1, definition.t))
         var recent = HistoryFlowsQuery(definition, agents: query.agents, last: length, at: instant)
         recent.mode = .dedup
+        // The keys must be those of the live tables.
+        recent.definition.traits = TrafficTraits()
         recent.count = query.keyFilter == nil ? candidates.maxFlows : HistoryFlowsQuery.countMax
         let counted = try await self.flows(recent).result
         let byKey = Dictionary(live.flows.map { (live.keyText($0), $0) }) { first, _ in first }

@@ -33,6 +33,8 @@ extension TrafficService {
         }
         var counted = total.counted
         counted.definition = query.definition
+        counted.definition.traits = try await traits(for: [query.definition], in: query.interval)
+        counted.definition = await history.portable(counted.definition)
         let export = try await history.samples(
             of: counted, total: total.result, since: baseline, as: format, columns: columns)
         return (export, total)
@@ -43,14 +45,21 @@ extension TrafficService {
     func flows(_ query: HistoryFlowsQuery, variants: (HistoryFlowsQuery) -> [HistoryFlowsQuery]) async throws
         -> [TrafficResult]
     {
+        var query = query
+        if query.definition.traits == nil {
+            let definitions = [query.definition] + variants(query).map(\.definition)
+            query.definition.traits = try await traits(for: definitions, in: query.interval)
+        }
         let counted = try await withCountingRules(query)
         let results = try await run(variants(counted))
-        guard let inside = try await behindTranslation(counted, giving: results[0].result) else { return results }
-        let recounted = try await run(variants(withCountingRules(inside)))
+        guard let matching = try await atMatchingPorts(counted, giving: results[0].result) else { return results }
+        let recounted = try await run(variants(withCountingRules(matching)))
         return recounted[0].result.exceeds(results[0].result) ? recounted : results
     }
 
-    private func run(_ queries: [HistoryFlowsQuery]) async throws -> [TrafficResult] {
+    private func run(_ given: [HistoryFlowsQuery]) async throws -> [TrafficResult] {
+        var queries = given
+        for index in given.indices { queries[index].definition = await history.portable(given[index].definition) }
         var results: [TrafficResult] = []
         for query in queries.count > 1 ? history.sharingScan(queries) : queries {
             var result = try await history.flows(query)
@@ -74,7 +83,7 @@ extension TrafficService {
         return agents.isEmpty ? [] : [.missingOutputs(agents)]
     }
 
-    private func withCountingRules(_ query: HistoryFlowsQuery) async throws -> HistoryFlowsQuery {
+    func withCountingRules(_ query: HistoryFlowsQuery) async throws -> HistoryFlowsQuery {
         guard query.mode == .dedup else { return query }
         let counting = try countingMonitor()
         var query = query
@@ -86,7 +95,6 @@ extension TrafficService {
             query.roles = PortRoles(unlisted: .edge)
             return query
         }
-        if let routers = try await bgpAgents(for: query) { query.agents = routers }
         let scope = CountingScope(agents: query.agents, source: query.source)
         (query.schedule, query.roles) = try await counting.schedule(for: scope, in: query.interval)
         if query.source == nil {

@@ -15,7 +15,11 @@ enum FilterText {
         let sources = keys(at: .source) + ["macsource"]
         let destinations = keys(at: .destination) + ["macdestination"]
         let opposites = Dictionary(uniqueKeysWithValues: zip(sources + destinations, destinations + sources))
-        return replacingWords(of: filter) { word, _ in opposites[word] ?? word }
+        return replacingKeys(of: filter) { name in
+            if let key = EndKey(name: name) { return EndKey(key.field.opposite, at: key.level).name }
+            let stem = String(name.prefix { $0 != "." })
+            return opposites[stem].map { $0 + name.dropFirst(stem.count) }
+        }
     }
 
     /// Also selects the packets while they are in a tunnel.
@@ -25,8 +29,9 @@ enum FilterText {
             PacketEnd.allCases.flatMap(keys).filter { $0.hasPrefix("ip") || $0.hasPrefix("udp") } + [
                 "ipprotocol", "ip6nexthdr", "ipdscp", "ip6dscp",
             ]
-        let inner = replacingWords(of: filter) { word, next in
-            hidden.contains(word) && next != "." ? word + ".inner" : word
+        let inner = replacingKeys(of: filter) { name in
+            guard let key = EndKey(name: name) else { return hidden.contains(name) ? name + ".inner" : nil }
+            return key.level == .outer || key.level == .host ? EndKey(key.field, at: .inner).name : nil
         }
         guard inner != filter else { return filter }
         // All of VXLAN is UDP. So the filter applies to a tunnel's header only if the addresses do.
@@ -38,19 +43,8 @@ enum FilterText {
         return "(\(filter))\(isBetweenEndpoints)|(\(inner))"
     }
 
-    /// - Parameter replace: gets each word, and the character that follows it.
-    private static func replacingWords(of filter: String, _ replace: (String, Character?) -> String) -> String {
-        var result = ""
-        var word = ""
-        for character in filter {
-            if character.isLetter || character.isNumber || character == "_" {
-                word.append(character)
-            } else {
-                result += replace(word, character) + String(character)
-                word = ""
-            }
-        }
-        return result + replace(word, nil)
+    private static func replacingKeys(of filter: String, _ replacement: (String) -> String?) -> String {
+        FlowDefinition(value: "frames", filter: filter).replacingKeys { replacement($0.name) }.filter ?? filter
     }
 }
 

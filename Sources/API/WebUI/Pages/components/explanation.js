@@ -7,8 +7,8 @@ import { clockTime, dateTime, scaled } from '../format.js';
 import { segment } from '../server.js';
 import { isIP } from '../data/addresses.js';
 import { get, unlessMissing } from '../data/api.js';
-import { allOf, expandKey, innerKey, unitOf } from '../data/flow-language.js';
-import { definitionOf, modeOf, preferringHosts, symbolOf } from '../data/flows.js';
+import { allOf, innerKey, keyAt, unitOf } from '../data/flow-language.js';
+import { definitionOf, isGroupable, modeOf, symbolOf } from '../data/flows.js';
 import { groupedAddresses, hostText, loadHosts, pathEnd } from '../data/hosts.js';
 import { range } from '../data/time-range.js';
 import { pageURL, parameter, pathURL } from '../data/urls.js';
@@ -38,7 +38,7 @@ import { refresh } from './refresh.js';
 const interval = 120_000;
 const serviceText = (/** @type {Row} */ { values: [protocol, port] }) =>
   `${valueText('transport', protocol)} ${port === '-' ? '' : valueText('service', port)}`.trim();
-const subject = (/** @type {string} */ key) => current.hasTunnels ? innerKey(expandKey(key)) : key;
+const subject = (/** @type {string} */ key) => current.hasTunnels ? innerKey(key) : keyAt(key, 'host');
 const serviceURL = (/** @type {Row} */ { values: [protocol, port] }) =>
   pageURL('flows', {
     ...current.query,
@@ -165,11 +165,9 @@ async function load(signal) {
   if (range.isLive || !parameter('explain')) return close();
   const { query } = current,
     parameters = { ...definitionOf({ ...query, keys: [] }), aggMode: modeOf(query), ...range.parameters };
+  const path = `history/compare/${segment(query.agents ?? 'ALL')}/json`;
   const response = await unlessMissing(
-    preferringHosts(
-      { ...query, keys: ['source'] },
-      (byHost) => get(`history/compare/${segment(query.agents ?? 'ALL')}/json`, { ...parameters, byHost }, signal),
-    ),
+    get(path, { ...parameters, byHost: isGroupable('source', query.filter) }, signal),
   );
   const parts = !response
     ? [notice('No comparison is available.', 'The history is disabled, or the leader runs an earlier release.')]

@@ -113,7 +113,8 @@ export class FlowPanel {
   /** @param {FlowResult} result @param {import('./range-chart.js').Series[]} [overlays] lines with the same steps */
   async show(result, overlays = []) {
     this.#result = result;
-    const keys = this.#options.keyTitles ?? result.query.keys.map(shortKey);
+    const names = result.query.keys.map(shortKey);
+    const keys = this.#options.keyTitles ?? (new Set(names).size < names.length ? result.query.keys : names);
     const draw = () => {
       const flows = result.flows.toSorted((a, b) => sizeOf(b) - sizeOf(a));
       this.#assignColours(flows);

@@ -72,7 +72,7 @@ export function valueText(key, value) {
 }
 
 /** Whether the values of a key are addresses of hosts. @param {string} key */
-export const isHostKey = (key) => /^(ip6?|mac)?(source|destination)(\.\d+)?$/.test(key);
+export const isHostKey = (key) => /^(ip6?|mac|host|guest|tunnel)?(source|destination)(\.\w+)?$/.test(key);
 
 /** @typedef {{source: string, destination: string, vni?: number | string}} Tunnel */
 

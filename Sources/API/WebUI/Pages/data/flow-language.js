@@ -4,75 +4,35 @@
 import { addressText, isIPv6, isMAC, macDigits } from './addresses.js';
 import { get, unlessMissing } from './api.js';
 
-const sourcePort = 'or:tcpsourceport:udpsourceport', destinationPort = 'or:tcpdestinationport:udpdestinationport';
-const service = `if:[range:[${destinationPort}]:0:32767]:true:[${destinationPort}]:[${sourcePort}]`;
-// The ports of a UDP tunnel are its own: see PacketKey+OneHeader.swift.
-const ifUDP = 'if:[or:ipprotocol:ip6nexthdr]:17', missingKey = 'ipttl.9';
-const tunnelPort = [4789, 6081, 8472].reduce(
-  (others, port) => `if:[range:udpdestinationport:${port}:${port}]:true:[null:${missingKey}:${port}]:[${others}]`,
-  missingKey,
-);
-/** @param {string} end */
-const workloadKey = (end) => `or:[workload:ip${end}]:[workload:ip6${end}]`;
-
-/**
- * `simple` suffices for the innermost header, and stored definitions may have it.
- * @type {Map<string, {expression: string, simple?: string, description: string}>}
- */
+/** The console reads them at the level of hosts, unless they have another prefix. */
 export const shortKeys = new Map(Object.entries({
-  source: {
-    expression: 'or:ipsource:ip6source:macsource',
-    description: 'IPv4 or IPv6 source; MAC source of other frames',
-  },
-  destination: {
-    expression: 'or:ipdestination:ip6destination:macdestination',
-    description: 'IPv4 or IPv6 destination; MAC destination of other frames',
-  },
-  transport: { expression: 'null:[or:ipprotocol:ip6nexthdr]:-', description: 'IP protocol' },
-  sourceport: {
-    expression: `null:[${ifUDP}:udpsourceport:[${sourcePort}]]:-`,
-    simple: `null:[${sourcePort}]:-`,
-    description: 'TCP or UDP source port',
-  },
-  destinationport: {
-    expression: `null:[${ifUDP}:udpdestinationport:[${destinationPort}]]:-`,
-    simple: `null:[${destinationPort}]:-`,
-    description: 'TCP or UDP destination port',
-  },
-  sourceworkload: {
-    expression: `null:[${workloadKey('source')}]:-`,
-    description: 'The workload that owned the source address',
-  },
-  destinationworkload: {
-    expression: `null:[${workloadKey('destination')}]:-`,
-    description: 'The workload that owned the destination address',
-  },
-  service: {
-    expression: `null:[or:[${ifUDP}:[${tunnelPort}]:${missingKey}]:[${service}]]:-`,
-    simple: `null:[${service}]:-`,
-    description: 'TCP or UDP destination port, or the source port if that one is ephemeral',
-  },
+  source: 'IPv4 or IPv6 source; MAC source of other frames',
+  destination: 'IPv4 or IPv6 destination; MAC destination of other frames',
+  transport: 'IP protocol',
+  sourceport: 'TCP or UDP source port',
+  destinationport: 'TCP or UDP destination port',
+  sourceworkload: 'The workload that owned the source address',
+  destinationworkload: 'The workload that owned the destination address',
+  service: 'The TCP or UDP port of the server',
 }));
 
-/** @param {string} key */
-export const expandKey = (key) => shortKeys.get(key)?.expression ?? key;
+/** Definitions and links of release 0.5 have these expressions. */
+const releasedKey = /^(?:hostaddress:\[)?or:ip(source|destination)(?:\.inner)?:ip6\1(?:\.inner)?(?::mac\1)?\]?$/;
+const releasedService = /^null:.*:0:32767\]:true:/;
 
-/** Reads the packets in tunnels instead of the tunnels. @param {string} expression */
-export const innerKey = (expression) =>
-  (shortKeys.get(shortKey(expression))?.simple ?? expression)
-    .replace(/\b(ip6?(source|destination)|ipprotocol|ip6nexthdr|(tcp|udp)\w+port)\b(?!\.)/g, '$&.inner');
-
-/** One value for all addresses of a host. @param {string} key */
-export const hostKey = (key) => key.startsWith('hostaddress:') ? key : `hostaddress:[${expandKey(key)}]`;
-
-/** The short name of a key expression, if it has one. @param {string} key */
+/** The short name of a key for hosts or guests, if it has one. @param {string} key */
 export function shortKey(key) {
-  const known = [...shortKeys].find(([, { expression, simple }]) =>
-    [expression, simple, hostKey(expression)].includes(key) ||
-    expression.startsWith(`${key}:mac`) && key.startsWith('or:')
-  );
-  return known?.[0] ?? key;
+  const name = key.replace(/^(host|guest)|(address)?(\.inner)?$/g, '');
+  if (shortKeys.has(name)) return name;
+  return key.match(releasedKey)?.[1] ?? (releasedService.test(key) ? 'service' : key);
 }
+
+/** A short key with a prefix. Workloads are found at any level. @param {string} key @param {string} level */
+export const keyAt = (key, level) => shortKeys.has(key) && !key.endsWith('workload') ? level + key : key;
+
+/** Reads the innermost header. @param {string} text a short key or a filter */
+export const innerKey = (text) =>
+  shortKeys.has(text) ? `${text}.inner` : text.replace(/\bip6?(source|destination)\b(?!\.)/g, '$&.inner');
 
 /** Splits a list of keys. Commas inside brackets or after a backslash belong to a key. @param {string} text */
 export function splitKeys(text) {
@@ -181,7 +141,7 @@ export const unitOf = (name = 'bits') => units.get(name) ?? { value: name, scale
 export function explorerState({ keys = '', value, filter = '', fs = ',', dropped, aggMode }, key) {
   const names = splitKeys(keys), values = key === undefined ? [] : splitValues(key, fs, names.length);
   return {
-    keys: names.map((name) => [...shortKeys].find(([, { expression }]) => expression === name)?.[0] ?? name).join(','),
+    keys: names.map((name) => /^host|:0:32767\]|:mac(source|destination)/.test(name) ? shortKey(name) : name).join(','),
     unit: value === 'bytes' ? 'bits' : value,
     dropped: dropped ? 'true' : '',
     filter: values.reduce((result, text, index) => narrowed(result, names[index], text), filter),

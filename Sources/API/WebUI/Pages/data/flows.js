@@ -5,11 +5,11 @@ import { segment, ServerError } from '../server.js';
 import { isIP } from './addresses.js';
 import {
   allOf,
-  expandKey,
-  hostKey,
   innerKey,
+  keyAt,
   loadTranslation,
   shortKey,
+  shortKeys,
   splitValues,
   translated,
   unitOf,
@@ -23,8 +23,8 @@ import { range as timeRange } from './time-range.js';
 /** @typedef {import('./history.js').Points} Points */
 /**
  * @typedef {{keys: string[], agents?: string, filter?: string, unit?: string, mode?: string, dropped?: boolean, count?:
- *   number, byHost?: boolean, isInner?: boolean, hasOneStep?: boolean, hasFewSteps?: boolean, from?: number, to?:
- *   number}} FlowQuery
+ *   number, byHost?: boolean, isInner?: boolean, isOuter?: boolean, hasOneStep?: boolean, hasFewSteps?: boolean,
+ *   from?: number, to?: number}} FlowQuery
  *   It may also have label selectors, such as `label.site`.
  */
 /**
@@ -66,6 +66,8 @@ export const unknownShareMin = 0.05;
  */
 const endToEndKey =
   /\b(ip6?(source|destination|protocol|nexthdr|tos|dscp|dscpname)|(tcp|udp|sctp)(source|destination)port|tcpflags|icmp6?(type|code)|ibbt\w+|dns\w+)(\.inner)?(?![\w.])/;
+/** With these, too, a packet counts where it first has a value. */
+const countableKey = /^(tunnel\w+|(vxlan|geneve)vni|bgp\w+)$/;
 
 const tunnelKeys = [
   'or:ipsource.tunnel:ip6source.tunnel',
@@ -79,11 +81,16 @@ const needsUpgrade = (error) =>
   error instanceof ServerError && error.status === 503 && error.message.includes('earlier release');
 
 /** The flow definition of a query. @param {FlowQuery} query */
-export function definitionOf({ keys, filter, unit, dropped, byHost, isInner }) {
+export function definitionOf({ keys, filter, unit, dropped, byHost = true, isInner, isOuter }) {
   /** @param {string} key */
-  const expression = (key) => byHost && isGroupable(key, filter) ? hostKey(key) : expandKey(key);
+  const typed = (key) => {
+    const name = isInner ? innerKey(key) : keyAt(key, 'host');
+    return byHost && isGroupable(key, filter)
+      ? name
+      : name.replace(/^(host|guest)?(source|destination)\b/, '$&address');
+  };
   return {
-    keys: keys.map(expression).map((key) => isInner ? innerKey(key) : key).join(',') || undefined,
+    keys: (isOuter ? keys : keys.map(typed)).join(',') || undefined,
     value: unitOf(unit).value,
     filter: translated(filter ?? '') || undefined,
     dropped: dropped || undefined,
@@ -107,12 +114,13 @@ export function modeOf(query) {
   if (query.dropped) return 'sum';
   const { value, filter = '' } = definitionOf(query);
   const filtered = filter.split(/[&|()]/).map((term) => term.replace(/[=~].*/s, '')).filter((key) => /\w/.test(key));
-  // A filter on both headers finds a packet with and without its tunnel.
-  const outermost = filtered.filter((key) => !key.endsWith('.1') || !filtered.includes(key.slice(0, -'.1'.length)));
-  return /^(bytes|frames|bps|fps)$/.test(value) &&
-      [...query.keys.map(expandKey), ...outermost].every((key) => endToEndKey.test(key))
-    ? 'dedup'
-    : 'max';
+  // A filter on all headers finds a packet with and without its tunnel.
+  const outermost = filtered.map((key) => key.replace(/\.[12]\b/g, '')).map((key, index) =>
+    filtered.includes(key) ? key : filtered[index]
+  );
+  /** @param {string} key */
+  const isCountable = (key) => shortKeys.has(shortKey(key)) || countableKey.test(key) || endToEndKey.test(key);
+  return /^(bytes|frames|bps|fps)$/.test(value) && [...query.keys, ...outermost].every(isCountable) ? 'dedup' : 'max';
 }
 
 /** From this length on, the server chooses the step, so that it can read summaries. Unit: milliseconds. */
@@ -138,16 +146,20 @@ const request = (query) => [`flows/${segment(query.agents ?? 'ALL')}`, {
 }];
 
 /** @param {FlowQuery} query */
-export const flowsPath = (query) => historyPath(...request({ ...query, byHost: true }));
+export const flowsPath = (query) => historyPath(...request(query));
 
 /** @param {FlowQuery} query @param {AbortSignal} signal @returns {Promise<FlowResult>} */
 export async function topFlows(query, signal) {
   await loadTranslation(query.filter, signal);
-  return preferringHosts(query, (byHost) => withFallback({ ...query, byHost }, signal))
-    .catch(rethrowWithoutPosition);
+  /** During a rolling upgrade, the leader may know only the keys of the outer header. @param {Error} error */
+  const withOuterKeys = (error) =>
+    /unknown flow key 'host(source|destination|transport|service)/.test(error.message)
+      ? withFallback({ ...query, isOuter: true }, signal)
+      : Promise.reject(error);
+  return withFallback({ ...query, byHost: true }, signal).catch(withOuterKeys).catch(rethrowWithoutPosition);
 }
 
-/** The position in an error is that in the expanded keys, which the user has not seen. @param {Error} error */
+/** The position in an error is that in the translated text, which the user has not seen. @param {Error} error */
 function rethrowWithoutPosition(error) {
   if (error instanceof ServerError) error.message = error.message.replace(/^(keys|filter), character \d+/, '$1');
   return Promise.reject(error);
@@ -161,7 +173,7 @@ async function withFallback(query, signal) {
   }
   try {
     const result = await aggregated(query, mode, signal);
-    // No edge port sees the outer addresses of a tunnel that a switch adds.
+    // A few samples at transit ports do not show where their packets count.
     return query.mode || result.fallback || result.flows.length > 0
       ? result
       : await aggregated(query, 'max', signal, 'transit');
@@ -289,18 +301,6 @@ export const flowsThrough = (agents, query, signal) =>
   );
 
 /**
- * The same traffic by its tenants' addresses, and its largest tunnels, if it was sampled in any.
- * @param {FlowResult} result @param {AbortSignal} signal @returns {Promise<FlowResult & {tunnels?: string[][]}>}
- */
-export async function byTenants(result, signal) {
-  if (!result.isRecorded || result.flows.length === 0) return result;
-  const tunnels = await tunnelsOf(result.query, signal);
-  if (tunnels.length === 0) return result;
-  const tenants = await topFlows({ ...result.query, isInner: true }, signal);
-  return { ...tenants, tunnels };
-}
-
-/**
  * The source, destination and VNI of the largest ones.
  * @param {Partial<FlowQuery>} query @param {AbortSignal} signal @returns {Promise<string[][]>}
  */
@@ -313,7 +313,7 @@ export async function tunnelsOf(query, signal) {
 }
 
 /** Whether a key stands for a host with all its addresses, unlike `ipsource`. @param {string} key */
-export const isWholeHostKey = (key) => ['source', 'destination'].includes(shortKey(key));
+export const isWholeHostKey = (key) => /^(host|guest)?(source|destination)(\.inner)?$|^hostaddress:\[or:/.test(key);
 
 /**
  * Whether a key can stand for hosts. Their primary addresses would contradict a filter for IPv6 or for one address.
@@ -327,23 +327,4 @@ export function isGroupable(key, filter = '') {
   const selected = [...expanded.matchAll(new RegExp(`\\bip6?${shortKey(key)}=([^&|()]+)`, 'g'))];
   const isForOneAddress = selected.length === 1 && isIP(selected[0][1]) && !expanded.includes('!(');
   return !isForIPv6 && !isForOneAddress;
-}
-
-/** @param {FlowQuery} query */
-const groupsByHost = (query) => query.keys.some((key) => isGroupable(key, query.filter));
-
-/**
- * Lets the server add up the addresses of each host, unless a node runs a release that cannot.
- * @template Result
- * @param {FlowQuery} query
- * @param {(byHost: boolean) => Promise<Result>} load
- */
-export async function preferringHosts(query, load) {
-  if (!groupsByHost(query)) return await load(false);
-  try {
-    return await load(true);
-  } catch (error) {
-    if (!(error instanceof ServerError && /earlier release|hostaddress/.test(error.message))) throw error;
-    return await load(false);
-  }
 }

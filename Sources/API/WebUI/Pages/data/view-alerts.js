@@ -4,8 +4,8 @@
 import { unitOf as metricUnit } from '../format.js';
 import { isIP } from './addresses.js';
 import { get } from './api.js';
-import { allOf, expandKey, loadTranslation, splitKeys, unitOf } from './flow-language.js';
-import { definitionOf, isRate, isWholeHostKey, modeOf, symbolOf } from './flows.js';
+import { allOf, loadTranslation, shortKey, shortKeys, splitKeys, unitOf } from './flow-language.js';
+import { definitionOf, isRate, modeOf, symbolOf } from './flows.js';
 import { scope as pageScope } from './scope.js';
 import { parameter } from './urls.js';
 
@@ -89,7 +89,9 @@ function metricPreset(agents, place) {
 function totalQuery(query) {
   if (!additiveModes.includes(query.mode)) return query;
   // A chart leaves out the packets that lack one of its keys.
-  const optional = query.keys.filter((key) => !isWholeHostKey(key) && !expandKey(key).startsWith('null:'));
+  const optional = query.keys.filter((key) =>
+    /^guest(source|destination)$/.test(key) || !shortKeys.has(shortKey(key)) && !key.startsWith('null:')
+  );
   const filter = allOf(query.filter, ...optional.map((key) => `"${key}"!=null`));
   return { ...query, keys: [], filter, mode: query.mode === 'ports' ? 'sum' : query.mode };
 }
@@ -113,7 +115,7 @@ async function flowRule(query, agents, byFlow) {
   await loadTranslation(filter);
   return {
     flow: {
-      ...definitionOf({ ...query, filter, byHost: true }),
+      ...definitionOf({ ...query, filter }),
       value: query.unit === 'bits' ? 'bps' : unitOf(query.unit).value,
       aggMode: isPerSwitch ? 'AGENT' : undefined,
       n: flowsMax,

@@ -7,7 +7,7 @@ import { showCurl } from '../frame.js';
 import { segment } from '../server.js';
 import { addressText, isIP } from '../data/addresses.js';
 import { get } from '../data/api.js';
-import { explorerState, narrowed, shortKeys, splitKeys } from '../data/flow-language.js';
+import { explorerState, keyAt, narrowed, shortKey, shortKeys, splitKeys } from '../data/flow-language.js';
 import { definitionOf, flowsPath, isWholeHostKey, topFlows } from '../data/flows.js';
 import { hostOf } from '../data/hosts.js';
 import { loadNames } from '../data/names.js';
@@ -59,17 +59,25 @@ function go(changes) {
   reload();
 }
 
-/** @param {string} key @param {string} value */
+/** An address matches at any level. @param {string} key @param {string} value */
 const addFilter = (key, value) =>
   go({
-    filter: narrowed(state.filter, key, ...isWholeHostKey(key) ? hostOf(value).addresses.map(addressText) : [value]),
+    filter: isWholeHostKey(key)
+      ? narrowed(state.filter, shortKey(key), ...hostOf(value).addresses.map(addressText))
+      : narrowed(state.filter, keyAt(key, 'host'), value),
   });
+
+const showsGuests = () => splitKeys(state.keys).some((key) => key.startsWith('guest'));
+
+/** The same keys for guests, or for hosts. @param {string} keys @param {boolean} ofGuests */
+const keysOf = (keys, ofGuests) =>
+  splitKeys(keys).map((key) => keyAt(key.includes(':') ? key : shortKey(key), ofGuests ? 'guest' : '')).join(',');
 
 /** Retains the user's filter, but not that of another preset. @param {Partial<State>} preset */
 function applyPreset(preset) {
   const filter = preset.filter ??
     (Object.values(presets).some((other) => other.filter === state.filter) ? '' : state.filter);
-  go({ unit: 'bits', dropped: '', mode: '', ...preset, filter });
+  go({ unit: 'bits', dropped: '', mode: '', ...preset, keys: keysOf(preset.keys ?? '', showsGuests()), filter });
 }
 
 function showForm() {
@@ -86,10 +94,20 @@ function showForm() {
     Object.entries(presets).map(([title, preset]) =>
       button(title, () => applyPreset(preset), {
         'data-preset': title,
-        'aria-pressed': String(preset.keys === state.keys),
+        'aria-pressed': String(preset.keys === keysOf(state.keys, false)),
       })
     ),
   );
+  render(
+    byId('levels'),
+    ['Hosts', 'Guests'].map((title, index) =>
+      button(title, () => go({ keys: keysOf(state.keys, index > 0) }), {
+        'data-level': title,
+        'aria-pressed': String(showsGuests() === index > 0),
+      })
+    ),
+  );
+  byId('levels').hidden = keysOf(state.keys, true) === keysOf(state.keys, false);
   render(
     byId('views'),
     Object.entries({ chart: 'Time series', sankey: 'Sankey' }).map(([view, title]) =>
@@ -114,7 +132,7 @@ for (const name of ['unit', 'mode', 'dropped']) fields[name].addEventListener('c
 for (const name of ['keys', 'filter']) {
   complete(
     fields[name],
-    () => [...[...shortKeys].map(([text, key]) => ({ text, note: key.description })), ...knownKeys],
+    () => [...[...shortKeys].map(([text, note]) => ({ text, note })), ...knownKeys],
   );
 }
 
@@ -132,7 +150,7 @@ const currentQuery = () => ({
 
 function noFlows() {
   const keys = splitKeys(state.keys), seen = new Set([...shortKeys.keys(), ...knownKeys.map((key) => key.text)]);
-  const absent = knownKeys.length > 0 ? keys.filter((key) => /^\w+$/.test(key) && !seen.has(key)) : [];
+  const absent = knownKeys.length > 0 ? keys.filter((key) => /^\w+$/.test(key) && !seen.has(shortKey(key))) : [];
   if (state.dropped) {
     return notice(
       'No drop notifications match.',
@@ -148,6 +166,9 @@ function noFlows() {
       button('drop notifications', () => go({ dropped: 'true', unit: 'frames' }), { class: 'link' }),
       '.',
     );
+  }
+  if (showsGuests()) {
+    return notice('No samples of guests match.', 'Guests are the VMs and pods inside the tunnels of a host.');
   }
   if (['edge', 'core'].includes(state.mode)) {
     return notice('No samples match.', `The aggregation '${state.mode}' needs a configured topology.`);

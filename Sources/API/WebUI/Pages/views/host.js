@@ -7,7 +7,7 @@ import { showCurl } from '../frame.js';
 import { addressText, isIP, isMAC } from '../data/addresses.js';
 import { get, withQuery } from '../data/api.js';
 import { keyOf } from '../data/fabric.js';
-import { addressCondition, expandKey, innerKey, tenantCondition } from '../data/flow-language.js';
+import { addressCondition, innerKey, tenantCondition } from '../data/flow-language.js';
 import { flowsPath, flowsThrough, topFlows, tunnelsOf, withUnknownSilence } from '../data/flows.js';
 import { hostOf, loadHosts, loadHostsOf, namesOf } from '../data/hosts.js';
 import { lastPortTowards } from '../data/neighbors.js';
@@ -97,7 +97,7 @@ function showFlows(id, label, keys, ends) {
     const result =
       await (switches.length > 0 && hasOneNIC ? flowsBehind(switches, query, signal) : topFlows(query, signal));
     const { filter, mode, agents } = result.query;
-    const shown = isInner ? keys.map(expandKey).map(innerKey) : keys;
+    const shown = isInner ? keys.map(innerKey) : keys;
     render(
       byId(`${id}-note`),
       element('a', { href: pageURL('flows', { keys: shown.join(','), filter, mode, agents }) }, 'Explore'),

@@ -8,7 +8,7 @@ import { isIP, withAddressText } from '../data/addresses.js';
 import { get, unlessMissing } from '../data/api.js';
 import { currentProblems, keyOf } from '../data/fabric.js';
 import { allOf, explorerState } from '../data/flow-language.js';
-import { byTenants, flowsThrough, topFlows } from '../data/flows.js';
+import { flowsThrough, topFlows } from '../data/flows.js';
 import { hostText } from '../data/hosts.js';
 import { loadServerTime, setBandScope } from '../data/incidents.js';
 import { isOfJob } from '../data/jobs.js';
@@ -160,9 +160,7 @@ function showTraffic(query) {
   });
   byId('traffic').hidden = false;
   refresh(byId('traffic'), async (signal) => {
-    const result = isIP(agents)
-      ? await byTenants(await flowsThrough([agents], query, signal), signal)
-      : await topFlows(query, signal);
+    const result = isIP(agents) ? await flowsThrough([agents], query, signal) : await topFlows(query, signal);
     await panel.show(result);
     affected = result.flows.slice(0, ticketFlowsMax).map(({ values: [source, destination, service], peak }) =>
       `${hostText(source)} -> ${hostText(destination)}, port ${valueText('service', service)}, up to ${

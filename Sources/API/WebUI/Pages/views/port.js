@@ -8,7 +8,7 @@ import { segment } from '../server.js';
 import { isIP } from '../data/addresses.js';
 import { get, withQuery } from '../data/api.js';
 import { isSilent, keyOf } from '../data/fabric.js';
-import { byTenants, definitionOf, firstWithSamples, flowsPath } from '../data/flows.js';
+import { firstWithSamples, flowsPath, tunnelsOf } from '../data/flows.js';
 import { historyPath, pointsAt, portHistory } from '../data/history.js';
 import { linkAt, statusInRange } from '../data/link.js';
 import { loadNames } from '../data/names.js';
@@ -74,22 +74,22 @@ function showDirection(direction) {
     ]);
     // A server usually sends only counters, but its switch samples the same packets.
     const neighbor = own.flows.length === 0 ? await findNeighbor(signal) : undefined;
-    const flows = await byTenants(neighbor ? await flowsAt(neighbor, !isInput, signal) : own, signal);
+    const flows = neighbor ? await flowsAt(neighbor, !isInput, signal) : own;
     const [octets, utilization] = metrics.map((metric) =>
       counters?.series.find((series) => series.metricName === metric)
     );
     // In a long range, the flows may have the step of the summaries.
     const points = counters && octets ? pointsAt(counters, octets.points, flows.times) : [];
     const values = points.map((point) => isNumber(point) ? 8 * Number(point) : null);
-    const { agents, filter, isInner } = flows.query;
-    const shown = isInner ? definitionOf({ keys, isInner }).keys : keys.join(',');
-    const tunnels = flows.tunnels?.map(([source, destination, vni]) => tunnelText({ source, destination, vni }));
+    const { agents, filter } = flows.query;
+    const found = flows.isRecorded && flows.flows.length > 0 ? await tunnelsOf(flows.query, signal) : [];
+    const tunnels = found.map(([source, destination, vni]) => tunnelText({ source, destination, vni }));
     render(
       byId(`${direction}-note`),
       utilization && `Counters (line): mean ${percent(utilization.mean)}, peak ${percent(utilization.max)}. `,
       neighbor && flows.flows.length > 0 && element('span', {}, 'Flows as sampled at ', locationLinks(neighbor), '. '),
-      tunnels && `Largest tunnels: ${tunnels.join('; ')}. `,
-      element('a', { href: pageURL('flows', { keys: shown, agents, filter, mode: 'sum' }) }, 'Explore'),
+      tunnels.length > 0 && `Largest tunnels: ${tunnels.join('; ')}. `,
+      element('a', { href: pageURL('flows', { keys: keys.join(','), agents, filter, mode: 'sum' }) }, 'Explore'),
     );
     await panel.show(flows, octets ? [{ label: 'port counters', kind: 'line', colour: '--ink', values }] : []);
     if (isInput) {

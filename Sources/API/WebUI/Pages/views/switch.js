@@ -8,7 +8,7 @@ import { segment } from '../server.js';
 import { faultsText, lossPercent, silentAgents } from '../data/agents.js';
 import { get, send, unlessMissing } from '../data/api.js';
 import { isSilent, linksOf, loadSharingGroups, peersOf } from '../data/fabric.js';
-import { byTenants, flowsThrough } from '../data/flows.js';
+import { flowsThrough } from '../data/flows.js';
 import { portKey, portMeans } from '../data/history.js';
 import { setBandScope } from '../data/incidents.js';
 import { range } from '../data/time-range.js';
@@ -87,8 +87,7 @@ function showTraffic(address) {
   const panel = new FlowPanel({ label: 'Top conversations', chart: byId('chart'), table: byId('flows'), limit: 8 });
   refresh(
     byId('traffic'),
-    async (signal) =>
-      panel.show(await byTenants(await flowsThrough([address], { keys: ['source', 'destination'] }, signal), signal)),
+    async (signal) => panel.show(await flowsThrough([address], { keys: ['source', 'destination'] }, signal)),
   );
   const groups = heatMap(byId('groups-table'), () => notice('No ECMP groups or LAGs are known.'));
   refresh(byId('balance'), async (signal) => {

@@ -8,7 +8,7 @@ struct ChoiceEvaluator {
     let evaluate: (PartRows) throws -> Vector
 
     /// Each term has its own table of results, and takes a pass over its rows.
-    private static let termsMax = 16
+    private static let termsMax = 32
 
     /// nil if the key is better evaluated as one term.
     init?(ofKey choice: TermChoice, _ context: TermContext, code: @escaping (RawSpan) -> UInt32) {
@@ -21,6 +21,9 @@ struct ChoiceEvaluator {
         switch choice {
         case .term(let term) where term.isField:
             evaluate = { try context.inputs.columns(of: term.inputs[0], $0)[0] }
+        case .term(let term) where term.isHostOfField:
+            let interpreter = TermEvaluator(term, context) { context.interpreter.withKey(term, in: $0, code) }
+            evaluate = { try context.hosts.evaluate($0, context.inputs, interpreter) }
         case .term(let term):
             evaluate = TermEvaluator(term, context) { context.interpreter.withKey(term, in: $0, code) }.evaluate
         case .first(let choices):

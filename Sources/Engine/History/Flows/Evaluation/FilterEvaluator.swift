@@ -15,7 +15,7 @@ struct FilterEvaluator {
     private let firstState: UInt32
     private let inputs: InputColumns
     private let dependsOnlyOnHeader: Bool
-    private let text: String?
+    private let text: String?, traitsDigest: Int
     /// nil unless the filter searches for addresses, and reads nothing but its part.
     private let cache: ColumnCache?
 
@@ -26,6 +26,7 @@ struct FilterEvaluator {
 
     init(_ terms: FlowTerms, text: String?, _ context: TermContext) {
         self.text = text
+        traitsDigest = context.traitsDigest
         inputs = context.inputs
         let isSearch = terms.comparisons.contains { $0.addressSuffixes != nil }
         cache = isSearch && terms.comparisons.allSatisfy(\.subject.readsOnlyItsPart) ? context.cache : nil
@@ -46,7 +47,10 @@ struct FilterEvaluator {
     /// The samples that pass. The scans of a host or a path repeat their filter, and only the first one searches.
     func apply(to rows: PartRows) throws -> PartRows {
         guard let cached = CachedRows(rows, in: cache) else { return try search(rows) }
-        let key = cached.key { $0.combine(text) }
+        let key = cached.key { hasher in
+            hasher.combine(text)
+            hasher.combine(traitsDigest)
+        }
         if let known = cached.cache.column(key, of: UInt32.self) {
             return PartRows(.samples, known.values, of: rows.part)
         }

@@ -40,13 +40,14 @@ final class KeyEvaluator {
     var dependsOnlyOnHeader: Bool { evaluator.dependsOnlyOnHeader }
 
     func evaluate(_ rows: PartRows) throws -> Vector {
-        if term.isHostOfField { return try hosts(of: rows) }
+        if term.isHostOfField { return try context.hosts.evaluate(rows, context.inputs, evaluator) }
         let readsAgent = term.inputs.contains(.agent)
         // The key of a column lacks the translation of ifIndexes.
         let mayTranslate = readsAgent && rows.part.datagrams.agents.contains(where: \.isRenumbered)
         guard !mayTranslate, let cached = CachedRows(rows, in: cache) else { return try compute(rows) }
         let key = cached.key { hasher in
             hasher.combine(definedKeys)
+            hasher.combine(context.traitsDigest)
             hasher.combine(position)
             hasher.combine(usesCurrentPorts)
             if readsAgent { hasher.combine(rows.part.agentDigest) }
@@ -79,14 +80,6 @@ final class KeyEvaluator {
         guard let column else { return }
         let allocatedBytes = column.values.reduce(0) { $0 + $1.count + Self.bytesPerAllocation }
         cache?.insert(column, as: key, allocatedBytes: allocatedBytes)
-    }
-
-    /// Most addresses are the primary one of their host.
-    private func hosts(of rows: PartRows) throws -> Vector {
-        var codes = try context.inputs.columns(of: term.inputs[0], rows)[0]
-        let aliases = ValueCodes.positions(in: codes, thatMayEndWith: context.aliasSuffixes)
-        if !aliases.isEmpty { codes.scatter(try evaluator.evaluate(rows.subset(aliases)), to: aliases) }
-        return codes
     }
 }
 

@@ -14,9 +14,12 @@ final class TermContext {
     let interpreter: TermInterpreter
     /// nil if the scan computes everything anew.
     let cache: ColumnCache?
-    private(set) lazy var aliasSuffixes = interpreter.aliasSuffixes()
+    private(set) lazy var hosts = HostCodes(HostLookup(compiled, past: facts), codes: inputs.codes)
+    /// Keys depend on the traits as they do on their text.
+    let traitsDigest: Int
     private(set) lazy var labelDigest = hashLabels()
     private let labels: LabelTable, facts: PastFacts?
+    private let compiled: CompiledFlow
     private let cells: CellTable
     /// The size of the results that all terms retain.
     fileprivate var retainedBytes = 0
@@ -36,6 +39,8 @@ final class TermContext {
             flow.compiled.bound(to: names), routes: context.routes, workloads: context.workloads,
             labels: labels, past: facts)
         factChanges = selection.facts?.keyChangeTimes ?? []
+        compiled = flow.compiled
+        traitsDigest = flow.scan.definition.traits.hashValue
         cells = flow.counter.cells
         cache = flow.scan.reusesColumns ? context.ownStore.columnCache : nil
     }

@@ -1,0 +1,54 @@
+// What nodes before `EndKey.protocolVersion` evaluate in place of an `EndKey`, during a rolling upgrade. They know no
+// `TrafficTraits`, so the hosts are those of the outer header. Their summaries recognize exactly these expressions.
+
+extension FlowDefinition {
+    /// - Parameter version: of the node protocol, which all nodes have.
+    package func released(version: Int) -> FlowDefinition {
+        replacingKeys { mention in
+            guard let key = EndKey(name: mention.name) else { return nil }
+            let expression = key.releasedExpression(readsTunnels: version >= PacketKey.tunnelsVersion)
+            let groupsHosts = mention.isKey && key.groupsHosts && version >= Self.hostAddressVersion
+            return groupsHosts ? "hostaddress:[\(expression)]" : expression
+        }
+    }
+}
+
+extension EndKey {
+    /// VXLAN, Geneve, and VXLAN on Linux.
+    private static let tunnelPorts = [4789, 6081, 8472]
+    /// No packet has so many headers.
+    private static let missingKey = "ipttl.9"
+
+    fileprivate func releasedExpression(readsTunnels: Bool) -> String {
+        let isInner = readsTunnels && (level == .inner || level == .guest)
+        let ifUDP = "if:[\(PacketKey.ipProtocol.required(readsTunnels: false))]:17"
+        func optional(_ expression: String) -> String { "null:[\(expression)]:\(PacketKey.absent)" }
+        guard let end = field.end else {
+            if field == .transport { return PacketKey.ipProtocol.optional(readsTunnels: isInner) }
+            let service = PacketKey.service.required(readsTunnels: isInner)
+            return optional(isInner ? service : "or:[\(ifUDP):[\(Self.tunnelPort)]:\(Self.missingKey)]:[\(service)]")
+        }
+        if field.isPort {
+            let port = (end == .source ? PacketKey.sourcePort : .destinationPort).required(readsTunnels: isInner)
+            return optional(isInner ? port : "\(ifUDP):udp\(end.rawValue)port:[\(port)]")
+        }
+        if field.isWorkload {
+            let addresses = (readsTunnels ? [true] : []) + (isInner ? [] : [false])
+            let owners = addresses.map { "[workload:[\(end.key.required(readsTunnels: $0))]]" }
+            return optional(owners.count == 1 ? "or:\(owners[0]):\(Self.missingKey)" : "or:\(owners[0]):\(owners[1])")
+        }
+        switch level {
+        case .tunnel:
+            return (end == .source ? PacketKey.tunnelSource : .tunnelDestination).required(readsTunnels: readsTunnels)
+        case .guest: return "or:ip\(end.rawValue).1:ip6\(end.rawValue).1"
+        case .outer, .inner, .host: return "\(end.key.required(readsTunnels: isInner)):mac\(end.rawValue)"
+        }
+    }
+
+    /// Summaries allow a port only in `range:`, so each result is a constant.
+    private static var tunnelPort: String {
+        tunnelPorts.reduce(missingKey) { others, port in
+            "if:[range:udpdestinationport:\(port):\(port)]:true:[null:\(missingKey):\(port)]:[\(others)]"
+        }
+    }
+}

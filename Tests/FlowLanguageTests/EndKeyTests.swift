@@ -1,0 +1,119 @@
+// The keys of tunnels, hosts and guests, and what follows from the keys of a definition.
+
+import Bytes
+import FlowLanguage
+import PacketBuilding
+import SFlow
+import Testing
+
+struct EndKeyTests {
+    /// From 10.0.0.`number` to 10.0.1.`number`. The switches have 1, the hosts 2, and the guests 3.
+    private static func ip(_ number: UInt8, _ protocolNumber: UInt8, _ payload: Octets) -> Octets {
+        var packet = ipv4(protocolNumber, payload)
+        packet.replaceSubrange(12..<20, with: [10, 0, 0, number, 10, 0, 1, number])
+        return packet
+    }
+
+    private static func inVXLAN(_ number: UInt8, _ packet: Octets) -> Octets {
+        ip(number, 17, udp(50000, 4789, vxlan(7, ethernet(0x0800, packet))))
+    }
+
+    private static let ofHost = ip(2, 6, tcp(40000, 443)), ofGuest = ip(3, 6, tcp(40000, 80))
+
+    private func text(_ keys: String, of packet: Octets, type: Int = 0x0800) throws -> String? {
+        var definition = FlowDefinition(keys: [keys], value: "frames")
+        definition.traits = TrafficTraits()
+        definition.traits?.switchEndpoints = ["10.0.0.1"]
+        definition.traits?.highServicePorts = [45678]
+        return try Sample(packet: ethernet(type, packet)).evaluate(definition)?.key
+    }
+
+    @Test func eachLevelIsTheSameAlongThePath() throws {
+        let inGeneve = Self.ip(2, 17, udp(50000, 6081, geneve(9, 0x6558, ethernet(0x0800, Self.ofGuest))))
+        for packet in [Self.inVXLAN(2, Self.ofGuest), inGeneve, Self.ip(2, 4, Self.ofGuest)] {
+            for sampled in [packet, Self.inVXLAN(1, packet)] {
+                #expect(try text("hostsource,hostdestination", of: sampled) == "10.0.0.2,10.0.1.2")
+                #expect(try text("guestsource,guesttransport,guestservice", of: sampled) == "10.0.0.3,6,80")
+            }
+            #expect(try text("tunnelsource", of: packet) == nil)
+            #expect(try text("tunnelsource,tunnelservice", of: Self.inVXLAN(1, packet)) == "10.0.0.1,4789")
+        }
+        for sampled in [Self.ofHost, Self.inVXLAN(1, Self.ofHost)] {
+            #expect(try text("hostsource,hostservice", of: sampled) == "10.0.0.2,443")
+            #expect(try text("guestsource", of: sampled) == nil)
+        }
+    }
+
+    @Test func theOuterHeaderIsOneHeader() throws {
+        let tunneled = Self.inVXLAN(1, Self.ofHost)
+        #expect(try text("source,transport,sourceport,service", of: tunneled) == "10.0.0.1,17,50000,4789")
+        #expect(try text("source.inner,service.inner", of: tunneled) == "10.0.0.2,443")
+        #expect(try text("source,guestsource", of: ipv6(4, Self.ofGuest), type: 0x86DD) == "2001:DB8::1,10.0.0.3")
+        #expect(try text("source,service", of: arp(1), type: 0x0806) == "02005E005302,-")
+    }
+
+    @Test func aShortHeaderShowsNoSwitchAsAHost() throws {
+        #expect(try text("hostsource", of: Array(Self.inVXLAN(1, Self.ofHost).prefix(50))) == "-")
+        #expect(try text("hostsource", of: Self.ip(1, 6, tcp(40000, 179))) == "10.0.0.1")
+    }
+
+    @Test(arguments: [443, 50051, 45678]) func bothDirectionsHaveOneService(_ port: Int) throws {
+        for client in [33000, 60999] {
+            #expect(try text("service", of: Self.ip(2, 6, tcp(client, port))) == "\(port)")
+            #expect(try text("service", of: Self.ip(2, 6, tcp(port, client))) == "\(port)")
+        }
+        #expect(try text("service", of: Self.ip(2, 6, tcp(22, 50051))) == "22")
+    }
+
+    @Test func onlyKeysGroupTheAddressesOfAHost() throws {
+        let environment = FlowEnvironment(seed: 1)
+        let alias = IPAddress(v4: 0x0A00_0002)
+        #expect(environment.primaryAddresses.apply([alias: IPAddress(v4: 0x0A00_0009)], to: nil, giving: 1))
+        let sample = Sample(packet: ethernet(0x0800, Self.ofHost))
+        #expect(try sample.text("source,sourceaddress", environment) == "10.0.0.9,10.0.0.2")
+        #expect(try sample.passes("source=10.0.0.2", environment))
+    }
+
+    @Test func aCustomFlowRetainsItsField() throws {
+        var sample = Sample()
+        sample.named = NamedFlow(
+            dataSource: "x", samplingRate: 1, samplePool: 0, fields: [.init(name: "service", value: .text("cart"))],
+            fault: nil)
+        #expect(try sample.text("service") == "cart")
+    }
+
+    @Test(arguments: [5, 6, 7]) func earlierReleasesGetWhatTheyKnow(_ version: Int) throws {
+        let names = EndKey.Level.allCases.flatMap { level in EndKey.Field.allCases.map { EndKey($0, at: level).name } }
+        for name in names where EndKey(name: name) != nil {
+            let definition = FlowDefinition(keys: [name], value: "bytes", filter: "null:\(name):x!=y")
+            let released = definition.released(version: version)
+            #expect(definition.protocolVersion == EndKey.protocolVersion)
+            #expect(released.protocolVersion <= version, "\(name)")
+            #expect(try CompiledFlow(released, environment: testEnvironment).warnings.isEmpty, "\(name)")
+        }
+        let labeled = FlowDefinition(value: "bytes", filter: "label:agent:service=source")
+        #expect(labeled.released(version: version) == labeled)
+    }
+
+    @Test func summariesHaveAllButPorts() throws {
+        func isSummarized(_ key: String, _ filter: String? = nil) throws -> Bool {
+            let definition = FlowDefinition(keys: [key], value: "bytes", filter: filter)
+            return SummaryInputs(try CompiledFlow(definition, environment: testEnvironment)) != nil
+        }
+        #expect(try isSummarized("hostsource,guestdestination,service,sourceworkload", "destinationport=443"))
+        #expect(try !isSummarized("sourceport"))
+        #expect(try !isSummarized("source", "destinationport=50051"))
+    }
+
+    @Test func whatMayMatchOnlyAtLaterPorts() {
+        func dependence(_ keys: String, _ filter: String? = nil) -> PathDependence {
+            FlowDefinition(keys: [keys], value: "bytes", filter: filter).pathDependence
+        }
+        for key in ["vxlanvni", "bgpsourceas", "tunnelsource", "ipsource.1", "or:ipsource.tunnel:ip6source.tunnel"] {
+            #expect(dependence(key) == .addedOnPath, "\(key)")
+        }
+        #expect(dependence("source", "agent=10.0.0.1") == .perHop)
+        #expect(dependence("agent,inputifindex,null:vxlanvni:-,guestsource,service,ipsource") == .endToEnd)
+        #expect(dependence("hostsource", "ipsource=10.0.0.1|ipsource.1=10.0.0.1") == .endToEnd)
+    }
+}
