@@ -3,6 +3,7 @@
 import Bytes
 import DatagramBuilding
 import FlowLanguage
+import PacketBuilding
 import QueryScope
 import SeededRandom
 import SFlow
@@ -90,6 +91,23 @@ extension HistoryFlow {
         let other = try await history.coordinator.flows(HistoryFlowsQuery(["tcpflags"], in: days(0)))
         #expect(other.gaps.map(\.interval) == [days(0)])
         #expect(try await history.coordinator.status().interval?.lowerBound == start)
+    }
+
+    /// Rows have masked the destination port of the requests.
+    @Test func aServiceOnAHighPort() async throws {
+        let history = try SummarizedHistory()
+        for number in 1...UInt32(20) {
+            history.advance(to: midnight + Int64(number) * second)
+            let client = 40_000 + Int(number)
+            let samples = [tcp(client, 50_051), tcp(50_051, client)].map {
+                Framed.packetSample(number, ethernet(0x0800, ipv4(6, $0)), length: 58)
+            }
+            try history.record(Datagram(sequence: number, uptime: number, samples).bytes)
+        }
+        history.summarize(at: midnight + day + hour)
+        history.dropSamples()
+        let result = try await history.coordinator.flows(HistoryFlowsQuery(["source", "service"], in: days(0)))
+        #expect(result.sources.hasSummaries && result.flows.map(\.key) == ["192.0.2.10,50051"])
     }
 
     @Test func anotherWorkerServesThemFromTheBucket() async throws {

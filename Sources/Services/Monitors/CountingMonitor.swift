@@ -3,7 +3,7 @@
 // are inferred when a query needs them, and shared between queries.
 
 internal import AgentCoverage
-package import Bytes
+internal import Bytes
 internal import Clocks
 internal import CountingAnalysis
 package import CountingScans

@@ -2,7 +2,7 @@
 
 internal import AgentCoverage
 internal import Bytes
-internal import FlowLanguage
+package import FlowLanguage
 internal import PacketCounting
 internal import QueryScope
 
