@@ -85,7 +85,7 @@ struct EndKeyTests {
     @Test(arguments: [5, 6, 7]) func earlierReleasesGetWhatTheyKnow(_ version: Int) throws {
         let names = EndKey.Level.allCases.flatMap { level in EndKey.Field.allCases.map { EndKey($0, at: level).name } }
         for name in names where EndKey(name: name) != nil {
-            let definition = FlowDefinition(keys: [name], value: "bytes", filter: "null:\(name):x!=y")
+            let definition = FlowDefinition(keys: [name], value: "bytes", filter: "null:\(name):x!=x")
             let released = definition.released(version: version)
             #expect(definition.protocolVersion == EndKey.protocolVersion)
             #expect(released.protocolVersion <= version, "\(name)")

@@ -51,10 +51,11 @@ def test_totals(browser, directory):
             ("keys=agent", "path"),
             ("keys=source&filter=inputifindex=49", "path"),
             ("keys=source&unit=avg:bytes", "path"),
-            ("keys=source&filter=src 10.0.0.1", "no edge port"),
         ]:
             _, note = explore(console, f"{query}&agents={net.agents_of('vxlan')}")
             check(f"{query}: the busiest port", "busiest port" in note and reason in note, note)
+        _, note = explore(console, f"keys=source&filter=src 10.0.0.1&agents={net.agents_of('vxlan')}")
+        check("a switch's tunnel counts where it is first sampled", "busiest port" not in note, note)
         equal("no errors in the browser", console.page.console, [])
 
 
