@@ -95,6 +95,14 @@ struct EndKeyTests {
         #expect(labeled.released(version: version) == labeled)
     }
 
+    @Test func releasedExpressionsRetainTheirNames() {
+        let names = EndKey.namesOfReleasedExpressions
+        #expect(names.count == 16)
+        #expect(names["or:ipsource:ip6source:macsource"] == "source")
+        #expect(names["null:[or:ipprotocol.inner:ip6nexthdr.inner]:-"] == "transport.inner")
+        #expect(names["null:[or:[workload:ipsource]:[workload:ip6source]]:-"] == "sourceworkload")
+    }
+
     @Test func summariesHaveAllButPorts() throws {
         func isSummarized(_ key: String, _ filter: String? = nil) throws -> Bool {
             let definition = FlowDefinition(keys: [key], value: "bytes", filter: filter)

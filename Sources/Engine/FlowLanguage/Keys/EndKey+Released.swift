@@ -19,6 +19,18 @@ extension EndKey {
     /// No packet has so many headers.
     private static let missingKey = "ipttl.9"
 
+    /// By the expressions for which the names stood in release 0.5. Links to exports have them.
+    package static let namesOfReleasedExpressions: [String: String] = {
+        let keys = EndKey.all.filter { !$0.needsSwitchEndpoints && ($0.field.isHost || !$0.field.isAddress) }
+        return Dictionary(keys.map { ($0.formerExpansion, $0.name) }) { first, _ in first }
+    }()
+
+    private var formerExpansion: String {
+        guard field.isWorkload, let end = field.end else { return releasedExpression(readsTunnels: true) }
+        let address = end.rawValue + (level == .inner ? ".inner" : "")
+        return "null:[or:[workload:ip\(address)]:[workload:ip6\(address)]]:\(PacketKey.absent)"
+    }
+
     fileprivate func releasedExpression(readsTunnels: Bool) -> String {
         let isInner = readsTunnels && (level == .inner || level == .guest)
         let ifUDP = "if:[\(PacketKey.ipProtocol.required(readsTunnels: false))]:17"
