@@ -16,15 +16,21 @@ export const shortKeys = new Map(Object.entries({
   service: 'The TCP or UDP port of the server',
 }));
 
-/** Definitions and links of release 0.5 have these expressions. */
-const releasedKey = /^(?:hostaddress:\[)?or:ip(source|destination)(?:\.inner)?:ip6\1(?:\.inner)?(?::mac\1)?\]?$/;
-const releasedService = /^null:.*:0:32767\]:true:/;
+/** Definitions and links of release 0.5 have these expressions. @type {[RegExp, string][]} */
+const releasedKeys = [
+  [/^(?:hostaddress:\[)?or:ip(source|destination):ip6\1(?::mac\1)?\]?$/, '$1'],
+  [/^null:\[or:ipprotocol:ip6nexthdr\]:-$/, 'transport'],
+  [/^null:\[(?:if:.*:17:udp\w+:\[)?or:tcp(\w+port):udp\1\]+:-$/, '$1'],
+  [/^null:\[or:\[workload:ip(\w+)\]:\[workload:ip6\1\]\]:-$/, '$1workload'],
+  [/^null:.*:0:32767\]:true:.*/, 'service'],
+];
 
 /** The short name of a key for hosts or guests, if it has one. @param {string} key */
 export function shortKey(key) {
-  const name = key.replace(/^(host|guest)|(address)?(\.inner)?$/g, '');
+  const outer = key.replaceAll('.inner', ''), name = outer.replace(/^(hostaddress:)?(host|guest)?|address$/g, '');
   if (shortKeys.has(name)) return name;
-  return key.match(releasedKey)?.[1] ?? (releasedService.test(key) ? 'service' : key);
+  const released = releasedKeys.find(([pattern]) => pattern.test(outer));
+  return released ? outer.replace(released[0], released[1]) : key;
 }
 
 /** A short key with a prefix. Workloads are found at any level. @param {string} key @param {string} level */
@@ -140,11 +146,15 @@ export const unitOf = (name = 'bits') => units.get(name) ?? { value: name, scale
  */
 export function explorerState({ keys = '', value, filter = '', fs = ',', dropped, aggMode }, key) {
   const names = splitKeys(keys), values = key === undefined ? [] : splitValues(key, fs, names.length);
+  // The console would not read an inner key by its short name.
+  const shown = names.map((name) => /^host|^null:|:mac/.test(name) && !name.includes('.inner') ? shortKey(name) : name);
+  // Such a key has the primary address of a host, but a filter reads the address in the packet.
+  const subjects = names.map((name) => name.replace(/^(host|guest)?(source|destination)(\.inner)?$/, 'hostaddress:$&'));
   return {
-    keys: names.map((name) => /^host|:0:32767\]|:mac(source|destination)/.test(name) ? shortKey(name) : name).join(','),
+    keys: shown.join(','),
     unit: value === 'bytes' ? 'bits' : value,
     dropped: dropped ? 'true' : '',
-    filter: values.reduce((result, text, index) => narrowed(result, names[index], text), filter),
+    filter: values.reduce((result, text, index) => narrowed(result, subjects[index], text), filter),
     // The rates that its thresholds see.
     mode: aggMode && /^(edge|agent)$/i.test(aggMode) ? aggMode.toLowerCase() : 'max',
   };

@@ -87,7 +87,7 @@ export function definitionOf({ keys, filter, unit, dropped, byHost = true, isInn
     const name = isInner ? innerKey(key) : keyAt(key, 'host');
     return byHost && isGroupable(key, filter)
       ? name
-      : name.replace(/^(host|guest)?(source|destination)\b/, '$&address');
+      : name.replace(/^(host|guest)?(source|destination)(?=(\.inner)?$)/, '$&address');
   };
   return {
     keys: (isOuter ? keys : keys.map(typed)).join(',') || undefined,
