@@ -3,7 +3,7 @@
 // are inferred when a query needs them, and shared between queries.
 
 internal import AgentCoverage
-package import Bytes
+internal import Bytes
 internal import Clocks
 internal import CountingAnalysis
 package import CountingScans
@@ -34,6 +34,7 @@ package actor CountingMonitor: PersistentService {
 
     let queries: QueryCoordinator
     let fabric: FabricMonitor
+    package nonisolated let switchEndpoints = RecentProbes<[String]>(), highServicePorts = RecentProbes<[UInt16]>()
     private let store: RecordStore
     private let logger: Logger
     private let isReplay: @Sendable () -> Bool
@@ -176,15 +177,6 @@ package actor CountingMonitor: PersistentService {
         return roles
     }
 
-    /// The agents whose samples have AS numbers.
-    package func bgpAgents(in scope: CountingScope, during interval: Range<Int64>) async throws -> Set<IPAddress> {
-        var agents: Set<IPAddress> = []
-        for window in CountingTimeline.windows(at: now) where window.overlaps(interval) {
-            agents.formUnion(try await inference(scope, window).bgpAgents)
-        }
-        return agents
-    }
-
     // MARK: Inference
 
     private func inference(_ scope: CountingScope, _ window: Range<Int64>, isForJob: Bool = false) async throws
@@ -229,7 +221,7 @@ package actor CountingMonitor: PersistentService {
         await retain(
             Inference(
                 request: request, rules: rules, hasReleasedWorkers: collected.hasReleasedWorkers,
-                bgpAgents: collected.bgpAgents, expiry: .now + lifetime, usableUntil: .now + lifetime * 2))
+                expiry: .now + lifetime, usableUntil: .now + lifetime * 2))
     }
 
     private nonisolated func unsampledPorts(since start: Int64) async -> [IPAddress: Set<UInt32>] {

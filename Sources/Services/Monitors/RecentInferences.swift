@@ -20,7 +20,6 @@ struct RecentInferences {
         /// Has the uplinks and roles of the present, and the roles for workers of release 0.3.
         let rules: InferredRules
         let hasReleasedWorkers: Bool
-        let bgpAgents: Set<IPAddress>
         let expiry: ContinuousClock.Instant
         /// After its expiry, it serves queries until this time while the next one is made.
         let usableUntil: ContinuousClock.Instant
