@@ -113,6 +113,7 @@ struct EndKeyTests {
             #expect(dependence(key) == .addedOnPath, "\(key)")
         }
         #expect(dependence("source", "agent=10.0.0.1") == .perHop)
+        #expect(dependence("source", "label:inputifindex:tenant=a") == .endToEnd)
         #expect(dependence("agent,inputifindex,null:vxlanvni:-,guestsource,service,ipsource") == .endToEnd)
         #expect(dependence("hostsource", "ipsource=10.0.0.1|ipsource.1=10.0.0.1") == .endToEnd)
     }

@@ -67,4 +67,5 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case isForJob = 195
     case retentionStart = 196
     case reusesColumns = 210
+    case trafficTraits = 220
 }

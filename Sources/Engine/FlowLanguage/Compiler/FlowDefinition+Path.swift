@@ -30,7 +30,9 @@ extension FlowDefinition {
         let fallbacks = Set(program.ops.map { Int($0.next) })
         let keys = program.ops.indices.filter { !fallbacks.contains($0) }.map { program.ops[$0] }
         let outermost = Set(keys.filter { $0.occurrence == 0 }.compactMap { PacketField($0)?.attribute })
-        return keys.map { $0.pathDependence(besides: outermost) }.max() ?? .endToEnd
+        let dependence = keys.map { $0.pathDependence(besides: outermost) }.max() ?? PathDependence.endToEnd
+        // The labels of ports and VLANs say where traffic enters, and every page of a scope has such a filter.
+        return dependence == .perHop && !program.labelNames.isEmpty ? .endToEnd : dependence
     }
 
     private static func terms(of list: String) -> [String] {

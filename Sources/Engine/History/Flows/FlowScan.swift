@@ -191,7 +191,7 @@ extension FlowScan: WireCodable {
         writer.write(keptCell, tag: .keptCell)
         writer.write(flag: usesCurrentPorts, tag: .usesCurrentPorts)
         writer.write(flag: reusesColumns, tag: .reusesColumns)
-        writer.write(definition.traits.map(EncodedTraits.init), tag: .retentionStart)
+        writer.write(definition.traits.map(EncodedTraits.init), tag: .trafficTraits)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -208,7 +208,7 @@ extension FlowScan: WireCodable {
         keptCell = try reader.value(KeptCell.self, tag: .keptCell)
         usesCurrentPorts = try reader.flag(tag: .usesCurrentPorts)
         reusesColumns = try reader.flag(tag: .reusesColumns)
-        self.definition.traits = try reader.value(EncodedTraits.self, tag: .retentionStart)?.traits
+        self.definition.traits = try reader.value(EncodedTraits.self, tag: .trafficTraits)?.traits
     }
 }
 
