@@ -8,6 +8,7 @@ internal import FabricHealth
 internal import HostLocation
 package import HTTPRouter
 internal import JSON
+internal import Labels
 package import Monitors
 internal import NetworkModel
 internal import Queries
@@ -39,7 +40,9 @@ package struct HostRoutes: Sendable {
                 + "another switch. Without the history, only hosts at the edge ports of a configured topology are "
                 + "found.",
             queryParameters: [
-                Route.Parameter("address", "A MAC, IPv4 or IPv6 address.", example: "10.1.1.1", isRequired: true),
+                Route.Parameter(
+                    "address", "A MAC, IPv4 or IPv6 address. `10.1.1.1@vlan10` selects the host in that VLAN.",
+                    example: "10.1.1.1", isRequired: true),
                 Route.Parameter(
                     "tunnels", "Whether to list the tunnel endpoints and VNIs of an IP address.", example: "true"),
             ]
@@ -49,7 +52,11 @@ package struct HostRoutes: Sendable {
             guard let text = request.text("address") else {
                 throw HTTPProblem.badRequest("missing parameter address: add ?address=…")
             }
-            let address = try understanding { try HostAddress(text) }
+            let qualified = try Self.qualifiedAddress(text)
+            guard qualified?.segment.kind != .vni else {
+                throw HTTPProblem.badRequest("address=\(text): hosts are located by their VLAN, not by a VNI")
+            }
+            let address = try qualified.map { HostAddress.ip($0.address) } ?? understanding { try HostAddress(text) }
             let host: ObservationFilter =
                 switch address {
                 case .ip(let ip): .address(ip)
@@ -64,6 +71,10 @@ package struct HostRoutes: Sendable {
                 found = survey.locator(of: host).nearest(
                     try await context.traffic.edgeObservations(of: address, count: Self.locationsMax))
             }
+            if let qualified { found.removeAll { $0.observation.vlan != qualified.segment } }
+            if found.areInSeveralVLANs {
+                request.warnings.add("hosts in several VLANs use this address; append @vlan and an ID to select one")
+            }
             var tunnels: [JSONValue]?
             if case .ip(let ip) = address, try request.isSet("tunnels") {
                 tunnels = try await traffic.overlays(of: ip, at: Set(found.map(\.port.agent))).map {
@@ -76,6 +87,13 @@ package struct HostRoutes: Sendable {
             ])
             return .json(indent: context.indent) { $0.value(body) }
         }
+    }
+
+    /// nil for a text without `@`.
+    private static func qualifiedAddress(_ text: String) throws -> QualifiedAddress? {
+        guard text.utf8.contains(UInt8(ascii: "@")) else { return nil }
+        if let qualified = QualifiedAddress(text) { return qualified }
+        throw HTTPProblem.badRequest("'\(text)': expected one IP address with its VLAN or VNI, as in 10.1.1.1@vlan10")
     }
 
     /// One for each port, MAC address and VLAN.
@@ -103,7 +121,8 @@ package struct HostRoutes: Sendable {
             details:
                 "Weir extension. `hosts` has a member for each known address, and for the best "
                 + "matches of `search`, of which there are `count`. Addresses with the same `id` are one host. Names "
-                + "come from agents, LLDP, and reverse DNS if `--dns-servers` is set.",
+                + "come from agents, LLDP, and reverse DNS if `--dns-servers` is set. `shared` lists the hosts "
+                + "that use one of the addresses in different VLANs.",
             queryParameters: [
                 Route.Parameter(
                     "address",
@@ -129,12 +148,21 @@ package struct HostRoutes: Sendable {
             var matches: [KnownHost]?
             if let text = request.text("search") { matches = await hosts.search(text) }
             for host in page.part(of: matches ?? []) { found.set(host.addresses[0].description, host.json) }
+            let shared = addresses.flatMap(sharingHosts)
             let body = JSONValue.members([
                 "reverseDNS": .bool(hosts.usesDNS), "complete": .bool(await hosts.directory.isComplete),
                 "hosts": .object(found), "count": matches.map { .count($0.count) },
+                "shared": shared.isEmpty ? nil : .array(shared.map { .string($0.description) }),
             ])
             return .json(indent: context.indent) { $0.value(body) }
         }
+    }
+
+    private func sharingHosts(of address: HostAddress) -> [QualifiedAddress] {
+        guard case .ip(let ip) = address, let hosts = context.labels?.latest?.table.sharedAddresses[ip] else {
+            return []
+        }
+        return Set(hosts.map(\.vlan)).ordered().map { QualifiedAddress(ip, in: $0) }
     }
 
     private var verdict: Route {
@@ -144,7 +172,8 @@ package struct HostRoutes: Sendable {
             details:
                 "Weir extension. `status` is `ok`, `problem` or `unknown`. The directions `forward` and `reverse` "
                 + "have their `hops`, their `findings` with the `flows` that fill a congested port, and what is "
-                + "`unchecked`. Requires the history.",
+                + "`unchecked`. If several `tenants` use the addresses, the status is `unknown` until one is selected "
+                + "with an address such as `10.1.1.1@vlan10` or `10.1.1.1@vni5001`. Requires the history.",
             queryParameters: [
                 Route.Parameter("source", "Host name, prefix, or IP addresses separated by `,`.", example: "10.1.1.1"),
                 Route.Parameter(
@@ -172,10 +201,13 @@ package struct HostRoutes: Sendable {
             let (forward, reverse) = try await check.run(from: source, to: destination, filter: filter)
             request.warn(about: check.traffic.caveats)
             let (status, summary) = check.conclusion(forward.verdict, reverse.verdict)
+            let tenants = check.tenants.map { JSONValue.members(["source": .string($0), "destination": .string($1)]) }
+            if !tenants.isEmpty, source.segment == nil, destination.segment == nil { request.warnings.add(summary) }
             let body = JSONValue.members([
                 "status": .string(status.rawValue), "summary": .string(summary),
                 "source": source.json, "destination": destination.json, "history": check.traffic.status,
                 "forward": forward.json(problems: problems), "reverse": reverse.json(problems: problems),
+                "tenants": tenants.isEmpty ? nil : .array(tenants),
             ])
             return .json(indent: context.indent) { $0.value(body) }
         }
@@ -183,6 +215,11 @@ package struct HostRoutes: Sendable {
 
     private func pathEnd(_ parameter: String, _ request: RouteRequest) async throws -> PathEnd {
         guard let text = request.text(parameter) else { return PathEnd() }
+        if let qualified = try Self.qualifiedAddress(text) {
+            var end = PathEnd(addresses: [qualified.address.description])
+            end.segment = qualified.segment
+            return end
+        }
         let items = text.split(separator: ",", maxSplits: HostRoutes.addressesMax - 1, omittingEmptySubsequences: false)
         let addresses = items.compactMap { IPAddress(String($0)) }
         if addresses.count == items.count {

@@ -38,6 +38,7 @@ extension HistoryRoutes {
                 "basedOn", "samples, or summaries wherever they suffice (default: the more precise).",
                 example: "samples"),
             Route.Parameter("n", "Number of flows (default 10).", example: "10"),
+            .endpoint,
         ] + PortParameters.all + interval + [step, exact]
 
     static func flows(_ context: APIContext) -> [Route] {
@@ -122,11 +123,15 @@ extension HistoryRoutes {
         async throws -> HistoryFlowsQuery
     {
         let interval = try request.interval(now: context.queries.now)
+        let endpointFilter = try await context.endpointFilter(of: request)
         var query = HistoryFlowsQuery(
             try await RequestedFlow.definition(request, context, value: value),
             agents: try await PortParameters(request: request, context: context, known: parameters).agents(
-                during: selected ?? interval),
+                during: selected ?? interval, selectsByLabels: endpointFilter == nil),
             interval: interval)
+        if let endpointFilter {
+            query.definition.filter = query.definition.filter.map { "(\($0))&\(endpointFilter)" } ?? endpointFilter
+        }
         query.mode = mode
         if let text = request.text("aggMode") {
             guard let mode = HistoryFlowsQuery.Mode(rawValue: text.lowercased()) else {

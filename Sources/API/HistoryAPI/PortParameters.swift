@@ -65,9 +65,9 @@ struct PortParameters {
     }
 
     /// The agents of a flow query, limited to the data sources that the parameters select.
-    func agents(during interval: Range<Int64>) async throws -> AgentSelector {
+    func agents(during interval: Range<Int64>, selectsByLabels: Bool) async throws -> AgentSelector {
         let named = try await HistoryRoutes.namedAgents(of: request, context)
-        let agents = try await context.restrict(named, toLabelsOf: request, during: interval)
+        let agents = selectsByLabels ? try await context.restrict(named, toLabelsOf: request, during: interval) : named
         let filter = try await readingHistory { try await self.filter(of: agents) }
         let ports = filter.list?.mapValues { PortSet(Array($0)) }
         return agents.restricted(to: PortRestriction(ports: ports, attributes: filter.attributes))

@@ -302,17 +302,18 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
             KindDescriptor(
                 valueType: LabelRule.self, name: "label", member: "labels", path: "/label",
                 category: .other, permission: .write, countLimit: .init(LabelRule.countMax, "label rules"),
-                itemLimit: .init(LabelRule.itemsMax, "switches, ports and prefixes across all label rules"),
+                itemLimit: .init(LabelRule.itemsMax, "switches, ports, prefixes, VLANs and VNIs across all label rules"),
                 group: "Labels", noun: "label rule", example: "ams1",
                 details: """
                     Assigns `labels` to the switches that match `switches` and `name`, to their ports that match `ports` and \
-                    `description`, or to `prefixes`. In the lists, `*` matches any text. `name` and `description` are regular \
+                    `description`, or to `prefixes`, `vlans` and `vnis`. In names, `*` matches any text. `name` and `description` are regular \
                     expressions, whose groups the values can use as `$1` to `$9`. `state` counts the matches.
                     """,
                 schema: """
                     {"type":"object","required":["labels"],"properties":{"switches":{"type":"array","items":{"type":"string"}},\
                     "name":{"type":"string"},"ports":{"type":"array","items":{"type":"string"}},"description":{"type":"string"},\
                     "prefixes":{"type":"array","items":{"type":"string"}},"state":{"type":"object"},\
+                    "vlans":{"type":"array","items":{"type":"string"}},"vnis":{"type":"array","items":{"type":"string"}},\
                     "labels":{"type":"object","additionalProperties":{"type":"string"}}},\
                     "example":{"switches":["ams1-*"],"labels":{"site":"ams1"}}}
                     """)

@@ -17,6 +17,11 @@ package struct LabelTable: Equatable, Sendable {
     package var devices = PersistentDictionary<IPAddress, DeviceLabels>()
     package var hosts = AccessPorts()
     package var prefixes = PrefixLabels()
+    package var segments: [NetworkSegment: LabelSet] = [:]
+    /// The VLAN of each host whose VLAN has labels.
+    package var hostVLANs = PersistentDictionary<IPAddress, NetworkSegment>()
+    /// The addresses that hosts in several VLANs use at the same time.
+    package var sharedAddresses = PersistentDictionary<IPAddress, [VLANHost]>()
 
     package init() {}
 
@@ -30,16 +35,26 @@ package struct LabelTable: Equatable, Sendable {
         return ifIndex.flatMap(device.ownLabels)?.inheriting(device.labels) ?? device.labels
     }
 
-    /// That of the agent with this address, or else of the host's access port, or else of a prefix.
+    /// That of the agent with this address, or else of the host's access port, its VLAN, or a prefix.
     package func label(_ name: String, ofAddress address: IPAddress) -> String? {
         if let value = devices[address]?.labels[name] { return value }
+        guard !isAmbiguous(name, at: address) else { return nil }
         if let port = hosts[address], let value = label(name, of: port.agent, port: port.ifIndex) { return value }
-        return prefixes.label(name, of: address)
+        return hostVLANs[address].flatMap { segments[$0]?[name] } ?? prefixes.label(name, of: address)
+    }
+
+    /// Whether the hosts that share an address differ in a label. The address then has no value for it.
+    package func isAmbiguous(_ name: String, at address: IPAddress) -> Bool {
+        guard let sharing = sharedAddresses[address] else { return false }
+        let values = sharing.map { label(name, of: $0.port.agent, port: $0.port.ifIndex) ?? segments[$0.vlan]?[name] }
+        return values.contains { $0 != values[0] }
     }
 
     package func labels(ofAddress address: IPAddress) -> LabelSet {
         let ofPort = hosts[address].map { labels(of: $0.agent, port: $0.ifIndex) } ?? [:]
-        return (devices[address]?.labels ?? [:]).inheriting(ofPort).inheriting(prefixes.labels(of: address))
+        let ofVLAN = hostVLANs[address].flatMap { segments[$0] } ?? [:]
+        let inherited = ofPort.inheriting(ofVLAN).inheriting(prefixes.labels(of: address))
+        return (devices[address]?.labels ?? [:]).inheriting(inherited.filter { !isAmbiguous($0.key, at: address) })
     }
 
     /// The ports that have a label, by its value.
@@ -77,22 +92,25 @@ package struct LabelTable: Equatable, Sendable {
             for (own, count) in group.ports { add(own.inheriting(labels), LabelCounts(ports: count)) }
         }
         for entry in prefixes.all { add(entry.labels, LabelCounts(prefixes: 1)) }
+        for labels in segments.values { add(labels, LabelCounts(segments: 1)) }
         return counts
     }
 }
 
 package struct LabelCounts: Equatable, Sendable {
-    package private(set) var switches: Int, ports: Int, prefixes: Int
+    package private(set) var switches: Int, ports: Int, prefixes: Int, segments: Int
 
-    package init(switches: Int = 0, ports: Int = 0, prefixes: Int = 0) {
+    package init(switches: Int = 0, ports: Int = 0, prefixes: Int = 0, segments: Int = 0) {
         self.switches = switches
         self.ports = ports
         self.prefixes = prefixes
+        self.segments = segments
     }
 
     package mutating func add(_ other: LabelCounts) {
         switches += other.switches
         ports += other.ports
         prefixes += other.prefixes
+        segments += other.segments
     }
 }

@@ -7,8 +7,11 @@ package struct LabelUpdate: Sendable {
     /// nil removes an entry.
     private var devices: [IPAddress: DeviceLabels?] = [:]
     private var hosts: [IPAddress: LabelTable.AccessPort?] = [:]
+    private var hostVLANs: [IPAddress: NetworkSegment?] = [:]
+    private var sharedAddresses: [IPAddress: [VLANHost]?] = [:]
     /// nil if they are unchanged.
     private var prefixes: PrefixLabels?
+    private var segments: [NetworkSegment: LabelSet]?
     /// Whether the table is complete after it.
     package private(set) var isLast = false
 
@@ -21,7 +24,8 @@ package struct LabelUpdate: Sendable {
         var next = LabelUpdate()
         var setCount = 0
         func endMessageIfFull() {
-            guard setCount >= setsMax || next.hosts.count >= hostsMax else { return }
+            let hostCount = next.hosts.count + next.hostVLANs.count + next.sharedAddresses.count
+            guard setCount >= setsMax || hostCount >= hostsMax else { return }
             messages.append(next)
             next = LabelUpdate()
             setCount = 0
@@ -35,6 +39,15 @@ package struct LabelUpdate: Sendable {
             next.hosts.updateValue(new.hosts[address], forKey: address)
             endMessageIfFull()
         }
+        for address in new.hostVLANs.changedKeys(since: old.hostVLANs) {
+            next.hostVLANs.updateValue(new.hostVLANs[address], forKey: address)
+            endMessageIfFull()
+        }
+        for address in new.sharedAddresses.changedKeys(since: old.sharedAddresses) {
+            next.sharedAddresses.updateValue(new.sharedAddresses[address], forKey: address)
+            endMessageIfFull()
+        }
+        if new.segments != old.segments { next.segments = new.segments }
         if new.prefixes != old.prefixes { next.prefixes = new.prefixes }
         next.isLast = true
         return messages + [next]
@@ -43,6 +56,9 @@ package struct LabelUpdate: Sendable {
     package func apply(to table: inout LabelTable) {
         for (agent, device) in devices { table.devices[agent] = device }
         for (address, port) in hosts { table.hosts[address] = port }
+        for (address, vlan) in hostVLANs { table.hostVLANs[address] = vlan }
+        for (address, sharing) in sharedAddresses { table.sharedAddresses[address] = sharing }
+        if let segments { table.segments = segments }
         if let prefixes { table.prefixes = prefixes }
     }
 }
@@ -55,6 +71,9 @@ extension LabelUpdate: WireCodable {
         writer.write(hosts)
         writer.write(prefixes)
         writer.write(isLast)
+        writer.write(segments, tag: .segmentLabels)
+        writer.write(hostVLANs.isEmpty ? nil : hostVLANs, tag: .hostVLANs)
+        writer.write(sharedAddresses.isEmpty ? nil : sharedAddresses, tag: .sharedAddresses)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -63,6 +82,9 @@ extension LabelUpdate: WireCodable {
         hosts = try reader.value()
         prefixes = try reader.value(PrefixLabels?.self)
         isLast = try reader.value()
+        segments = try reader.value([NetworkSegment: LabelSet].self, tag: .segmentLabels)
+        hostVLANs = try reader.value([IPAddress: NetworkSegment?].self, tag: .hostVLANs) ?? [:]
+        sharedAddresses = try reader.value([IPAddress: [VLANHost]?].self, tag: .sharedAddresses) ?? [:]
     }
 }
 

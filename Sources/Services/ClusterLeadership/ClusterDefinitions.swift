@@ -258,6 +258,9 @@ package actor ClusterDefinitions: DefinitionKeeper {
         if !allNodesSupport(LabelSelector.protocolVersion), set.only(.threshold).usesLabels(since: checked) {
             throw StoreError(.needsUpgrade, "a node runs an earlier release, which lacks labels in thresholds; upgrade it first")
         }
+        if !allNodesSupport(NetworkSegment.protocolVersion), set.labelsSegments(since: checked) {
+            throw StoreError(.needsUpgrade, "a node runs an earlier release, which lacks vlans and vnis in rules; upgrade it first")
+        }
         let addsAggregate = set.thresholds.changedKeys(since: checked.thresholds).contains { set.thresholds[$0]?.aggregation != nil }
         if addsAggregate, !allNodesSupport(ThresholdDefinition.Aggregation.protocolVersion) {
             throw StoreError(.needsUpgrade, "a node runs an earlier release, which lacks aggMode in thresholds; upgrade it first")

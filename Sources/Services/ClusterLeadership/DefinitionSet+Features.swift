@@ -17,4 +17,9 @@ extension DefinitionSet {
         }
         return nil
     }
+
+    /// Whether a new or changed label rule has VLANs or VNIs.
+    func labelsSegments(since old: DefinitionSet) -> Bool {
+        labelRules.changedKeys(since: old.labelRules).contains { labelRules[$0]?.segments.isEmpty == false }
+    }
 }

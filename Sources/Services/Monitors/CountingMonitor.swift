@@ -133,9 +133,13 @@ package actor CountingMonitor: PersistentService {
         schedule.periods = known.periods.filter { $0.interval.overlaps(interval) }.map {
             $0.withCurrentAddresses(identities)
         }
-        for window in CountingTimeline.windows(at: now).reversed() where !known.covers(window.clamped(to: interval)) {
-            let inference = try await inference(scope, window)
-            schedule.windows += inference.rules.periods.filter { $0.interval.overlaps(interval) }
+        let windows =
+            scope == .network
+            ? CountingTimeline.windows(at: now).reversed().map { CountingWindow(times: $0, evidence: $0) }
+            : CountingWindow.ofPart(during: interval, at: now)
+        for window in windows where !known.covers(window.times.clamped(to: interval)) {
+            let inference = try await inference(scope, window.evidence)
+            schedule.windows += window.applicable(inference.rules.periods).filter { $0.interval.overlaps(interval) }
             if inference.hasReleasedWorkers { inference.rules.roles?.update(&roles) }
         }
         return (schedule, roles)

@@ -67,4 +67,8 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case isForJob = 195
     case retentionStart = 196
     case reusesColumns = 210
+    case segmentLabels = 230
+    case hostVLANs = 231
+    case sharedAddresses = 232
+    case datedSegmentLabels = 233
 }

@@ -89,7 +89,8 @@ extension LabelTable {
         let all = devices.values
         let unknown = Set(names).filter { name in
             let isOfDevice = all.contains { $0.labels[name] != nil || $0.portSets.contains { $0[name] != nil } }
-            return !isOfDevice && !prefixes.all.contains { $0.labels[name] != nil }
+            let isOfSegment = segments.values.contains { $0[name] != nil }
+            return !isOfDevice && !isOfSegment && !prefixes.all.contains { $0.labels[name] != nil }
         }
         return unknown.ordered().map { "nothing has the label '\($0)'; see /labels/json" }
     }

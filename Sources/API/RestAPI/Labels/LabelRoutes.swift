@@ -17,8 +17,8 @@ package enum LabelRoutes {
         Route(
             .get, "/labels/json", needs: .read, group: DefinitionKind.label.group,
             summary: "List the labels and their values",
-            details: "Weir extension. Counts the `switches`, `ports` and `prefixes` that have each label and value. "
-                + "`ports` includes those that inherit it.",
+            details: "Weir extension. Counts the `switches`, `ports`, `prefixes` and `segments` (VLANs and VNIs) "
+                + "that have each label and value. `ports` includes those that inherit it.",
             queryParameters: [
                 Route.Parameter("name", "Only this label; may be repeated.", example: "tier"),
                 Route.Parameter("limit", "Maximum number of values per label (default 1000).", example: "10"), .label,
@@ -120,6 +120,7 @@ extension RuleOutcome {
     package var json: JSONValue {
         .members([
             "switches": .count(counts.switches), "ports": .count(counts.ports), "prefixes": .count(counts.prefixes),
+            "segments": counts.segments > 0 ? .count(counts.segments) : nil,
             "unknownSwitches": unknownSwitches > 0 ? .count(unknownSwitches) : nil,
             "error": error.map(JSONValue.string),
         ])
@@ -142,5 +143,6 @@ extension JSONWriter {
         member("switches", counts.switches)
         member("ports", counts.ports)
         member("prefixes", counts.prefixes)
+        if counts.segments > 0 { member("segments", counts.segments) }
     }
 }

@@ -1,4 +1,5 @@
-// Assigns labels to switches, ports or prefixes: `{"description":"^TRANSIT: (\\S+)","labels":{"provider":"$1"}}`.
+// Assigns labels to switches, ports, prefixes, VLANs or VNIs:
+// `{"description":"^TRANSIT: (\\S+)","labels":{"provider":"$1"}}`.
 
 package import Bytes
 internal import FlowLanguage
@@ -14,6 +15,7 @@ package struct LabelRule: DefinitionValue {
     let name: CapturingPattern?
     let description: CapturingPattern?
     package let prefixes: [AddressPrefix]
+    package let segments: [NetworkSegment]
 
     static let countMax = 10_000
     static let itemsMax = 200_000
@@ -23,17 +25,19 @@ package struct LabelRule: DefinitionValue {
     package static func == (a: LabelRule, b: LabelRule) -> Bool { a.json == b.json }
 
     var isForPorts: Bool { !ports.isEmpty || description != nil }
-    package var itemCount: Int { switches.texts.count + ports.texts.count + prefixes.count }
+    package var itemCount: Int { switches.texts.count + ports.texts.count + prefixes.count + segments.count }
 
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
         let members = try MemberReader(
             json, at: "", what: #"an object such as {"switches":["ams1-*"],"labels":{"site":"ams1"}}"#)
-        try members.rejectOthers(than: Self.conditions + ["prefixes", "labels", "state"])
+        try members.rejectOthers(than: Self.conditions + ["prefixes", "vlans", "vnis", "labels", "state"])
         switches = Wildcards(switches: try members.nameList("switches"))
         ports = try PortPatterns(members.nameList("ports"), requiresSwitch: false)
         name = try Self.pattern("name", in: members)
         description = try Self.pattern("description", in: members)
         prefixes = try Self.prefixes(in: members)
+        let segmentLists = [try SegmentList(.vlan, in: members), try SegmentList(.vni, in: members)]
+        segments = segmentLists.flatMap(\.segments)
         let groupCount = [name, description].reduce(0) { $0 + ($1?.groupCount ?? 0) }
         labels = try Self.labels(in: members, groupCount: groupCount)
 
@@ -44,9 +48,11 @@ package struct LabelRule: DefinitionValue {
             if let text = try members.text(member), !text.isEmpty { object.set(member, .string(text)) }
         }
         let hasCondition = Self.conditions.contains { object[$0] != nil }
-        guard hasCondition == prefixes.isEmpty else {
+        for list in segmentLists { list.add(to: &object) }
+        guard hasCondition == (prefixes.isEmpty && segments.isEmpty) else {
             throw DefinitionError(
-                .badValue, at: "", "expected either prefixes, or at least one of switches, name, ports and description")
+                .badValue, at: "",
+                "expected either prefixes, vlans and vnis, or at least one of switches, name, ports and description")
         }
         let ordered = labels.ordered { $0.key < $1.key }
         object.set("labels", .object(ordered.reduce(into: JSONObject()) { $0.set($1.key, .string($1.value)) }))
@@ -60,7 +66,7 @@ package struct LabelRule: DefinitionValue {
     }
 
     func listsSwitch(_ device: LabeledDevice) -> Bool {
-        prefixes.isEmpty && (switches.isEmpty || switches.matchesAny(of: device.spellings))
+        prefixes.isEmpty && segments.isEmpty && (switches.isEmpty || switches.matchesAny(of: device.spellings))
     }
 
     /// Whether its conditions on the switch hold.

@@ -96,10 +96,19 @@ package struct Labeler: Sendable {
         return all
     }
 
+    package var segments: [NetworkSegment: LabelSet] {
+        var all: [NetworkSegment: LabelSet] = [:]
+        for (_, rule) in rules {
+            for segment in rule.segments { all[segment, default: [:]].assign(rule.labels) }
+        }
+        return all
+    }
+
     /// Of each rule, before any device is counted.
     package var initialOutcomes: [String: RuleOutcome] {
         rules.reduce(into: [:]) { outcomes, rule in
-            outcomes[rule.key, default: RuleOutcome()].counts = LabelCounts(prefixes: rule.value.prefixes.count)
+            let counts = LabelCounts(prefixes: rule.value.prefixes.count, segments: rule.value.segments.count)
+            outcomes[rule.key, default: RuleOutcome()].counts = counts
         }
     }
 

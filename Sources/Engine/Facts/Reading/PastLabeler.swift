@@ -49,6 +49,17 @@ struct PastLabeler: Equatable, Sendable {
     /// An import precedes the rules of the same instant.
     private static func order(ofImportAt start: Int64?) -> Int64 { (start ?? 0) - 1 }
 
+    // MARK: VLANs and VNIs
+
+    var segmentAssignments: [NetworkSegment: Dated<Assignment?>] {
+        let sources = rules.filter { !$0.rule.segments.isEmpty }.map { dated -> ValueSource<NetworkSegment> in
+            let assigned = Dated(dated.isActive.map { $0 ? value(in: dated.rule.labels) : nil }, by: dated.name)
+            let values = Dictionary(dated.rule.segments.map { ($0, assigned) }) { first, _ in first }
+            return ValueSource(order: dated.order, fillsUntil: dated.fillsUntil, values: values)
+        }
+        return assignedValues(of: sources) { segment, assigned in assigned[segment] ?? Dated(nil) }
+    }
+
     // MARK: Devices and ports
 
     /// - Parameter current: supplies the labels whose inputs were never recorded, as for a switch that has been silent

@@ -57,9 +57,12 @@ package struct PastNetwork: Sendable {
             label.labeler.prefixes(imported: $0[.importedPrefixLabels])
         }
         let hasChanged = prefixes.values.contains { $0.changes.last?.time ?? 0 > interval.lowerBound }
+        let segments = label.labeler.segmentAssignments.mapValues { $0.map { $0?.value } }
+        let haveSegmentsChanged = segments.values.contains { $0.changes.last?.time ?? 0 > interval.lowerBound }
         return DatedLabel(
             devices: Dictionary(uniqueKeysWithValues: devices),
-            prefixes: hasChanged ? prefixes.mapValues { $0.clamped(to: interval) } : nil)
+            prefixes: hasChanged ? prefixes.mapValues { $0.clamped(to: interval) } : nil,
+            segments: haveSegmentsChanged ? segments.mapValues { $0.clamped(to: interval) } : nil)
     }
 
     package func ports(matching selector: LabelSelector) -> DatedPorts {

@@ -113,6 +113,7 @@ package struct RuleReview: Sendable {
             let labelers = (old: PastLabeler(label, rules: before), new: PastLabeler(label, rules: after))
             found.add(
                 label, labelers.old.assignments(toPrefixes: imported), labelers.new.assignments(toPrefixes: imported))
+            found.add(label, labelers.old.segmentAssignments, labelers.new.segmentAssignments)
             let scope = PastLabeler(label, rules: involved)
             for agent in log.devices.ordered() where hasTime() {
                 let device = DeviceHistory(agent, log[agent])
@@ -153,6 +154,14 @@ private struct Differences {
         for prefix in Set(old.keys).union(new.keys) where old[prefix] != new[prefix] {
             let values = (old: PastLabeler.value(of: prefix, in: old), new: PastLabeler.value(of: prefix, in: new))
             add(label, values.old, values.new, during: past) { _ in prefix.description }
+        }
+    }
+
+    mutating func add(
+        _ label: String, _ old: [NetworkSegment: Dated<Assignment?>], _ new: [NetworkSegment: Dated<Assignment?>]
+    ) {
+        for segment in Set(old.keys).union(new.keys).ordered() where old[segment] != new[segment] {
+            add(label, old[segment] ?? Dated(nil), new[segment] ?? Dated(nil), during: past) { _ in "\(segment)" }
         }
     }
 

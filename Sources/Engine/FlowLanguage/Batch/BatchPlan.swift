@@ -131,7 +131,7 @@ extension Column.Kind {
             switch op.code {
             case .key: .key(CommonKey(op, of: program))
             case .first where op.number != 0: .key(.byShape)
-            case .concatenation, .equal, .link, .interfaceName, .node, .host, .label: .key(.interpreted)
+            case .concatenation, .equal, .link, .interfaceName, .node, .host, .label, .vlanHost: .key(.interpreted)
             case .map, .prefix, .suffix, .first, .uri: .function(isCached: true)
             case .range: .range(least: op.number, most: op.secondNumber)
             case .mask, .bits, .country, .autonomousSystem, .oui, .dns: .function(isCached: false)

@@ -8,7 +8,7 @@ internal import SFlow
 /// The functions of the flow language.
 package enum KeyFunction: String, Sendable, CaseIterable {
     case group, map, country, asn, oui, host, dns, prefix, suffix, first, mask, bits, null, or, eq, range
-    case `if`, concat, uri, link, ifname, node, workload, usid, hostaddress, label
+    case `if`, concat, uri, link, ifname, node, workload, usid, hostaddress, label, vlanhost
 
     /// The syntax of the function, for messages.
     package var usage: String {
@@ -22,6 +22,7 @@ package enum KeyFunction: String, Sendable, CaseIterable {
         case .hostaddress: "hostaddress:key"
         case .label: "label:key:name"
         case .dns: "dns:key"
+        case .vlanhost: "vlanhost:key"
         case .prefix: "prefix:key:delimiter:count"
         case .suffix: "suffix:key:delimiter:count"
         case .first: "first:key:delimiter:word[:word…]"
@@ -49,6 +50,7 @@ package enum KeyFunction: String, Sendable, CaseIterable {
         case .country, .asn, .oui, .null, .workload: 1...2
         case .dns, .link, .ifname, .node, .hostaddress: 1...1
         case .prefix, .suffix: 3...3
+        case .vlanhost: 1...1
         case .range: 2...3
         case .usid: 1...3
         case .first, .concat: 3...FlowLimits.arguments
@@ -222,6 +224,11 @@ extension Compiler {
         case .or, .eq, .concat, .if, .null: return try compileCombination(function, arguments, reader)
         case .prefix, .suffix, .first, .uri: return try compileTextFunction(function, arguments, reader)
         case .mask, .bits, .range, .usid: return try compileNumberFunction(function, arguments, reader)
+        case .vlanhost:
+            let address = try key(arguments[0], reader)
+            let mac = try compileKey("macsource", at: arguments[0].position, reader)
+            let readings = address.readings.union([.text])
+            return append(Op(code: .vlanHost), [address.place, mac.place], form: nil, readings: readings)
         case .label: return try compileLabel(arguments, reader)
         case .hostaddress:
             let address = try key(arguments[0], reader)

@@ -1,6 +1,7 @@
 // Which nodes of a cluster can evaluate a definition. Earlier releases reject a function that they do not know, and
 // take an unknown key for a field of custom flows, so they would count nothing.
 
+internal import Labels
 internal import Packets
 
 extension FlowDefinition {
@@ -8,6 +9,7 @@ extension FlowDefinition {
     /// is invalid.
     package var protocolVersion: Int {
         guard let program = try? Compiler.compile(self, seed: 0) else { return 0 }
+        if program.ops.contains(where: \.readsSegments) { return NetworkSegment.protocolVersion }
         if program.ops.contains(where: { $0.occurrence >= TunnelOccurrence.tunnel }) { return PacketKey.tunnelsVersion }
         if program.usesHostAddresses || !program.labelNames.isEmpty { return 6 }
         let hasNewKey = program.ops.contains {

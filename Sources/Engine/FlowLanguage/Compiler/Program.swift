@@ -9,7 +9,7 @@ struct Op: BitwiseCopyable {
         case key, microSIDs
         case group, map, country, autonomousSystem, oui, host, dns
         case prefix, suffix, first, mask, bits, null, or, equal, range, conditional, concatenation, uri
-        case link, interfaceName, node, workload, hostAddress, label
+        case link, interfaceName, node, workload, hostAddress, label, vlanHost
     }
 
     var code: Code

@@ -30,6 +30,10 @@ extension CompiledFlow {
         case .null:
             let value = operand(0, of: op, facts, datagram, header, &scratch)
             return value.isNull ? scratch.text.appendLabel(program.literals[Int(op.table)]) : value
+        case .vlanHost:
+            let address = operand(0, of: op, facts, datagram, header, &scratch)
+            let mac = operand(1, of: op, facts, datagram, header, &scratch)
+            return vlanHost(address, mac: mac, facts, &scratch.text)
         case .label:
             let subject = operand(0, of: op, facts, datagram, header, &scratch)
             return label(op, of: subject, facts, &scratch.text)

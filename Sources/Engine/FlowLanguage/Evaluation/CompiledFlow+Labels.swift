@@ -5,7 +5,7 @@ internal import Labels
 
 /// What the operand of `label:` identifies. It is the mode of the instruction.
 enum LabelSubject: UInt8 {
-    case address, agent, port
+    case address, agent, port, vlan, vni
 
     /// - Parameter operand: all of its instructions.
     init(operand: ArraySlice<Op>) {
@@ -14,6 +14,9 @@ enum LabelSubject: UInt8 {
             switch op.origin {
             case .sample(.inputIfIndex), .sample(.outputIfIndex), .sample(.dataSource): self = .port
             case .sample(.agent) where operand.count == 1: self = .agent
+            case .link(.vlan): self = .vlan
+            case .record(let field) where field.shape == .vlan: self = .vlan
+            case .overlay(.vxlanVNI), .overlay(.geneveVNI): self = .vni
             default: break
             }
         }
@@ -21,6 +24,18 @@ enum LabelSubject: UInt8 {
 }
 
 extension Op {
+    var readsSegments: Bool { code == .vlanHost || labeledSegment != nil }
+
+    /// nil unless it is the label of a VLAN or a VNI.
+    fileprivate var labeledSegment: NetworkSegment.Kind? {
+        guard code == .label else { return nil }
+        return switch LabelSubject(rawValue: mode) {
+        case .vlan: .vlan
+        case .vni: .vni
+        default: nil
+        }
+    }
+
     var isSwitchLabel: Bool { isPortLabel || code == .label && mode == LabelSubject.agent.rawValue }
     var isPortLabel: Bool { code == .label && mode == LabelSubject.port.rawValue }
 }
@@ -30,8 +45,17 @@ extension Program {
 }
 
 extension CompiledFlow {
-    /// Whether a key, a value or the filter uses `label:`.
-    package var usesLabels: Bool { !program.labelNames.isEmpty }
+    /// Whether a key, a value or the filter reads the table of labels.
+    package var usesLabels: Bool { program.ops.contains { $0.code == .label || $0.code == .vlanHost } }
+
+    /// The address, with the VLAN of the sending host if hosts in several VLANs use it.
+    func vlanHost(_ value: Value, mac: Value, _ facts: SampleFacts, _ text: inout FixedBytes) -> Value {
+        guard let address = value.address, let sharing = facts.workloads?.labels.sharedAddresses[address] else {
+            return value
+        }
+        guard mac.kind == .mac, let host = sharing.first(where: { $0.mac.bits == mac.low }) else { return value }
+        return text.appendText(QualifiedAddress(address, in: host.vlan).description)
+    }
 
     func label(_ op: Op, of value: Value, _ facts: SampleFacts, _ text: inout FixedBytes) -> Value {
         guard let tables = facts.workloads, !value.isNull else { return .null }
@@ -47,6 +71,9 @@ extension CompiledFlow {
                 }
         } else if op.isPortLabel, let ifIndex = value.integer(text).flatMap({ UInt32(exactly: $0) }) {
             found = label(name, ofPort: ifIndex, facts, tables)
+        } else if let kind = op.labeledSegment, let id = value.integer(text), let segment = NetworkSegment(kind, id) {
+            let past = tables.past?.label(name, of: segment, current: tables.labels)
+            found = if let past { tables.read(past, at: facts.arrival) } else { tables.labels.segments[segment]?[name] }
         }
         guard let found else { return .null }
         return text.appendText(found)

@@ -58,7 +58,7 @@ package struct FlowTerm: Sendable {
 
     private mutating func noteTables(of op: Op) {
         switch op.code {
-        case .label: readsLabels = true
+        case .label, .vlanHost: readsLabels = true
         case .key, .prefix, .suffix, .mask, .bits, .null, .or, .equal, .range, .conditional, .concatenation: break
         default: readsOtherTables = true
         }

@@ -41,9 +41,15 @@ package struct DatedLabel: Hashable, Sendable {
     package let devices: [IPAddress: PortTimelines<String?>]
     /// By length and address; nil if no prefix has changed.
     private let prefixes: [Int: [IPAddress: Dated<String?>]]?
+    /// nil if no VLAN or VNI has changed.
+    fileprivate let segments: [NetworkSegment: Dated<String?>]?
 
-    package init(devices: [IPAddress: PortTimelines<String?>], prefixes: [AddressPrefix: Dated<String?>]?) {
+    package init(
+        devices: [IPAddress: PortTimelines<String?>], prefixes: [AddressPrefix: Dated<String?>]?,
+        segments: [NetworkSegment: Dated<String?>]? = nil
+    ) {
         self.devices = devices
+        self.segments = segments
         self.prefixes = prefixes?.reduce(into: [:]) { $0[$1.key.length, default: [:]][$1.key.address] = $1.value }
     }
 
@@ -62,7 +68,8 @@ package struct DatedLabel: Hashable, Sendable {
 
     fileprivate var changeTimes: [Int64] {
         let ofPrefixes = (prefixes ?? [:]).values.flatMap(\.values).flatMap(\.changes).map(\.time)
-        return devices.values.flatMap(\.changeTimes) + ofPrefixes
+        let ofSegments = (segments ?? [:]).values.flatMap(\.changes).map(\.time)
+        return devices.values.flatMap(\.changeTimes) + ofPrefixes + ofSegments
     }
 }
 
@@ -70,10 +77,17 @@ extension PastFacts {
     /// The dated form of `LabelTable.label(_:ofAddress:)`; nil if the label is not among these facts.
     package func label(_ name: String, ofAddress address: IPAddress, current: LabelTable) -> Dated<String?>? {
         guard let label = labels[name] else { return nil }
+        guard !current.isAmbiguous(name, at: address) else { return label.devices[address]?.device ?? Dated(nil) }
         let ofPort = accessPorts[address]?.flatMap(label.value) ?? label.value(ofPort: current.hosts[address])
-        let own = label.devices[address]?.device.inheriting(ofPort) ?? ofPort
+        var own = label.devices[address]?.device.inheriting(ofPort) ?? ofPort
+        if let vlan = current.hostVLANs[address] { own = own.inheriting(self.label(name, of: vlan, current: current)) }
         if own.isConstant, own.first != nil { return own }
         return own.inheriting(label.value(ofPrefixWith: address) ?? Dated(current.prefixes.label(name, of: address)))
+    }
+
+    package func label(_ name: String, of segment: NetworkSegment, current: LabelTable) -> Dated<String?> {
+        guard let dated = labels[name]?.segments else { return Dated(current.segments[segment]?[name]) }
+        return dated[segment] ?? Dated(nil)
     }
 }
 
@@ -97,10 +111,12 @@ extension DatedLabel: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(devices)
         writer.write(prefixes)
+        writer.write(segments, tag: .datedSegmentLabels)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         devices = try reader.value()
         prefixes = try reader.value([Int: [IPAddress: Dated<String?>]]?.self)
+        segments = try reader.value([NetworkSegment: Dated<String?>].self, tag: .datedSegmentLabels)
     }
 }

@@ -166,6 +166,7 @@ package actor LabelMonitor: PersistentService {
             await fabric.follow(recorded: recorded)
         }
         let polled = await polledNames()
+        followRules()
         var search = accessPorts
         if !fabric.isCatchingUp, !fabric.yieldsToIngest {
             await search.advance(in: hosts, fabric.report.survey)
@@ -178,7 +179,10 @@ package actor LabelMonitor: PersistentService {
         guard persistence.term == term else { return }
         accessPorts = search
         tracker.table.hosts = search.ports
-        if tracker.follow(queries.definitions().labelRules, imported) { nextWrite = .zero }
+        tracker.table.hostVLANs = search.hostVLANs
+        tracker.table.sharedAddresses = search.sharedAddresses
+        // The rules may have changed during the search.
+        followRules()
         tracker.record(in: facts)
         let now = queries.now.nanoseconds
         facts.record { recorder in
@@ -200,6 +204,12 @@ package actor LabelMonitor: PersistentService {
             Snapshot(
                 table: tracker.table, isCurrent: isCurrent, isProvisional: isProvisional,
                 factGeneration: tracker.factGeneration))
+    }
+
+    private func followRules() {
+        guard tracker.follow(queries.definitions().labelRules, imported) else { return }
+        nextWrite = .zero
+        accessPorts.follow(labeledVLANs: Set(tracker.table.segments.keys.filter { $0.kind == .vlan }))
     }
 
     private func publish(_ snapshot: Snapshot) async {

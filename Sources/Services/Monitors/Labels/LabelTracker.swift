@@ -90,6 +90,7 @@ struct LabelTracker {
         var prefixes = labeler.prefixes
         if newImport == nil { prefixes.merge(retention.retained(of: table.prefixes)) { $0.inheriting($1) } }
         table.prefixes = PrefixLabels(prefixes.filter { !$0.value.isEmpty })
+        table.segments = labeler.segments
         records = [:]
         settled = []
         pending = []

@@ -20,7 +20,8 @@ package struct TrafficResult: Sendable {
 
 extension TrafficService {
     package func flows(_ query: HistoryFlowsQuery) async throws -> TrafficResult {
-        try await flows(query, variants: { [$0] })[0]
+        let separates = await separatesSharedAddresses
+        return try await flows(query, variants: { [separates ? $0.separatingSharedAddresses : $0] })[0]
     }
 
     /// The samples behind a query, and their total, which states in advance what they lack.

@@ -4,13 +4,18 @@ internal import Bytes
 package import FabricHealth
 internal import FlowLanguage
 internal import HostLocation
+package import Labels
 package import Monitors
 
 package struct PathEnd: Sendable {
     package let name: String?
     /// Addresses or prefixes; none for any.
     package let addresses: [String]
-    fileprivate var locations: [HostAttachment] = []
+    /// Selects one of the tenants that use the address.
+    package var segment: NetworkSegment?
+    var locations: [HostAttachment] = []
+    /// Rejects the packets that other tenants send from the same address.
+    var tenantFilter: String?
     /// Says which addresses were not located.
     fileprivate var unchecked: [String] = []
 
@@ -19,12 +24,12 @@ package struct PathEnd: Sendable {
         self.addresses = addresses
     }
 
-    fileprivate func filter(as end: PacketEnd) -> String? { addresses.isEmpty ? nil : end.condition(addresses) }
+    func filter(as end: PacketEnd) -> String? { addresses.isEmpty ? nil : end.condition(addresses) }
 }
 
 package struct PathCheck {
     package struct Outcome {
-        package let verdict: PathVerdict
+        package internal(set) var verdict: PathVerdict
         package let path: FlowPath
         package let filter: String
     }
@@ -34,12 +39,14 @@ package struct PathCheck {
         let condition: String?
 
         var filter: String {
-            [from.filter(as: .source), to.filter(as: .destination), condition.map { "(\($0))" }].compactMap(\.self)
-                .joined(separator: "&")
+            [from.filter(as: .source), to.filter(as: .destination), from.tenantFilter, condition.map { "(\($0))" }]
+                .compactMap(\.self).joined(separator: "&")
         }
     }
 
     package var traffic: RecordedTraffic
+    /// The source and the destination of each tenant, if several use the addresses of the last run.
+    package internal(set) var tenants: [(source: String, destination: String)] = []
     private let ports: PortCheck
     private let directory: HostMonitor
 
@@ -53,7 +60,7 @@ package struct PathCheck {
     }
 
     private var service: TrafficService { ports.service }
-    private var survey: FabricSurvey { ports.survey }
+    var survey: FabricSurvey { ports.survey }
     private var interval: Range<Int64> { traffic.interval }
 
     package mutating func run(from source: PathEnd, to destination: PathEnd, filter: String?) async throws -> (
@@ -63,7 +70,13 @@ package struct PathCheck {
         if let given = filter {
             filter = await service.pathFilter(given, from: source.addresses, to: destination.addresses)
         }
-        let there = Direction(from: try await located(source), to: try await located(destination), condition: filter)
+        return try await checkOneTenant(from: try await located(source), to: try await located(destination), filter)
+    }
+
+    mutating func checkBothDirections(from source: PathEnd, to destination: PathEnd, _ filter: String?) async throws
+        -> (forward: Outcome, reverse: Outcome)
+    {
+        let there = Direction(from: source, to: destination, condition: filter)
         let back = Direction(from: there.to, to: there.from, condition: filter.map(FilterText.mirrored))
         try await traffic.scanPaths(filters: [there.filter, back.filter])
         let forward = try await check(there)

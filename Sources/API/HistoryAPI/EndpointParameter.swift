@@ -1,0 +1,33 @@
+// The parameter `endpoint`, with which a label selector means the traffic from or to what it matches.
+
+internal import Definitions
+internal import HTTPRouter
+internal import Labels
+internal import RestAPI
+
+extension Route.Parameter {
+    static let endpoint = Route.Parameter(
+        "endpoint",
+        "`source`, `destination` or `either`: the label selector chooses the traffic from or to its hosts, ports, "
+            + "prefixes, VLANs and VNIs, instead of the ports that sample it.",
+        example: "either")
+}
+
+extension APIContext {
+    /// The filter that replaces the selector; nil without the parameter or without a selector.
+    func endpointFilter(of request: RouteRequest) async throws -> String? {
+        guard let text = request.text(Route.Parameter.endpoint.name) else { return nil }
+        guard let endpoint = EndpointFilter.Endpoint(rawValue: text) else {
+            throw HTTPProblem.badRequest("endpoint=\(text): expected source, destination or either")
+        }
+        let selector = try request.labelSelector()
+        guard !selector.isEmpty else { return nil }
+        let table = try await labelTable(for: request)
+        let translation = EndpointFilter(selector, in: table)
+        for warning in table.warnings(aboutLabels: selector.conditions.map(\.name)) { request.warnings.add(warning) }
+        if endpoint != .source, translation.hasAmbiguousAddresses {
+            request.warnings.add("hosts in several VLANs share addresses, so traffic to them may be missing")
+        }
+        return translation.filter(for: endpoint)
+    }
+}

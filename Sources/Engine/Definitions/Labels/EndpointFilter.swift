@@ -1,0 +1,115 @@
+// The traffic from or to what a selector matches, as a filter of the flow language. A selector itself chooses the ports
+// that sample packets, which on ingress is only what the selection sends.
+
+internal import Bytes
+internal import FlowLanguage
+package import Labels
+
+package struct EndpointFilter {
+    package enum Endpoint: String, CaseIterable, Sendable { case source, destination, either }
+
+    /// The kinds of objects that have a label.
+    private struct Carriers {
+        var hasSwitches = false, hasPortsOrPrefixes = false
+        var segments: Set<NetworkSegment.Kind> = []
+
+        var areOnlyVNIs: Bool { segments == [.vni] && !hasSwitches && !hasPortsOrPrefixes }
+    }
+
+    private let selector: LabelSelector
+    private let table: LabelTable
+    private var carriers: [String: Carriers] = [:]
+
+    /// Keeps the filter well below its size limit.
+    private static let sharedAddressesMax = 500
+
+    package init(_ selector: LabelSelector, in table: LabelTable) {
+        self.selector = selector
+        self.table = table
+        let devices = table.devices.values
+        for name in selector.conditions.map(\.name) {
+            let hasPorts = devices.contains { $0.portSets.contains { $0[name] != nil } }
+            carriers[name] = Carriers(
+                hasSwitches: devices.contains { $0.labels[name] != nil },
+                hasPortsOrPrefixes: hasPorts || table.prefixes.all.contains { $0.labels[name] != nil },
+                segments: Set(table.segments.lazy.filter { $0.value[name] != nil }.map(\.key.kind)))
+        }
+    }
+
+    package func filter(for endpoint: Endpoint) -> String {
+        let from = condition(at: .source)
+        var to = condition(at: .destination)
+        // No label identifies such a destination, but tenants do not reach each other's private addresses.
+        let shared = sharedAddressesInSelectedVLANs.prefix(Self.sharedAddressesMax).map(\.description)
+        if !shared.isEmpty { to = "(\(to)|\(from)&\(PacketEnd.destination.condition(shared)))" }
+        return switch endpoint {
+        case .source: from
+        case .destination: to
+        case .either: from == to ? from : "(\(from)|\(to))"
+        }
+    }
+
+    /// Whether the selector's labels differ between hosts that share an address.
+    package var hasAmbiguousAddresses: Bool {
+        table.sharedAddresses.keys.contains { address in
+            selector.conditions.contains { table.isAmbiguous($0.name, at: address) }
+        }
+    }
+
+    private var sharedAddressesInSelectedVLANs: [IPAddress] {
+        guard carriers.values.contains(where: { $0.segments.contains(.vlan) }) else { return [] }
+        let selected = table.sharedAddresses.filter { _, hosts in
+            hosts.contains { host in
+                let ofPort = table.labels(of: host.port.agent, port: host.port.ifIndex)
+                return selector.matches(ofPort, inheriting: table.segments[host.vlan] ?? [:])
+            }
+        }
+        return selected.map(\.key).ordered()
+    }
+
+    private func condition(at end: PacketEnd) -> String {
+        let conditions = selector.conditions.map { Self.comparison(of: key(of: $0.name, at: end), with: $0.values) }
+        return "(\(conditions.joined(separator: "&")))"
+    }
+
+    /// The key for the label of one end of a packet.
+    private func key(of name: String, at end: PacketEnd) -> String {
+        func label(_ key: String) -> String { "[label:[\(key)]:\(name)]" }
+        let carriers = carriers[name] ?? Carriers()
+        let vni = PacketKey.vni.required(readsTunnels: true)
+        // Without a default, the packets count at the first port that has their tunnel.
+        guard !carriers.areOnlyVNIs else { return "label:[\(vni)]:\(name)" }
+
+        let addresses = [false, true].map { label(end.key.required(readsTunnels: $0)) }
+        let port = end == .source ? "inputifindex" : "outputifindex"
+        // The uplinks of a switch inherit its labels, but what is behind them does not.
+        let hostPort = "[if:[label:\(port):\(ModelLabel.kind.rawValue)]:host:\(label(port)):\(addresses[0])]"
+        let ofPort = carriers.hasSwitches ? hostPort : label(port)
+        let vlanKey = end == .source ? "or:vlan:vlansource" : "vlandestination"
+        let ofVLAN = carriers.segments.contains(.vlan) ? [label(vlanKey)] : []
+        let ofVNI = carriers.segments.contains(.vni) ? [label(vni)] : []
+        // A packet counts where it enters, which shows the port and the VLAN of its source, but rarely its destination's.
+        let keys = end == .source ? [ofPort] + ofVLAN + addresses : addresses + [ofPort] + ofVLAN
+        return "null:[or:\((keys + ofVNI).joined(separator: ":"))]:\(PacketKey.absent)"
+    }
+
+    private static func comparison(of key: String, with values: Wildcards) -> String {
+        let alternatives = values.texts.map { text in
+            if text.isEmpty { return "\(key)=null,\(PacketKey.absent)" }
+            guard text.utf8.contains(UInt8(ascii: "*")) else { return "\(key)='\(escaped(text))'" }
+            let literals = text.unicodeScalars.split(separator: "*", omittingEmptySubsequences: false)
+            let pattern = literals.map { escaped(String($0)) }.joined(separator: ".*")
+            return "\(key)~'\(pattern)'&\(key)!=\(PacketKey.absent)"
+        }
+        return "(\(alternatives.joined(separator: "|")))"
+    }
+
+    /// A backslash protects punctuation both in a value and in a regular expression.
+    private static func escaped(_ text: String) -> String {
+        text.unicodeScalars.reduce(into: "") { escaped, scalar in
+            let isWordCharacter = scalar.properties.isAlphabetic || ("0"..."9").contains(scalar) || scalar == "_"
+            if scalar.isASCII, !isWordCharacter { escaped += "\\" }
+            escaped.unicodeScalars.append(scalar)
+        }
+    }
+}

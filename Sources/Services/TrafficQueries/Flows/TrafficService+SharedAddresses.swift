@@ -1,0 +1,31 @@
+// Keeps the hosts of different tenants apart in the results of queries.
+
+internal import Bytes
+internal import FlowLanguage
+internal import History
+internal import Labels
+internal import Monitors
+
+extension TrafficService {
+    /// Separating hosts reads a further column, so networks without shared addresses are spared it.
+    var separatesSharedAddresses: Bool {
+        get async {
+            guard labels?.latest?.table.sharedAddresses.isEmpty == false else { return false }
+            return await history.allNodesSupport(NetworkSegment.protocolVersion)
+        }
+    }
+}
+
+extension HistoryFlowsQuery {
+    /// The keys that stand for the sending host. A sample does not show which host receives it.
+    private static let sendingHostKeys: Set = ["source", "source.inner", "hostsource"]
+
+    /// The query with a row for each host that shares its address with one in another VLAN.
+    var separatingSharedAddresses: HistoryFlowsQuery {
+        var query = self
+        query.definition.keys = definition.keys.map {
+            Self.sendingHostKeys.contains($0) ? "hostaddress:[vlanhost:\($0)]" : $0
+        }
+        return query
+    }
+}
