@@ -1,6 +1,6 @@
 // The tenants that use the addresses of a path, and the filter that selects the packets of one of them.
 
-package import Bytes
+internal import Bytes
 package import FlowLanguage
 package import HostLocation
 package import Labels

@@ -2,7 +2,7 @@
 // Switches, ports, hosts and values of flow keys, each by its name and as a link to its page.
 
 import { name } from '../dom.js';
-import { addressText, isIP, isIPv6, isMAC, macDigits, macText } from '../data/addresses.js';
+import { addressText, isIP, isIPv6, isMAC, macDigits, macText, withoutSegment } from '../data/addresses.js';
 import { namesOf } from '../data/hosts.js';
 import { hostName, portName } from '../data/names.js';
 import { protocols, services } from '../data/services.js';
@@ -55,7 +55,7 @@ export function hostNote(address, others = []) {
 /** @param {string} address an IP or MAC address; other text is shown without a link @param {string[]} [others] */
 export function hostLink(address, others) {
   if (isMAC(address)) return link(macText(macDigits(address)), hostURL(address));
-  return isIP(address)
+  return isIP(withoutSegment(address))
     ? element('span', {}, link(addressText(address), hostURL(address)), hostNote(address, others))
     : name(address);
 }

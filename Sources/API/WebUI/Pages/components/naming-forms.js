@@ -10,7 +10,7 @@ import { badge, byId, formById, link } from './elements.js';
 
 /** @typedef {import('./definition-editor.js').Body} Body */
 
-const lists = ['switches', 'ports', 'prefixes'];
+const lists = ['switches', 'ports', 'prefixes', 'vlans', 'vnis'];
 
 /** @param {Body} rule */
 const conditionText = (rule) =>
@@ -23,7 +23,7 @@ const conditionText = (rule) =>
 function matchesOf({ state }) {
   if (!state) return ['unknown', ''];
   if (state.error) return [state.error, 'bad'];
-  const nouns = Object.entries({ switches: 'switch', ports: 'port', prefixes: 'prefix' });
+  const nouns = Object.entries({ switches: 'switch', ports: 'port', prefixes: 'prefix', segments: 'segment' });
   const parts = nouns.flatMap(([plural, noun]) => state[plural] > 0 ? counted(state[plural], noun, plural) : []);
   if (state.unknownSwitches) {
     return [listText([...parts, `unknown at ${counted(state.unknownSwitches, 'switch', 'switches')}`]), ''];

@@ -3,7 +3,7 @@
 
 import { name } from '../dom.js';
 import { count, counted, natural } from '../format.js';
-import { labelsInUse } from '../data/label-values.js';
+import { isSelectable, labelsInUse } from '../data/label-values.js';
 import { hasScope, isScopedPage, labelPrefix, rescopedURL, scope } from '../data/scope.js';
 import { button, element, muted, notice, render } from './elements.js';
 
@@ -20,13 +20,15 @@ function choices(label, text) {
   const parameter = labelPrefix + label.name, selected = scope[parameter] ?? [];
   const matching = label.values.filter(({ value }) => `${label.name}=${value}`.toLowerCase().includes(text))
     .sort((a, b) => natural.compare(a.value, b.value));
-  const buttons = matching.slice(0, shownMax).map(({ value, switches, ports }) => {
+  const buttons = matching.slice(0, shownMax).map(({ value, switches, ports, segments }) => {
     const isSelected = selected.includes(value);
     const toggled = isSelected ? selected.filter((other) => other !== value) : [...selected, value];
     return button(name(value), () => select(parameter, toggled), {
       class: 'small',
       'aria-pressed': String(isSelected),
-      title: switches > 0 ? counted(switches, 'switch', 'switches') : counted(ports, 'port'),
+      title: switches > 0
+        ? counted(switches, 'switch', 'switches')
+        : counted(segments ?? ports, segments ? 'segment' : 'port'),
     });
   });
   const omitted = (text ? matching.length : label.valueCount) - buttons.length;
@@ -64,7 +66,7 @@ async function editScope() {
   document.body.append(dialog);
   dialog.showModal();
   try {
-    const labels = (await labelsInUse({ limit: loadedMax })).filter((label) => label.switches + label.ports > 0);
+    const labels = (await labelsInUse({ limit: loadedMax })).filter(isSelectable);
     const show = () => {
       const entries = labels.flatMap((label) => choices(label, field.value.trim().toLowerCase()));
       const hint = notice('No listed label matches.', 'Enter name=value, or define labels in Settings.');

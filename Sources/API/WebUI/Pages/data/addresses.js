@@ -15,6 +15,9 @@ export const isIPv6 = (text) =>
 /** @param {string} text */
 export const isIP = (text) => isIPv4(text) || isIPv6(text);
 
+/** The address of `10.1.1.1@vlan10`, which is one tenant's host. @param {string} text */
+export const withoutSegment = (text) => text.replace(/@(vlan|vni)\d+$/, '');
+
 /** @param {string} text */
 export const isPrefix = (text) => /\/\d{1,3}$/.test(text) && isIP(text.slice(0, text.lastIndexOf('/')));
 

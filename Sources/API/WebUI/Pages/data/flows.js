@@ -124,12 +124,13 @@ function fewSteps() {
   return timeRange.isLive && typeof from === 'number' ? { step, from: from - from % step } : { step };
 }
 
-/** @param {FlowQuery} query @returns {[string, import('./api.js').Parameters]} */
+/** @param {FlowQuery & {endpoint?: string}} query @returns {[string, import('./api.js').Parameters]} */
 const request = (query) => [`flows/${segment(query.agents ?? 'ALL')}`, {
   ...definitionOf(query),
   ...labelsOf(query),
   aggMode: modeOf(query),
   n: query.count ?? 30,
+  endpoint: query.endpoint,
   ...(query.hasFewSteps && fewSteps()),
   ...(timeRange.length >= summarizedLengthMin && { step: '' }),
   // A live range is somewhat longer than its length.

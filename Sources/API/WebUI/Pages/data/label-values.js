@@ -3,8 +3,11 @@
 
 import { getUnscoped, unlessMissing } from './api.js';
 
-/** @typedef {{switches: number, ports: number, prefixes: number}} Counts */
+/** @typedef {{switches: number, ports: number, prefixes: number, segments?: number}} Counts */
 /** @typedef {Counts & {name: string, valueCount: number, values: (Counts & {value: string})[]}} Label */
+
+/** @param {Counts} counts */
+export const isSelectable = ({ switches, ports, segments = 0 }) => switches + ports + segments > 0;
 
 /** From the largest unit to the smallest. */
 export const locationLabels = ['site', 'pod', 'rack'];

@@ -19,6 +19,8 @@ export const scope = Object.fromEntries(
 
 export const isScopedPage = scopedPages.test(location.pathname);
 export const hasScope = Object.keys(scope).length > 0;
+/** Flows are those from or to the scope, unless it selects by the role in their path. */
+export const isEndpointScope = hasScope && !scope['label.tier'] && !scope['label.kind'];
 
 /** @param {object} members @returns {Scope} */
 export const labelsOf = (members) =>
@@ -35,7 +37,8 @@ export function withScope(url, selector = scope) {
 /** Limits a request to the scope, unless it looks up certain switches or ports. @param {string} path */
 export function scopedRequest(path) {
   const takesScope = routesOfAgents.test(path) || routesOfLists.test(path) && !/[?&](agent|port)=/.test(path);
-  return isScopedPage && takesScope ? withScope(path) : path;
+  const isEndToEnd = isEndpointScope && /^history\/(flows|compare)/.test(path);
+  return isScopedPage && takesScope ? withScope(path, isEndToEnd ? { ...scope, endpoint: ['either'] } : scope) : path;
 }
 
 /** For a link that passes on the query of this page, which may not have had the scope. @param {string} href */

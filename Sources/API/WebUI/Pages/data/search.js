@@ -4,13 +4,13 @@
 
 import { dateTime, natural } from '../format.js';
 import { segment } from '../server.js';
-import { addressText, isIP, isMAC, isPrefix } from './addresses.js';
+import { addressText, isIP, isMAC, isPrefix, withoutSegment } from './addresses.js';
 import { getUnscoped } from './api.js';
 import { narrowed } from './flow-language.js';
 import { addressesNamed, findHosts } from './hosts.js';
 import { findJobs } from './jobs.js';
-import { labelsInUse } from './label-values.js';
-import { hostName, loadHostNames } from './names.js';
+import { isSelectable, labelsInUse } from './label-values.js';
+import { hostName, loadHostNames, lookUp } from './names.js';
 import { labelPrefix } from './scope.js';
 import { portNumber } from './services.js';
 import { around, range } from './time-range.js';
@@ -105,9 +105,8 @@ async function matchingPorts(selector, text, signal) {
 async function matchingLabels(text, signal) {
   const [, name, value = text] = text.match(/^(?:label\.)?(\w+)=(.*)$/) ?? [];
   const labels = await labelsInUse({ name, search: value.slice(0, 60), limit: resultsMax }, signal);
-  // A scope selects switches and ports, and no prefixes.
   return labels.flatMap((label) =>
-    label.values.filter((one) => one.switches + one.ports > 0).map((one) => ({
+    label.values.filter(isSelectable).map((one) => ({
       kind: 'Label',
       text: one.value,
       detail: label.name,
@@ -116,12 +115,27 @@ async function matchingLabels(text, signal) {
   );
 }
 
+/**
+ * The hosts that use one address in different VLANs.
+ * @param {string} address @param {AbortSignal} signal @returns {Promise<Result[]>}
+ */
+async function sharingHosts(address, signal) {
+  /** @type {string[]} */
+  const shared = (await lookUp('fabric/names/json', { address }, signal))?.shared ?? [];
+  return shared.slice(0, resultsMax).map((one) => ({
+    kind: 'Host',
+    text: address,
+    detail: one.replace(/.*@vlan/, 'VLAN '),
+    url: hostURL(one),
+  }));
+}
+
 /** The best result first. @param {string} text @param {AbortSignal} signal @returns {Promise<Result[]>} */
 export async function search(text, signal) {
   const words = text.split(/\s*(?:->|→|>|,)\s*|\s+(?:to\s+)?/).filter(Boolean), [first, second] = words;
   if (words.length === 0) return [];
   const isEnd = async (/** @type {string} */ word) =>
-    isIP(word) || isPrefix(word) || (await addressesNamed(word, signal)).length > 0;
+    isIP(withoutSegment(word)) || isPrefix(word) || (await addressesNamed(word, signal)).length > 0;
   if (words.length === 2 && await isEnd(second) && await isEnd(first)) {
     return [{ kind: 'Path', text: `${first} → ${second}`, url: pathURL(first, second) }];
   }
@@ -131,6 +145,7 @@ export async function search(text, signal) {
   if (selected.length > 0) return [...selected, flows];
   if (isPrefix(text) || filterSyntax.test(text)) return [flows];
   if (isMAC(text)) return [host, flows];
+  if (!isIP(text) && isIP(withoutSegment(text))) return [host];
   const named = await matchingAgents(text, signal);
   const jobs = (await findJobs(text, signal)).slice(0, jobsMax).map(({ id, status }) => ({
     kind: 'Job',
@@ -144,7 +159,8 @@ export async function search(text, signal) {
       kind: agent.isSwitch ? 'Switch' : 'Agent',
       url: switchURL(agent.address),
     }));
-    return named[0]?.isSwitch ? [...exported, host, flows] : [host, flows, ...exported, ...jobs];
+    const sharing = await sharingHosts(text, signal), hosts = sharing.length > 0 ? sharing : [host];
+    return named[0]?.isSwitch ? [...exported, host, flows] : [...hosts, flows, ...exported, ...jobs];
   }
   const [, device, port] = text.match(/^([^\s:]+)[\s:]+(.+)$/) ?? [],
     owner = device ? (await matchingAgents(device, signal))[0] : undefined;

@@ -11,6 +11,7 @@ import { explorerState, narrowed, shortKeys, splitKeys } from '../data/flow-lang
 import { definitionOf, flowsPath, isWholeHostKey, topFlows } from '../data/flows.js';
 import { hostOf } from '../data/hosts.js';
 import { loadNames } from '../data/names.js';
+import { isEndpointScope } from '../data/scope.js';
 import { pageURL } from '../data/urls.js';
 import { button, byId, element, formById, notice, render } from '../components/elements.js';
 import { FlowPanel } from '../components/flow-panel.js';
@@ -20,7 +21,7 @@ import { drawSankey } from '../components/sankey.js';
 import { offerDefinition } from '../components/saved-views.js';
 
 /** With a `name` and no `keys`, the page shows that definition. Without a `mode`, the query decides. */
-const defaults = { keys: '', unit: 'bits', filter: '', agents: 'ALL', mode: '', dropped: '', name: '', view: 'chart' };
+const defaults = { keys: '', unit: 'bits', filter: '', agents: 'ALL', mode: '', dropped: '', name: '', view: 'chart', endpoint: '' };
 /** @typedef {typeof defaults} State */
 
 /** @type {Record<string, Partial<State>>} */
@@ -80,6 +81,7 @@ function showForm() {
   for (const name of /** @type {const} */ (['keys', 'unit', 'filter', 'agents', 'mode'])) {
     fields[name].value = state[name];
   }
+  fields.endpoint.value = state.endpoint;
   fields.dropped.checked = Boolean(state.dropped);
   render(
     byId('presets'),
@@ -111,6 +113,8 @@ form.addEventListener('submit', (event) => {
   go({ keys, unit, filter, agents: agents || 'ALL', mode, dropped: fields.dropped.checked ? 'true' : '' });
 });
 for (const name of ['unit', 'mode', 'dropped']) fields[name].addEventListener('change', () => form.requestSubmit());
+fields.endpoint.addEventListener('change', () => go({ endpoint: fields.endpoint.value }));
+fields.endpoint.parentElement?.toggleAttribute('hidden', !isEndpointScope);
 for (const name of ['keys', 'filter']) {
   complete(
     fields[name],
@@ -128,6 +132,7 @@ const currentQuery = () => ({
   mode: state.mode,
   dropped: Boolean(state.dropped),
   count: 100,
+  endpoint: isEndpointScope ? state.endpoint : '',
 });
 
 function noFlows() {
@@ -159,17 +164,24 @@ function noFlows() {
   );
 }
 
+/** A host that shares its address is selected by its VLAN. @param {string} key @param {string} value */
+function filterBy(key, value) {
+  const [, address = value, vlan] = isWholeHostKey(key) && value.match(/^(.+)@vlan(\d+)$/) || [];
+  if (vlan) state = { ...state, filter: narrowed(state.filter, 'or:vlan:vlansource', vlan) };
+  addFilter(key, address);
+}
+
 const panel = new FlowPanel({
   label: 'Top flows',
   chart: byId('chart'),
   table: byId('flows'),
   limit: 20,
-  onFilter: addFilter,
+  onFilter: filterBy,
   empty: noFlows,
 });
 
 function showSankey() {
-  if (result && state.view === 'sankey') drawSankey(byId('sankey'), result, panel, addFilter);
+  if (result && state.view === 'sankey') drawSankey(byId('sankey'), result, panel, filterBy);
 }
 
 const reload = refresh(byId('results'), async (signal) => {

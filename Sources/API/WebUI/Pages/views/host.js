@@ -4,7 +4,7 @@
 import { name } from '../dom.js';
 import { nothing } from '../format.js';
 import { showCurl } from '../frame.js';
-import { addressText, isIP, isMAC } from '../data/addresses.js';
+import { addressText, isIP, isMAC, withoutSegment } from '../data/addresses.js';
 import { get, withQuery } from '../data/api.js';
 import { keyOf } from '../data/fabric.js';
 import { addressCondition, expandKey, innerKey, tenantCondition } from '../data/flow-language.js';
@@ -26,14 +26,15 @@ import { refresh } from '../components/refresh.js';
  *   number, name?: string, lastSeen?: number}} Observation
  */
 
-const address = parameter('address');
+/** With a VLAN, it is one of several hosts that use the address. */
+const host = parameter('address'), address = withoutSegment(host), isOneOfSeveral = host !== address;
 byId('main').ariaBusy = 'true';
 await loadHosts([address]);
 byId('main').ariaBusy = 'false';
 const { addresses, sampledAddresses = [] } = hostOf(address);
 /** Each takes a request. */
 const locatedMax = 16;
-const located = [...new Set([address, ...sampledAddresses].map(addressText))].slice(0, locatedMax);
+const located = [...new Set(isOneOfSeveral ? [host] : [address, ...sampledAddresses].map(addressText))].slice(0, locatedMax);
 /** @param {string[]} ends @param {boolean} [mayBeInTunnel] */
 const filterAt = (ends, mayBeInTunnel) =>
   ends.map((end) => (mayBeInTunnel ? tenantCondition : addressCondition)(end, ...addresses)).join('|');
@@ -51,6 +52,21 @@ const rowKey = (row) => `${keyOf(row.location)} ${row.mac} ${row.vlan}`;
 
 /** The server reports a silent switch only after it has missed two polls. Unit: milliseconds. */
 const suspectSilence = 20_000;
+
+/** Selects the packets at one end that pass the host's own ports. @param {string} end */
+function atOwnPorts(end) {
+  const key = end === 'source' ? 'inputifindex' : 'outputifindex';
+  const ports = observations.map(({ location }) => `agent=${location.agent}&${key}=${location.ifindex}`);
+  return `${filterAt([end], true)}&(${ports.join('|') || 'agent=null'})`;
+}
+
+/** Links to the hosts that use the address in different VLANs. */
+function tenantLinks() {
+  const attached = observations.filter((row) => row.attached && row.vlan);
+  const vlans = [...new Set(attached.map((row) => row.vlan))];
+  if (!isIP(address) || vlans.length < 2 || new Set(attached.map((row) => row.mac)).size < 2) return null;
+  return ['used in several VLANs:', vlans.map((vlan) => [' ', hostLink(`${address}@vlan${vlan}`)])];
+}
 
 /** Those whose samples suffice. A tunnel inside the overlay is read where it enters the network instead. */
 function ownSwitches() {
@@ -91,6 +107,7 @@ function showFlows(id, label, keys, ends) {
     // The keys read the header that has the address of the host.
     const isInner = overlay !== undefined && !hasOwnTunnels;
     const query = { keys, isInner, filter: filterAt(ends ? Object.keys(ends) : bothEnds, isInner) };
+    if (isOneOfSeveral) query.filter = (ends ? Object.keys(ends) : bothEnds).map(atOwnPorts).join('|');
     const switches = ownSwitches();
     // A packet of one NIC may also pass the switch of another.
     const hasOneNIC = new Set(observations.flatMap((row) => row.mac ?? [])).size <= 1;
@@ -181,7 +198,7 @@ function showLocation(dependents) {
         observations.map((row) => keyOf(row.location)).sort().join() + overlay?.endpoint + hasOwnTunnels,
       before = ports();
     [observations] = await Promise.all([locate(signal), loadHosts([address])]);
-    if (observations.length === 0 && isIP(address)) observations = await locateReceiver(signal);
+    if (observations.length === 0 && isIP(host)) observations = await locateReceiver(signal);
     locations.show(observations);
     hasOwnTunnels = await findOwnTunnels(signal);
     if (ports() !== before) { for (const reload of [reloadIncidents, ...dependents]) reload(); }
@@ -190,6 +207,7 @@ function showLocation(dependents) {
     const others = addresses.map(addressText).filter((other) => other !== addressText(address));
     const parts = [
       known && name(known),
+      tenantLinks(),
       others.length > 0 && `includes ${others.join(', ')}`,
       overlay && `behind tunnel endpoint ${overlay.endpoint}${overlay.vni ? `, VNI ${overlay.vni}` : ''}`,
       agent && element('a', { href: switchURL(agent) }, 'interfaces and metrics'),
@@ -204,8 +222,8 @@ function showLocation(dependents) {
 }
 
 if (isIP(address) || isMAC(address)) {
-  setTitle(addressText(address));
-  render(byId('title'), addressText(address));
+  setTitle(addressText(host));
+  render(byId('title'), addressText(host));
   showLocation([
     showFlows('sent', 'Sent to', ['destination'], { source: address }),
     showFlows('received', 'Received from', ['source'], { destination: address }),

@@ -10,7 +10,7 @@ import { portMeans } from '../data/history.js';
 import { eventsInRange, incompleteness } from '../data/incidents.js';
 import { knownLabels } from '../data/label-values.js';
 import { neighborsOf } from '../data/neighbors.js';
-import { hasScope } from '../data/scope.js';
+import { hasScope, isEndpointScope } from '../data/scope.js';
 import { range } from '../data/time-range.js';
 import { pageURL } from '../data/urls.js';
 import { collectorWatcher } from '../components/collector-notice.js';
@@ -25,7 +25,7 @@ import { refresh } from '../components/refresh.js';
 
 // Traffic
 
-const talkersQuery = { keys: ['source'] };
+const talkersQuery = { keys: ['source'], endpoint: isEndpointScope ? 'source' : undefined };
 const talkers = new FlowPanel({ label: 'Top talkers', chart: byId('chart'), table: byId('talkers') });
 /**
  * The other scans of the history wait for the chart's, or for a moment if that is slow.
@@ -48,10 +48,15 @@ const otherShareMax = 0.5;
 let showedSources = false;
 
 /** @param {import('../data/flows.js').FlowResult} result */
-function isMostlyOther({ flows, otherMean, mode }) {
-  const total = flows.reduce((sum, flow) => sum + (flow.mean ?? 0), otherMean);
-  return mode === 'dedup' && otherMean > otherShareMax * total;
-}
+const meanTotal = ({ flows, otherMean }) => flows.reduce((sum, flow) => sum + (flow.mean ?? 0), otherMean);
+
+/** @param {import('../data/flows.js').FlowResult} result */
+const isMostlyOther = (result) => result.mode === 'dedup' && result.otherMean > otherShareMax * meanTotal(result);
+
+/** @param {import('../data/flows.js').FlowResult} result */
+const meanText = (result) =>
+  result.mode === 'dedup' && result.flows.length > 0 &&
+  `; mean ${result.isLowerBound ? 'at least ' : ''}${scaled(meanTotal(result), 'bit/s')}`;
 
 /** The talkers, and whether the chart shows pods instead. @param {AbortSignal} signal */
 async function loadTalkers(signal) {
@@ -80,6 +85,7 @@ refresh(byId('traffic'), async (signal) => {
     byId('traffic-note'),
     isByPod ? 'by source pod' : 'by source',
     result.mode === 'dedup' && ', each packet counted once',
+    isEndpointScope && meanText(result),
     peak > 0 && `; peak ${charted.isLowerBound ? 'at least ' : ''}${scaled(peak, 'bit/s')}`,
     charted.pointError !== undefined &&
       `; downsampled, so points vary by about ${Math.round(100 * charted.pointError)} %`,
@@ -93,6 +99,19 @@ refresh(byId('traffic'), async (signal) => {
     ['Busiest ports (out)', busiestPath('out')],
   ]);
 }, { interval: 5_000 });
+
+if (isEndpointScope) {
+  const query = { keys: ['destination'], endpoint: 'destination' };
+  const receivers = new FlowPanel({ label: 'Top receivers', chart: byId('received-chart'), table: byId('receivers') });
+  render(byId('traffic-title'), 'Sent');
+  byId('received').hidden = false;
+  refresh(byId('received'), async (signal) => {
+    await firstChart.promise;
+    const result = await topFlows(query, signal);
+    render(byId('received-note'), 'by destination', meanText(result));
+    await receivers.show(result);
+  }, { interval: 5_000 });
+}
 
 // Incidents
 

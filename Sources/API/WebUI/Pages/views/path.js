@@ -4,7 +4,7 @@
 
 import { count, scaled } from '../format.js';
 import { showCurl } from '../frame.js';
-import { addressText, isIP, isPrefix } from '../data/addresses.js';
+import { addressText, isIP, isPrefix, withoutSegment } from '../data/addresses.js';
 import { get, withQuery } from '../data/api.js';
 import { keyOf, linksAround, statusOf } from '../data/fabric.js';
 import { allOf, loadTranslation, translated } from '../data/flow-language.js';
@@ -14,7 +14,7 @@ import { setBandScope } from '../data/incidents.js';
 import { range } from '../data/time-range.js';
 import { hostURL, parameter, pathURL } from '../data/urls.js';
 import { locationColumn, numberColumn, table, viewColumn, wide } from '../components/columns.js';
-import { badge, byId, element, formById, link, notice, render, sentence, setTitle } from '../components/elements.js';
+import { badge, button, byId, element, formById, link, notice, render, sentence, setTitle } from '../components/elements.js';
 import { FabricDrawing } from '../components/fabric-drawing.js';
 import { FlowPanel } from '../components/flow-panel.js';
 import { hostLink, tunnelText } from '../components/mentions.js';
@@ -121,6 +121,17 @@ function draw(drawing, hops, known) {
   );
 }
 
+/** @param {{source: string, destination: string}[]} tenants those that use the same addresses */
+function showTenants(tenants) {
+  const choices = tenants.map((tenant) =>
+    button(`${tenant.source || 'any'} → ${tenant.destination || 'any'}`, () => {
+      location.assign(pathURL(tenant.source, tenant.destination, filter));
+    }, { 'aria-pressed': String(tenant.source === source && tenant.destination === destination) })
+  );
+  render(byId('tenant-choices'), choices);
+  byId('tenants').hidden = tenants.length === 0;
+}
+
 function showPath() {
   /** @type {Step[]} */
   let steps = [];
@@ -182,6 +193,7 @@ function showPath() {
     const hops = (response.forward ?? response).hops,
       query = { keys: ['transport', 'sourceport', 'destinationport'], filter: response.forward?.filter ?? selection };
     if (response.forward) await showVerdict(byId('verdict'), response);
+    showTenants(response.tenants ?? []);
     setBandScope(hops.length <= allNodesMax ? { agent: hops.map((hop) => hop.agent) } : {});
     steps = hops.flatMap((hop) => hop.branches.map((branch) => ({ ...hop, ...branch })));
     const ports = steps.flatMap((step) =>
@@ -195,7 +207,7 @@ function showPath() {
     reloadProblems();
     /** @param {string} text @param {{addresses: string[]}} [host] */
     const end = (text, host) =>
-      isIP(text) || !isIP(host?.addresses[0] ?? '')
+      isIP(withoutSegment(text)) || !isIP(host?.addresses[0] ?? '')
         ? hostLink(text || 'any')
         : link(text, hostURL(host?.addresses[0] ?? ''));
     render(byId('title'), end(source, response.source), ' → ', end(destination, response.destination));
