@@ -137,6 +137,16 @@ extension Network {
         #expect(network.customers(ofPort: 1).values == ["acme"])
     }
 
+    @Test func aNewRuleFillsOnlyThePastOfUnlabeledVLANs() throws {
+        var network = Network()
+        network.rules["a"] = try rule("{vlans:[10],labels:{customer:'acme'}}")
+        network.observe()
+        network.request(["b": try rule("{vlans:['10-11'],labels:{customer:'new'}}")], fill)
+        let labeler = PastLabeler("customer", rules: DatedRule.all(in: network.recorder.log[.network][.rule]))
+        let values = labeler.segmentAssignments.map { ($0.key.description, $0.value.values.map { $0?.value }) }
+        #expect(Dictionary(uniqueKeysWithValues: values) == ["vlan10": ["acme", "new"], "vlan11": ["new"]])
+    }
+
     @Test func aLongerPrefixLeavesThePastOfAShorterOne() throws {
         var network = Network()
         network.rules["a"] = try rule("{prefixes:['10.0.0.0/8'],labels:{customer:'acme'}}")

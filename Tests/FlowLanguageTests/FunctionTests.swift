@@ -60,6 +60,7 @@ private let results: [(function: String, text: String?)] = [
     ("group:ipsource:other", nil), ("group:ipprotocol:sites", nil), ("group:ip6source:sites", nil),
     ("usid:serveraddress6:0", "2001-DB8"), ("usid:ipsource", nil),
     ("hostaddress:[usid:serveraddress6:0]", "2001-DB8"), ("hostaddress:arpipsender", nil),
+    ("vlanhost:ipsource", "192.0.2.10"), ("vlanhost:arpipsender", nil), ("label:vlan:tenant", "blue"),
     ("map:tcpdestinationport:ports", "web"), ("map:macsource:ports", "me"), ("map:ipsource:ports", "here"),
     ("map:ipprotocol:ports", nil), ("map:tcpsourceport:nosuch", nil), ("map:tcpsourceport:ports", "8080"),
     ("workload:ipsource", "train"), ("workload:ipsource:team", "red"), ("workload:ipsource:nosuch", nil),
@@ -113,6 +114,7 @@ struct FunctionTests {
         workloads.insert(Workload(name: "train", start: 0, addresses: [try #require(AddressPrefix("192.0.2.10"))], labels: ["team": "red"]))
         sample.workloads = workloads
         sample.labels.devices[IPAddress(v4: 0x0A00_0001)] = DeviceLabels(name: "leaf1", labels: ["site": "ams1"])
+        sample.labels.segments[try #require(NetworkSegment(.vlan, 100))] = ["tenant": "blue"]
         let found = try sample.text(function, environment)
         #expect(found == text, "\(function)")
     }

@@ -4,6 +4,7 @@ internal import AgentCoverage
 internal import AgentRecords
 internal import Bytes
 internal import Definitions
+internal import FlowLanguage
 internal import History
 internal import HTTPRouter
 internal import JSON

@@ -117,7 +117,9 @@ package struct PathTenants {
         var outputs: Set<String> = []
         for one in samples {
             let receiver = graph.receiver(of: one)
-            if let receiver, others.contains(receiver) { outputs.insert("agent=\(one.agent)&outputifindex=\(one.output)") }
+            if let receiver, others.contains(receiver) {
+                outputs.insert("agent=\(one.agent)&outputifindex=\(one.output)")
+            }
             let node = one.vni.map(Node.vni) ?? graph.sender(of: one) ?? receiver
             let isIdentified = node.map { own.contains($0) || others.contains($0) } == true
             let hasIdentifyingTag = one.tag.map(identifyingVLANs.contains) == true

@@ -36,7 +36,9 @@ extension [HostAttachment] {
     package var areInSeveralVLANs: Bool {
         let senders = filter { $0.isOfAttachedSender && $0.observation.key.vlan != nil }
         return senders.contains { one in
-            senders.contains { $0.observation.key.address == one.observation.key.address && $0.isInOtherVLAN(than: one) }
+            senders.contains {
+                $0.observation.key.address == one.observation.key.address && $0.isInOtherVLAN(than: one)
+            }
         }
     }
 }

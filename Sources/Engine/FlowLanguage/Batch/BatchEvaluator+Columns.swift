@@ -215,8 +215,9 @@ extension BatchEvaluator {
     private func workload(_ column: Int, _ rows: RowSet) -> Selection {
         plan.columns[column].flow.with { flow in
             let op = flow.program.ops[Int(plan.columns[column].expression)]
-            return transform(column, rows) { address, row in
-                scratch.text.removeAll()
+            return transform(column, rows) { input, row in
+                // `hostaddress:` passes a text on.
+                let address = texts.copy(input, to: &scratch.text)
                 return adopt(
                     flow.owner(op, of: address, at: samples.rows[row].arrival, in: samples.workloads, &scratch.text))
             }

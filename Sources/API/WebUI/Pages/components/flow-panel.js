@@ -3,7 +3,7 @@
 
 import { name } from '../dom.js';
 import { counted, scaled } from '../format.js';
-import { addressText, isIP } from '../data/addresses.js';
+import { addressText, isIP, withoutSegment } from '../data/addresses.js';
 import { shortKey } from '../data/flow-language.js';
 import { isGroupable, symbolOf, topFlows, totalPoints, unknownShareMin } from '../data/flows.js';
 import { groupedAddresses, hostOf, hostText, loadHosts, namesOf, pathEnd } from '../data/hosts.js';
@@ -303,7 +303,7 @@ export class FlowPanel {
       const [source, destination] = ends.map(({ index, fixed = '' }) =>
         index < 0 ? hostOf(fixed).addresses : this.#valuesAt(flow, index)
       );
-      return isIP(source[0]) && isIP(destination[0]) &&
+      return isIP(withoutSegment(source[0])) && isIP(destination[0]) &&
         element('a', { class: 'path', href: pathURL(pathEnd(source), pathEnd(destination)) }, 'Path');
     })];
   }

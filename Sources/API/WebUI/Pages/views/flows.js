@@ -21,7 +21,17 @@ import { drawSankey } from '../components/sankey.js';
 import { offerDefinition } from '../components/saved-views.js';
 
 /** With a `name` and no `keys`, the page shows that definition. Without a `mode`, the query decides. */
-const defaults = { keys: '', unit: 'bits', filter: '', agents: 'ALL', mode: '', dropped: '', name: '', view: 'chart', endpoint: '' };
+const defaults = {
+  keys: '',
+  unit: 'bits',
+  filter: '',
+  agents: 'ALL',
+  mode: '',
+  dropped: '',
+  name: '',
+  view: 'chart',
+  endpoint: '',
+};
 /** @typedef {typeof defaults} State */
 
 /** @type {Record<string, Partial<State>>} */

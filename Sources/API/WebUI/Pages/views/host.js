@@ -34,7 +34,10 @@ byId('main').ariaBusy = 'false';
 const { addresses, sampledAddresses = [] } = hostOf(address);
 /** Each takes a request. */
 const locatedMax = 16;
-const located = [...new Set(isOneOfSeveral ? [host] : [address, ...sampledAddresses].map(addressText))].slice(0, locatedMax);
+const located = [...new Set(isOneOfSeveral ? [host] : [address, ...sampledAddresses].map(addressText))].slice(
+  0,
+  locatedMax,
+);
 /** @param {string[]} ends @param {boolean} [mayBeInTunnel] */
 const filterAt = (ends, mayBeInTunnel) =>
   ends.map((end) => (mayBeInTunnel ? tenantCondition : addressCondition)(end, ...addresses)).join('|');

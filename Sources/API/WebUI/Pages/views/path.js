@@ -14,7 +14,18 @@ import { setBandScope } from '../data/incidents.js';
 import { range } from '../data/time-range.js';
 import { hostURL, parameter, pathURL } from '../data/urls.js';
 import { locationColumn, numberColumn, table, viewColumn, wide } from '../components/columns.js';
-import { badge, button, byId, element, formById, link, notice, render, sentence, setTitle } from '../components/elements.js';
+import {
+  badge,
+  button,
+  byId,
+  element,
+  formById,
+  link,
+  notice,
+  render,
+  sentence,
+  setTitle,
+} from '../components/elements.js';
 import { FabricDrawing } from '../components/fabric-drawing.js';
 import { FlowPanel } from '../components/flow-panel.js';
 import { hostLink, tunnelText } from '../components/mentions.js';

@@ -1,0 +1,52 @@
+"""Two tenants who use the same addresses in different VLANs."""
+
+import json
+
+from weirtest import check, equal, wait_equal
+from weirtest.switches import Network, frame, replayed
+
+SOURCE, DESTINATION, PRIVATE = "10.1.1.11", "10.1.1.21", "10.1.1.99"
+TIMES = range(1, 60)
+
+
+def two_tenants():
+    """Blue has VLAN 10 at the ports 1, 2 and 5. Red has VLAN 30 at 3 and 4, and input errors."""
+    network = Network()
+    for seconds in 0, 20, 40, 60:
+        network.describe(seconds, "leaf")
+        for port in range(1, 7):
+            packets = 1000 * seconds
+            network.poll(seconds, "leaf", port, received=packets, sent=packets, errors=50 * seconds * (port == 3))
+    for vlan, near, far in (10, 1, 2), (30, 3, 4):
+        network.receive("leaf", near, frame(near, far, 64, (SOURCE, DESTINATION)), far, vlan, TIMES)
+        network.receive("leaf", far, frame(far, near, 64, (DESTINATION, SOURCE)), near, vlan, TIMES)
+    network.receive("leaf", 5, frame(5, 1, 64, (PRIVATE, SOURCE)), 1, 10, TIMES)
+    network.receive("leaf", 6, frame(6, 9, 50, ("198.51.100.1", PRIVATE)), 5, times=TIMES)
+    return network
+
+
+def test_shared_addresses(directory):
+    with replayed(two_tenants().write(directory / "tenants.pcap")) as server:
+
+        def flows(query):
+            found = server.json(f"/history/flows/ALL/json?aggMode=sum&{query}")["flows"]
+            return {flow["key"]: flow["samples"] // len(TIMES) for flow in found}
+
+        def verdict(source):
+            return server.json(f"/fabric/verdict/json?source={source}&destination={DESTINATION}")
+
+        hosts = [f"{SOURCE}@vlan10", f"{SOURCE}@vlan30"]
+        wait_equal("two hosts", lambda: server.json(f"/fabric/names/json?address={SOURCE}").get("shared"), hosts)
+        ambiguous = verdict(SOURCE)
+        equal("no tenant is blamed", (ambiguous["status"], ambiguous["forward"]["findings"]), ("unknown", []))
+        equal("the choice", [tenant["source"] for tenant in ambiguous["tenants"]], hosts)
+        equal("a verdict for each", [verdict(host)["status"] for host in hosts], ["ok", "problem"])
+        check("a VLAN without the host", "vlan11" in verdict(f"{SOURCE}@vlan11")["summary"])
+
+        server.ask("/label/blue/json", "PUT", body=json.dumps({"vlans": [10], "labels": {"tenant": "blue"}}))
+        equal("the label of a VLAN", flows("keys=label:vlansource:tenant"), {"blue": 3})
+        for endpoint, ports in {"source": "125", "destination": "1256", "either": "1256"}.items():
+            found = flows(f"keys=inputifindex&label.tenant=blue&endpoint={endpoint}")
+            equal(f"endpoint={endpoint}", "".join(sorted(found)), ports)
+        for key in "hostaddress:[vlanhost:ipsource]", "source":
+            equal(f"{key} has both hosts", flows(f"keys={key}&filter=ipsource={SOURCE}"), dict.fromkeys(hosts, 1))
