@@ -88,7 +88,7 @@ package struct EndpointFilter {
         let vlanKey = end == .source ? "or:vlan:vlansource" : "vlandestination"
         let ofVLAN = carriers.segments.contains(.vlan) ? [label(vlanKey)] : []
         let ofVNI = carriers.segments.contains(.vni) ? [label(vni)] : []
-        // A packet counts where it enters, which shows the port and the VLAN of its source, but rarely its destination's.
+        // A packet's first port shows the port and the VLAN of its source, but rarely those of its destination.
         let keys = end == .source ? [ofPort] + ofVLAN + addresses : addresses + [ofPort] + ofVLAN
         return "null:[or:\((keys + ofVNI).joined(separator: ":"))]:\(PacketKey.absent)"
     }

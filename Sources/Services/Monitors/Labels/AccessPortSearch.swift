@@ -1,4 +1,4 @@
-// Copies the access port and the VLAN of each host from the directory to the table of labels, a slice of the hosts at a time.
+// Copies the access port and the VLAN of each host from the directory to the table of labels, a slice at a time.
 //
 // The port of a host that was seen at only one changes with a new observation, or with the links. While those stay the
 // same, most passes in a large network skip such hosts.
