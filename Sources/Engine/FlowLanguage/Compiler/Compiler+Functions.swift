@@ -226,7 +226,7 @@ extension Compiler {
         case .mask, .bits, .range, .usid: return try compileNumberFunction(function, arguments, reader)
         case .vlanhost:
             let address = try key(arguments[0], reader)
-            let mac = try compileKey("macsource", at: arguments[0].position, reader)
+            let mac = try key(Term.Part(position: arguments[0].position, text: "macsource", nested: nil), reader)
             let readings = address.readings.union([.text])
             return append(Op(code: .vlanHost), [address.place, mac.place], form: nil, readings: readings)
         case .label: return try compileLabel(arguments, reader)
