@@ -109,7 +109,7 @@ extension HistoryRoutes {
         if request.acceptedAgeSeconds >= OpenCharts.lifetimeSeconds {
             query.refreshableWithDefinitions = context.queries.definitions().version
         }
-        var found = try await readingHistory { try await context.traffic.flows(query) }
+        var found = try await readingHistory { try await context.traffic.flowsSeparatingHosts(query) }
         request.warn(about: found.caveats)
         request.warn(about: statistic?.apply(to: &found.result) ?? [])
         if statistic != nil, try request.wantsRows { found.result.replaceStepsByTotals() }

@@ -20,6 +20,11 @@ package struct TrafficResult: Sendable {
 
 extension TrafficService {
     package func flows(_ query: HistoryFlowsQuery) async throws -> TrafficResult {
+        try await flows(query, variants: { [$0] })[0]
+    }
+
+    /// With a row for each host that shares its address. The live tables do not have the keys of those rows.
+    package func flowsSeparatingHosts(_ query: HistoryFlowsQuery) async throws -> TrafficResult {
         let separates = await separatesSharedAddresses
         return try await flows(query, variants: { [separates ? $0.separatingSharedAddresses : $0] })[0]
     }
