@@ -69,4 +69,11 @@ import Wire
             #expect(try CompiledFlow(definition, environment: FlowEnvironment(seed: 0)).warnings.isEmpty)
         }
     }
+
+    @Test func manyValuesFitIntoAFilter() throws {
+        let selector = try LabelSelector((1...1_000).map { (name: "label.site", value: "site\($0)") })
+        let filter = EndpointFilter(selector, in: table).filter(for: .either)
+        let definition = FlowDefinition(value: "bytes", filter: filter)
+        #expect(try CompiledFlow(definition, environment: FlowEnvironment(seed: 0)).warnings.isEmpty)
+    }
 }

@@ -94,13 +94,17 @@ package struct EndpointFilter {
     }
 
     private static func comparison(of key: String, with values: Wildcards) -> String {
-        let alternatives = values.texts.map { text in
-            if text.isEmpty { return "\(key)=null,\(PacketKey.absent)" }
-            guard text.utf8.contains(UInt8(ascii: "*")) else { return "\(key)='\(escaped(text))'" }
+        func hasWildcard(_ text: String) -> Bool { text.utf8.contains(UInt8(ascii: "*")) }
+        var alternatives = values.texts.filter(hasWildcard).map { text -> String in
             let literals = text.unicodeScalars.split(separator: "*", omittingEmptySubsequences: false)
             let pattern = literals.map { escaped(String($0)) }.joined(separator: ".*")
             return "\(key)~'\(pattern)'&\(key)!=\(PacketKey.absent)"
         }
+        // One list, because the key is long and each comparison evaluates it.
+        let items = values.texts.filter { !hasWildcard($0) }.map { text -> String in
+            text.isEmpty ? "null,\(PacketKey.absent)" : "'\(escaped(text))'"
+        }
+        if !items.isEmpty { alternatives.append("\(key)=\(items.joined(separator: ","))") }
         return "(\(alternatives.joined(separator: "|")))"
     }
 
