@@ -4,6 +4,7 @@ internal import AgentCoverage
 internal import AgentRecords
 internal import Bytes
 internal import Definitions
+internal import FlowLanguage
 internal import History
 internal import HTTPRouter
 internal import JSON
@@ -38,6 +39,7 @@ extension HistoryRoutes {
                 "basedOn", "samples, or summaries wherever they suffice (default: the more precise).",
                 example: "samples"),
             Route.Parameter("n", "Number of flows (default 10).", example: "10"),
+            .endpoint,
         ] + PortParameters.all + interval + [step, exact]
 
     static func flows(_ context: APIContext) -> [Route] {
@@ -107,7 +109,7 @@ extension HistoryRoutes {
         if request.acceptedAgeSeconds >= OpenCharts.lifetimeSeconds {
             query.refreshableWithDefinitions = context.queries.definitions().version
         }
-        var found = try await readingHistory { try await context.traffic.flows(query) }
+        var found = try await readingHistory { try await context.traffic.flowsSeparatingHosts(query) }
         request.warn(about: found.caveats)
         request.warn(about: statistic?.apply(to: &found.result) ?? [])
         if statistic != nil, try request.wantsRows { found.result.replaceStepsByTotals() }
@@ -122,11 +124,15 @@ extension HistoryRoutes {
         async throws -> HistoryFlowsQuery
     {
         let interval = try request.interval(now: context.queries.now)
+        let endpointFilter = try await context.endpointFilter(of: request)
         var query = HistoryFlowsQuery(
             try await RequestedFlow.definition(request, context, value: value),
             agents: try await PortParameters(request: request, context: context, known: parameters).agents(
-                during: selected ?? interval),
+                during: selected ?? interval, selectsByLabels: endpointFilter == nil),
             interval: interval)
+        if let endpointFilter {
+            query.definition.filter = query.definition.filter.map { "(\($0))&\(endpointFilter)" } ?? endpointFilter
+        }
         query.mode = mode
         if let text = request.text("aggMode") {
             guard let mode = HistoryFlowsQuery.Mode(rawValue: text.lowercased()) else {

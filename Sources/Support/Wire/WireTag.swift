@@ -69,4 +69,8 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case retentionStart = 196
     case reusesColumns = 210
     case trafficTraits = 220
+    case segmentLabels = 230
+    case hostVLANs = 231
+    case sharedAddresses = 232
+    case datedSegmentLabels = 233
 }

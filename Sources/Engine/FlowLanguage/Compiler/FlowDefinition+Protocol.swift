@@ -1,6 +1,7 @@
 // Which nodes of a cluster can evaluate a definition. Earlier releases reject a function that they do not know, and
 // take an unknown key for a field of custom flows, so they would count nothing.
 
+internal import Labels
 internal import Packets
 
 extension FlowDefinition {
@@ -12,6 +13,7 @@ extension FlowDefinition {
     package var protocolVersion: Int {
         guard let program = try? Compiler.compile(self, seed: 0) else { return 0 }
         if !program.endKeys.isEmpty { return EndKey.protocolVersion }
+        if program.ops.contains(where: \.readsSegments) { return NetworkSegment.protocolVersion }
         if program.ops.contains(where: { $0.occurrence >= TunnelOccurrence.tunnel }) { return PacketKey.tunnelsVersion }
         if program.usesHostAddresses || !program.labelNames.isEmpty { return Self.hostAddressVersion }
         let hasNewKey = program.ops.contains {

@@ -23,6 +23,12 @@ extension TrafficService {
         try await flows(query, variants: { [$0] })[0]
     }
 
+    /// With a row for each host that shares its address. The live tables do not have the keys of those rows.
+    package func flowsSeparatingHosts(_ query: HistoryFlowsQuery) async throws -> TrafficResult {
+        let separates = await separatesSharedAddresses
+        return try await flows(query, variants: { [separates ? $0.separatingSharedAddresses : $0] })[0]
+    }
+
     /// The samples behind a query, and their total, which states in advance what they lack.
     package func samples(of query: HistoryFlowsQuery, as format: TableFormat, columns: [String]) async throws -> (
         export: SampleExport, total: TrafficResult
