@@ -62,11 +62,13 @@ import Testing
         let found = tenants([samples(at: b, output: 3, vni: 1), samples(at: b, output: 4, vni: 2)])
         #expect(names(found) == [["vlan10", "vlan20"], ["vlan30", "vlan40"]])
         #expect(found.selection([:]) == nil)
-        let blue = try #require(found.selection([.source: #require(NetworkSegment("vlan10"))]))
+        let vlan = try #require(NetworkSegment("vlan10"))
+        let blue = try #require(found.selection([.source: vlan]))
         #expect(blue.locations.values.joined().map(\.port.ifIndex) == [3, 3])
         #expect(blue.filter?.contains("genevevni=2") == true)
         #expect(blue.inseparableSenders.isEmpty)
-        #expect(found.selection([.source: try #require(NetworkSegment("vlan11"))]) == nil)
+        let unused = try #require(NetworkSegment("vlan11"))
+        #expect(found.selection([.source: unused]) == nil)
     }
 
     @Test func routedPacketsWithoutATagCannotBeToldApart() throws {

@@ -1,0 +1,31 @@
+"""The console with two tenants who use the same addresses."""
+
+import json
+
+from fabric.test_shared_addresses import DESTINATION, PRIVATE, SOURCE, two_tenants
+from weirtest import check, wait_until
+from weirtest.console import Console
+from weirtest.switches import replayed
+
+
+def test_tenants(browser, directory):
+    with replayed(two_tenants().write(directory / "tenants.pcap")) as server:
+        server.ask("/label/blue/json", "PUT", body=json.dumps({"vlans": [10], "labels": {"tenant": "blue"}}))
+        wait_until("two hosts", lambda: "shared" in server.json(f"/fabric/names/json?address={SOURCE}"))
+        console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
+
+        console.open("index.html?label.tenant=blue")
+        console.wait_text("#receivers", PRIVATE)
+        check("the internet is no talker of the scope", "198.51.100.1" not in console.text("#talkers"))
+        console.open("flows.html?label.tenant=blue")
+        console.wait_text("#flows", "198.51.100.1")
+
+        console.search(SOURCE, leads_to="host.html")
+        console.wait_text("#title", f"{SOURCE}@vlan10")
+        console.wait_text("#received-flows", PRIVATE)
+        check("only its own port", "swp3" not in console.text("#locations"), console.text("#locations"))
+
+        console.open(f"path.html?source={SOURCE}&destination={DESTINATION}")
+        console.wait_text("#verdict", "ambiguous")
+        console.click("#tenant-choices button", f"{SOURCE}@vlan30 → {DESTINATION}@vlan30", leads_to="path.html")
+        console.wait_text("#verdict", "input errors")
