@@ -18,6 +18,11 @@ class Network:
     fabrics: tuple[str, ...] = ("collapsed", "bridged", "routed", "routed", "evpn", "host-overlay")
     rack_counts = (2, 4)
     paths_of_short_flows = 4
+    mlag_share = 0.4
+    # The tunnel in which servers exchange their guests' packets: "vxlan" or "ipip".
+    guest_tunnel: str | None = None
+    # Whether a tunnel's outer header starts with the TTL of the inner one.
+    inherits_ttl = False
 
     def __init__(self, random: Random) -> None:
         self.random = random
@@ -61,7 +66,7 @@ class Network:
 
     def add_fabric(self) -> list[list[Tier]]:
         """Returns the tiers from each rack upward."""
-        mlag = self.includes("mlag", 0.4)
+        mlag = self.includes("mlag", self.mlag_share)
         if self.fabric == "collapsed":
             return [[self.add_switches("leaf", True, mlag)]]
         is_routed = self.fabric != "bridged"

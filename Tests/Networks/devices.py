@@ -9,6 +9,7 @@ EGRESS = "egress"
 BOTH = (INGRESS, EGRESS)
 # Stands for a different internet address in every sample.
 ANY_ADDRESS = 0
+FIRST_LAG_INDEX = 1_000_000
 
 
 @dataclass(eq=False)
@@ -28,6 +29,12 @@ class Device:
     samples_only_edge_ports: bool = False
     samples_after_rewrite: bool = False
     describes_itself: bool = False
+    header_bytes: int = 128
+    # Whether its ports to servers and firewalls are LAG members, and whether the LAGs send counters too.
+    has_lags: bool = False
+    polls_lags: bool = False
+    names_lag_as_input: bool = False
+    names_lag_as_output: bool = False
     ports: dict[tuple[Device, int], Port] = field(default_factory=dict, repr=False)
 
     @property
@@ -40,6 +47,11 @@ class Device:
 
     def mac(self, index: int = 0) -> bytes:
         return (0x001C00000000 + (self.number << 12) + index).to_bytes(6)
+
+    @property
+    def lacp_system(self) -> bytes:
+        """The switches of an MLAG share one."""
+        return min(self.mac(), (self.mlag_peer or self).mac())
 
     def port_to(self, neighbor: Device, cable: int = 0) -> Port:
         """Cables are connected when first used."""
@@ -60,6 +72,21 @@ class Port:
     @property
     def is_edge(self) -> bool:
         return self.neighbor.role in ("server", "vm", "hypervisor", "access", "provider")
+
+    @property
+    def lag(self) -> int | None:
+        """The ifIndex of its LAG."""
+        is_member = self.device.has_lags and self.neighbor.role in ("server", "firewall")
+        return FIRST_LAG_INDEX + self.index if is_member else None
+
+    @property
+    def input_index(self) -> int:
+        """The ifIndex by which samples name it as their input and their data source."""
+        return self.lag if self.lag and self.device.names_lag_as_input else self.index
+
+    @property
+    def output_index(self) -> int:
+        return self.lag if self.lag and self.device.names_lag_as_output else self.index
 
     @property
     def sampling_rate(self) -> int:

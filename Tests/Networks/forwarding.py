@@ -93,11 +93,11 @@ def forward(network: Network, source: Endpoint, destination: Endpoint) -> list[H
                 header = header._replace(destination=public)
         hops += [Hop(*link, header) for link in links[start:end]]
     if tunnel:
-        encapsulate(hops, tunnel, underlay)
+        encapsulate(hops, tunnel, underlay, hops[tunnel[0]].inner.ttl if network.inherits_ttl else TUNNEL_TTL)
     return hops
 
 
-def encapsulate(hops: list[Hop], tunnel: range, routers: list[int]) -> None:
+def encapsulate(hops: list[Hop], tunnel: range, routers: list[int], ttl: int) -> None:
     source = hops[tunnel[0]].output.device.vtep_address
     destination = hops[tunnel[-1]].input.device.vtep_address
     assert source and destination
@@ -105,5 +105,5 @@ def encapsulate(hops: list[Hop], tunnel: range, routers: list[int]) -> None:
     if all(hops[position].output.device.role == "leaf" for position in routers):
         routers = []
     for decrements, (start, end) in enumerate(pairwise([tunnel.start, *routers, tunnel.stop])):
-        outer = Header(hops[end - 1].input.mac + hops[start].output.mac, source, destination, TUNNEL_TTL - decrements)
+        outer = Header(hops[end - 1].input.mac + hops[start].output.mac, source, destination, ttl - decrements)
         hops[start:end] = [hop._replace(outer=outer) for hop in hops[start:end]]

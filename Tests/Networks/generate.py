@@ -12,6 +12,7 @@ from struct import pack
 from typing import TypedDict
 
 import sflow_encoding as sflow
+from bonded_fabric import BondedFabric
 from composition import Network, internet_address
 from data_center import DataCenter
 from devices import BOTH, EGRESS, INGRESS, Device, Port
@@ -19,6 +20,7 @@ from traffic import SECONDS, Flow, SamplingPoint, make_flows
 
 # Lower seeds give small sites.
 FIRST_DATA_CENTER_SEED = 1_000_000
+FIRST_BONDED_SEED = 2_000_000
 POLLING_SECONDS = 20
 SAMPLES_PER_DATAGRAM = 8
 Sample = tuple[float, Flow, SamplingPoint]
@@ -90,8 +92,9 @@ class Capture:
         for sequence, (time, flow, point) in enumerate(sorted(self.samples[port], key=itemgetter(0)), 1):
             second = int(time)
             pool = pools[second] + int((pools[second + 1] - pools[second]) * (time - second))
-            sample = pack(">8I", sequence, port.index, port.sampling_rate, pool, 0, point.input, point.output, 1)
-            sample += sflow.header_record(flow, point.seen, internet_address(self.random), self.random.getrandbits(32))
+            sample = pack(">8I", sequence, port.input_index, port.sampling_rate, pool, 0, point.input, point.output, 1)
+            remote, tcp_sequence = internet_address(self.random), self.random.getrandbits(32)
+            sample += sflow.header_record(flow, point.seen, remote, tcp_sequence, port.device.header_bytes)
             self.queues[second][port.device].append(sflow.record(1, sample))
 
     def polls(self) -> list[tuple[int, int]]:
@@ -105,8 +108,9 @@ class Capture:
                 for direction in BOTH
             )
             for sequence, second in self.polls():
-                counters = sflow.port_counters(port, sequence, received[second + 1], sent[second + 1])
-                self.queues[second][device].append(counters)
+                for index in [port.index, port.lag] if port.lag and device.polls_lags else [port.index]:
+                    counters = sflow.port_counters(port, index, sequence, received[second + 1], sent[second + 1])
+                    self.queues[second][device].append(counters)
         if device.describes_itself:
             for sequence, second in self.polls():
                 self.queues[second][device].append(sflow.host_counters(device, sequence))
@@ -143,7 +147,8 @@ def describe_ports(flows: list[Flow]) -> list[dict[str, object]]:
 
 
 def generate(seed: int) -> tuple[bytes, Truth]:
-    network = DataCenter(Random(seed)) if seed >= FIRST_DATA_CENTER_SEED else Network(Random(seed))
+    kind = BondedFabric if seed >= FIRST_BONDED_SEED else DataCenter if seed >= FIRST_DATA_CENTER_SEED else Network
+    network = kind(Random(seed))
     flows = make_flows(network)
     capture = Capture(network, flows)
     samples = [sample for samples in capture.samples.values() for sample in samples]
