@@ -74,7 +74,7 @@ private func device(_ objects: [String: String], failingAt broken: String? = nil
         "\(ifName).11": "swp1", "\(ifName).12": "swp2", "\(localPorts).3.1": "swp1", "\(localPorts).3.2": "swp2",
     ]
 
-    @Test(arguments: ["0.2.7", "81500.2.7", "0.2.1.7", "2.7", "0.2", "81500.2", "7", "0.0.7"])
+    @Test(arguments: ["0.2.7", "81500.2.7", "0.2.1.7", "2.7", "0.2", "81500.2", "300.2", "7", "0.0.7"])
     func indexForms(index: String) throws {
         var objects = twoPorts
         objects["\(remotes).7.\(index)"] = "Ethernet1"
@@ -82,6 +82,14 @@ private func device(_ objects: [String: String], failingAt broken: String? = nil
         let inventory = try DeviceInventory(device(objects))
         #expect(inventory.lldp.neighbors.map(\.ifIndex) == [12])
         #expect(inventory.failure == nil)
+    }
+
+    @Test(arguments: [true, false])
+    func aTableHasTimeMarksInAllRowsOrInNone(listsLocalPorts: Bool) throws {
+        var objects = ["\(ifName).1": "swp1", "\(ifName).2": "swp2", "\(ifName).3": "swp3"]
+        for port in 1...3 where listsLocalPorts { objects["\(localPorts).3.\(port)"] = "swp\(port)" }
+        for index in ["3.1", "81500.2", "90000.3"] { objects["\(remotes).7.\(index)"] = "Ethernet1" }
+        #expect(try DeviceInventory(device(objects)).lldp.neighbors.map(\.ifIndex) == [1, 2, 3])
     }
 
     @Test(arguments: ["7.0.99.1", "7.99.1", "7.1", "7.0.0.1", "9.0.99.1"])

@@ -51,18 +51,27 @@ package struct LLDPTables: Sendable {
         let port: UInt32?
         let serial: UInt32
 
-        /// The upper bound of LldpPortNumber. Devices that use the ifIndex exceed it.
-        private static let portNumberMax: UInt32 = 4096
+        /// The range of LldpPortNumber. Devices that use the ifIndex exceed it.
+        static let portNumbers: ClosedRange<UInt32> = 1...4096
+
+        /// Whether indexes of two parts are a time mark and a port, rather than a port and a serial number. A time mark
+        /// can be any number, so the majority of the rows decides.
+        static func haveTimeMarks(_ indexes: [[UInt32]], isPort: (UInt32) -> Bool) -> Bool {
+            let withTimeMark = indexes.count { index in
+                // Most serial numbers are 1, so that may be a row of an unlisted port.
+                let mayBeSerial = index[1] == 1 && portNumbers.contains(index[0])
+                return !isPort(index[0]) && isPort(index[1]) && !mayBeSerial
+            }
+            return withTimeMark > indexes.count { isPort($0[0]) }
+        }
 
         /// The standard has a time mark, the local port and a serial number. Devices omit the first, the last, or the
         /// first two, or add a fourth part.
-        init?(_ index: [UInt32], isPort: (UInt32) -> Bool) {
+        /// - Parameter hasTimeMark: for an index of two parts.
+        init?(_ index: [UInt32], hasTimeMark: Bool) {
             switch index.count {
             case 1: port = nil
-            case 2:
-                let exceedsPorts = index[0] > Self.portNumberMax && !isPort(index[0])
-                let hasTimeMark = index[0] == 0 || exceedsPorts
-                port = hasTimeMark ? index[1] : index[0]
+            case 2: port = hasTimeMark || index[0] == 0 ? index[1] : index[0]
             case 3, 4: port = index[1]
             default: return nil
             }
@@ -77,12 +86,17 @@ package struct LLDPTables: Sendable {
     {
         let failureCount = reader.failures.count
         let ids = reader.rows(Column.portId)
-        // Without a complete list of the local ports, any number may be one.
+        // Without a complete list of the local ports, any small number may be one.
         let arePortsKnown = !ids.isEmpty && !reader.hasFailed(Column.portId)
-        func remoteIndex(_ index: [UInt32]) -> RemoteIndex? {
-            RemoteIndex(index) { !arePortsKnown || ids[$0] != nil || names[$0] != nil }
+        let rows = reader.rows(Column.remPortId) { RemoteIndex($0, hasTimeMark: false) == nil ? nil : $0 }
+        let hasTimeMarks = RemoteIndex.haveTimeMarks(rows.keys.filter { $0.count == 2 }) { number in
+            ids[number] != nil || names[number] != nil || !arePortsKnown && RemoteIndex.portNumbers.contains(number)
         }
-        let remoteIDs = reader.rows(Column.remPortId, by: remoteIndex)
+        func remoteIndex(_ index: [UInt32]) -> RemoteIndex? { RemoteIndex(index, hasTimeMark: hasTimeMarks) }
+        var remoteIDs: [RemoteIndex: SNMPSession.Row] = [:]
+        for (index, row) in rows.ordered(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
+            if let key = remoteIndex(index) { remoteIDs[key] = row }
+        }
         var interfaces: [UInt32: UInt32] = [:]
         if !ids.isEmpty || !remoteIDs.isEmpty || reader.hasFailed(Column.remPortId) && !reader.hasFailed(Column.portId)
         {
