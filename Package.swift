@@ -158,7 +158,7 @@ let package = Package(
             pure + busy),
         module("Engine/AgentCoverage", ["AgentRecords", "Bytes", "SFlow", "Wire"], pure),
         module("Engine/PacketCounting", ["AgentCoverage", "AgentRecords", "Bytes", "Packets", "SFlow", "Vectors", "Wire"], pure),
-        module("Engine/CountingAnalysis", ["AgentRecords", "Bytes", "PacketCounting", "SFlow", "Wire"], pure),
+        module("Engine/CountingAnalysis", ["AgentRecords", "Bytes", "PacketCounting", "SFlow", "Vectors", "Wire"], pure),
         module("Engine/HostLocation", ["AgentRecords", "Bytes", "Packets", "Wire"], pure),
         module(
             "Engine/NetworkModel",

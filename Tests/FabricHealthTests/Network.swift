@@ -97,6 +97,13 @@ struct Network {
         _ device: String, _ port: UInt32, _ frame: Octets, output: UInt32 = 0, vlan: UInt32? = nil,
         times: [Double] = usualTimes
     ) {
+        sample(device, at: port, frame, input: port, output: output, vlan: vlan, times: times)
+    }
+
+    mutating func sample(
+        _ device: String, at port: UInt32, _ frame: Octets, input: UInt32, output: UInt32, vlan: UInt32? = nil,
+        times: [Double] = usualTimes
+    ) {
         var records = [
             Framed(1) { header in
                 for word in [1, 1018, 4, UInt32(frame.count)] { header.u32(word) }
@@ -107,7 +114,7 @@ struct Network {
         for time in times {
             add(time, device, series: "\(port) flows") { sequence in
                 Framed(1) { sample in
-                    for word in [sequence, port, 1000, 0, 0, port, output, UInt32(records.count)] { sample.u32(word) }
+                    for word in [sequence, port, 1000, 0, 0, input, output, UInt32(records.count)] { sample.u32(word) }
                     for record in records { sample.framed(record.tag, record.body) }
                 }
             }

@@ -42,9 +42,9 @@ private func evidence(_ samples: some Sequence<Sample>) -> CountingEvidence {
 }
 
 /// In samples.
-private func bounds(_ samples: [Sample]) -> ClosedRange<Double> {
+private func bounds(_ samples: [Sample], _ known: KnownPorts = KnownPorts()) -> ClosedRange<Double> {
     let all = evidence(samples)
-    let mixes = CountingRules(inferredFrom: all, KnownPorts()).verdicts(at: all)
+    let mixes = CountingRules(inferredFrom: all, known).verdicts(at: all)
     return mixes.reduce(0) { $0 + $1.low } / 1_000...mixes.reduce(0) { $0 + $1.high } / 1_000
 }
 
@@ -76,6 +76,64 @@ private func bounds(_ samples: [Sample]) -> ClosedRange<Double> {
     @Test func aRoundRobinBondIsWithinTheRange() {
         let samples = (0..<200).map { Sample(agent: 1, port: 1 + $0 % 2, source: 1, ttl: 64, flow: 1, mac: 1) }
         #expect(bounds(samples) == 100...200)
+    }
+
+    /// Port 1 of the agents 1 and 2 is one MLAG, and that of 3 and 4 another.
+    private var twoMLAGs: KnownPorts {
+        var known = KnownPorts()
+        for agent: UInt32 in 1...4 { known.unlinkedLAGs[IPAddress(v4: agent)] = [1: (agent + 1) / 2] }
+        return known
+    }
+
+    @Test(arguments: [(64, nil), (63, 64), (63, 63)] as [(UInt8, UInt8?)])
+    func bothHalvesOfAnMLAGCount(ttl: UInt8, tunnelTTL: UInt8?) {
+        let samples = (1...200).map { (number: UInt32) in
+            var sample = Sample(agent: 1 + number % 2, port: 1, source: 1, ttl: ttl, flow: 1, mac: 1)
+            sample.observation.packet.destinationMAC = 2
+            sample.observation.packet.position = PathPosition(ttl: ttl, tunnelTTL: tunnelTTL)
+            return sample
+        }
+        #expect(bounds(samples, twoMLAGs) == 200...200)
+    }
+
+    @Test func tenantsWithOneAddressCountAtBothOfTheirMLAGs() {
+        let samples = (1...400).map { (flow: UInt32) in
+            var sample = Sample(agent: 1 + flow % 4, port: 1, source: 1, ttl: 64, flow: flow, mac: 1 + flow % 4 / 2)
+            sample.observation.packet.destinationMAC = 9
+            return sample
+        }
+        #expect(bounds(samples, twoMLAGs) == 400...400)
+    }
+
+    @Test func aHeaderThatEndsInATunnelIsNoNewPacket() {
+        let native = (1...100).map { Sample(agent: 1, port: 1, source: 1, ttl: 64, flow: $0, mac: 1) }
+        let tunneled = (101...200).map { (flow: UInt32) in
+            var sample = Sample(agent: 2, port: 49, source: 2, ttl: 63, flow: flow, mac: 2)
+            sample.observation.packet.sourceNetwork = 2
+            sample.observation.packet.isTruncated = true
+            return sample
+        }
+        let all = evidence(native + tunneled)
+        let mixes = CountingRules(inferredFrom: all, KnownPorts()).verdicts(at: all)
+        #expect(mixes.map(\.verdict) == [.first, .probablyRepeated])
+    }
+
+    @Test func aOneArmedBalancerReturnsPacketsThatHaveCounted() {
+        let samples = (1...600).map { (source: UInt32) in
+            // At the border, at the leaf's uplink, and from the balancer.
+            let hop = Int(source % 3)
+            var sample = Sample(
+                agent: [1, 2, 2][hop], port: [32, 49, 9][hop], source: source, ttl: [50, 49, 49][hop], flow: source,
+                mac: 1 + source % 3)
+            sample.observation.packet.sourceNetwork = 1 + source
+            sample.observation.packet.destination = 1_000
+            sample.observation.output = [1, 9, 1][hop]
+            return sample
+        }
+        var known = KnownPorts()
+        known.neighbors = [IPAddress(v4: 1): [1: IPAddress(v4: 2)], IPAddress(v4: 2): [49: IPAddress(v4: 1)]]
+        known.monitoredPorts.ifIndexes = [IPAddress(v4: 1): [1, 32], IPAddress(v4: 2): [1, 9, 49]]
+        #expect(bounds(samples, known) == 200...200)
     }
 
     @Test func aSecondEntryThatLooksLikeTheNextHopIsWithinTheRange() {

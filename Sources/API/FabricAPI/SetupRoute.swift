@@ -24,7 +24,7 @@ package enum SetupRoute {
     package static func route(
         _ context: APIContext, _ monitor: FabricMonitor, isDemo: Bool, external: (address: String?, port: Int?),
         listener: @escaping @Sendable () -> SFlowListener?,
-        diagnose: @escaping @Sendable () async -> (findings: JSONValue, agents: JSONValue?)
+        diagnose: @escaping @Sendable (_ headerDefects: JSONValue?) async -> (findings: JSONValue, agents: JSONValue?)
     ) -> Route {
         Route(
             .get, "/setup/json", needs: .read, group: FabricRoutes.group, summary: "Check the set-up",
@@ -34,7 +34,7 @@ package enum SetupRoute {
                 + "with their counters.",
             answer: .object
         ) { _ in
-            let diagnosis = await diagnose()
+            let diagnosis = await diagnose(await monitor.current().survey.headerDefectsJSON)
             let report = await monitor.current()
             let ingest = context.ingest()
             let roles = try? await context.counting?.roles()
@@ -64,6 +64,7 @@ package enum SetupRoute {
                 "ports": .count(report.survey.portCount), "agreeing": .count(report.comparedPorts.agreeing),
                 "mismatched": .count(report.comparedPorts.mismatched),
                 "problems": .array(report.problems.filter(\.kind.isOfSampling).prefix(100).map(\.json)),
+                "headers": report.survey.headerDefectsJSON,
             ])
             let source = !listeners.isEmpty ? "udp" : isSimulated ? "demo" : isReplay ? "replay" : "none"
             let isTranslated = external.address != nil || external.port != nil

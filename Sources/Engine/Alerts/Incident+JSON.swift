@@ -72,7 +72,10 @@ extension Incident {
     package var portFilter: String? {
         let labels = symptoms[0].condition.labels
         let metric = labels["metric"] ?? ""
-        guard let ifIndex = labels["dataSource"].flatMap({ UInt32($0) }), ifIndex > 0 else { return nil }
+        guard let own = labels["dataSource"].flatMap({ UInt32($0) }), own > 0 else { return nil }
+        // Samples may name the LAG instead of its member.
+        let lags = symptoms[0].condition.lags.filter { $0.agent == labels["agent"] }.compactMap(\.ifIndex)
+        let ifIndex = (["\(own)"] + lags.filter { $0 != "\(own)" }).joined(separator: ",")
         if metric.hasPrefix("ifout") || labels["direction"] == "out" { return "outputifindex=\(ifIndex)" }
         if metric.hasPrefix("ifin") || labels["direction"] == "in" { return "inputifindex=\(ifIndex)" }
         return "inputifindex=\(ifIndex)|outputifindex=\(ifIndex)"

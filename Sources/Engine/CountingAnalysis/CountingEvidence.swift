@@ -124,13 +124,18 @@ package struct CountingEvidence: Sendable {
         observations[index].amount.packets &+= packets
     }
 
+    func agent(of observation: FlowObservation) -> IPAddress { points[Int(observation.point)].id.agent }
+
+    func ingressPort(of observation: FlowObservation) -> IngressPort {
+        let point = points[Int(observation.point)].id
+        return IngressPort(source: point.source, isIngress: point.isIngress, input: observation.input)
+    }
+
     /// The ifIndexes whose neighbors a coordinator of release 0.4 looks up, in ascending order.
     package var inputPorts: [IPAddress: [UInt32]] {
         var found: [IPAddress: Set<UInt32>] = [:]
-        for (observation, _) in observations {
-            let point = points[Int(observation.point)].id
-            let ingressPort = IngressPort(source: point.source, isIngress: point.isIngress, input: observation.input)
-            if let ifIndex = ingressPort.ifIndex { found[point.agent, default: []].insert(ifIndex) }
+        for (one, _) in observations {
+            if let ifIndex = ingressPort(of: one).ifIndex { found[agent(of: one), default: []].insert(ifIndex) }
         }
         return found.mapValues { $0.ordered() }
     }
@@ -258,6 +263,7 @@ extension CountingEvidence: WireCodable {
         writer.write(unsigned: UInt64(observations.count))
         writer.write(observations.map(Details.init), tag: .evidenceDetails)
         writer.write(bgpAgents.ordered(), tag: .evidenceBGPAgents)
+        writer.write((0..<count).filter { observations[$0].observation.packet.isTruncated }, tag: .truncatedRows)
         for (one, amount) in observations {
             writer.write(word: UInt64(one.packet.source) << 32 | UInt64(one.packet.destination))
             writer.write(word: UInt64(one.packet.flow) << 32 | UInt64(one.packet.sourceMAC))
@@ -280,10 +286,12 @@ extension CountingEvidence: WireCodable {
         let count = try reader.count(minimumBytes: 20)
         let details = try reader.value([Details].self, tag: .evidenceDetails)
         bgpAgents = Set(try reader.value([IPAddress].self, tag: .evidenceBGPAgents) ?? [])
+        let truncated = try reader.value([Int].self, tag: .truncatedRows) ?? []
         hasReleasedWorkers = details == nil && count > 0
         guard details?.count ?? count == count else { throw reader.fault(.badValue) }
         observations.reserveCapacity(min(count, Self.observationsMax))
         for number in 0..<count { try readObservation(from: &reader, details?[number]) }
+        for row in truncated where (0..<count).contains(row) { observations[row].observation.packet.isTruncated = true }
     }
 
     private mutating func readObservation(from reader: inout WireReader, _ details: Details?) throws(WireError) {

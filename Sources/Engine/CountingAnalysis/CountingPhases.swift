@@ -34,9 +34,7 @@ package struct CountingPhases: Sendable {
     /// An agent with this many samples due is not absent by chance.
     private static let dueSamplesMin = 12.0
 
-    package init(
-        of window: Range<Int64>, _ evidence: CountingEvidence, _ slots: TimeSlots, _ known: KnownPorts
-    ) {
+    package init(of window: Range<Int64>, _ evidence: CountingEvidence, _ slots: TimeSlots, _ known: KnownPorts) {
         let rules = CountingRules(inferredFrom: evidence, known)
         periods = [CountingPeriod(window, rules)]
         overall = rules
@@ -75,7 +73,7 @@ package struct CountingPhases: Sendable {
             let index = Int((Int64(observation.slot) - slots.numbers.lowerBound) & (TimeSlots.countMax - 1))
             guard index < all.count else { continue }
             all[index] += Double(amount.samples)
-            byAgent[evidence.points[Int(observation.point)].id.agent, default: none][index] += Double(amount.samples)
+            byAgent[evidence.agent(of: observation), default: none][index] += Double(amount.samples)
         }
         var absent = none
         for own in byAgent.values {

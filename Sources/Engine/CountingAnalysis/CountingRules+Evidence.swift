@@ -47,16 +47,13 @@ extension CountingRules {
         return miscounted <= Self.miscountedShareMax * total && shift <= Self.boundsShiftMax * total
     }
 
-    private func isHalved(_ observation: FlowObservation, in evidence: CountingEvidence) -> Bool {
+    private func isHalved(_ one: FlowObservation, in evidence: CountingEvidence) -> Bool {
         guard !doubledHairpins.isEmpty else { return false }
-        let point = evidence.points[Int(observation.point)].id
-        let ingressPort = IngressPort(source: point.source, isIngress: point.isIngress, input: observation.input)
-        return exceptions(of: point.agent).isSampledTwice(at: ingressPort, output: observation.output)
+        let exceptions = exceptions(of: evidence.agent(of: one))
+        return exceptions.isSampledTwice(at: evidence.ingressPort(of: one), output: one.output)
     }
 
-    private func verdict(for observation: FlowObservation, in evidence: CountingEvidence) -> CountingVerdict {
-        let point = evidence.points[Int(observation.point)].id
-        let ingressPort = IngressPort(source: point.source, isIngress: point.isIngress, input: observation.input)
-        return verdict(for: observation.packet, at: ingressPort, exceptions(of: point.agent))
+    private func verdict(for one: FlowObservation, in evidence: CountingEvidence) -> CountingVerdict {
+        verdict(for: one.packet, at: evidence.ingressPort(of: one), exceptions(of: evidence.agent(of: one)))
     }
 }

@@ -10,6 +10,8 @@ package struct KnownPorts: Sendable {
     package var neighbors: [IPAddress: [UInt32: IPAddress]] = [:]
     /// All ports of the switches whose counters show none that forwards traffic without sampling it.
     package var monitoredPorts = PortsByAgent()
+    /// By agent and ifIndex: a number that a LAG without a link shares with its members and its other MLAG half.
+    package var unlinkedLAGs: [IPAddress: [UInt32: UInt32]] = [:]
     package var statedKinds: [IPAddress: [UInt32: PortKind]] = [:]
     /// Whether a query has selected them from a larger network.
     package var isSubset = false
@@ -29,6 +31,7 @@ extension KnownPorts: WireCodable {
         writer.write(statedKinds.mapValues { $0.mapValues(\.rawValue) })
         writer.write(isSubset)
         writer.write(monitoredPorts, tag: .samplingSwitches)
+        writer.write(unlinkedLAGs, tag: .unlinkedLAGs)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -40,5 +43,6 @@ extension KnownPorts: WireCodable {
         statedKinds = kinds.mapValues { $0.compactMapValues(PortKind.init(rawValue:)) }
         isSubset = try reader.value()
         monitoredPorts = try reader.value(PortsByAgent.self, tag: .samplingSwitches) ?? PortsByAgent()
+        unlinkedLAGs = try reader.value([IPAddress: [UInt32: UInt32]].self, tag: .unlinkedLAGs) ?? [:]
     }
 }

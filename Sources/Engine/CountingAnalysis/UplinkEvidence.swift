@@ -49,9 +49,8 @@ package struct UplinkEvidence: Sendable {
         let sources = SampledSources(evidence, agents: Set(ports.keys), pointsMax: Self.pointsPerSourceMax)
         var outputs: [SwitchPort: Output] = [:]
         for (one, amount) in evidence.observations where !one.packet.isMulticast {
-            let agent = evidence.points[Int(one.point)].id.agent
-            if one.input != 0, !evidence.points[Int(one.point)].id.isIngress, ports[agent]?.contains(one.input) == true
-            {
+            let agent = evidence.agent(of: one)
+            if evidence.ingressPort(of: one).sampling == .forwarded, ports[agent]?.contains(one.input) == true {
                 let isOutbound = !sources.localNetworks.contains(one.packet.destinationNetwork)
                 forwarded[SwitchPort(agent, one.input), default: (0, 0)].all += Int(amount.samples)
                 if isOutbound { forwarded[SwitchPort(agent, one.input)]?.outbound += Int(amount.samples) }

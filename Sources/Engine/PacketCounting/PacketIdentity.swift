@@ -23,6 +23,8 @@ package struct PathPosition: Hashable, Comparable, Sendable, BitwiseCopyable {
     package var tunnelRoutersPassed: Int { tunnelTTL.map(InitialTTL.routersPassed) ?? 0 }
     /// After every position in a tunnel with the same inner TTL.
     package var decapsulated: PathPosition { PathPosition(ttl: ttl, tunnelTTL: 0) }
+    /// The position that a packet would have if its tunnel had not inherited its TTL.
+    package var withoutInheritedTTL: PathPosition { tunnelTTL == ttl ? PathPosition(ttl: ttl, tunnelTTL: 64) : self }
     package var isInitial: Bool { tunnelTTL == nil && routersPassed == 0 }
 
     /// Increases along a path, and is comparable between sources with different initial TTLs.
@@ -63,6 +65,8 @@ package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
     package var sourceMAC: UInt32 = 0
     package var destinationMAC: UInt32 = 0
     package var position = PathPosition(rawValue: 0)
+    /// Whether the sampled header ends inside a tunnel, so that the addresses are those of the tunnel.
+    package var isTruncated = false
 
     private static let multicastNetwork = UInt32.max
 
@@ -118,6 +122,7 @@ package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
         let ttl = try inner?.ttl(in: header) ?? 0
         if let inner {
             try readAddresses(of: inner, in: header, ttl: ttl)
+            isTruncated = stack.endsBeforeAddresses
         } else {
             guard isEthernet else { return }
             source = sourceMAC

@@ -63,6 +63,11 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case utilizations = 180
     case usageExtras = 181
     case recordedSince = 182
+    case headerDefect = 183
+    case headerCheck = 184
+    case samplesBeforeRewrite = 185
+    case unlinkedLAGs = 186
+    case truncatedRows = 187
     case portRepeatedShare = 190
     case isForJob = 195
     case retentionStart = 196

@@ -89,6 +89,17 @@ def test_stored_links_count_after_a_restart(directory):
         near("the total", after["flows"][0]["total"], before["flows"][0]["total"], 0.01)
 
 
+def test_short_headers_are_reported(directory):
+    subprocess.run([sys.executable, NETWORKS / "generate.py", "2000014", "1", directory], check=True)
+    with replayed(pathlib.Path(directory, "2000014.pcap")) as server:
+
+        def advice():
+            findings = server.json("/setup/json")["findings"]
+            return [one["advice"].split(":")[0] for one in findings if "too short: 64 bytes" in one["summary"]]
+
+        wait_equal("the setting to change", advice, ["Raise the sFlow header size to at least 128 bytes"])
+
+
 HARD_SEEDS = {
     "an MLAG with one unsampled switch, hairpins, or hypervisors with agents": [20053, 20128, 20133, 20446, 20596],
     "an unsampled switch or border router that only conversations show": [30309, 30326, 30357, 30445],
@@ -113,6 +124,7 @@ HARD_SEEDS = {
     ("first", "count"),
     [
         (0, 40),
+        (2000000, 16),
         *((seed, 1) for seeds in HARD_SEEDS.values() for seed in seeds),
         *(pytest.param(first, 20, marks=pytest.mark.exhaustive) for first in (1000000, 1000020, 1000040)),
     ],

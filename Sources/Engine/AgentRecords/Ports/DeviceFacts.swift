@@ -19,9 +19,11 @@ package struct DeviceFacts: Sendable {
     /// See ``Agent/namesSince``.
     package var namesSince: Int64 = 0
     package var hasPacketSamples = false
-    /// The ifIndexes of the busy ports without sampling, if others have it.
+    /// The ifIndexes of the busy interfaces that no sample names, if samples name others. It includes LAGs whose
+    /// members are sampled, and the reverse; see ``DeviceState/unsampledPorts``.
     package var unsampledPorts: [UInt32] = []
     package var samplesOnlyEgress = false
+    package var headerDefect: HeaderDefect?
 
     package init() {}
 }
@@ -39,6 +41,7 @@ extension DeviceFacts: WireCodable {
         writer.write(hasPacketSamples)
         writer.write(unsampledPorts)
         writer.write(samplesOnlyEgress)
+        writer.write(headerDefect, tag: .headerDefect)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -53,6 +56,7 @@ extension DeviceFacts: WireCodable {
         hasPacketSamples = try reader.value()
         unsampledPorts = try reader.value()
         samplesOnlyEgress = try reader.value()
+        headerDefect = try reader.value(HeaderDefect.self, tag: .headerDefect)
     }
 }
 

@@ -66,7 +66,7 @@ struct AddressTranslation {
             let first = traffic.observations[traits.order[source.lowerBound]]
             let network = traffic.packet(of: first).sourceNetwork
             let isContainer = traits.containerNetworks.contains(network)
-            let isLocal = isContainer || traffic.portClasses[first.portClass].trafficClass.origin == .local
+            let isLocal = isContainer || traffic.origin(of: first) == .local
             let isMissedHost = isLocal && first.volume.samples < SampledTraffic.conclusiveSamples
             let isGuest = isContainer || traits[first.port].hasTunnelEndpoint || guestNetworks.contains(network)
             let isRoutedByHypervisor = first.position.routersPassed == 1 && isGuest

@@ -25,6 +25,7 @@ struct Conservation {
         self.outbound = outbound
         isAtRouter = traffic.rows.map { row in
             let agent = traffic.agent(of: row)
+            if traits[traffic.portClasses[row.portClass].port].returnsPackets { return false }
             if row.packet.position.isInitial { return traits.segments.router(with: row.packet.destinationMAC) == agent }
             return traits.segments.busiestObserver(of: row.packet) == agent
         }
@@ -59,8 +60,7 @@ struct Conservation {
         var passages: [Passage] = []
         for index in observations {
             let start = passages.count
-            // Switches replicate multicast packets.
-            for number in traffic.observations[index].rows where !traffic.rows[number].packet.isMulticast {
+            for number in traffic.observations[index].rows where traffic.rows[number].isConserved {
                 let row = traffic.rows[number]
                 let destination = outbound.destination(ofRow: number)
                 func add(to layer: Passage.Layer) {
@@ -88,12 +88,11 @@ struct Conservation {
         var bySlot: [UInt32: Balance] = [:]
         for index in observations {
             let mayHaveNewPackets = !traits[traffic.observations[index].port].isTransit
-            for number in traffic.observations[index].rows {
+            for number in traffic.observations[index].rows where !traffic.rows[number].packet.isTruncated {
                 let row = traffic.rows[number]
-                let isDelivered = isDelivered(row)
                 let depth = isAtRouter[number] ? row.packet.position.depth : nil
                 bySlot[row.slot, default: Balance()].add(
-                    row.volume, mayHaveNewPackets ? verdicts[index] : nil, isDelivered: isDelivered, depth: depth)
+                    row.volume, mayHaveNewPackets ? verdicts[index] : nil, isDelivered: isDelivered(row), depth: depth)
             }
         }
         let all = bySlot.values.reduce(into: Balance(), +=)

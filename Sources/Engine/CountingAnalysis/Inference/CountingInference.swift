@@ -23,6 +23,7 @@ struct CountingInference {
     /// By observation.
     private(set) var verdicts: [CountingVerdict]
     private(set) var isFrequent: [Bool]
+    private let hasAllSwitches: Bool
     private let outbound: OutboundTraffic
     let translation: AddressTranslation
     private let recurrence: [FlowRecurrence]
@@ -35,7 +36,8 @@ struct CountingInference {
     private static let entryTiersMax = 3
 
     init(_ evidence: CountingEvidence, _ known: KnownPorts) {
-        traffic = SampledTraffic(evidence, isSubset: known.isSubset)
+        traffic = SampledTraffic(evidence, known)
+        hasAllSwitches = !known.isSubset && traffic.agents.count > 1
         traits = PortTraits(traffic, evidence, known)
         verdicts = Array(repeating: .repeated, count: traffic.observations.count)
         isFrequent = Array(repeating: false, count: traffic.observations.count)
@@ -68,8 +70,17 @@ struct CountingInference {
 
     private mutating func applyGraph() {
         for (index, observation) in traffic.observations.enumerated() {
-            if let decided = traits[observation.port].graphVerdict { verdicts[index] = decided }
+            let isInDoubt = verdicts[index].isCounted && mayHideEarlierSamples(observation)
+            verdicts[index] = traits[observation.port].graphVerdict ?? (isInDoubt ? .probablyRepeated : verdicts[index])
         }
+    }
+
+    /// A header that ends inside a tunnel has other addresses than at the first hop, which makes it no new packet.
+    private func mayHideEarlierSamples(_ observation: SampledTraffic.SourceObservation) -> Bool {
+        guard traffic.rows[observation.rows].contains(where: \.packet.isTruncated) else { return false }
+        let isForwarded = !observation.position.isInitial && traffic.ports[observation.port].lag == nil
+        let isNearby = observation.position.routersPassed <= PathJudge.nearbyRoutersMax
+        return traits[observation.port].isInner || isForwarded && isNearby && hasAllSwitches
     }
 
     private func hop(_ index: Int) -> PathHop {
@@ -78,11 +89,8 @@ struct CountingInference {
         return PathHop(
             port: observation.port, position: observation.position, volume: observation.volume,
             flows: own.isConclusive ? own : portClassRecurrence[observation.portClass],
-            sharesSourceMAC: own.sharesSourceMAC,
-            sharesMACPair: own.sharesMACPair)
+            sharesSourceMAC: own.sharesSourceMAC, sharesMACPair: own.sharesMACPair)
     }
-
-    private func origin(of portClass: Int) -> TrafficClass.Origin { traffic.portClasses[portClass].trafficClass.origin }
 
     // MARK: Frequent sources
 
@@ -126,6 +134,7 @@ struct CountingInference {
         for (index, observation) in traffic.observations.enumerated() where isFrequent[index] {
             frequent[observation.portClass].add(verdicts[index], packets: observation.volume.packets)
         }
+        let packets = traffic.portClasses.map(\.volume.packets)
         let routingHosts = RoutingHosts(traffic, traits, isFrequent: isFrequent)
         let hosts = RareHosts(traffic, traits, routingHosts, isFrequent: isFrequent)
         let isRemote = traffic.portClasses.indices.map(hosts.comesFromElsewhere)
@@ -134,11 +143,10 @@ struct CountingInference {
         for (index, observation) in traffic.observations.enumerated() where !isFrequent[index] {
             let portClass = observation.portClass
             var own: CountingVerdict { hosts.verdict(of: portClass, flows: portClassRecurrence[portClass]) }
+            let isRepresented = frequent[portClass].packets >= Self.representativeShare * packets[portClass]
             if let entering = routingHosts.verdict(of: observation) {
                 verdicts[index] = entering
-            } else if frequent[portClass].packets < Self.representativeShare
-                * traffic.portClasses[portClass].volume.packets
-            {
+            } else if !isRepresented {
                 verdicts[index] = (outbound.isFromSite[index] ? nearby : distant)[portClass] ?? own
             } else if !frequent[portClass].verdict.isCounted, hosts.hasOwnHosts(portClass) {
                 verdicts[index] = own.uncertain(byAtLeast: 1)
@@ -210,7 +218,7 @@ struct CountingInference {
         var remote: [Int] = []
         for source in traffic.sources {
             let first = traffic.observations[traits.order[source.lowerBound]]
-            if origin(of: first.portClass) == .remote { remote += source } else { local += source }
+            if traffic.origin(of: first) == .remote { remote += source } else { local += source }
             if isFrequent[source.lowerBound] { byEntryAgent[traffic.agent(of: first), default: []].append(source) }
         }
         for sources in byEntryAgent.values {

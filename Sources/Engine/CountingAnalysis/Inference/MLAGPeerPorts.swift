@@ -1,6 +1,6 @@
-// Finds the pairs of ports by which hosts are attached to both switches of an MLAG. One such pair looks like two ports
-// in a row. But devices in a row exchange all their hosts over one link, and the switches of an MLAG have a pair of
-// ports for each.
+// Finds the ports by which hosts are attached to both switches of an MLAG. Without LAG records, a pair looks like two
+// ports in a row. But devices in a row exchange all their hosts over one link, and the switches of an MLAG have a pair
+// of ports for each.
 
 internal import PacketCounting
 
@@ -31,7 +31,7 @@ struct MLAGPeerPorts {
         let byAgents = Dictionary(grouping: alike.keys) {
             Pair(first: traffic.ports[$0.first].agent, second: traffic.ports[$0.second].agent)
         }
-        for (agents, pairs) in byAgents where pairs.count >= Self.pairsMin {
+        for (agents, pairs) in byAgents {
             guard min(Set(pairs.map(\.first)).count, Set(pairs.map(\.second)).count) >= Self.pairsMin else { continue }
             peers[agents.first, default: []].insert(agents.second)
             peers[agents.second, default: []].insert(agents.first)
@@ -39,6 +39,10 @@ struct MLAGPeerPorts {
                 peerPorts[pair.first, default: []].append(pair.second)
                 peerPorts[pair.second, default: []].append(pair.first)
             }
+        }
+        let lags = Dictionary(grouping: ports.indices) { traffic.ports[$0].lag }
+        for (lag, members) in lags where lag != nil && members.count <= Self.portsPerSourceMax {
+            for port in members { peerPorts[port] = members.filter { $0 != port } }
         }
     }
 

@@ -56,15 +56,13 @@ struct OutboundTraffic {
                 let agent = traffic.agent(of: row)
                 guard let port = row.outputPort else { continue }
                 let laterShare = laterShares[row.packet.position.depth] ?? 0
-                var output = outputs[port] ?? Output()
-                output.volume += row.volume
-                output.sampledAgain += (row.volume.packets * laterShare).rounded()
+                outputs[port, default: Output()].volume += row.volume
+                outputs[port]?.sampledAgain += (row.volume.packets * laterShare).rounded()
                 // Packets also seem to end at a NAT.
                 let isBeyondTranslation = translation.exits?.contains(traffic.output(of: row)) ?? true
                 if laterShare == 0, isBeyondTranslation, traits.segments.isLastObserver(agent, of: row.packet) {
-                    output.gone += row.volume.packets
+                    outputs[port]?.gone += row.volume.packets
                 }
-                outputs[port] = output
             }
         }
         for (port, output) in outputs where output.volume.samples >= SampledTraffic.conclusiveSamples {

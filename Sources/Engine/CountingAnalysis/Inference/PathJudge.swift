@@ -69,6 +69,9 @@ struct PathJudge {
         let port = traits[hop.port]
 
         if isServer(hop) || isServer(entry) { return verdict(withServer: hop, entry) }
+        // The ports of a LAG are parallel. Tenants may use one address at several LAGs.
+        let peerVerdict = traits.mlagPorts[hop.port].compactMap { entryPorts[$0] }.first
+        if let peerVerdict, traffic.ports[hop.port].lag != nil, hop.position == entry.position { return peerVerdict }
         // A NAT gives inbound flows another destination.
         let mayBeTranslated = mayBeTranslated(hop, after: entry)
         if hop.flows.isDistinct, mayBeTranslated { return .probablyRepeated }
@@ -83,7 +86,8 @@ struct PathJudge {
         let hasReturned = hop.flows.isMatched && !traffic.doubledHairpins.contains(hop.port)
         if let verdict = entryPorts[hop.port], !hasReturned { return verdict }
         let hasSameFrames = hasReturned && hop.sharesMACPair
-        if !hasSameFrames, traits.mlagPorts[entry.port].contains(hop.port) { return .first }
+        if !hasSameFrames, let peerVerdict { return peerVerdict }
+        if isFar(entry), port.returnsPackets { return repeated(hop) }
         if hop.position.depth == entry.position.depth
             || port.leadsToHosts && traits.isNextToHost(entry.port, entry.position)
         {

@@ -14,6 +14,8 @@ struct PortTraits {
         /// The number of packets that have passed at most one router, which may be its own switch.
         var nearbyPackets = 0.0
         var packetsToLocalNetworks = 0.0
+        /// The packets of distant sources for destinations that its switch sends to it, as to a one-armed balancer.
+        var returnedPackets = 0.0
         /// A bit for each output of its packets.
         var outputs: UInt64 = 0
         /// The agent that sends to it.
@@ -53,6 +55,7 @@ struct PortTraits {
         /// Whether the port has as few sources as the port of a hypervisor. Ports with more sources are ordered by
         /// their sizes.
         var isSmall: Bool { sourceCount <= PortTraits.smallPortSourcesMax }
+        var returnsPackets: Bool { returnedPackets > PortTraits.returnedShareMin * volume.packets }
         var localShare: Double { packetsToLocalNetworks / volume.packets }
         var leadsToHosts: Bool { !isInner && 2 * nearbyPackets > volume.packets }
     }
@@ -81,6 +84,7 @@ struct PortTraits {
     private static let trunkFactor = 1.5
     /// Addresses that two hosts use can make a little traffic look repeated.
     private static let repeatedShareMin = 0.02
+    private static let returnedShareMin = 0.9
     /// A switch sends up to this share to ports that sample, but receive too little to show it.
     private static let quietOutputShareMax = 0.25
 
@@ -95,7 +99,9 @@ struct PortTraits {
         findUnsampledPorts()
         addLinks(evidence, known)
         mlagPorts = MLAGPeerPorts(traffic, ports: ports)
-        findRepeatedOutputs()
+        let outputs = RepeatedOutputs(traffic, self)
+        for port in outputs.ports { ports[port].repeatsOutput = true }
+        for port in outputs.portsWithoutSampledUpstream { ports[port].hasNoSampledUpstream = true }
         addRoutersByMAC()
         findTrunksBetweenRouters()
         rank()
@@ -119,16 +125,20 @@ struct PortTraits {
     private mutating func countSources() {
         var macs: Set<UInt64> = []
         var previous: (source: UInt32, port: Int)?
+        let distant = traffic.rows.lazy.filter { $0.packet.position.routersPassed > PathJudge.nearbyRoutersMax }
+        let sent = Set(distant.compactMap { row in row.outputPort.map { $0 << 32 | Int(row.packet.destination) } })
         for observation in traffic.observations {
             let port = observation.port
             ports[port].volume += observation.volume
             if observation.position.routersPassed <= 1 { ports[port].nearbyPackets += observation.volume.packets }
-            for row in traffic.rows[observation.rows]
-            where traffic.localNetworks.contains(row.packet.destinationNetwork) {
-                ports[port].packetsToLocalNetworks += row.volume.packets
+            for row in traffic.rows[observation.rows] {
+                let packets = row.volume.packets
+                let isToLocalNetwork = traffic.localNetworks.contains(row.packet.destinationNetwork)
+                if isToLocalNetwork { ports[port].packetsToLocalNetworks += packets }
+                if sent.contains(port << 32 | Int(row.packet.destination)) { ports[port].returnedPackets += packets }
+                ports[port].outputs |= 1 &<< row.output
             }
-            for row in traffic.rows[observation.rows] { ports[port].outputs |= 1 &<< row.output }
-            if traffic.portClasses[observation.portClass].trafficClass.tunnel == .beforeRouter {
+            if observation.position.tunnelTTL != nil, observation.position.tunnelRoutersPassed == 0 {
                 ports[port].hasTunnelEndpoint = true
             }
             let current = (traffic.packet(of: observation).source, port)
@@ -207,18 +217,11 @@ struct PortTraits {
         var isFirst = ports.map { $0.isSmall && $0.volume.samples >= $0.sourceCount + SampledTraffic.conclusiveSamples }
         for source in traffic.sources {
             let isAttached = traffic.observations[source].contains(where: \.position.isInitial)
-            for observation in traffic.observations[source] where isAttached || !traffic.mayBeAtFirstSwitch(observation)
-            {
-                isFirst[observation.port] = false
+            for one in traffic.observations[source] where isAttached || !traffic.mayBeAtFirstSwitch(one) {
+                isFirst[one.port] = false
             }
         }
         return isFirst
-    }
-
-    private mutating func findRepeatedOutputs() {
-        let outputs = RepeatedOutputs(traffic, self)
-        for port in outputs.ports { ports[port].repeatsOutput = true }
-        for port in outputs.portsWithoutSampledUpstream { ports[port].hasNoSampledUpstream = true }
     }
 
     /// As at an internet exchange, where the sources are distant but the routers' MAC addresses recur.
@@ -248,15 +251,13 @@ struct PortTraits {
             let isServer = traffic.ports[index].ingressPort.sampling == .egress
             let drawbacks = [
                 !port.isStatedEdge, port.hasSampledUpstream, port.isTrunk, port.isInner, port.isReceiver, !port.isExit,
-                isServer,
-                !port.hasOwnHosts,
+                isServer, !port.hasOwnHosts,
             ]
             let tier = drawbacks.reduce(0) { $0 << 1 | ($1 ? 1 : 0) }
             return (tier, port.macCount, port.hasOneHost ? port.sourceCount : .max, -port.volume.packets, index)
         }
-        var ranks = Array(repeating: 0, count: ports.count)
+        ranks = Array(repeating: 0, count: ports.count)
         for (rank, key) in keys.sorted(by: <).enumerated() { ranks[key.4] = rank }
-        self.ranks = ranks
         order = Array(traffic.observations.indices)
         for source in traffic.sources where source.count > 1 { order.replaceSubrange(source, with: path(of: source)) }
     }
@@ -348,10 +349,8 @@ struct PortTraits {
         for position in source {
             let observation = traffic.observations[order[position]]
             let isSwitchPort = traffic.sampling(at: observation.port) != .egress
-            guard observation.position.isInitial, !self[observation.port].isInner, !self[observation.port].isStatedEdge
-            else {
-                return
-            }
+            let port = self[observation.port]
+            guard observation.position.isInitial, !port.isInner, !port.isStatedEdge else { return }
             if isSwitchPort, before.samples > 0, observation.volume.exceeds(before, deviations: 3) {
                 order.swapAt(source.lowerBound, position)
             }

@@ -89,15 +89,14 @@ struct RareHosts {
         var routed = (all: 0.0, rare: 0.0, missed: Volume())
         for source in traffic.sources {
             let first = traffic.observations[traits.order[source.lowerBound]]
-            let isLocal = traffic.portClasses[first.portClass].trafficClass.origin == .local
+            let isLocal = traffic.origin(of: first) == .local
             let isFound = first.position.isInitial || isLocal && routingHosts.verdict(of: first) != nil
             if isFound {
                 attached.sources += 1
                 attached.packets += first.volume.packets
                 if first.volume.samples == 1 { sampledOnce += first.volume }
             }
-            for observation in traffic.observations[source]
-            where traffic.portClasses[observation.portClass].trafficClass.origin == .local {
+            for observation in traffic.observations[source] where traffic.origin(of: observation) == .local {
                 let isRare = !isFrequent[source.lowerBound]
                 guard isFound || isRare, routingHosts.verdict(of: observation) == nil else { continue }
                 func count(in recapture: inout Recapture) {

@@ -6,6 +6,8 @@ internal import Bytes
 internal import PacketCounting
 
 struct RepeatedOutputs {
+    private typealias Observation = SampledTraffic.SourceObservation
+
     private struct Candidate: Hashable {
         let output: SampledTraffic.Output
         let port: Int
@@ -96,37 +98,28 @@ struct RepeatedOutputs {
             sent[one.output] = Conversations()
             received[interfaces[one.port]] = Conversations()
         }
-        for row in traffic.rows {
-            sent[traffic.output(of: row)]?.add(row)
-        }
+        for row in traffic.rows { sent[traffic.output(of: row)]?.add(row) }
         for observation in traffic.observations {
             guard let index = received.index(forKey: interfaces[observation.port]) else { continue }
             for row in traffic.rows[observation.rows] { received.values[index].add(row) }
         }
-        func isBalanced(_ one: Candidate) -> Bool {
-            guard let sent = sent[one.output], let received = received[interfaces[one.port]] else { return false }
-            return sent.resembles(received)
-        }
-        func hasFittingHeaders(_ one: Candidate) -> Bool {
-            guard let sent = sent[one.output], let received = received[interfaces[one.port]] else { return false }
-            return received.mayFollow(sent)
-        }
+        func input(_ one: Candidate) -> Conversations { received[interfaces[one.port]] ?? Conversations() }
+        func output(_ one: Candidate) -> Conversations { sent[one.output] ?? Conversations() }
+        func isBalanced(_ one: Candidate) -> Bool { output(one).resembles(input(one)) }
         func isBalancedInReverse(_ one: Candidate) -> Bool {
             guard let back = one.reversed(in: traffic) else { return true }
             guard traits.hasUnsampledPorts[back.output.agent] else { return isBalanced(back) }
             // Its samples show only a part of what it sends.
-            return !sent[back.output, default: Conversations()].exceeds(received[back.port, default: Conversations()])
+            return !output(back).exceeds(received[back.port, default: Conversations()])
         }
         var senders: [Int: Set<Int>] = [:]
         let plausible = candidates.filter { one in
             let isFromPeer = traits.mlagPorts[one.port].contains { traffic.ports[$0].agent == one.output.agent }
-            return !isFromPeer && isBalanced(one) && isBalancedInReverse(one) && hasFittingHeaders(one)
+            return !isFromPeer && isBalanced(one) && isBalancedInReverse(one) && input(one).mayFollow(output(one))
         }
         func directions(_ one: Candidate) -> [Candidate] { [one, one.reversed(in: traffic)].compactMap(\.self) }
         func distance(_ one: Candidate) -> Double {
-            directions(one).reduce(0) { sum, one in
-                sum + (sent[one.output]?.distance(to: received[interfaces[one.port], default: Conversations()]) ?? 0)
-            }
+            directions(one).reduce(0) { $0 + output($1).distance(to: input($1)) }
         }
         for one in candidates { senders[one.port] = [] }
         for rivals in Dictionary(grouping: plausible, by: \.output).values {
@@ -134,24 +127,21 @@ struct RepeatedOutputs {
             let limit = (distances.min() ?? 0) + Self.distanceMargin
             for (one, distance) in zip(rivals, distances) where distance <= limit {
                 senders[one.port]?.insert(one.output.agent)
-                let samples = directions(one).reduce(0) { $0 + (sent[$1.output]?.total.samples ?? 0) }
-                guard samples >= SampledTraffic.conclusiveSamples else { continue }
-                ports.insert(one.port)
+                let samples = directions(one).reduce(0) { $0 + output($1).total.samples }
+                if samples >= SampledTraffic.conclusiveSamples { ports.insert(one.port) }
             }
         }
-        for (port, agents) in senders {
-            if agents.isEmpty { portsWithoutSampledUpstream.insert(port) }
-        }
+        portsWithoutSampledUpstream = Set(senders.filter(\.value.isEmpty).keys)
         removeCycles(traffic, traits, senders: senders)
     }
 
     /// If two hosts talk only to each other, the port that delivers to one seems to feed the port of the other. A match
     /// is real only if a source of its port can have entered elsewhere.
     private mutating func removeCycles(_ traffic: SampledTraffic, _ traits: PortTraits, senders: [Int: Set<Int>]) {
-        func feeds(_ sender: SampledTraffic.SourceObservation, _ receiver: SampledTraffic.SourceObservation) -> Bool {
+        func feeds(_ sender: Observation, _ receiver: Observation) -> Bool {
             senders[receiver.port]?.contains(traffic.agent(of: sender)) ?? false
         }
-        func mayPrecede(_ other: SampledTraffic.SourceObservation, _ own: SampledTraffic.SourceObservation) -> Bool {
+        func mayPrecede(_ other: Observation, _ own: Observation) -> Bool {
             guard traffic.agent(of: other) != traffic.agent(of: own) else { return false }
             guard !traits.mlagPorts[own.port].contains(other.port) else { return false }
             guard other.position == own.position else { return other.position > own.position }
@@ -174,9 +164,7 @@ struct RepeatedOutputs {
         ports = ports.filter { fedPorts.contains($0) || traits[$0].isReceiver }
     }
 
-    private static func nearbyObservations(of source: Range<Int>, _ traffic: SampledTraffic) -> [SampledTraffic
-        .SourceObservation]
-    {
+    private static func nearbyObservations(of source: Range<Int>, _ traffic: SampledTraffic) -> [Observation] {
         let nearby = traffic.observations[source].filter {
             $0.position.routersPassed <= 1 && traffic.sampling(at: $0.port) != .egress
         }

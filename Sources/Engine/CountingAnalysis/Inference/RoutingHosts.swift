@@ -15,10 +15,10 @@ struct RoutingHosts {
 
         var share: Double { found / max(1, sources) }
 
-        mutating func add(isFound: Bool, isInner: Bool) {
+        mutating func add(isFound: Bool, at port: PortTraits.Port) {
             sources += 1
             if isFound { found += 1 }
-            if isInner { atInnerPorts += 1 }
+            if port.isInner { atInnerPorts += 1 }
         }
     }
 
@@ -47,12 +47,11 @@ struct RoutingHosts {
             let hasEntry = mayBeEntry(first)
             for observation in traffic.observations[source] where !observation.position.isInitial {
                 let port = traits[observation.port]
-                let isFound = hasEntry && precedes(first, observation)
+                let isFound = hasEntry && precedes(first, observation.position)
                 if !mayBeEntry(observation) {
-                    inFabric.add(isFound: isFound, isInner: port.isInner)
+                    inFabric.add(isFound: isFound, at: port)
                 } else if !port.hasSampledUpstream {
-                    atCandidates[group(of: observation), default: Recapture()].add(
-                        isFound: isFound, isInner: port.isInner)
+                    atCandidates[group(of: observation), default: Recapture()].add(isFound: isFound, at: port)
                 }
             }
         }
@@ -60,9 +59,8 @@ struct RoutingHosts {
 
     /// For a rare source; nil unless it enters at this port.
     func verdict(of observation: SampledTraffic.SourceObservation) -> CountingVerdict? {
-        guard !observation.position.isInitial, mayBeEntry(observation), !traits[observation.port].isInner else {
-            return nil
-        }
+        let isRouted = !observation.position.isInitial
+        guard isRouted, mayBeEntry(observation), !traits[observation.port].isInner else { return nil }
         let candidates = atCandidates[group(of: observation)] ?? Recapture()
         let undecided = candidates.sources - candidates.atInnerPorts
         guard undecided * inFabric.share >= Self.dueSourcesMin else { return nil }
@@ -77,11 +75,10 @@ struct RoutingHosts {
     }
 
     /// A hypervisor bridges some packets of a guest and routes others, so they enter with several TTLs.
-    private func precedes(_ first: SampledTraffic.SourceObservation, _ other: SampledTraffic.SourceObservation) -> Bool
-    {
-        guard first.position > other.position else { return false }
+    private func precedes(_ first: SampledTraffic.SourceObservation, _ other: PathPosition) -> Bool {
+        guard first.position > other else { return false }
         guard traits[first.port].hasTunnelEndpoint, !first.position.isInitial else { return true }
-        return other.position.routersPassed > 1 || other.position.tunnelRoutersPassed > 0
+        return other.routersPassed > 1 || other.tunnelRoutersPassed > 0
     }
 
     private func group(of observation: SampledTraffic.SourceObservation) -> Group {

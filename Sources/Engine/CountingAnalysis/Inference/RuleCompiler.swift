@@ -78,10 +78,9 @@ struct RuleCompiler {
         var all = Array(repeating: VerdictMix(), count: traffic.portClasses.count)
         var rare = all
         for (index, observation) in traffic.observations.enumerated() {
-            all[observation.portClass].add(verdicts[index], packets: observation.volume.packets)
-            if !isFrequent[index] {
-                rare[observation.portClass].add(verdicts[index], packets: observation.volume.packets)
-            }
+            let packets = observation.volume.packets
+            all[observation.portClass].add(verdicts[index], packets: packets)
+            if !isFrequent[index] { rare[observation.portClass].add(verdicts[index], packets: packets) }
         }
         return traffic.portClasses.indices.map { index in
             if traffic.repeatsIngress[traffic.portClasses[index].port] { return .repeated }
@@ -105,16 +104,14 @@ struct RuleCompiler {
     /// Excludes the egress samples of forwarded packets at the agents that also sample all those packets on ingress.
     private mutating func addAgentRules() {
         var repeatsAll: [Int: Bool] = [:]
-        for (port, repeats) in zip(traffic.ports, traffic.repeatsIngress) where port.ingressPort.sampling == .forwarded
-        {
-            repeatsAll[port.agent] = repeats && repeatsAll[port.agent] ?? true
+        for (index, port) in traffic.ports.enumerated() where port.ingressPort.sampling == .forwarded {
+            repeatsAll[port.agent] = traffic.repeatsIngress[index] && repeatsAll[port.agent] ?? true
         }
         for portClass in traffic.portClasses where portClass.trafficClass.sampling == .forwarded {
             let agent = traffic.ports[portClass.port].agent
-            let classNumber = portClass.trafficClass.number
-            guard repeatsAll[agent] == true, rules.byClass[classNumber] != .repeated else { continue }
-            rules.byAgent[traffic.agents[agent], default: [:]][CountingRules.Selector(classNumber: classNumber)] =
-                .repeated
+            let selector = CountingRules.Selector(classNumber: portClass.trafficClass.number)
+            guard repeatsAll[agent] == true, rules.byClass[selector.classNumber] != .repeated else { continue }
+            rules.byAgent[traffic.agents[agent], default: [:]][selector] = .repeated
         }
     }
 

@@ -2,6 +2,7 @@
 
 internal import Bytes
 internal import PacketCounting
+internal import Vectors
 
 /// An estimated number of packets.
 struct Volume {
@@ -49,6 +50,8 @@ struct SampledTraffic {
         /// Index into `agents`.
         let agent: Int
         let ingressPort: IngressPort
+        /// See ``KnownPorts/unlinkedLAGs``.
+        var lag: UInt32?
     }
 
     struct Output: Hashable {
@@ -60,7 +63,7 @@ struct SampledTraffic {
     }
 
     struct Row {
-        let packet: PacketIdentity
+        var packet: PacketIdentity
         let output: UInt32
         let slot: UInt32
         var amount: CountingEvidence.Amount
@@ -71,6 +74,8 @@ struct SampledTraffic {
         fileprivate var agent: Int32 = 0
 
         var volume: Volume { Volume(amount) }
+        /// Switches replicate multicast packets, and a truncated header has other addresses at other hops.
+        var isConserved: Bool { !packet.isMulticast && !packet.isTruncated }
     }
 
     /// A port class: the packets of one traffic class at one port.
@@ -115,19 +120,21 @@ struct SampledTraffic {
     /// A packet of a local network is sampled at most this often after its first hop.
     private static let repetitionsMax = 32.0
 
-    init(_ evidence: CountingEvidence, isSubset: Bool) {
+    init(_ evidence: CountingEvidence, _ known: KnownPorts) {
         agents = Set(evidence.points.map(\.id.agent)).ordered()
         indexOfAgent = Dictionary(uniqueKeysWithValues: zip(agents, agents.indices))
         localNetworks = Self.localNetworks(in: evidence)
-        foreignSubnets = isSubset ? evidence.foreignSubnets(of: localNetworks) : []
-        findPortClasses(in: evidence)
+        foreignSubnets = known.isSubset ? evidence.foreignSubnets(of: localNetworks) : []
+        findPortClasses(in: evidence, lags: agents.map { known.unlinkedLAGs[$0] ?? [:] })
         removeSecondSamples()
         findObservations()
     }
 
     func agent(of observation: SourceObservation) -> Int { ports[observation.port].agent }
     func agent(of row: Row) -> Int { Int(row.agent) }
+    func port(of row: Row) -> Port { ports[portClasses[row.portClass].port] }
     func output(of row: Row) -> Output { Output(agent: agent(of: row), ifIndex: row.output) }
+    func origin(of one: SourceObservation) -> TrafficClass.Origin { portClasses[one.portClass].trafficClass.origin }
     func sampling(at port: Int) -> IngressPort.Sampling { ports[port].ingressPort.sampling }
     func packet(of observation: SourceObservation) -> PacketIdentity { rows[observation.rows.lowerBound].packet }
 
@@ -159,14 +166,9 @@ struct SampledTraffic {
 
     /// The index of an interface as an input, in whichever direction its packets are sampled.
     func port(_ ifIndex: UInt32, of agent: Int) -> Int? {
-        var range = ports.indices
-        while !range.isEmpty {
-            let middle = range.lowerBound + range.count / 2
-            let isBefore = (ports[middle].agent, ports[middle].ingressPort.port) < (agent, UInt64(ifIndex))
-            range = isBefore ? middle + 1..<range.upperBound : range.lowerBound..<middle
-        }
-        guard let port = ports[range.lowerBound...].first, port.ingressPort.sampling != .egress else { return nil }
-        return port.agent == agent && port.ingressPort.ifIndex == ifIndex ? range.lowerBound : nil
+        let index = ports.partitionPoint { ($0.agent, $0.ingressPort.port) < (agent, UInt64(ifIndex)) }
+        guard let port = ports[index...].first, port.ingressPort.sampling != .egress else { return nil }
+        return port.agent == agent && port.ingressPort.ifIndex == ifIndex ? index : nil
     }
 
     private static func localNetworks(in evidence: CountingEvidence) -> Set<UInt32> {
@@ -185,17 +187,18 @@ struct SampledTraffic {
         return Set(largest.prefix(CountingRules.localNetworksMax).map(\.key))
     }
 
-    private mutating func findPortClasses(in evidence: CountingEvidence) {
+    private mutating func findPortClasses(in evidence: CountingEvidence, lags: [[UInt32: UInt32]]) {
         let agentOfPoint = evidence.points.map { indexOfAgent[$0.id.agent] ?? 0 }
         var keys: [(port: Port, trafficClass: TrafficClass, row: Int)] = []
         rows.reserveCapacity(evidence.count)
         keys.reserveCapacity(evidence.count)
         for (one, amount) in evidence.observations {
-            let point = evidence.points[Int(one.point)].id
-            let ingressPort = IngressPort(source: point.source, isIngress: point.isIngress, input: one.input)
+            let ingressPort = evidence.ingressPort(of: one)
             let trafficClass = TrafficClass(
                 of: one.packet, ingressPort.sampling, localNetworks: localNetworks, foreignSubnets: foreignSubnets)
-            keys.append((Port(agent: agentOfPoint[Int(one.point)], ingressPort: ingressPort), trafficClass, rows.count))
+            let agent = agentOfPoint[Int(one.point)]
+            let port = Port(agent: agent, ingressPort: ingressPort, lag: ingressPort.input.flatMap { lags[agent][$0] })
+            keys.append((port, trafficClass, rows.count))
             rows.append(Row(packet: one.packet, output: one.output, slot: one.slot, amount: amount, portClass: 0))
         }
         keys.sort {
@@ -210,10 +213,12 @@ struct SampledTraffic {
             }
             rows[row].portClass = portClasses.count - 1
             rows[row].agent = Int32(port.agent)
+            // No router is between a server and its LAG, whatever TTL its tunnel starts with.
+            if port.lag != nil { rows[row].packet.position = rows[row].packet.position.withoutInheritedTTL }
             portClasses[portClasses.count - 1].volume += rows[row].volume
         }
         // In this order, consecutive searches read the same memory.
-        for key in keys { rows[key.row].outputPort = port(rows[key.row].output, of: key.port.agent) }
+        for key in keys { rows[key.row].outputPort = self.port(rows[key.row].output, of: key.port.agent) }
     }
 
     private mutating func removeSecondSamples() {
@@ -245,9 +250,7 @@ struct SampledTraffic {
         rows.removeAll { [repeatsIngress, portClasses] in repeatsIngress[portClasses[$0.portClass].port] }
     }
 
-    private func isHairpin(_ row: Row) -> Bool {
-        ports[portClasses[row.portClass].port].ingressPort.isHairpin(output: row.output)
-    }
+    private func isHairpin(_ row: Row) -> Bool { port(of: row).ingressPort.isHairpin(output: row.output) }
 
     /// A port's other packets show in which directions it samples. Without any, it is like its agent's other ports.
     private mutating func halveHairpins() {
@@ -259,8 +262,9 @@ struct SampledTraffic {
         for index in rows.indices where agents.contains(agent(of: rows[index])) && isHairpin(rows[index]) {
             let port = portClasses[rows[index].portClass].port
             let forwarded = IngressPort(port: UInt64(rows[index].output), sampling: .forwarded)
-            let hasForwarded = ports[(port + 1)...].first == Port(agent: ports[port].agent, ingressPort: forwarded)
-            let lacksIngress = hasForwarded && !repeatsIngress[port + 1]
+            let next = ports[(port + 1)...].first
+            let lacksIngress =
+                next?.agent == ports[port].agent && next?.ingressPort == forwarded && !repeatsIngress[port + 1]
             guard !lacksIngress, !withoutEgress.contains(output(of: rows[index])) else { continue }
             doubledHairpins.insert(port)
             rows[index].amount.packets /= 2
@@ -273,16 +277,14 @@ struct SampledTraffic {
         let forwarding = Set(ports.lazy.filter { $0.ingressPort.sampling == .forwarded }.map(\.agent))
         var senders: Set<UInt64> = []
         for row in rows where forwarding.contains(agent(of: row)) && row.packet.hasHeader {
-            let ingressPort = ports[portClasses[row.portClass].port].ingressPort
-            guard ingressPort.sampling == .ingress, row.output != ingressPort.ifIndex else { continue }
+            guard port(of: row).ingressPort.sampling == .ingress, !isHairpin(row) else { continue }
             senders.insert(key(row, row.packet.source))
             senders.insert(key(row, row.packet.sourceMAC))
         }
         var samples = Array(repeating: 0, count: ports.count)
-        for row in rows where sampling(at: portClasses[row.portClass].port) == .forwarded {
-            guard senders.contains(key(row, row.packet.source)) || senders.contains(key(row, row.packet.sourceMAC))
-            else { continue }
-            samples[portClasses[row.portClass].port] += row.volume.samples
+        for row in rows where port(of: row).ingressPort.sampling == .forwarded {
+            let isKnown = [row.packet.source, row.packet.sourceMAC].contains { senders.contains(key(row, $0)) }
+            if isKnown { samples[portClasses[row.portClass].port] += row.volume.samples }
         }
         return samples
     }
@@ -296,13 +298,10 @@ struct SampledTraffic {
         }
         keys.sort { $0 < $1 }
         rows = keys.map { rows[$0.row] }
-        var firstOfSource = 0
+        var starts: [Int] = []
         for (index, row) in rows.enumerated() {
-            let isNewSource = index > 0 && row.packet.source != rows[index - 1].packet.source
-            if isNewSource {
-                sources.append(firstOfSource..<observations.count)
-                firstOfSource = observations.count
-            }
+            let isNewSource = index == 0 || row.packet.source != rows[index - 1].packet.source
+            if isNewSource { starts.append(observations.count) }
             if isNewSource || row.portClass != observations.last?.portClass {
                 let port = portClasses[row.portClass].port
                 observations.append(
@@ -316,6 +315,6 @@ struct SampledTraffic {
             observations[last].lastPosition = min(observations[last].lastPosition, row.packet.position)
             observations[last].volume += row.volume
         }
-        if !observations.isEmpty { sources.append(firstOfSource..<observations.count) }
+        sources = zip(starts, starts.dropFirst() + [observations.count]).map { $0..<$1 }
     }
 }

@@ -12,9 +12,8 @@ struct TransitPorts {
         var delivered = Volume()
 
         var excessDeviations: Double {
-            guard delivered.samples > 0 else { return 0 }
-            return delivered.deviations(
-                above: sent.packets, sampledAt: max(sent.weightedScale, delivered.weightedScale))
+            let scale = max(sent.weightedScale, delivered.weightedScale)
+            return delivered.samples > 0 ? delivered.deviations(above: sent.packets, sampledAt: scale) : 0
         }
     }
 
@@ -47,16 +46,20 @@ struct TransitPorts {
         for row in traffic.rows {
             let agent = traffic.agent(of: row)
             sampled[agent].packets += row.volume.packets
-            if row.output == 0 || neighbors[agent][row.output] != nil {
+            let isUnmonitored = row.outputPort == nil && !monitored[agent].includes(row.output)
+            // Samples may name a tunnel interface instead of the link, but not for packets that have come over one.
+            let isFromLink = traffic.port(of: row).ingressPort.input.flatMap { neighbors[agent][$0] } != nil
+            if row.output == 0 || neighbors[agent][row.output] != nil || isUnmonitored && !isFromLink {
                 sampled[agent].overall.sent += row.volume
                 sampled[agent].bySlot[row.slot, default: Balance()].sent += row.volume
-            } else if row.outputPort == nil, !monitored[agent].includes(row.output) {
+            } else if isUnmonitored {
                 sampled[agent].toUnmonitoredPorts += row.volume.packets
             }
         }
         senders = Dictionary(uniqueKeysWithValues: zip(traffic.agents, sampled))
-        for row in traffic.rows {
-            let port = traffic.ports[traffic.portClasses[row.portClass].port]
+        // Switches replicate multicast packets.
+        for row in traffic.rows where !row.packet.isMulticast {
+            let port = traffic.port(of: row)
             guard let ifIndex = port.ingressPort.input, let sender = neighbors[port.agent][ifIndex] else { continue }
             senders[sender, default: Sender()].overall.delivered += row.volume
             senders[sender]?.bySlot[row.slot, default: Balance()].delivered += row.volume

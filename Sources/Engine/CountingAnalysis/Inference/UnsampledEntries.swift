@@ -69,8 +69,7 @@ struct UnsampledEntries {
     private func volumesByDestination(_ observations: [Int]) -> [UInt32: Volume] {
         var volumes: [UInt32: Volume] = [:]
         for index in observations {
-            // Switches replicate multicast packets.
-            for row in traffic.observations[index].rows where !traffic.rows[row].packet.isMulticast {
+            for row in traffic.observations[index].rows where traffic.rows[row].isConserved {
                 volumes[outbound.destination(ofRow: row), default: Volume()] += traffic.rows[row].volume
             }
         }

@@ -1,7 +1,7 @@
 // The path of some traffic through the fabric, from the input and output ports of its samples.
 //
-// Hops are ordered by TTL, and by the links where no router is between them. So a path needs no topology, and a switch
-// that sends no sFlow leaves a gap in the hop numbers.
+// Hops are numbered by the graph's links, and by TTL where it has none. So a path needs no topology, and a switch that
+// sends no sFlow leaves a gap in the hop numbers.
 //
 // A Linux router reports the input and the output port in separate samples. If the traffic has several of each, a
 // branch has only one of them.
@@ -70,20 +70,34 @@ package struct FlowPath: Sendable {
         let outputs = branches.map { branch in
             link(branch.ports.agent, branch.ports.output)?.peer.flatMap { survey.peers[$0] }
         }
+        // A branch that names no output, or a tunnel interface, may leave through any link of its switch.
+        let senders = inputs.map { peer in peer.map { survey.inventory.devices[$0.device].agent } }
+        let undirected = branches.indices.filter { outputs[$0] == nil && !namesPort(branches[$0].ports) }
         let routers = branches.map(\.hop)
         let byTTL = hops
         for round in 1...FlowPath.hopsMax {
             let leaving = Dictionary(zip(outputs, hops).filter { $0.0 != nil }, uniquingKeysWith: min)
+            let atSwitch = Dictionary(undirected.map { (branches[$0].ports.agent, hops[$0]) }, uniquingKeysWith: min)
             // Bridges do not change the TTL, but postpone all later hops.
             let latest = Dictionary(zip(routers, hops).filter { $0.0 != nil }, uniquingKeysWith: max)
-            let next = hops.indices.map { index in
-                max(hops[index], (leaving[inputs[index]] ?? routers[index].flatMap { latest[$0 - 1] } ?? 0) + 1)
+            let next = hops.indices.map { index -> Int in
+                if let previous = leaving[inputs[index]] ?? senders[index].flatMap({ atSwitch[$0] }) {
+                    return previous + 1
+                }
+                return routers[index].flatMap { latest[$0 - 1] }.map { $0 + 1 } ?? byTTL[index]
             }
             if next == hops { break }
             // The links of a loop, or of many flows together, form a cycle and give no order.
             hops = round < FlowPath.hopsMax ? next : byTTL
         }
         for index in branches.indices { branches[index].hop = hops[index] }
+    }
+
+    /// Whether the output is an interface with counters, and not unknown or virtual.
+    private func namesPort(_ ports: Ports) -> Bool {
+        guard let end = survey.inventory.endpoint(ports.agent, ports.output) else { return false }
+        let kind = survey.graph.kind(of: end)
+        return kind == .lag || kind != .virtual && survey.inventory.counters(end) != nil
     }
 
     private func link(_ agent: IPAddress, _ ifIndex: UInt32) -> (name: String, peer: Endpoint?)? {

@@ -40,6 +40,8 @@ package struct PathVerdict: Sendable {
     private var isOfLink = false
     /// A switch that should have sampled the traffic, but has not.
     package private(set) var deadEnd: IPAddress?
+    /// A switch on the path whose sampled headers may not show the traffic.
+    private var blindSwitch: IPAddress?
     /// The traffic's own tunnel, if that switch has it inside another one.
     package var nestedTunnel: Tunnel?
     /// The smallest silent loss that is ruled out on all links; nil if one could not be measured.
@@ -72,7 +74,7 @@ package struct PathVerdict: Sendable {
         switchesOfHops = Dictionary(grouping: steps.filter { !path.survey.isServer($0.agent) }, by: \.hop).values.map {
             $0.map(\.agent)
         }
-        var unsampled: [String] = []
+        var unsampled: [Int] = []
         var uncompared: [String] = []
         for step in steps {
             let isServer = survey.isServer(step.agent)
@@ -91,7 +93,7 @@ package struct PathVerdict: Sendable {
                     }
                     let device = inventory.devices[peer.device]
                     if !device.isHost, !agents.contains(device.agent) {
-                        unsampled.append(inventory.names[peer.device])
+                        unsampled.append(peer.device)
                         if isOutput, step.samples >= LossLimits.samplesMin, !survey.lacksSampling(at: peer) {
                             deadEnd = device.agent
                         }
@@ -116,7 +118,7 @@ package struct PathVerdict: Sendable {
             for end in ends {
                 add(end, isOutput: isOutput)
                 guard !agents.contains(inventory.devices[end.device].agent) else { continue }
-                unsampled.append(inventory.names[end.device])
+                unsampled.append(end.device)
                 if isOutput, !inventory.devices[end.device].lacksSampling,
                     steps.contains(where: { $0.samples >= LossLimits.samplesMin })
                 {
@@ -125,6 +127,12 @@ package struct PathVerdict: Sendable {
             }
         }
         isPartial = !unsampled.isEmpty || hops.count < hops.max() ?? 0
+        // Without a destination, the path may go on in a tunnel that the sampled headers do not reach into.
+        let isOpen =
+            destination.isEmpty && !steps.contains { path.survey.deliversToHost(SwitchPort($0.agent, $0.output)) }
+        let lastSwitches = isOpen ? steps.suffix(1).compactMap { inventory.indexOfAgent[$0.agent] } : []
+        let blind = (unsampled + lastSwitches).filter { inventory.devices[$0].facts?.headerDefect != nil }
+        blindSwitch = blind.first.map { inventory.devices[$0].agent }
         let untraced = switchesWithOneDirection.subtracting(agents)
         isUntraceable = ports.contains { port in
             guard untraced.contains(port.agent), let end = inventory.endpoint(port.agent, port.ifIndex) else {
@@ -143,7 +151,7 @@ package struct PathVerdict: Sendable {
             note(
                 "No switch has sampled this traffic at hop",
                 (1...max(1, hops.max() ?? 1)).filter { !hops.isEmpty && !hops.contains($0) }.map { "\($0)" })
-            note("No packet of this traffic was sampled at", unsampled)
+            note("No packet of this traffic was sampled at", unsampled.map { inventory.names[$0] })
         }
         note("The samples name no output port at", portless)
         note(Self.unmeasuredLoss, uncompared)
@@ -323,7 +331,8 @@ package struct PathVerdict: Sendable {
 
     package var status: Status {
         guard findings.isEmpty else { return .problem }
-        let isConclusive = deadEnd == nil && silence == nil && survey.isComplete && !isTruncated && !isUntraceable
+        let isFollowed = deadEnd == nil && blindSwitch == nil && !isTruncated && !isUntraceable
+        let isConclusive = isFollowed && silence == nil && survey.isComplete
         let hasCounters = isOfLink ? !checked.isEmpty : checkedHopCount > 0
         return hasCounters && isConclusive ? .ok : .unknown
     }
@@ -336,11 +345,15 @@ package struct PathVerdict: Sendable {
         if let silence { return silence }
         if isTruncated { return "No loss or congestion found on the largest paths; select fewer hosts to check all" }
         if count == 0 { return "No packets of this traffic were sampled at a switch, so its path is unknown" }
-        if let deadEnd = deadEnd.map({ survey.inventory.location(agent: $0, ifIndex: nil).node }) {
-            if let tunnel = nestedTunnel {
-                return
-                    "A second tunnel hides this traffic at \(deadEnd); check the path from \(tunnel.source) to \(tunnel.destination)"
-            }
+        func name(_ agent: IPAddress) -> String { survey.inventory.location(agent: agent, ifIndex: nil).node }
+        if let deadEnd = deadEnd.map(name), let tunnel = nestedTunnel {
+            return
+                "A second tunnel hides this traffic at \(deadEnd); check the path from \(tunnel.source) to \(tunnel.destination)"
+        }
+        if let blind = blindSwitch.map(name) {
+            return "The sampled headers of \(blind) are too short or unreadable, so the path cannot be followed"
+        }
+        if let deadEnd = deadEnd.map(name) {
             return "The traffic is not seen at \(deadEnd): it is lost on the way, or that switch does not sample it"
         }
         if checkedHopCount == 0 { return "No drops were reported on \(hops), but there are no port counters to check" }
@@ -357,13 +370,13 @@ package struct PathVerdict: Sendable {
 
 extension DeviceState {
     /// Whether it is known to forward packets that it cannot have sampled.
-    fileprivate var lacksSampling: Bool { facts.map { !$0.hasPacketSamples || !$0.unsampledPorts.isEmpty } ?? false }
+    fileprivate var lacksSampling: Bool { facts.map { !$0.hasPacketSamples || !unsampledPorts.isEmpty } ?? false }
 }
 
 extension FabricSurvey {
     fileprivate func lacksSampling(at end: Endpoint) -> Bool {
         guard let facts = inventory.devices[end.device].facts else { return false }
-        return !facts.hasPacketSamples
-            || inventory.physicalPorts(end).contains { facts.unsampledPorts.contains($0.ifIndex) }
+        let unsampled = inventory.devices[end.device].unsampledPorts
+        return !facts.hasPacketSamples || inventory.physicalPorts(end).contains { unsampled.contains($0.ifIndex) }
     }
 }

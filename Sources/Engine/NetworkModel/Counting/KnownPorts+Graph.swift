@@ -18,6 +18,30 @@ extension KnownPorts {
             }
             if !own.isEmpty { neighbors[device.agent] = own }
         }
+        addUnlinkedLAGs(of: inventory, among: isSelected)
+    }
+
+    /// The switches of an MLAG have one LACP system ID, so its halves report the same actor and partner.
+    private mutating func addUnlinkedLAGs(of inventory: Inventory, among isSelected: (IPAddress) -> Bool) {
+        var numberOfMLAG: [LAGSystems: UInt32] = [:]
+        var next: UInt32 = 0
+        for (index, device) in inventory.devices.enumerated() where !device.isHost && isSelected(device.agent) {
+            let lags = inventory.lagsOfDevice[index].filter { neighbors[device.agent]?[$0.ifIndex] == nil }
+            let systems = lags.map { inventory.physicalPorts($0).compactMap { inventory[$0]?.lagSystems }.first }
+            let lagCounts = Dictionary(systems.map { ($0, 1) }, uniquingKeysWith: +)
+            for (lag, systems) in zip(lags, systems) {
+                next += 1
+                var number = next
+                // Two LAGs to one partner, as to the inside and the outside of a firewall, cannot be paired.
+                if let systems, lagCounts[systems] == 1 {
+                    number = numberOfMLAG[systems] ?? next
+                    numberOfMLAG[systems] = number
+                }
+                for port in [lag] + inventory.physicalPorts(lag) {
+                    unlinkedLAGs[device.agent, default: [:]][port.ifIndex] = number
+                }
+            }
+        }
     }
 
     package mutating func addSamplingSwitches(
@@ -27,7 +51,7 @@ extension KnownPorts {
         let absence = stored.samplingAbsence(overlapping: window, isSelected: isSelected)
         for (index, device) in graph.inventory.devices.enumerated()
         where isSelected(device.agent) && !absence.concerns(device.agent) {
-            guard device.facts?.unsampledPorts.isEmpty ?? true else { continue }
+            guard device.unsampledPorts.isEmpty else { continue }
             let hasCounters = device.pollingInterval > 0 && !device.ports.isEmpty
             let isSampling = hasCounters && device.facts?.hasPacketSamples == true
             guard isSampling || stored.remembersSampling(of: device, during: window) else { continue }

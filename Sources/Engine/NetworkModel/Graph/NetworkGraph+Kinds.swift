@@ -28,7 +28,11 @@ extension NetworkGraph {
             let wasUsed = poll.hasChanged || usedPorts[agent]?.contains(end.ifIndex) == true
             if !wasUsed, links[at: end] == nil { return .unused }
         }
-        let frames = inventory.devices[end.device].ports[index].frames
+        var frames = inventory.devices[end.device].ports[index].frames
+        // Samples may name the LAG instead of its member.
+        if frames.samples == 0, let lag = inventory.devices[end.device].ports[index].aggregation {
+            frames = inventory[Endpoint(device: end.device, ifIndex: lag.ifIndex)]?.frames ?? frames
+        }
         let facesServer = frames.isPointToPoint && serverAddresses.contains(frames.pair.remote)
         return isHost || facesServer || frames.comeFromOneHost ? .host : .unknown
     }

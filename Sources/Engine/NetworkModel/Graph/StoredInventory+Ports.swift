@@ -22,9 +22,14 @@ extension StoredInventory.Switch {
     }
 
     private mutating func noteUnsampledPorts(of device: DeviceState) {
-        guard let facts = device.facts, facts.hasPacketSamples else { return }
-        endUnsampledTimes(of: device, except: Set(facts.unsampledPorts))
-        for ifIndex in facts.unsampledPorts where unsampledPorts[ifIndex]?.upperBound != .max {
+        guard device.facts?.hasPacketSamples == true else { return }
+        let listed = device.unsampledPorts
+        endUnsampledTimes(of: device, except: Set(listed))
+        // Release 0.5 has stored LAGs, whose time no sample would end.
+        for lag in unsampledPorts.isEmpty ? [] : device.lagIfIndexes where unsampledPorts[lag] != nil {
+            unsampledPorts[lag] = nil
+        }
+        for ifIndex in listed where unsampledPorts[ifIndex]?.upperBound != .max {
             guard unsampledPorts[ifIndex] != nil || unsampledPorts.count < StoredInventory.portsMax else { continue }
             // Stored times are rounded down, and the last sample must stay before it.
             let afterSample = device.lastSample(at: ifIndex) + IdentityHistory.timeResolution
@@ -88,12 +93,5 @@ extension StoredInventory.Switch {
                 usedPorts.remove(ifIndex)
             }
         }
-    }
-}
-
-extension DeviceState {
-    /// 0 for none.
-    fileprivate func lastSample(at ifIndex: UInt32) -> Int64 {
-        index(ofPort: ifIndex).map { ports[$0].frames.seen } ?? 0
     }
 }

@@ -22,6 +22,7 @@ extension AgentView {
         facts.hasPacketSamples = !series.isEmpty
         facts.unsampledPorts = unsampledPorts(besides: series, names: names)
         facts.samplesOnlyEgress = agent.sampledDirections == (false, true)
+        facts.headerDefect = agent.fabric.headers?.defect(at: agent.lastArrival)
         facts.countsCapturedPackets = agent.fabric.interfacesInSample > 1
         for port in agent.fabric.counters where port.series.start > 0 {
             facts.octets &+= port.totals.sentOctets &+ port.totals.receivedOctets

@@ -14,10 +14,11 @@ extension FabricInspection {
     mutating func flowRecord(_ layout: FlowLayoutID, at body: Range<Int>, in datagram: RawSpan) {
         let record = datagram.extracting(body)
         if layout == .sampledHeader {
+            guard packet.isEmpty, let header = try? SampledHeader.read(record) else { return }
+            let now = agent.lastArrival
+            HeaderCheck.update(&agent.fabric.headers, with: header, in: record, at: now)
             // Protocol 1 is Ethernet.
-            guard packet.isEmpty, let header = try? SampledHeader.read(record), header.protocolNumber == 1 else {
-                return
-            }
+            guard header.protocolNumber == 1 else { return }
             packet = body.lowerBound + header.headerRange.lowerBound..<body.lowerBound + header.headerRange.upperBound
         } else if layout == .extendedSwitch {
             guard let vlan = try? record.uint32(at: 0), (1...4094).contains(vlan), vlan == (try? record.uint32(at: 8))
@@ -40,7 +41,36 @@ extension FabricInspection {
         // A sample that names a subinterface or a LAG instead of its port may be an egress sample. Its addresses then
         // alternate with those of ingress samples, which prevents a link instead of causing a false one.
         guard let port = port(of: sample) else { return }
-        try? read(datagram.extracting(packet), port: port, isIngress: sample.direction == .ingress)
+        let frame = datagram.extracting(packet)
+        if sample.direction == .egress, let input = sample.input.ifIndex {
+            guard (try? isAsSent(frame, from: input, to: port)) == true else { return }
+        }
+        try? read(frame, port: port, isIngress: sample.direction == .ingress)
+    }
+
+    /// Whether the egress sample of a forwarded packet may have the addresses on the wire. Many switches report the
+    /// header with which the packet arrived; their egress samples only confirm what ingress samples have shown.
+    private func isAsSent(_ frame: RawSpan, from input: UInt32, to port: Int) throws(OutOfBounds) -> Bool {
+        let pair = PortFrames.Pair(remote: try frame.mac(at: 6), local: try frame.mac(at: 0))
+        if agent.fabric.samplesBeforeRewrite { return frames(at: port)?.pair == pair.mirrored }
+        guard let received = source(ofPort: input).flatMap(frames), received.pair == pair else { return true }
+        // Only ingress samples set these. Other frames are mirrored egress samples, which show nothing about an input.
+        let isFromIngress = received.initialTTLScore > 0 || received.traits.contains(.decrementedTTL)
+        // A bridge leaves the addresses as they are, so they are right at a port that has them already.
+        guard isFromIngress, frames(at: port)?.pair != pair.mirrored else { return true }
+        agent.fabric.samplesBeforeRewrite = true
+        forgetFrames(at: agent.fabric.frames.indices)
+        return false
+    }
+
+    private func frames(at source: Int) -> PortFrames? {
+        source < agent.fabric.frames.count ? agent.fabric.frames[source] : nil
+    }
+
+    private func forgetFrames(at sources: Range<Int>) {
+        for source in sources { agent.fabric.changeFrames(ofSource: source) { $0 = PortFrames() } }
+        agent.inspectionSchedule.settled = PortSet()
+        for source in agent.fabric.frames.indices { agent.scheduleInspection(ofSource: source) }
     }
 
     /// pmacct has one data source for all interfaces, which has an ifIndex but no counters.
@@ -55,11 +85,7 @@ extension FabricInspection {
         let isLocal = sample.input.kind == .internal || sample.output.kind == .internal
         guard isLocal || agent.fabric.pollingInterval > 0 && isPolled(named) else { return own }
         // Its earlier frames were those of other ports.
-        if let own, own < agent.fabric.frames.count, agent.fabric.frames[own].samples > 0 {
-            agent.fabric.changeFrames(ofSource: own) { $0 = PortFrames() }
-            agent.inspectionSchedule.settled = PortSet()
-            for source in agent.fabric.frames.indices { agent.scheduleInspection(ofSource: source) }
-        }
+        if let own, frames(at: own)?.samples ?? 0 > 0 { forgetFrames(at: own..<own + 1) }
         return named
     }
 

@@ -35,13 +35,13 @@ actor SelfDiagnosis {
         self.externalPort = externalPort
     }
 
-    func outcome() async -> Outcome {
-        let task = running ?? Task(executorPreference: CPUMeter.current) { await self.diagnose() }
+    func outcome(headerDefects: JSONValue?) async -> Outcome {
+        let task = running ?? Task(executorPreference: CPUMeter.current) { await self.diagnose(headerDefects) }
         running = task
         return await task.value
     }
 
-    private func diagnose() async -> Outcome {
+    private func diagnose(_ headerDefects: JSONValue?) async -> Outcome {
         defer { running = nil }
         if previous.map({ $0.time.duration(to: .now) > .seconds(30) }) ?? true {
             previous = await look().map { ($0.look, .now) }
@@ -62,6 +62,7 @@ actor SelfDiagnosis {
             + AgentJudgement(before: before, now: now).findings()
         findings += NameDiagnosis(snmp: await get("/snmp/ALL/json", query: "problems=true"), agents: nil).findings()
         findings += NameDiagnosis.findings(unmatched: await get("/topology/unmatched/json"), agents: nil)
+        findings += HeaderDiagnosis.findings(defects: headerDefects, agents: nil)
         if let own {
             let machine = await onFileThread { () throws(Never) in MachineLook(socketsAt: [own.port]) }
             findings += MachineJudgement(machine, sflowPort: own.port, nodePort: 0, receiving: .seen).findings()

@@ -164,6 +164,7 @@ async function showRecorded({ ends }, signal) {
   if (rows.length === 0) return rows;
   statusTable.show(rows);
   const [{ timeline }] = rows, members = ends[0].ports.map((port) => port.ifindex).join(',');
+  const lag = ends[0].ports[0]?.lagIfindex, named = lag ? `${members},${lag}` : members;
   const lines = ends.flatMap((end) =>
     Object.entries(end === ends[0] ? nearLines : farLines).map(([counter, label]) => {
       const series = rows.filter((row) => end.ports.includes(row.port)).flatMap((row) => row.series).filter((one) =>
@@ -181,7 +182,7 @@ async function showRecorded({ ends }, signal) {
     agents: agent,
     ifindex: members,
     peer: ends[1] && { agent: ends[1].ports[0]?.agent, ifindex: ends[1].ports.map((port) => port.ifindex).join(',') },
-    flows: { keys: [], agents: agent, filter: `inputifindex=${members}|outputifindex=${members}` },
+    flows: { keys: [], agents: agent, filter: `inputifindex=${named}|outputifindex=${named}` },
   });
   render(
     byId('errors-legend'),

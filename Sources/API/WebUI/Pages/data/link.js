@@ -8,7 +8,7 @@ import { range } from './time-range.js';
 /** @typedef {{lane: number, rx?: Power, tx?: Power, biasMicroamps?: number}} Lane */
 /**
  * @typedef {import('./fabric.js').Location & {status?: string, speed?: number, distributing?: boolean, metrics?:
- *   Record<string, number>, lanes?: Lane[]}} Port
+ *   Record<string, number>, lanes?: Lane[], lagIfindex?: string}} Port
  */
 /**
  * @typedef {import('./fabric.js').End & {silent?: boolean, lag?: boolean, ports: Port[]}} LinkEnd

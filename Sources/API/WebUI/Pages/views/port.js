@@ -36,11 +36,12 @@ const findNeighbor = async (signal) => (await neighborsOf([port], signal)).get(k
  * @param {Location} location @param {boolean} isInput @param {AbortSignal} signal
  */
 async function flowsAt({ agent: agents = '', ifindex: own }, isInput, signal) {
-  /** Samples may name a LAG or its members. @type {any[][]} */
-  const aggregated = await get(`table/${segment(agents)}/agg_attachedaggid/json`, {}, signal);
-  const ports = [own, ...aggregated.flatMap(([cell]) => String(cell.metricValue) === own ? cell.dataSource : [])].join(
-    ',',
+  // Samples may name a LAG or its members.
+  const members = (await linkAt(agents, own ?? '', signal))?.ends[0].ports ?? [];
+  const relatives = members.flatMap(({ ifindex, lagIfindex }) =>
+    ifindex === own ? lagIfindex ?? [] : lagIfindex === own ? ifindex : []
   );
+  const ports = [own, ...relatives].join(',');
   const filters = isInput
     ? [`direction=ingress&(inputifindex=${ports}|datasource=${ports})`, `direction=egress&inputifindex=${ports}`]
     : [

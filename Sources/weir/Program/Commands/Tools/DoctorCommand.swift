@@ -20,7 +20,7 @@ struct DoctorCommand {
     func run() async throws -> Int32 {
         let client = try ServerClient(settings)
         var findings: [Finding] = []
-        var snmp: JSONValue?, unmatched: JSONValue?
+        var snmp: JSONValue?, unmatched: JSONValue?, headerDefects: JSONValue?
         var looks: (before: ServerLook, now: ServerLook)?
         do {
             let before = try await queryServer(client)
@@ -28,6 +28,7 @@ struct DoctorCommand {
             try await Task.sleep(for: .seconds(DoctorCommand.pauseSeconds))
             var now = try await queryServer(client)
             now.readPorts(setup: await setup)
+            headerDefects = await setup?.object?["sampling"]?.object?["headers"]
             now.listeningPort = sflowPort(now)
             looks = (before, now)
             snmp = try await ask(client, "/snmp/ALL/json")
@@ -46,6 +47,7 @@ struct DoctorCommand {
             findings += settings.agent.map { agents.findings(of: $0) } ?? agents.findings()
             let chosen = settings.agent.map { name in Set(now.agents.filter { $0.address == name || $0.hostName == name }.map(\.address)) }
             findings += NameDiagnosis(snmp: snmp, agents: chosen).findings() + NameDiagnosis.findings(unmatched: unmatched, agents: chosen)
+            findings += HeaderDiagnosis.findings(defects: headerDefects, agents: chosen)
         }
         let port = sflowPort(looks?.now)
         let machine = MachineLook(ports: [port, settings.nodePort])
