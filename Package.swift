@@ -158,7 +158,7 @@ let package = Package(
             pure + busy),
         module("Engine/Network/AgentCoverage", ["AgentRecords", "Bytes", "SFlow", "Wire"], pure),
         module("Engine/Counting/PacketCounting", ["AgentCoverage", "AgentRecords", "Bytes", "Packets", "SFlow", "Vectors", "Wire"], pure),
-        module("Engine/Counting/CountingAnalysis", ["AgentRecords", "Bytes", "PacketCounting", "SFlow", "Wire"], pure),
+        module("Engine/Counting/CountingAnalysis", ["AgentRecords", "Bytes", "PacketCounting", "SFlow", "Vectors", "Wire"], pure),
         module("Engine/Hosts/HostLocation", ["AgentRecords", "Bytes", "Packets", "Wire"], pure),
         module(
             "Engine/Network/NetworkModel",
