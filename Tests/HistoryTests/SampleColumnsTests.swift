@@ -8,6 +8,7 @@ import HostLocation
 import Labels
 import NetworkTopology
 import PacketBuilding
+import PacketCounting
 import QueryScope
 import SeededRandom
 import SFlow
@@ -202,6 +203,25 @@ private struct Traffic {
                 "\(evidence.points[Int(one.point)]) \(one.packet) \(one.input) \(one.output) \(one.slot) \(amount)"
             }
         }
+    }
+
+    @Test(arguments: [64, 128]) func partsShowThatAHeaderEndsInATunnel(headerBytes: Int) throws {
+        let inner = ethernet(0x0800, ipv4(6, tcp(1000, 443)))
+        let header = Array(ethernet(0x0800, ipv4(17, udp(5000, 4789, vxlan(5, inner)))).prefix(headerBytes))
+        let history = RecordedHistory()
+        for number in 1...UInt32(100) {
+            let sample = Framed.packetSample(number, header, length: 1000, input: 1)
+            let datagram = Datagram(agent: IPAddress(v4: 1), sequence: number, uptime: number, [sample])
+            history.ingest(datagram.bytes, at: start + Int64(number) * second)
+        }
+        history.store.compact()
+        history.store.state.withLock { state in
+            for layer in DatagramForm.original.layers { state.layers[layer].horizon = start + 1000 * second }
+        }
+        let request = CountingEvidenceRequest(selection: selection, source: nil, slotLength: Int(60 * second))
+        let evidence = try request.respond(history.context).result.evidence()
+        let found = Set(evidence.observations.map { $0.observation.packet.isTruncated })
+        #expect(found == [headerBytes == 64])
     }
 
     @Test(arguments: 1...UInt64(2)) func rdma(seed: UInt64) {

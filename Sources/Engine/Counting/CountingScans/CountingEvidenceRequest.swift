@@ -177,6 +177,10 @@ extension SampleColumns {
             let rows = depths.indices(equalTo: depth)
             for (row, packet) in zip(rows, try subset(rows).packets(atDepth: Int(depth))) { packets[Int(row)] = packet }
         }
+        // The header of a tunnel without an inner IP header has been cut off.
+        for row in try positions(withAnyOf: [.vxlan, .geneve]) where depths[Int(row)] == 0 {
+            packets[Int(row)].isTruncated = true
+        }
         return packets
     }
 
