@@ -38,16 +38,17 @@ const findNeighbor = async (signal) => (await neighborsOf([port], signal)).get(k
 async function flowsAt({ agent: agents = '', ifindex: own }, isInput, signal) {
   // Samples may name a LAG or its members.
   const members = (await linkAt(agents, own ?? '', signal))?.ends[0].ports ?? [];
-  const relatives = members.flatMap(({ ifindex, lagIfindex }) =>
-    ifindex === own ? lagIfindex ?? [] : lagIfindex === own ? ifindex : []
+  const lag = members.find(({ ifindex }) => ifindex === own)?.lagIfindex;
+  const children = members.flatMap(({ ifindex, lagIfindex }) => lagIfindex === own ? ifindex : []);
+  // A member's own samples come first: those of its LAG include the other members.
+  const filters = (lag ? [own, lag] : [[own, ...children].join(',')]).flatMap((ports) =>
+    isInput
+      ? [`direction=ingress&(inputifindex=${ports}|datasource=${ports})`, `direction=egress&inputifindex=${ports}`]
+      : [
+        `direction=egress&(outputifindex=${ports}|datasource=${ports})`,
+        `null:direction:ingress=ingress&outputifindex=${ports}`,
+      ]
   );
-  const ports = [own, ...relatives].join(',');
-  const filters = isInput
-    ? [`direction=ingress&(inputifindex=${ports}|datasource=${ports})`, `direction=egress&inputifindex=${ports}`]
-    : [
-      `direction=egress&(outputifindex=${ports}|datasource=${ports})`,
-      `null:direction:ingress=ingress&outputifindex=${ports}`,
-    ];
   return firstWithSamples(filters.map((filter) => ({ agents, keys, filter, mode: 'sum' })), signal);
 }
 
