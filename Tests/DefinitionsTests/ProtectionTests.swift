@@ -40,6 +40,19 @@ struct ProtectionDefinitionTests {
         #expect(policy.aggregation == .sum)
     }
 
+    @Test("tunnels are stored in a form that release 0.5 accepts")
+    func tunnels() throws {
+        let settings = try definition(
+            #"{"mode":"ask","tunnels":[{"source":"3fff::/64","destination":"2001:db8::2","key":4294967295}],"learnTunnels":false}"#
+        )
+        let policy = settings.policy(groups: [:])
+        #expect(policy.tunnels.map(\.greKey) == [.max] && !policy.learnsTunnels)
+        let set = try DefinitionSet().applying(.put(name: "", .protection(settings)), reservedMetricNames: [])
+        let stored = try #require(set.storedJSON(of: .protection, name: ""))
+        #expect(stored.object?.members.filter { $0.value != .null }.map(\.name) == ["mode"])
+        #expect(try definition(stored.text(indent: 0)) == settings)
+    }
+
     @Test("labels of an address group are protected, too")
     func addressGroup() throws {
         let group = try AddressGroupDefinition(
@@ -61,6 +74,11 @@ struct ProtectionDefinitionTests {
             (#"{"actions":"stop"}"#, "actions: expected one or more of"),
             (#"{"blackhole":"100::1"}"#, "blackhole: expected an IPv4 address"),
             (#"{"hold":0}"#, "hold: expected a number from 1"),
+            (#"{"tunnels":{}}"#, "tunnels: expected an array"),
+            (#"{"tunnels":[{"source":"198.51.100.1"}]}"#, "tunnels[0].destination: missing"),
+            (#"{"tunnels":[{"source":"0.0.0.0/0","destination":"192.0.2.2"}]}"#, "tunnels[0].source: expected"),
+            (#"{"tunnels":[{"source":"3fff::1","destination":"192.0.2.2"}]}"#, "the same IP version"),
+            (#"{"tunnels":[{"source":"3fff::1","destination":"3fff::2","key":-1}]}"#, "tunnels[0].key: expected"),
             // A rule that no router could be told.
             (#"{"redirect":{"redirect-as":"here"}}"#, "then.redirect-as"),
             (#"{"dscp":"high"}"#, "then.traffic-marking"),

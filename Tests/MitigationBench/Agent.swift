@@ -2,8 +2,6 @@
 // rate-limited, and delays them.
 
 import Bytes
-import FloodSampling
-import Packets
 import SFlow
 import SeededRandom
 
@@ -12,13 +10,13 @@ struct Datagram {
     let number: UInt32
     let sent: Double
     var arrival: Double
-    let samples: [(packet: FloodPacket, sample: FlowSample)]
+    let samples: [(packet: Packet, sample: FlowSample)]
 }
 
 struct Agent {
     let address: IPAddress
     private let index: Int
-    private var waiting: [(packet: FloodPacket, sample: FlowSample)] = []
+    private var waiting: [(packet: Packet, sample: FlowSample)] = []
     private var oldest = 0.0
     private var number: UInt32 = 0
     private var counters: [UInt32: (pool: UInt32, drops: UInt32)] = [:]
@@ -47,7 +45,7 @@ struct Agent {
                 ? Interface(kind: .discarded, value: 258) : Interface(kind: .single, value: Agent.downlink),
             isACLTriggered: false)
         if waiting.isEmpty { oldest = time }
-        waiting.append((packet.sampled, sample))
+        waiting.append((packet, sample))
         if waiting.count == Agent.samplesPerDatagram { send(at: time, scenario, &random, into: &network) }
     }
 

@@ -2,6 +2,7 @@
 // parses the rules itself, independently of the code that writes them.
 
 import Bytes
+import FloodSampling
 import Packets
 import Protection
 
@@ -11,6 +12,11 @@ struct Packet {
     var sourcePort: UInt16 = 0, destinationPort: UInt16 = 0, flags: UInt16 = 0
     var bytes: UInt32
     var isFragment = false
+    /// The inner packet of a tunnel, if any.
+    var payload: [Packet] = []
+    var greKey: UInt32?
+
+    var sampledPayload: TunnelPayload? { payload.first.map { TunnelPayload($0.sampled, greKey: greKey) } }
 
     /// The packet as the shard engine classifies it.
     var sampled: FloodPacket {

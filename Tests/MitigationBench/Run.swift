@@ -58,14 +58,14 @@ package struct Run {
     private static let step = 0.2, epoch = 1.8e9
     private static let probesPerStep = 3
 
-    package static func score(seed: UInt64) -> Score {
-        var run = Run(seed: seed)
+    package static func score(seed: UInt64, tunnel: TunnelCase? = nil) -> Score {
+        var run = Run(seed: seed, tunnel: tunnel)
         return run.play()
     }
 
-    private init(seed: UInt64) {
+    private init(seed: UInt64, tunnel: TunnelCase?) {
         random = SeededGenerator(seed: seed)
-        scenario = Scenario(&random)
+        scenario = Scenario(tunnel, &random)
         agents = (0...scenario.routers).map(Agent.init)
         detector = Detector(scenario.policy)
         tap = SampleTap(SamplePoll(protected: detector.protected, serial: 0, previous: 0))
@@ -124,8 +124,12 @@ package struct Run {
             }
         }
         for (time, stream, point) in sampled.sorted(by: { $0.time < $1.time }) {
-            let packet = scenario.streams[stream].packet(at: time, &random)
-            let isDropped = filter.drops(packet)
+            var packet = scenario.streams[stream].packet(at: time, &random)
+            var isDropped = filter.drops(packet)
+            if point == 2, scenario.streams[stream].isDecapsulated {
+                packet = packet.payload[0]
+                isDropped = isDropped || filter.drops(packet)
+            }
             guard !isDropped || point == 0 && scenario.tap != .afterFilter else { continue }
             let agent = point == 2 ? scenario.routers : Int.random(in: 0..<scenario.routers, using: &random)
             agents[agent].sample(
@@ -139,7 +143,7 @@ package struct Run {
     /// Measures what the filter does to a stream.
     private mutating func probe(_ stream: Stream, at now: Double) {
         for _ in 0..<Run.probesPerStep {
-            let isDropped = !announced.isEmpty && filter.drops(stream.packet(at: now, &random))
+            let isDropped = !announced.isEmpty && isDroppedAnywhere(stream, at: now)
             let packets = stream.packetsPerSecond
             switch stream.role {
             case .legitimate: legitimate.add(packets, isDropped: isDropped)
@@ -155,6 +159,13 @@ package struct Run {
         }
     }
 
+    private mutating func isDroppedAnywhere(_ stream: Stream, at now: Double) -> Bool {
+        let packet = stream.packet(at: now, &random)
+        guard stream.isDecapsulated else { return filter.drops(packet) }
+        if filter.drops(packet) { violate("dropped packets of the scrubber's tunnel") }
+        return filter.drops(packet.payload[0])
+    }
+
     // MARK: Collector
 
     private mutating func resetCollector() {
@@ -163,7 +174,9 @@ package struct Run {
 
     /// A new leader continues from the announced rules, while the workers keep their state.
     private mutating func failOver(at now: Double) {
+        let tunnels = detector.establishedTunnels
         detector = Detector(scenario.policy)
+        detector.restore(tunnels: tunnels)
         detector.resume(
             mitigations: Dictionary(uniqueKeysWithValues: announced.map { ($0.name, $0.match ?? []) }),
             at: Run.epoch + now)
@@ -186,15 +199,36 @@ package struct Run {
                 let packets = meter.packets(of: sample, source: source)
                 guard !meter.isSkipped else { continue }
                 let digest = datagram.number << 4 | UInt32(datagram.agent)
-                tap.add(meter.record(packet, sample, source: source, packets: packets, isEdge: isEdge) { digest })
+                var record = meter.record(packet.sampled, sample, source: source, packets: packets, isEdge: isEdge) {
+                    digest
+                }
+                record.payload = packet.sampledPayload
+                tap.add(record)
             }
         }
         serial += 1
         let batch = tap.take(
             SamplePoll(protected: detector.protected, serial: serial, previous: 0), at: nanoseconds(now))
         _ = detector.observe(batch.samples, at: Run.epoch + now)
+        if let scrubber = scenario.scrubber { operate(scrubber) }
         let mitigations = detector.mitigations
         if mitigations != announced { announce(mitigations, at: now) }
+    }
+
+    /// An operator checks the reports, and approves what waits for approval.
+    private mutating func operate(_ scrubber: Scrubber) {
+        for attack in detector.attacks {
+            let isOnEndpoint = attack.key.target == scrubber.endpoint
+            if isOnEndpoint != (scrubber.tunnelCase == .forged) { violate("attack on the wrong header") }
+            let isOnlyTunneled = !isOnEndpoint && !scenario.hasCore && scenario.restart == nil
+            if isOnlyTunneled, attack.tunnelWarning == nil { violate("no warning about the tunnel") }
+            if isOnlyTunneled, !scrubber.isDeclared, attack.decision == .none, detector.isMitigationWanted(attack) {
+                violate("an undeclared tunnel steers a mitigation")
+            }
+            guard detector.needsApproval(attack) else { continue }
+            if scrubber.isDeclared { violate("approval needed for a declared tunnel") }
+            _ = detector.decide(.mitigate, about: attack.key)
+        }
     }
 
     private mutating func announce(_ mitigations: [Mitigation], at now: Double) {

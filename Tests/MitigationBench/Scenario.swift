@@ -10,7 +10,7 @@ struct Stream {
     enum Role { case attack, legitimate, untouchable }
 
     let role: Role
-    let kind: FloodKind
+    var kind: FloodKind
     let targets: AddressPrefix
     var packetsPerSecond: Double
     /// Empty for random ones.
@@ -19,6 +19,10 @@ struct Stream {
     var port: (number: UInt16, until: Double)?
     /// When it flows; nil for always.
     var times: [Range<Double>]?
+    var encapsulation: Encapsulation?
+
+    /// Whether a router behind the border removes the outer header and forwards the inner packet.
+    var isDecapsulated: Bool { encapsulation?.source != nil }
 
     func isActive(at time: Double) -> Bool { times?.contains { $0.contains(time) } ?? true }
 
@@ -60,7 +64,7 @@ struct Stream {
         case .pshAck: packet.flags = 0x18
         case .ack, .tcp, .total: packet.flags = 0x10
         }
-        return packet
+        return encapsulation?.wrap(packet) ?? packet
     }
 }
 
@@ -82,6 +86,7 @@ struct Scenario {
     let exportShare: Double
     /// Of the same kind as the attack, as a share of the threshold.
     let background: Double
+    let scrubber: Scrubber?
     private(set) var policy = Policy()
     private(set) var streams: [Stream] = []
     /// Whether routers install FlowSpec rules.
@@ -93,7 +98,7 @@ struct Scenario {
     private(set) var timeToSee = 0.0, timeToSeeEnd = 0.0
 
     /// Whether a working filter hides the attack from all samples.
-    var hidesAttack: Bool { direction == .egress || tap == .afterFilter }
+    var hidesAttack: Bool { scrubber?.tunnelCase != .scrubbed && (direction == .egress || tap == .afterFilter) }
     var duration: Double { shape == .none ? 120 : attackTime.upperBound + 2 * policy.hold + 50 + timeToSeeEnd }
 
     /// An attack that changes its port must be seen anew, which a paused collector cannot.
@@ -109,15 +114,22 @@ struct Scenario {
         .fragment, .other(47),
     ]
 
-    init(_ random: inout SeededGenerator) {
+    init(_ tunnelCase: TunnelCase?, _ random: inout SeededGenerator) {
         func pick<Value>(_ values: [Value]) -> Value { values[Int.random(in: values.indices, using: &random)] }
         samplingRate = pick([100, 512, 1000, 1000, 2048, 4096, 8192, 16_384, 32_768, 65_536])
         (routers, ports) = (pick([1, 1, 2, 3, 4, 8]), pick([1, 2, 4, 8]))
         (direction, tap, topology) = (pick(Direction.allCases), pick(Tap.allCases), pick(Topology.allCases))
-        (shape, hasCore) = (pick(Shape.allCases + [.none]), pick([false, true]))
+        let shapes: [Shape] =
+            switch tunnelCase {
+            case nil: Shape.allCases + [.none]
+            case .scrubbed?: [.none, .host, .multiVector, .carpet, .fewSources]
+            case .forged?: [.host, .fewSources]
+            }
+        (shape, hasCore) = (pick(shapes), pick([false, true]))
         (holdTime, delay, exportShare) = (pick([0, 0.25, 1]), pick([0, 0, 0.3, 3]), pick([1, 1, 1, 1, 0.25]))
-        background = pick([0, 0.05, 0.3, 0.5, 0.7, 0.7])
+        background = pick(tunnelCase == nil ? [0, 0.05, 0.3, 0.5, 0.7, 0.7] : [0, 0.05, 0.3])
         let isIPv6 = pick([false, false, true])
+        scrubber = tunnelCase.map { Scrubber($0, isInnerIPv6: isIPv6, &random) }
         func prefix(_ ipv4: String, _ ipv6: String) -> AddressPrefix {
             AddressPrefix(isIPv6 ? ipv6 : ipv4) ?? AddressPrefix(host: IPAddress(v4: 0))
         }
@@ -130,7 +142,8 @@ struct Scenario {
         (policy.groups, policy.mode, policy.hold) = (
             [.init(name: "site", prefixes: [site])], .automatic, pick([20, 60])
         )
-        let kinds = Array(Scenario.kinds.shuffled(using: &random).prefix(shape == .multiVector ? 3 : 1))
+        let possible = tunnelCase == .forged ? [.other(47)] : Scenario.kinds
+        let kinds = Array(possible.shuffled(using: &random).prefix(shape == .multiVector ? 3 : 1))
         let isCarpet = shape == .carpet || shape == .wideCarpet || shape == .none && pick([false, true])
         // Attacks are spread over the lower part of the site, and bystanders live above it.
         let targets = isWide ? site : isCarpet ? prefix("198.18.0.0/26", "2001:db8::/112") : victim
@@ -138,6 +151,10 @@ struct Scenario {
         let size = 2.1 * pow(50, Double.random(in: 0...1, using: &random))
         for kind in kinds { add(kind, to: targets, factor: factor, size: size) }
         schedule(&random)
+        if let scrubber {
+            add(scrubber, victim: victim, site: site)
+            return
+        }
 
         let threshold = packetThreshold(of: kinds[0])
         func addBystander(_ target: AddressPrefix, sources: [IPAddress] = []) {
@@ -172,12 +189,37 @@ struct Scenario {
         if bystander > 1 { addBystander(neighbor) }
     }
 
+    /// The tunnel's ordinary traffic is above the threshold of its protocol.
+    private mutating func add(_ scrubber: Scrubber, victim: AddressPrefix, site: AddressPrefix) {
+        let ntp = FloodKind.amplification(port: 123)
+        let outer = FloodKind.other(scrubber.encapsulation.protocolNumber)
+        scrubber.configure(&policy)
+        limitThreshold(of: outer, factor: 1)
+        for index in streams.indices {
+            streams[index].encapsulation = scrubber.encapsulation
+            guard scrubber.tunnelCase == .forged else { continue }
+            streams[index].kind = ntp
+            streams[index].encapsulation?.source = nil
+        }
+        var ordinary = Stream(
+            role: .untouchable, kind: .tcp, targets: site, packetsPerSecond: 1.5 * packetThreshold(of: outer))
+        ordinary.encapsulation = scrubber.encapsulation
+        streams.append(ordinary)
+        guard scrubber.tunnelCase == .forged else { return }
+        streams.append(Stream(role: .untouchable, kind: ntp, targets: victim, packetsPerSecond: 100))
+    }
+
     /// Default thresholds, lowered where they would take too many samples to simulate.
-    private mutating func add(_ kind: FloodKind, to targets: AddressPrefix, factor: Double, size: Double) {
+    private mutating func limitThreshold(of kind: FloodKind, factor: Double) {
         let perSample = Double(samplingRate) / exportShare
         if packetThreshold(of: kind) * factor > 60 * perSample {
             policy.thresholds[kind.name] = Thresholds(packets: 60 * perSample / factor)
         }
+    }
+
+    private mutating func add(_ kind: FloodKind, to targets: AddressPrefix, factor: Double, size: Double) {
+        let perSample = Double(samplingRate) / exportShare
+        limitThreshold(of: kind, factor: factor)
         let threshold = packetThreshold(of: kind) * factor
         let size = max(2.1, min(size, 600 * perSample / threshold))
         streams.append(
@@ -205,7 +247,7 @@ struct Scenario {
     }
 
     private mutating func schedule(_ random: inout SeededGenerator) {
-        let start = Double.random(in: 10...30, using: &random)
+        let start = Double.random(in: 10...30, using: &random) + (scrubber?.leadTime ?? 0)
         let length = 2 * timeToSee + Double.random(in: 25...45, using: &random)
         var times = [start..<start + length]
         if shape == .pulses {

@@ -13,11 +13,21 @@ struct ClosedLoopTests {
         #expect(score.violations == [], "\(score.description)")
     }
 
+    @Test("a scrubber's tunnel is never cut off, and forged GRE steers nothing", arguments: TunnelCase.allCases)
+    func tunnels(_ tunnel: TunnelCase) {
+        let count = ProcessInfo.processInfo.environment["TUNNEL_SCENARIOS"].flatMap { UInt64($0) } ?? 12
+        let scores = seeds(count).map { Run.score(seed: $0, tunnel: tunnel) }
+        for (seed, score) in scores.enumerated() {
+            #expect(score.violations == [], "seed \(seed): \(score.description)")
+        }
+        #expect(scores.contains { $0.attackDropped != nil })
+    }
+
     /// SCENARIOS=10000 runs more of them.
     @Test("random scenarios with routers that apply the rules")
     func scenarios() {
         let count = ProcessInfo.processInfo.environment["SCENARIOS"].flatMap { UInt64($0) } ?? 300
-        let scores = seeds(count).map(Run.score)
+        let scores = seeds(count).map { Run.score(seed: $0) }
         for (seed, score) in scores.enumerated() {
             #expect(score.violations == [], "seed \(seed): \(score.description)")
         }

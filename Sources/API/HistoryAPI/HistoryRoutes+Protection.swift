@@ -44,7 +44,8 @@ extension HistoryRoutes {
             return try await readingHistory {
                 let pages = try await context.queries.history.datagrams(
                     of: .all, in: interval, needsPayload: false, bytesMax: isExact ? nil : trialBytesMax)
-                let trial = try await ProtectionTrial.run(policy, topology: set.topology, over: pages)
+                let trial = try await ProtectionTrial.run(
+                    policy, topology: set.topology, tunnels: set.protectionState.tunnels, over: pages)
                 let oneIn = await pages.oneIn
                 let gaps = await pages.gaps
                 return .json(indent: context.indent) { json in

@@ -81,6 +81,8 @@ package enum DefinitionChange: Equatable, Sendable {
     case deleteTemporary(name: String)
     /// Stores or forgets an operator's decision not to mitigate an attack.
     case ignoreAttack(name: String, Bool)
+    /// Stores the tunnels that DDoS detection has learned.
+    case establishTunnels(EstablishedTunnels)
     /// Sets the mode of protection to `watch`, and records that files must not undo it.
     case emergencyStop
 
@@ -96,7 +98,7 @@ package enum DefinitionChange: Equatable, Sendable {
         case .release(let id, _): id.kind
         case .delete(let kind, _): kind
         case .putTemporary, .deleteTemporary: .flow
-        case .ignoreAttack: .baseline
+        case .ignoreAttack, .establishTunnels: .baseline
         case .emergencyStop: .protection
         }
     }

@@ -58,6 +58,7 @@ extension DefinitionSet {
     /// One definition as it is stored and replicated.
     package func storedJSON(of kind: DefinitionKind, name: String) -> JSONValue? {
         let json = definition(of: kind, name: name)?.value.json
+        if kind == .protection, json != nil { return protection.storedJSON }
         if kind == .baseline { return json.map(protectionState.added) }
         guard kind.canBelongToScripts, var object = json?.object else { return json }
         let scripts = scripts(owning: kind, name: name)

@@ -105,6 +105,7 @@ package struct DefinitionSet: Sendable {
         case .delete(let kind, let name): delete(kind, name)
         case .ignoreAttack(let name, true): protectionState.ignoredAttacks.insert(name)
         case .ignoreAttack(let name, false): protectionState.ignoredAttacks.remove(name)
+        case .establishTunnels(let tunnels): protectionState.tunnels = tunnels
         case .emergencyStop:
             replaceOnly(.protection, by: try protection.watching())
             protectionState.isStopped = true

@@ -31,10 +31,18 @@ extension SampleBatch: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(retained)
         writer.write(threshold)
+        let hasPayloads = retained.contains { $0.payload != nil }
+        writer.write(hasPayloads ? retained.map(\.payload) : nil, tag: .tunnelPayloads)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        self.init(retained: try reader.value(), threshold: try reader.finiteNumber())
+        var samples: [FloodSample] = try reader.value()
+        let threshold = try reader.finiteNumber()
+        if let payloads = try reader.value([TunnelPayload?].self, tag: .tunnelPayloads) {
+            guard payloads.count == samples.count else { throw reader.fault(.badValue) }
+            for index in samples.indices { samples[index].payload = payloads[index] }
+        }
+        self.init(retained: samples, threshold: threshold)
         guard (1...2 * FloodSample.packetsMax).contains(threshold), retained.count <= SampleBatch.countMax else {
             throw reader.fault(.badValue)
         }
@@ -46,10 +54,7 @@ extension FloodSample: WireCodable {
     fileprivate static let packetsMax = 0x1p64
 
     package func encode(into writer: inout WireWriter) {
-        writer.write(packet.source)
-        writer.write(packet.destination)
-        writer.write(text: packet.kind.name)
-        writer.write(packet.bytes)
+        writer.write(withoutPorts: packet)
         writer.write(packets)
         writer.write(time)
         writer.write(agent)
@@ -69,11 +74,8 @@ extension FloodSample: WireCodable {
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        let source: IPAddress = try reader.value()
-        let destination: IPAddress = try reader.value()
-        guard let kind = FloodKind(name: try reader.text()), kind != .total else { throw reader.fault(.badValue) }
         self.init(
-            FloodPacket(source: source, destination: destination, kind: kind, bytes: try reader.value()),
+            try reader.packetWithoutPorts(),
             packets: try reader.finiteNumber(), time: try reader.value(), agent: try reader.value(),
             datagram: try reader.value())
         (packet.sourcePort, packet.destinationPort) = (try reader.integer(), try reader.integer())
@@ -89,5 +91,39 @@ extension FloodSample: WireCodable {
             }
         (isEdge, isDiscarded) = (try reader.value(), try reader.value())
         guard (1...FloodSample.packetsMax).contains(packets) else { throw reader.fault(.badValue) }
+    }
+}
+
+extension TunnelPayload: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        writer.write(withoutPorts: packet)
+        writer.write(UInt32(packet.sourcePort))
+        writer.write(UInt32(packet.destinationPort))
+        writer.write(greKey)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        var packet = try reader.packetWithoutPorts()
+        packet.sourcePort = try reader.integer()
+        packet.destinationPort = try reader.integer()
+        self.init(packet, greKey: try reader.value(UInt32?.self))
+    }
+}
+
+extension WireWriter {
+    fileprivate mutating func write(withoutPorts packet: FloodPacket) {
+        write(packet.source)
+        write(packet.destination)
+        write(text: packet.kind.name)
+        write(packet.bytes)
+    }
+}
+
+extension WireReader {
+    fileprivate mutating func packetWithoutPorts() throws(WireError) -> FloodPacket {
+        let source: IPAddress = try value()
+        let destination: IPAddress = try value()
+        guard let kind = FloodKind(name: try text()), kind != .total else { throw fault(.badValue) }
+        return FloodPacket(source: source, destination: destination, kind: kind, bytes: try value())
     }
 }

@@ -18,7 +18,10 @@ package struct FloodSample: Hashable, Sendable {
         case bridge(UInt16)
     }
 
+    /// The outermost IP packet.
     package var packet: FloodPacket
+    /// nil without a tunnel, if the sampled header ends too early, or if the worker runs release 0.5 or earlier.
+    package var payload: TunnelPayload?
     /// Number of packets that the sample represents.
     package var packets: Double
     /// When the agent sent it, on the collector's clock. Unit: nanoseconds since the Unix epoch.

@@ -33,7 +33,13 @@ package final class SampleTap {
     /// See ``SampleBatch``.
     package var threshold: Double { batch.threshold }
 
-    package func wants(_ packet: FloodPacket) -> Bool {
+    /// A tunnel's endpoint need not be protected for the packets inside to matter.
+    package func wants(_ packet: FloodPacket, payload: TunnelPayload?) -> Bool {
+        if let payload, wants(payload.packet) { return true }
+        return wants(packet)
+    }
+
+    private func wants(_ packet: FloodPacket) -> Bool {
         protected.contains(packet.destination) || !packet.kind.isBulk && protected.contains(packet.source)
     }
 

@@ -88,6 +88,13 @@ package struct Attack: Sendable {
     package internal(set) var decision = Decision.none
     package private(set) var steps: [Step] = []
 
+    /// The tunnel inside which it was last proven.
+    package internal(set) var tunnel: Tunnel?
+    /// Whether only the inner headers of learned tunnels prove it. A patient attacker can forge such a tunnel.
+    var isUnverified = false
+    /// For an attack on an endpoint: the tunnel whose outer addresses most of it has.
+    var resembledTunnel: Tunnel?
+
     var focus = Focus()
     /// The share of the thresholds at which traffic outside the focus widens the rule.
     var leakShare = 0.5

@@ -47,6 +47,20 @@ package struct AttackProfile: Sendable {
         return min(Double(counts.count) + once * (once - 1) / (2 * (twice + 1)), samples.reduce(0) { $0 + $1.packets })
     }
 
+    /// The share of the bytes that have the outer addresses of one of the tunnels, and the tunnel with most of them;
+    /// nil without samples.
+    func share(of tunnels: [Tunnel]) -> (largest: Tunnel?, share: Double)? {
+        var bytes = [Double](repeating: 0, count: tunnels.count)
+        var all = 0.0
+        for sample in samples {
+            let amount = sample.packets * Double(sample.packet.bytes)
+            all += amount
+            if let index = tunnels.firstIndex(where: { $0.hasAddresses(of: sample.packet) }) { bytes[index] += amount }
+        }
+        guard all > 0 else { return nil }
+        return (bytes.indices.max { bytes[$0] < bytes[$1] }.map { tunnels[$0] }, bytes.reduce(0, +) / all)
+    }
+
     /// Whether more than a random share comes from the source ports that the main rule against a UDP flood omits.
     var usesOmittedPorts: Bool {
         let count = samples.count { $0.packet.kind == .udp && FloodKind.omittedUDPPorts.contains($0.packet.sourcePort) }

@@ -75,6 +75,7 @@ extension Detector {
             restartTimeout(of: track)
             cachedPlan = nil
         }
+        if isNewSecond || now - began < 1 { findResembledTunnel(of: track) }
         guard isNewSecond else { return }
         if began < now { recordMoment(of: track, second: second - 1) }
         if isSettled {
@@ -134,11 +135,14 @@ extension Detector {
         if let actions, isMitigationWanted(attack), !attack.isOverBudget {
             escalation = attack.escalation
             // If any vantage point that saw the attack sees less than half the threshold forwarded, the filter works.
+            // No action stops packets inside a tunnel, so those say nothing about its effect.
             let witnesses = track.witnesses
+            let filterable = witnesses.filter { $0.vantage.header == .outer }
+            let isOnlyTunneled = filterable.isEmpty && attack.tunnel != nil
             let seconds = now - (escalation.since ?? now)
             let isPassing =
-                witnesses.contains { $0.mitigation.lastPassing == now }
-                && witnesses.allSatisfy {
+                filterable.contains { $0.mitigation.lastPassing == now }
+                && filterable.allSatisfy {
                     now - $0.mitigation.lastPassing <= seconds / 2
                         || track.thresholds.excess(of: $0.mitigation.passed) > seconds / 2
                 }
@@ -146,7 +150,7 @@ extension Detector {
             let hasHalved = witnesses.allSatisfy { recentExcess(of: $0, track) <= $0.mitigation.excessAtAction / 2 }
             let observed = Escalation.Observation(
                 isArriving: now - attack.seen < 1.5, isPassing: isPassing, hasHalved: hasHalved,
-                link: attack.saturatedLink)
+                link: isOnlyTunneled ? nil : attack.saturatedLink)
             escalation.update(
                 observed, last: actions.count - 1, patience: policy.patience, hold: hold(attack.key), at: now)
             action = actions[escalation.level]

@@ -19,9 +19,7 @@ extension Detector {
             let group = 0..<min(hashes.count, samples.count - first)
             for index in group {
                 let sample = samples[first + index]
-                hashes[index] = SampleHashes(
-                    host: AttackKey(AddressPrefix(host: sample.packet.destination), sample.packet.kind).hashValue,
-                    vantage: Track.Vantage.agent(sample.agent, sample.viewpoint).hashValue)
+                hashes[index] = SampleHashes(sample, .outer)
             }
             // Short loops, so that the cache misses of each overlap.
             for index in group {
@@ -37,6 +35,14 @@ extension Detector {
             }
             for index in group { body(samples[first + index], hashes[index]) }
         }
+    }
+}
+
+extension Detector.SampleHashes {
+    @inline(always)
+    init(_ sample: FloodSample, _ header: Track.Header) {
+        host = AttackKey(AddressPrefix(host: sample.packet.destination), sample.packet.kind).hashValue
+        vantage = Track.Vantage(.agent(sample.agent, sample.viewpoint), header).hashValue
     }
 }
 

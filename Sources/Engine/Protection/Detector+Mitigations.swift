@@ -55,7 +55,8 @@ extension Detector {
     package func record(routers: Set<String>, of key: AttackKey) { tracks[key]?.attack?.record(routers: routers) }
 
     private func mode(for attack: Attack) -> Policy.Mode {
-        tracks[attack.key].map { policy.mode(of: policy.groups[$0.group]) } ?? .watch
+        let mode = tracks[attack.key].map { policy.mode(of: policy.groups[$0.group]) } ?? .watch
+        return mode == .automatic && attack.isUnverified ? .ask : mode
     }
 
     // MARK: Planning
@@ -73,9 +74,17 @@ extension Detector {
             && tracks[wide]?.group == tracks[narrow]?.group && !policy.isException(narrow.target, within: wide)
     }
 
+    /// The policy with the learned tunnels beside the declared ones.
+    private var policySparingTunnels: Policy {
+        var policy = policy
+        policy.tunnels = tunnels
+        return policy
+    }
+
     /// Serves the oldest attack first, so that a new one never takes away the rules of another.
     private func makePlan() -> Plan {
         var plan = Plan()
+        let policy = policySparingTunnels
         var cost = 0
         var passCount = 0
         let attacks = attacks.enumerated().ordered {
@@ -85,7 +94,8 @@ extension Detector {
         for attack in attacks {
             let key = attack.key
             let spared = ignored.filter { $0.kind == key.kind && $0 != key }.map(\.target)
-            let actions = policy.actions(against: key, sparing: spared)
+            let actions =
+                attack.resembledTunnel.map { .failure(.tunnel($0)) } ?? policy.actions(against: key, sparing: spared)
             plan.actions[key] = actions
             var isOverBudget = false
             var coversTarget = attack.decision == .ignore
@@ -99,6 +109,8 @@ extension Detector {
             var proposal = policy.proposal(action, against: attack, isNarrowed: false, sparing: spared)
             plan.proposals[key] = proposal
             guard attack.confirmed != nil, attack.decision != .ignore else { continue }
+            // A forged attack on a prefix must not prevent the mitigation of real ones on its hosts.
+            if attack.isUnverified, needsApproval(attack) { continue }
             let isWide = !key.target.isHost || key.scope == .group
             let replaced = (isWide ? attacks : []).filter { narrow in
                 covers(key, narrow.key) && narrow.decision != .ignore && narrow.escalation.level == 0
@@ -153,7 +165,8 @@ extension Detector {
                 let track = reopen(key, load: Load(), began: now, at: now),
                 var attack = track.attack
             else { continue }
-            let level = (try? policy.actions(against: key, sparing: []).get())?.firstIndex(of: action) ?? 0
+            let actions = try? policySparingTunnels.actions(against: key, sparing: []).get()
+            let level = actions?.firstIndex(of: action) ?? 0
             if attack.action == nil || level > attack.escalation.level {
                 attack.escalation = Escalation(level: level, at: now)
                 attack.record(action, at: now)

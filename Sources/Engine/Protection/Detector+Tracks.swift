@@ -50,6 +50,7 @@ extension Detector {
         index = GroupIndex(policy)
         protected = AddressRanges(policy.groups.flatMap(\.prefixes))
         uncounted = AddressRanges(policy.partners + policy.excludedSources)
+        tunnelTable.apply(policy, protected: protected, uncounted: uncounted)
         cachedPlan = nil
         tracks.removeAll { track in
             (track.enclosing, track.total) = (nil, nil)

@@ -47,6 +47,9 @@ package final class Detector {
     var second: Int { Int(now - phase) }
     var index: GroupIndex
     var uncounted = AddressRanges([])
+    var tunnelTable = TunnelTable()
+    /// While a sample is counted by its inner header: its tunnel.
+    var innerTunnel: Tunnel?
     var cleanups = 0, lastCleanup = -Double.infinity
     /// At least the number of series in all tracks.
     var seriesCount = 0
@@ -91,7 +94,11 @@ package final class Detector {
         if updateExpectations() { applyPolicy() }
         if !isComplete || elapsed > Detector.stall || now - lastDatagram > Detector.silence.outage { skip(elapsed) }
         noteAgents(of: samples)
-        forEachPrefetched(samples) { count($0, $1) }
+        learnTunnels(from: samples)
+        forEachPrefetched(samples) { sample, hashes in
+            let mayBeTunneled = sample.payload != nil || sample.packet.kind == .fragment
+            if mayBeTunneled { countByTunnel(sample, hashes) } else { count(sample, hashes) }
+        }
         let events = advance(
             canEnd: isComplete && now - lastDatagram < Detector.silence.pause, isNewSecond: isNewSecond)
         if isNewSecond {
@@ -109,7 +116,7 @@ package final class Detector {
 
     // MARK: Counting
 
-    private func count(_ sample: FloodSample, _ hashes: SampleHashes) {
+    func count(_ sample: FloodSample, _ hashes: SampleHashes) {
         let packet = sample.packet
         guard !uncounted.contains(packet.source) else { return }
         guard protected.contains(packet.destination) else {
@@ -155,27 +162,31 @@ package final class Detector {
         let time = Double(sample.time) / 1e9
         guard !track.thresholds.isEmpty || track.isAttacked else { return }
         let known = track.series.count
-        let series = track.series(at: .agent(sample.agent, sample.viewpoint), hash: hashes.vantage, time: time)
+        let header = header
+        let vantage = Track.Vantage(.agent(sample.agent, sample.viewpoint), header)
+        let series = track.series(at: vantage, hash: hashes.vantage, time: time)
         var proven = count(sample, at: time, series, of: track, isExplained)
         if case .undirectedPort = sample.viewpoint {
             var half = sample
             half.packets /= 2
-            proven =
-                count(half, at: time, track.series(at: .undirected(sample.agent), time: time), of: track, isExplained)
-                ?? proven
+            let undirected = track.series(at: Track.Vantage(.undirected(sample.agent), header), time: time)
+            proven = count(half, at: time, undirected, of: track, isExplained) ?? proven
         }
         if policy.aggregation == .sum ? sample.viewpoint != .egress : policy.aggregation == .edge && sample.isEdge {
-            proven = count(sample, at: time, track.series(at: .network, time: time), of: track, isExplained) ?? proven
+            let network = track.series(at: Track.Vantage(.network, header), time: time)
+            proven = count(sample, at: time, network, of: track, isExplained) ?? proven
         }
         seriesCount += track.series.count - known
         if let proven {
             if now - (track.proven?.time ?? 0) > Detector.provenSeconds { track.provenSince = now }
             track.proven = (now, proven)
+            if header != .learnedInner { track.lastVerified = now }
             if track.isAttacked { track.attack?.recordProof(of: proven) }
             // The sum of several floods is proven before each of them, and its only mitigation may be a blackhole: they
             // get a head start.
             let isDue = track.key.kind != .total || hasPassed(1, since: track.provenSince, at: now)
             if track.attack?.confirmed == nil, !isCovered, isDue { begin(track, estimate: proven, at: time) }
+            if track.isAttacked { recordOrigin(of: track) }
             if track.isAttacked, track.attack?.isReported == false {
                 resetEvidence(around: track, from: sample.packet.destination)
             }
@@ -252,6 +263,7 @@ package final class Detector {
             for moment in stride(from: start, to: second, by: 1) { recordMoment(of: track, second: moment) }
         }
         track.attack?.confirmed = now
+        track.attack?.isUnverified = now - track.lastVerified >= Detector.provenSeconds
         cachedPlan = nil
     }
 

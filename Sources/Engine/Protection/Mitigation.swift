@@ -74,6 +74,7 @@ package enum Refusal: Error, Hashable, Sendable, CustomStringConvertible {
     case tooManyRules
     case noAction
     case outgoing
+    case tunnel(Tunnel)
 
     package var description: String {
         switch self {
@@ -82,7 +83,12 @@ package enum Refusal: Error, Hashable, Sendable, CustomStringConvertible {
         case .tooManyRules: "the mitigation needs more rules than maxRules allows"
         case .noAction:
             "no configured action applies: the kind total needs mark, redirect, blackhole or divert, and a route "
-                + "needs a next hop and must not affect partners, exceptions or other groups"
+                + "needs a next hop and must not affect partners, exceptions, tunnels or other groups"
+        case .tunnel(let tunnel) where tunnel.state == .provisional:
+            "the traffic \(tunnel) looks like a new tunnel, which a rule would cut off: "
+                + "declare it in tunnels, or set learnTunnels to false if it is forged"
+        case .tunnel(let tunnel):
+            "the packets have the outer addresses of the tunnel \(tunnel), so a rule would cut off the tunnel"
         case .outgoing: "outgoing attacks are reported, not mitigated"
         }
     }

@@ -54,6 +54,7 @@ extension Policy {
         policy.groups = [Group(name: "", prefixes: [target])]
         policy.partners = []
         policy.exceptions = []
+        policy.tunnels = []
         return policy.proposal(action, AttackKey(target, .udp), Extent(destinations: [target]), sparing: []).mitigations
     }
 
@@ -106,25 +107,38 @@ extension Policy {
                 guard let prefix, action == .divert || partners.isEmpty && holes.isEmpty else {
                     return Proposal(action: action)
                 }
+                guard !endsTunnel(prefix, during: key) else { return Proposal(action: action) }
                 let routes = routes(action, key, qualifier: part, prefix: prefix)
                 proposal.mitigations += routes
                 proposal.cost += min(1, routes.count)
             case .limit, .mark, .redirect, .discard:
+                let tunnels = key.kind.includesTunnels ? tunnels.filter { $0.destination.overlaps(destination) } : []
                 let rules = rules(
-                    action, key, qualifier: part, to: destination, focus: focus, omittedPorts: omittedPorts)
+                    action, key, qualifier: part, to: destination, focus: focus, omittedPorts: omittedPorts,
+                    passedSources: partners + tunnels.map(\.source))
                 proposal.mitigations += rules
                 proposal.cost += rules.count
                 proposal.passes += partners.map { Mitigation(passing: $0, to: destination, neighbors: neighbors) }
                 proposal.passes += holes.map { Mitigation(passing: nil, to: $0, neighbors: neighbors) }
+                proposal.passes += tunnels.map { tunnel in
+                    let endpoint = destination.contains(tunnel.destination) ? tunnel.destination : destination
+                    return Mitigation(passing: tunnel.source, to: endpoint, neighbors: neighbors)
+                }
             case .hook: break
             }
         }
         return proposal
     }
 
+    /// Whether a route for the prefix would cut off a tunnel. A few forged packets make a provisional tunnel, so that
+    /// counts only if the attack may be its own traffic.
+    private func endsTunnel(_ prefix: AddressPrefix, during key: AttackKey) -> Bool {
+        tunnels.contains { $0.destination.overlaps(prefix) && ($0.state != .provisional || key.kind.isTunnel) }
+    }
+
     private func rules(
         _ action: Action, _ key: AttackKey, qualifier: String, to destination: AddressPrefix, focus: Focus,
-        omittedPorts: Bool
+        omittedPorts: Bool, passedSources: [AddressPrefix]
     ) -> [Mitigation] {
         let then: RuleMember? =
             switch action {
@@ -136,8 +150,9 @@ extension Policy {
             case .blackhole, .divert, .hook: nil
             }
         guard let then else { return [] }
-        // A rule for a source inside a partner's prefix would outrank the partner's pass rule.
-        let isBySource = !focus.sources.isEmpty && !focus.sources.contains { partners.contains(where: $0.overlaps) }
+        // A rule for a source inside a partner's or a tunnel's prefix would outrank its pass rule.
+        let isBySource =
+            !focus.sources.isEmpty && !focus.sources.contains { passedSources.contains(where: $0.overlaps) }
         let sources: [AddressPrefix?] = isBySource ? focus.sources : [nil]
         var variants = [("", key.kind.conditions(isIPv6: destination.address.isIPv6))]
         if omittedPorts, key.kind == .udp {

@@ -91,6 +91,10 @@ package struct Policy: Hashable, Sendable {
     package var partners: [AddressPrefix] = []
     /// Sources whose packets are not counted.
     package var excludedSources: [AddressPrefix] = []
+    /// Tunnels that mitigations spare. Traffic in the declared ones counts by its inner header.
+    package var tunnels: [Tunnel] = []
+    /// Whether undeclared tunnels are recognized by their traffic.
+    package var learnsTunnels = true
     /// How long the rate must be below the thresholds before an attack ends. Unit: seconds.
     package var hold = 60.0
     package var rulesMax = 20

@@ -6,7 +6,21 @@ internal import FloodSampling
 internal import Packets
 
 final class Track {
-    enum Vantage: Hashable {
+    /// The header by which samples count. A packet can be sampled inside a tunnel and again after decapsulation, so
+    /// their rates must not be added.
+    enum Header: UInt8 { case outer, declaredInner, learnedInner }
+
+    struct Vantage: Hashable {
+        let location: Location
+        let header: Header
+
+        init(_ location: Location, _ header: Header) {
+            self.location = location
+            self.header = header
+        }
+    }
+
+    enum Location: Hashable {
         case agent(IPAddress, FloodSample.Viewpoint)
         /// Half of all samples of unknown direction at an agent: a packet is sampled at most on its way in and on its
         /// way out.
@@ -40,6 +54,8 @@ final class Track {
     var proven: (time: Double, estimate: RateEstimate)?
     /// The first of the latest proofs that followed one another closely.
     var provenSince = 0.0
+    /// When an excess was last proven by other samples than those inside a learned tunnel.
+    var lastVerified = -Double.infinity
     /// During an attack on a prefix: when hosts inside it last exceeded their own thresholds.
     var provenHosts: [IPAddress: Double] = [:]
 

@@ -6,15 +6,16 @@ internal import Packets
 internal import Protection
 
 struct AttackMessage: Sendable {
-    /// The default body for web hooks.
-    static let defaultTemplate = """
-        {"event":"${event}","name":"${name}","target":"${target}","kind":"${kind}","group":"${group}","packets":${packets},"bits":${bits},\
-        "sources":${sources},"began":${began},"action":"${action}"}
+    /// The members of the default body for web hooks.
+    private static let defaultMembers = """
+        "event":"${event}","name":"${name}","target":"${target}","kind":"${kind}","group":"${group}","packets":${packets},"bits":${bits},\
+        "sources":${sources},"began":${began},"action":"${action}"
         """
 
     /// By the names that a template has for them.
     private let values: [(name: String, text: String)]
     private let isEnd: Bool
+    private let hasWarning: Bool
 
     /// The name of the attack if this message asks the receiver to mitigate it.
     let hookRequest: String?
@@ -28,15 +29,18 @@ struct AttackMessage: Sendable {
         } else {
             hookRequest = attack.action == .hook ? attack.key.name : nil
         }
+        hasWarning = attack.tunnelWarning != nil
         values = [
             ("event", event.name), ("name", attack.key.name), ("target", "\(attack.key.target)"),
             ("kind", attack.key.kind.name),
             ("group", attack.group), ("packets", AttackMessage.integer(load.packets)),
             ("bits", AttackMessage.integer(load.bits)),
             ("sources", AttackMessage.integer(load.sources)), ("began", AttackMessage.integer(attack.began * 1000)),
-            ("action", attack.action?.rawValue ?? "none"),
+            ("action", attack.action?.rawValue ?? "none"), ("warning", attack.tunnelWarning ?? ""),
         ]
     }
+
+    var defaultTemplate: String { "{" + Self.defaultMembers + (hasWarning ? #","warning":"${warning}"}"# : "}") }
 
     /// Forged samples can exceed every integer.
     static func integer(_ value: Double) -> String { String(Int64(exactly: value.rounded()) ?? 0) }
@@ -62,7 +66,8 @@ struct AttackMessage: Sendable {
 
     /// Its severity is alert while there is an attack, and notice at the end.
     var syslog: AlertMessage {
-        let text = values.map { "\($0.name)=\(AlertMessage.field($0.text))" }.joined(separator: " ")
+        let shown = values.filter { hasWarning || $0.name != "warning" }
+        let text = shown.map { "\($0.name)=\(AlertMessage.field($0.text))" }.joined(separator: " ")
         return AlertMessage(text: text, severity: isEnd ? 5 : 1, identifier: "attack")
     }
 }

@@ -16,7 +16,7 @@ package final class AttackNotifier: Sendable {
 
     private let notifier: Notifier
     private let receivers: [Notifier.Destination]
-    private let template: String
+    private let template: String?
     private let outcomes = Mutex<[String: HookDelivery]>([:])
     private let reported = Mutex<(conditions: [AlertCondition], isComplete: Bool)>(([], false))
 
@@ -29,7 +29,7 @@ package final class AttackNotifier: Sendable {
     package init(_ notifier: Notifier, receivers: [Notifier.Destination], template: String?) {
         self.notifier = notifier
         self.receivers = receivers
-        self.template = template ?? AttackMessage.defaultTemplate
+        self.template = template
     }
 
     /// The current attacks, for alerts.
@@ -43,7 +43,7 @@ package final class AttackNotifier: Sendable {
         }
         for receiver in receivers {
             let isHook = receiver.address.isHTTP
-            let body = isHook ? AlertMessage(text: message.filled(template)) : message.syslog
+            let body = isHook ? AlertMessage(text: message.filled(template ?? message.defaultTemplate)) : message.syslog
             notifier.enqueue(
                 body, to: receiver,
                 completion: { [self] isDelivered in
@@ -78,6 +78,7 @@ package final class AttackNotifier: Sendable {
             condition.summary =
                 "\(key.scope == .outgoing ? "Outgoing \(key.kind.name) flood from" : "\(key.kind.name) flood to") "
                 + "\(key.target): \(rates); mitigation: \(attack.action?.rawValue ?? "none")"
+                + (attack.tunnelWarning.map { "; \($0)" } ?? "")
             (condition.since, condition.value) = (Int64(attack.began * 1e9), attack.peak.packets)
             return condition
         }

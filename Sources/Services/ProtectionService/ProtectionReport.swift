@@ -73,6 +73,8 @@ package struct ProtectionReport: Sendable {
     /// Attacks so far, by kind.
     package fileprivate(set) var begunCounts: [String: Int] = [:]
     package fileprivate(set) var stale: [StaleRoute] = []
+    /// The tunnels that mitigations spare.
+    package fileprivate(set) var tunnels: [Tunnel] = []
     /// Whether this process runs the detection.
     package fileprivate(set) var isDetecting = false
     /// Why detection may miss an attack.
@@ -105,6 +107,7 @@ extension Protector {
             report.begunCounts = detector.begunCounts
             let needsTopology = detector.policy.aggregation == .edge && detector.hasSeveralAgents
             report.lacksTopology = needsTopology && dependencies.definitions.active.topology.isEmpty
+            report.tunnels = detector.tunnels
             report.stale = staleRoutes.current
             (report.isDetecting, report.blindSpot) = (!detector.policy.groups.allSatisfy(\.prefixes.isEmpty), blindSpot)
             return report

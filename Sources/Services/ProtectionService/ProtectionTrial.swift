@@ -37,10 +37,11 @@ package struct ProtectionTrial {
     /// The largest downsampling that a shard's weights can express.
     private static let weightMax = 64
 
-    package static func run(_ policy: Policy, topology: Topology, over pages: DatagramPages) async throws
-        -> ProtectionTrial
-    {
+    package static func run(
+        _ policy: Policy, topology: Topology, tunnels: EstablishedTunnels, over pages: DatagramPages
+    ) async throws -> ProtectionTrial {
         var trial = ProtectionTrial(policy, topology)
+        trial.detector.restore(tunnels: tunnels)
         while let page = try await pages.next() {
             for (number, datagram) in page.enumerated() {
                 trial.add(datagram)

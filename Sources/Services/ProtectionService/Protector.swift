@@ -131,7 +131,9 @@ package actor Protector {
             DefinitionChange.ignoreAttack(name: $0, false)
         }
         let unused = machineTime > trafficFlowsUntil ? TrafficFlows.changes(isWanted: false, in: set) : []
-        await apply([ended + unused + [baseline].compactMap(\.self)], in: .state)
+        let tunnels = detector.establishedTunnels
+        let learned: [DefinitionChange] = tunnels == set.protectionState.tunnels ? [] : [.establishTunnels(tunnels)]
+        await apply([ended + unused + learned + [baseline].compactMap(\.self)], in: .state)
     }
 
     private func collectSamples(_ protected: AddressRanges, at instant: Instant) async -> (
@@ -156,7 +158,14 @@ package actor Protector {
             } else {
                 nil
             }
-        let limit = detector?.isFull == true ? "no more than \(Detector.attacksMax) attacks are detected at once" : nil
+        let limit: String? =
+            if detector?.isFull == true {
+                "no more than \(Detector.attacksMax) attacks are detected at once"
+            } else if detector?.isTunnelTableFull == true {
+                "no more tunnels can be learned; declare them in the protection settings"
+            } else {
+                nil
+            }
         if let reason = problem ?? limit, reason != blindSpot, !Task.isCancelled {
             logger.warning("DDoS detection is partial", metadata: ["reason": "\(reason)"])
         }
@@ -212,6 +221,7 @@ package actor Protector {
     private func resumedDetector(_ policy: Policy, _ set: DefinitionSet, at now: Double) -> Detector {
         let detector = Detector(policy)
         detector.restore(set.baseline)
+        detector.restore(tunnels: set.protectionState.tunnels)
         let open = ThresholdEvent.openAttacks(in: dependencies.events.events.kept.map(\.record))
         for (key, event) in open.ordered(by: { $0.value.time < $1.value.time }) {
             detector.resume(reported: key, load: event.load, began: Double(event.time) / 1e9, at: now)
@@ -319,6 +329,7 @@ package actor Protector {
             case .failure(let refusal)?: metadata["mitigation"] = "none: \(refusal)"
             case nil: break
             }
+            if let warning = attack.tunnelWarning { metadata["warning"] = "\(warning)" }
             logger.warning(isOutgoing ? "Outgoing attack" : "Attack", metadata: metadata)
         case .grew: break
         case .actionChanged:

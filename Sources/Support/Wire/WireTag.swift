@@ -35,6 +35,7 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case selectedSummaries = 82
     case summaryThreshold = 83
     case summaryTiers = 84
+    case tunnelPayloads = 147
     case unwrittenTimes = 155
     case recordedRuns = 156
     case outages = 157

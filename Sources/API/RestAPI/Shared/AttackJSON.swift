@@ -28,6 +28,7 @@ extension JSONWriter {
                     json.member("reason", stale.reason)
                 }
             }
+            if !report.tunnels.isEmpty { json.list("tunnels", report.tunnels) { $0.tunnel($1) } }
             json.member("detecting", report.isDetecting)
             if let warning = report.blindSpot { json.member("warning", warning) }
             if report.lacksTopology { json.member("perAgent", true) }
@@ -53,6 +54,10 @@ extension JSONWriter {
         if attack.isRateMinimum { member("atLeast", true) }
         if let usual = attack.usual { rates("usual", usual) }
         if let entry { members(of: entry) }
+        if let tunnel = attack.tunnel { member("tunnel") { $0.tunnel(tunnel) } }
+        let isActive = entry?.status.state == .active
+        let warnings = [attack.tunnelWarning, isActive ? attack.mitigationWarning : nil].compactMap(\.self)
+        if !warnings.isEmpty { member("warning", warnings.joined(separator: "; ")) }
         let thresholds = [
             ("packets", attack.thresholds.packets), ("bits", attack.thresholds.bits),
             ("sources", attack.thresholds.sources),
@@ -98,7 +103,6 @@ extension JSONWriter {
     private mutating func members(of entry: ProtectionReport.Entry) {
         member("state", entry.status.state.rawValue)
         if let reason = entry.status.reason { member("reason", reason) }
-        if entry.status.state == .active, let warning = entry.attack.mitigationWarning { member("warning", warning) }
         member("needsApproval", entry.status.needsApproval)
         member("ignored", entry.attack.decision == .ignore)
         list("routers", entry.status.routers.ordered()) { $0.string($1) }
@@ -116,6 +120,15 @@ extension JSONWriter {
                 json.member("port", port.port)
                 json.member("share", port.share)
             }
+        }
+    }
+
+    private mutating func tunnel(_ tunnel: Tunnel) {
+        object { json in
+            json.member("source", "\(tunnel.source)")
+            json.member("destination", "\(tunnel.destination)")
+            if let key = tunnel.greKey { json.member("key", Int64(key)) }
+            json.member("state", tunnel.state.rawValue)
         }
     }
 

@@ -28,7 +28,7 @@ package struct ProtectionDefinition: DefinitionValue {
             "outgoingFactor", "exceptions", "partners", "excludeSources", "hold", "maxRules", "minLength", "minLength6",
             "rate", "dscp",
             "redirect", "upstreams", "neighbors", "aggMode",
-        ] + blackholeMembers + divertMembers
+        ] + blackholeMembers + divertMembers + membersSince06
 
     private init() {
         policy = Policy()
@@ -37,6 +37,7 @@ package struct ProtectionDefinition: DefinitionValue {
     }
 
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
+        let json = ProtectionDefinition.unfolded(json)
         let members = try MemberReader(
             json, at: "", what: "an object such as {\"groups\":{\"web\":{\"prefixes\":[\"192.0.2.0/24\"]}}}")
         try members.refuseOthers(than: ProtectionDefinition.members)
@@ -56,6 +57,8 @@ package struct ProtectionDefinition: DefinitionValue {
         policy.exceptions = try members.prefixes("exceptions", &warnings)
         policy.partners = try members.prefixes("partners", &warnings)
         policy.excludedSources = try members.prefixes("excludeSources", &warnings)
+        policy.tunnels = try Tunnel.declarations(in: members)
+        policy.learnsTunnels = try members.flag("learnTunnels") ?? policy.learnsTunnels
         policy.hold = try members.amount("hold", in: 1...3600) ?? policy.hold
         policy.rulesMax = try members.integer("maxRules", in: 0...1000) ?? policy.rulesMax
         policy.lengthMin = try members.integer("minLength", in: 8...32) ?? policy.lengthMin

@@ -1,4 +1,4 @@
-// What protection must remember across restarts and failovers besides its rules: operators' decisions.
+// What protection must remember across restarts and failovers besides its rules: operators' decisions and tunnels.
 //
 // It is stored inside the baseline's document, in the form of a group with one hour. Older coordinators refuse
 // documents with unknown top-level members and protection settings with unknown members, but skip unknown members
@@ -6,10 +6,12 @@
 
 internal import Bytes
 internal import JSON
+package import Protection
 
 package struct ProtectionState: Hashable, Sendable {
     /// Names of the attacks that an operator has chosen not to mitigate.
     package var ignoredAttacks: Set<String> = []
+    package var tunnels: EstablishedTunnels = [:]
     /// Digest of the protection settings in the `--define` file that was last applied.
     package var defineDigest: String?
 
@@ -27,6 +29,7 @@ package struct ProtectionState: Hashable, Sendable {
             for case .string(let name) in names { ignoredAttacks.insert(name) }
         }
         if case .string(let digest)? = object?["defineDigest"] { defineDigest = digest }
+        tunnels = Tunnel.established(in: object?["tunnels"])
         isStopped = object?["emergencyStop"] == .bool(true)
     }
 
@@ -37,6 +40,7 @@ package struct ProtectionState: Hashable, Sendable {
         state.set("ignoredAttacks", .array(ignoredAttacks.ordered().map(JSONValue.string)))
         if let defineDigest { state.set("defineDigest", .string(defineDigest)) }
         if isStopped { state.set("emergencyStop", .bool(true)) }
+        if !tunnels.isEmpty { state.set("tunnels", Tunnel.json(of: tunnels)) }
         hours.set("0", .object(state))
         groups.set(ProtectionState.member, .object(hours))
         return .object(groups)

@@ -6,9 +6,19 @@ package import Packets
 internal import SFlow
 
 extension SampleFacts {
+    /// One of a packet's IP headers. No TCP or UDP header precedes it.
+    private struct IPHeader {
+        let isIPv6: Bool
+        /// The number of headers of the same version before it.
+        var occurrence = 0
+    }
+
+    /// IPv4, IPv6, MPLS and Ethernet. Other payloads, such as ERSPAN's, are copies of packets or no packets at all.
+    private static let forwardedGREProtocols: [UInt16] = [0x0800, 0x86DD, 0x8847, 0x6558]
+
     /// By the outermost IP header: that is the one by which routers decide.
     func readFloodKind(_ header: RawSpan, _ text: inout FixedBytes) -> Value {
-        guard let kind = floodKind(header) else { return .null }
+        guard let kind = floodKind(header, outermostIP) else { return .null }
         return text.appendText(kind.name)
     }
 
@@ -17,13 +27,34 @@ extension SampleFacts {
         if !isDissected { dissect(in: datagram) }
         guard headerRange.upperBound <= datagram.byteCount else { return nil }
         let header = datagram.extracting(headerRange)
-        let isIPv6 = isOutermostIPv6
-        guard
-            let source = isIPv6 ? stack.ipv6Source(in: header) : stack.ipv4Source(in: header).map(IPAddress.init(v4:)),
-            let destination = isIPv6
-                ? stack.ipv6Destination(in: header) : stack.ipv4Destination(in: header).map(IPAddress.init(v4:))
-        else { return try? recordedPacket(in: datagram) }
-        guard let kind = floodKind(header) else { return nil }
+        return floodPacket(header, outermostIP) ?? (try? recordedPacket(in: datagram))
+    }
+
+    /// The packet inside the outermost one, which must be GRE or IP-in-IP. Its length is that after decapsulation.
+    package func tunneledFloodPacket(in datagram: RawSpan) -> (packet: FloodPacket, greKey: UInt32?)? {
+        if !isDissected { dissect(in: datagram) }
+        guard headerRange.upperBound <= datagram.byteCount else { return nil }
+        let header = datagram.extracting(headerRange)
+        let anyIP = LayerKindSet(.ipv4).union(LayerKindSet(.ipv6))
+        guard let outer = stack.nth(anyIP, 0), let inner = stack.nth(anyIP, 1) else { return nil }
+        let isGRE = stack.nth(.anyGRE).map { $0.offset < inner.offset } ?? false
+        if isGRE, !Self.forwardedGREProtocols.contains(stack.greProtocol(in: header) ?? 0) { return nil }
+        let ip = IPHeader(isIPv6: inner.kind == .ipv6, occurrence: inner.kind == outer.kind ? 1 : 0)
+        guard var packet = floodPacket(header, ip) else { return nil }
+        packet.bytes -= min(packet.bytes, UInt32(inner.offset - outer.offset))
+        return (packet, isGRE ? stack.greKey(in: header) : nil)
+    }
+
+    private func floodPacket(_ header: RawSpan, _ ip: IPHeader) -> FloodPacket? {
+        let source =
+            ip.isIPv6
+            ? stack.ipv6Source(in: header, occurrence: ip.occurrence)
+            : stack.ipv4Source(in: header, occurrence: ip.occurrence).map(IPAddress.init(v4:))
+        let destination =
+            ip.isIPv6
+            ? stack.ipv6Destination(in: header, occurrence: ip.occurrence)
+            : stack.ipv4Destination(in: header, occurrence: ip.occurrence).map(IPAddress.init(v4:))
+        guard let source, let destination, let kind = floodKind(header, ip) else { return nil }
         var packet = FloodPacket(
             source: source, destination: destination, kind: kind, bytes: UInt32(clamping: frameLength ?? 0))
         guard kind.hasPorts else { return packet }
@@ -69,29 +100,38 @@ extension SampleFacts {
         return packet
     }
 
-    private var isOutermostIPv6: Bool { stack.nth(.ipv4).map { $0.offset > stack.nth(.ipv6)?.offset ?? .max } ?? true }
+    private var outermostIP: IPHeader {
+        IPHeader(isIPv6: stack.nth(.ipv4).map { $0.offset > stack.nth(.ipv6)?.offset ?? .max } ?? true)
+    }
 
-    private func floodKind(_ header: RawSpan) -> FloodKind? {
-        let isIPv6 = isOutermostIPv6
-        guard let number = isIPv6 ? stack.ipv6NextHeader(in: header) : stack.ipv4Protocol(in: header) else {
-            return nil
-        }
-        let fragmentOffset = isIPv6 ? stack.ipv6FragmentOffset(in: header) : stack.ipv4FragmentOffset(in: header)
+    private func floodKind(_ header: RawSpan, _ ip: IPHeader) -> FloodKind? {
+        let number =
+            ip.isIPv6
+            ? stack.ipv6NextHeader(in: header, occurrence: ip.occurrence)
+            : stack.ipv4Protocol(in: header, occurrence: ip.occurrence)
+        guard let number else { return nil }
+        let fragmentOffset =
+            ip.isIPv6
+            ? stack.ipv6FragmentOffset(in: header, occurrence: ip.occurrence)
+            : stack.ipv4FragmentOffset(in: header, occurrence: ip.occurrence)
         guard fragmentOffset ?? 0 == 0 else { return .fragment }
         switch number {
         case 6:
             guard let flags = stack.tcpFlags(in: header) else { return .tcp }
-            return .tcp(flags: flags, hasData: tcpHasData(header, isIPv6: isIPv6))
+            return .tcp(flags: flags, hasData: tcpHasData(header, ip))
         case 17: return stack.udpSourcePort(in: header).map { .udp(sourcePort: $0) } ?? .udp
         default: return .protocol(number)
         }
     }
 
     /// Whether anything follows the TCP header. True if lengths are missing, as with segmentation offload.
-    private func tcpHasData(_ header: RawSpan, isIPv6: Bool) -> Bool {
+    private func tcpHasData(_ header: RawSpan, _ ip: IPHeader) -> Bool {
         guard let words = stack.tcpDataOffset(in: header) else { return true }
-        let length = isIPv6 ? stack.ipv6PayloadLength(in: header) : stack.ipv4TotalLength(in: header)
+        let length =
+            ip.isIPv6
+            ? stack.ipv6PayloadLength(in: header, occurrence: ip.occurrence)
+            : stack.ipv4TotalLength(in: header, occurrence: ip.occurrence)
         guard let length, length > 0 else { return true }
-        return Int(length) > Int(words) * 4 + (isIPv6 ? 0 : 20)
+        return Int(length) > Int(words) * 4 + (ip.isIPv6 ? 0 : 20)
     }
 }

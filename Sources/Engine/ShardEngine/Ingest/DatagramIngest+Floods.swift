@@ -6,9 +6,14 @@ internal import Packets
 internal import SFlow
 
 extension DatagramIngest {
-    /// - Parameter source: index of the sample's data source, which need not be its port.
+    /// - Parameters:
+    ///   - source: index of the sample's data source, which need not be its port.
+    ///   - tunneled: reads the inner packet; called only for GRE and IP-in-IP.
     @inline(always)
-    mutating func tap(_ sample: FlowSample, source: Int, in datagram: RawSpan, packet: () -> FloodPacket?) {
+    mutating func tap(
+        _ sample: FlowSample, source: Int, in datagram: RawSpan, packet: () -> FloodPacket?,
+        tunneled: () -> (packet: FloodPacket, greKey: UInt32?)? = { nil }
+    ) {
         if metering == nil { beginMetering() }
         guard let (tap, meter) = metering else { return }
         meter.with { meter in
@@ -17,12 +22,15 @@ extension DatagramIngest {
             guard !meter.isSkipped,
                 packets >= threshold
                     || meter.isRetained(packets, threshold: threshold, digest: { DatagramStamp.digest(datagram) }),
-                let packet = packet(), tap.with({ $0.wants(packet) })
+                let packet = packet()
             else { return }
+            let payload = packet.kind.isTunnel ? tunneled().map { TunnelPayload($0.packet, greKey: $0.greKey) } : nil
+            guard tap.with({ $0.wants(packet, payload: payload) }) else { return }
             let isEdge = shard.hasTopology && sample.input.kind == .single && shard.names.isEdgePort(sample.input.value)
-            let record = meter.record(packet, sample, source: source, packets: packets, isEdge: isEdge) {
+            var record = meter.record(packet, sample, source: source, packets: packets, isEdge: isEdge) {
                 DatagramStamp.digest(datagram)
             }
+            record.payload = payload
             tap.with { $0.add(record) }
         }
     }

@@ -200,7 +200,11 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
 
     mutating func endFlowSample(in datagram: RawSpan) {
         if let (sample, source) = tapped.take() {
-            tap(sample, source: source, in: datagram) { [facts] in facts.with { $0.floodPacket(in: datagram) } }
+            tap(sample, source: source, in: datagram) { [facts] in
+                facts.with { $0.floodPacket(in: datagram) }
+            } tunneled: { [facts] in
+                facts.with { $0.tunneledFloodPacket(in: datagram) }
+            }
         }
         guard isWanted else { return }
         if showsHost { noteHost(datagram) }

@@ -32,6 +32,7 @@ import { refresh } from '../components/refresh.js';
 
 /** A wide attack can have dozens of rules. */
 const listedMax = 3;
+const tunnelsListedMax = 10;
 const notableError = 0.3;
 let selected = parameter('attack'), isDetecting = false;
 /** @type {import('../components/protection-form.js').Settings} */
@@ -102,7 +103,8 @@ function decisions(attack) {
         'Mitigate',
         'POST',
         `Mitigate ${title}?`,
-        `Routers will be sent: ${rulesText(attack) || 'the first configured action'}.`,
+        `Routers will be sent: ${rulesText(attack) || 'the first configured action'}.` +
+          (attack.warning ? ` Warning: ${attack.warning}.` : ''),
       ),
     isApplied &&
       choice(
@@ -246,6 +248,14 @@ function showWarnings({ warning, perAgent, stale }) {
   byId('mitigation-warnings').hidden = texts.length === 0;
 }
 
+/** @param {{source: string, destination: string, state: string}[]} tunnels */
+function showTunnels(tunnels = []) {
+  const texts = tunnels.slice(0, tunnelsListedMax).map((one) => `${one.source} to ${one.destination} (${one.state})`);
+  if (tunnels.length > texts.length) texts.push(`${tunnels.length - texts.length} more`);
+  render(byId('tunnels'), `Tunnels that mitigations never cut off: ${texts.join(', ')}.`);
+  byId('tunnels').hidden = tunnels.length === 0;
+}
+
 const reload = refresh(byId('state'), async (signal) => {
   const [known, report] = await Promise.all(
     ['protection/json', 'protection/attacks/json'].map((path) => get(path, {}, signal)),
@@ -253,6 +263,7 @@ const reload = refresh(byId('state'), async (signal) => {
   [settings, isDetecting] = [known, report.detecting];
   showSettings(settings);
   showWarnings(report);
+  showTunnels(report.tunnels);
   attacks.show(report.attacks);
   past.show(report.past);
   showDetails(report.attacks, report.past);
