@@ -47,7 +47,7 @@ struct ProtectionDefinitionTests {
         )
         let policy = settings.policy(groups: [:])
         #expect(policy.tunnels.map(\.greKey) == [.max] && !policy.learnsTunnels)
-        let set = try DefinitionSet().applying(.put(name: "", .protection(settings)), reservedMetricNames: [])
+        let set = try DefinitionSet.empty.applying(.put(name: "", .protection(settings)), reservedMetricNames: [])
         let stored = try #require(set.storedJSON(of: .protection, name: ""))
         #expect(stored.object?.members.filter { $0.value != .null }.map(\.name) == ["mode"])
         #expect(try definition(stored.text(indent: 0)) == settings)
