@@ -160,6 +160,25 @@ struct TunnelTests {
         #expect(network.mitigations == [Self.pass, "ddos_discard_fragment_192.0.2.2"])
     }
 
+    @Test func aLinkThatTheTunnelFillsDoesNotBlackholeTheVictim() throws {
+        var network = try declared()
+        network.detector.policy.actions = [.discard, .blackhole]
+        network.detector.policy.blackhole.nextHop = IPAddress("198.51.100.66")
+        let flood = try key("192.0.2.7", "ntp")
+        let wrap = gre()
+        // Every second sample is from behind the decapsulation, where the rule works.
+        network.set(flood, packets: 2e6) { sample, number in
+            if number % 2 == 0 { wrap(&sample, number) } else { sample.isDiscarded = true }
+        }
+        let start = network.now
+        network.run(seconds: 1)
+        network.detector.record(LinkUse(begin: start - 30, end: start - 5, share: 0.3, speed: 10e9), of: flood)
+        network.run(seconds: 5)
+        network.detector.record(LinkUse(begin: start, end: network.now, share: 1, speed: 10e9), of: flood)
+        network.run(seconds: network.detector.policy.patience + 1)
+        #expect(network.mitigations == ["ddos_discard_ntp_192.0.2.7"])
+    }
+
     @Test func noRouteTakesAnEndpoint() throws {
         var network = try declared()
         network.detector.policy.actions = [.divert, .blackhole]

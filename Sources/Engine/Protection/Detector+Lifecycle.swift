@@ -135,10 +135,9 @@ extension Detector {
         if let actions, isMitigationWanted(attack), !attack.isOverBudget {
             escalation = attack.escalation
             // If any vantage point that saw the attack sees less than half the threshold forwarded, the filter works.
-            // No action stops packets inside a tunnel, so those say nothing about its effect.
+            // No action stops packets inside a tunnel, so neither they nor the link that they fill show its effect.
             let witnesses = track.witnesses
             let filterable = witnesses.filter { $0.vantage.header == .outer }
-            let isOnlyTunneled = filterable.isEmpty && attack.tunnel != nil
             let seconds = now - (escalation.since ?? now)
             let isPassing =
                 filterable.contains { $0.mitigation.lastPassing == now }
@@ -150,7 +149,7 @@ extension Detector {
             let hasHalved = witnesses.allSatisfy { recentExcess(of: $0, track) <= $0.mitigation.excessAtAction / 2 }
             let observed = Escalation.Observation(
                 isArriving: now - attack.seen < 1.5, isPassing: isPassing, hasHalved: hasHalved,
-                link: isOnlyTunneled ? nil : attack.saturatedLink)
+                link: attack.tunnel == nil ? attack.saturatedLink : nil)
             escalation.update(
                 observed, last: actions.count - 1, patience: policy.patience, hold: hold(attack.key), at: now)
             action = actions[escalation.level]
