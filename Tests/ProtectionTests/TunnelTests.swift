@@ -179,6 +179,16 @@ struct TunnelTests {
         #expect(network.mitigations == ["ddos_discard_ntp_192.0.2.7"])
     }
 
+    @Test func aTunnelWithFragmentsIsEstablished() throws {
+        var network = Simulation(try automatic())
+        network.set(try key("192.0.2.128/25", "tcp"), packets: 1e5, change: gre())
+        network.set(try key("192.0.2.2", "fragment"), packets: 1e5, bytes: 80) { sample, _ in
+            sample.packet.source = Self.scrubber
+        }
+        network.run(seconds: 62)
+        #expect(network.events == [] && network.detector.tunnels.map(\.state) == [.established])
+    }
+
     @Test func noRouteTakesAnEndpoint() throws {
         var network = try declared()
         network.detector.policy.actions = [.divert, .blackhole]

@@ -85,7 +85,7 @@ struct TunnelTable {
         let outer = sample.packet
         guard !all.isEmpty else { return .outer }
         // Packets that exceed the path's MTU are common in tunnels, and must not count as a fragment flood.
-        if outer.kind == .fragment { return connects(outer.source, to: outer.destination) ? .outerAs(.gre) : .outer }
+        if outer.kind == .fragment { return isFromTunnel(fragment: outer) ? .outerAs(.gre) : .outer }
         guard let payload = sample.payload else { return .outer }
         let inner = payload.packet
         let key = Key(source: outer.source, destination: outer.destination, greKey: payload.greKey)
@@ -102,6 +102,12 @@ struct TunnelTable {
     private func trustedTunnel(_ key: Key, _ outer: FloodPacket) -> Tunnel? {
         let declaration = declared.first { $0.hasAddresses(of: outer) && ($0.greKey == nil || $0.greKey == key.greKey) }
         return declaration ?? (lastDays[key] == nil ? nil : key.tunnel(.established))
+    }
+
+    /// Includes preexisting tunnels: a fragment flood on the endpoint would restart their probation forever.
+    private func isFromTunnel(fragment: FloodPacket) -> Bool {
+        if connects(fragment.source, to: fragment.destination) { return true }
+        return preexisting.contains(where: { $0.source == fragment.source && $0.destination == fragment.destination })
     }
 
     /// Whether a declared or established tunnel has these addresses.
