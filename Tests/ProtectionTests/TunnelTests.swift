@@ -189,6 +189,19 @@ struct TunnelTests {
         #expect(network.events == [] && network.detector.tunnels.map(\.state) == [.established])
     }
 
+    @Test func forgedAttacksOnHostsDoNotHideARealCarpet() throws {
+        var network = try learned()
+        network.set(try key("192.0.2.0/29", "ntp"), packets: 4e5, change: gre())
+        network.run(seconds: 5)
+        #expect(network.mitigations == [])
+        // Below the thresholds of each host, and above those of their prefix.
+        network.set(try key("192.0.2.0", "ntp"), packets: 1.4e5) { sample, number in
+            sample.packet.destination = IPAddress(v4: 0xC000_0200 + UInt32(number % 8))
+        }
+        network.run(seconds: 15)
+        #expect(network.attack(try key("192.0.2.0/24", "ntp"))?.action == .discard)
+    }
+
     @Test func noRouteTakesAnEndpoint() throws {
         var network = try declared()
         network.detector.policy.actions = [.divert, .blackhole]

@@ -138,15 +138,24 @@ package final class Detector {
         let covering = enclosing.lastIndex { $0.isAttacked && $0.attack?.coversTarget == true } ?? -1
         count(sample, hashes, in: host, isExplained: false, isCovered: covering >= 0)
         if covering >= 0, host.proven?.time == now { enclosing[covering].provenHosts[packet.destination] = now }
-        var isExplained = host.isAttacked && host.attack?.explainsItsTraffic == true
+        var isExplained = explainsSample(host)
         for (level, track) in enclosing.enumerated() {
             count(sample, hashes, in: track, isExplained: isExplained, isCovered: covering > level)
-            isExplained = isExplained || track.isAttacked && track.attack?.explainsItsTraffic == true
+            isExplained = isExplained || explainsSample(track)
         }
         if let total = host.total {
-            let isConfirmed = host.isAttacked && host.attack?.confirmed != nil
+            let isConfirmed = host.isAttacked && host.attack?.confirmed != nil && !wouldHideSample(host)
             count(sample, hashes, in: total, isExplained: isConfirmed || covering >= 0, isCovered: false)
         }
+    }
+
+    private func explainsSample(_ track: Track) -> Bool {
+        track.isAttacked && track.attack?.explainsItsTraffic == true && !wouldHideSample(track)
+    }
+
+    /// An attack that may be forged is not mitigated, so traffic outside learned tunnels must count for wider targets.
+    private func wouldHideSample(_ track: Track) -> Bool {
+        track.attack?.isUnverified == true && track.attack?.decision == Attack.Decision.none && header != .learnedInner
     }
 
     /// Thresholds that are configured for `tcp` include resets and PSH-ACK segments, unless those have their own.
