@@ -156,6 +156,8 @@ struct Scenario {
             return
         }
 
+        // No operator approves here, so the site states that it has no tunnels that such an attack could be.
+        if shape == .fewSources, kinds.contains(.other(47)) { policy.learnsTunnels = false }
         let threshold = packetThreshold(of: kinds[0])
         func addBystander(_ target: AddressPrefix, sources: [IPAddress] = []) {
             streams.append(

@@ -95,7 +95,70 @@ struct TunnelTests {
         network.run(seconds: 70)
         #expect(network.detector.tunnels == [])
         #expect(network.detector.attacks.map(\.key.name) == (packets > 3e5 ? ["protocol-47_192.0.2.2"] : []))
-        #expect(network.mitigations.count == network.detector.attacks.count)
+        #expect(network.mitigations.count == (sources > 1 ? network.detector.attacks.count : 0))
+        #expect(network.detector.attacks.allSatisfy { network.detector.needsApproval($0) == (sources == 1) })
+    }
+
+    @Test("TCP to unprotected addresses in an undeclared tunnel counts for the endpoint", arguments: [15.0, 62])
+    func floodToUnprotectedAddresses(age: Double) throws {
+        var network = try learned(seconds: age)
+        let wrap = gre()
+        network.set(try key("192.0.2.7", "tcp"), packets: 1e6) { sample, number in
+            sample.packet.destination = IPAddress(v4: 0x0808_0808)
+            wrap(&sample, number)
+        }
+        network.run(seconds: 3)
+        #expect(network.detector.attacks.map(\.key.name) == ["protocol-47_192.0.2.2"])
+        #expect(try refusal(network) != nil && network.mitigations == [])
+    }
+
+    @Test("a tunnel that cannot be learned is filtered only with approval", arguments: [47, 4, 41])
+    func unlearnable(protocolNumber: Int) throws {
+        var network = Simulation(try automatic())
+        let flood = try key("192.0.2.2", "protocol-\(protocolNumber)")
+        network.set(flood, packets: 1e6) { sample, number in
+            if number % 20 != 0 { sample.packet.source = IPAddress(v4: 0xC633_6401 + UInt32(number % 2)) }
+        }
+        network.run(seconds: 10)
+        let attack = try #require(network.attack(flood))
+        #expect(attack.steps == [] && network.mitigations == [] && network.detector.needsApproval(attack))
+        #expect(attack.tunnelWarning?.contains("undeclared tunnel") == true)
+        _ = network.detector.decide(.mitigate, about: flood)
+        #expect(network.mitigations != [])
+    }
+
+    @Test("a route over a learned endpoint needs approval", arguments: [Policy.Action.blackhole, .divert])
+    func routeOverLearnedEndpoint(action: Policy.Action) throws {
+        var network = try learned()
+        network.detector.policy.actions = [action]
+        network.detector.policy.divert.nextHop = IPAddress("198.51.100.77")
+        network.detector.policy.blackhole.nextHop = IPAddress("198.51.100.66")
+        let flood = try key("192.0.2.2", "ntp")
+        network.set(flood, packets: 1e5)
+        network.run(seconds: 3)
+        let attack = try #require(network.attack(flood))
+        #expect(network.mitigations == [] && network.detector.needsApproval(attack))
+        #expect(attack.tunnelWarning?.contains("cut off a learned tunnel") == true)
+        _ = network.detector.decide(.mitigate, about: flood)
+        #expect(network.mitigations == ["ddos_\(action.rawValue)_ntp_192.0.2.2"])
+    }
+
+    @Test func oneForgedSourceBesideADeclaredTunnelIsFiltered() throws {
+        var network = try declared()
+        network.set(try key("192.0.2.7", "ntp"), packets: 1e6, change: gre { _ in IPAddress(v4: 0x6440_0001) })
+        network.run(seconds: 2)
+        #expect(network.mitigations == [Self.pass, "ddos_discard_protocol-47_192.0.2.2"])
+    }
+
+    @Test func aHookIsToldWhichTunnelToSpare() throws {
+        var network = try declared()
+        network.detector.policy.actions = [.hook]
+        let flood = try key("192.0.2.2", "protocol-47")
+        network.set(flood, packets: 1e6)
+        network.run(seconds: 3)
+        let attack = try #require(network.attack(flood))
+        #expect(attack.action == .hook)
+        #expect(attack.tunnelWarning == "a filter must spare the tunnel from 198.51.100.1 to 192.0.2.2")
     }
 
     @Test func aBotnetWithTCPInsideIsFiltered() throws {

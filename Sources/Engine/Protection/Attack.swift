@@ -94,6 +94,12 @@ package struct Attack: Sendable {
     var isUnverified = false
     /// For an attack on an endpoint: the tunnel whose outer addresses most of it has.
     var resembledTunnel: Tunnel?
+    /// For a flood of tunnel packets: whether it has too many outer sources to be a real tunnel.
+    var hasManySources = false
+    /// Why its mitigation could cut off a tunnel that is not declared.
+    var tunnelRisk: TunnelRisk?
+    /// The tunnels whose packets a filter for its target and kind would match too.
+    var exposedTunnels: [Tunnel] = []
 
     var focus = Focus()
     /// The share of the thresholds at which traffic outside the focus widens the rule.

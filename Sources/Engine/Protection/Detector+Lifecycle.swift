@@ -75,7 +75,10 @@ extension Detector {
             restartTimeout(of: track)
             cachedPlan = nil
         }
-        if isNewSecond || now - began < 1 { findResembledTunnel(of: track) }
+        if isNewSecond || now - began < 1 {
+            findResembledTunnel(of: track)
+            countOuterSources(of: track)
+        }
         guard isNewSecond else { return }
         if began < now { recordMoment(of: track, second: second - 1) }
         if isSettled {

@@ -56,7 +56,7 @@ extension Detector {
 
     private func mode(for attack: Attack) -> Policy.Mode {
         let mode = tracks[attack.key].map { policy.mode(of: policy.groups[$0.group]) } ?? .watch
-        return mode == .automatic && attack.isUnverified ? .ask : mode
+        return mode == .automatic && attack.isDoubtful ? .ask : mode
     }
 
     // MARK: Planning
@@ -81,19 +81,36 @@ extension Detector {
         return policy
     }
 
+    private func effectivePolicy(for attack: Attack) -> Policy {
+        attack.tunnelRisk == .routeOverEndpoint ? policy : policySparingTunnels
+    }
+
+    /// Whether only learned tunnels prevent every action. They can be forged, so an operator may overrule them.
+    private func needsRouteOverEndpoint(_ key: AttackKey, sparing spared: [AddressPrefix]) -> Bool {
+        guard tunnels.count > policy.tunnels.count,
+            case .failure(.noAction) = policySparingTunnels.actions(against: key, sparing: spared),
+            case .success = policy.actions(against: key, sparing: spared)
+        else { return false }
+        return true
+    }
+
     /// Serves the oldest attack first, so that a new one never takes away the rules of another.
     private func makePlan() -> Plan {
         var plan = Plan()
-        let policy = policySparingTunnels
         var cost = 0
         var passCount = 0
         let attacks = attacks.enumerated().ordered {
             ($0.1.confirmed ?? .infinity, $0.0) < ($1.1.confirmed ?? .infinity, $1.0)
         }.map(\.1)
         let ignored = attacks.filter { $0.decision == .ignore && $0.key.scope == .target }.map(\.key)
-        for attack in attacks {
+        for var attack in attacks {
             let key = attack.key
             let spared = ignored.filter { $0.kind == key.kind && $0 != key }.map(\.target)
+            let needsRoute = needsRouteOverEndpoint(key, sparing: spared)
+            attack.tunnelRisk = tunnelRisk(of: attack, needsRouteOverEndpoint: needsRoute)
+            tracks[key]?.attack?.tunnelRisk = attack.tunnelRisk
+            tracks[key]?.attack?.exposedTunnels = exposedTunnels(of: key)
+            let policy = effectivePolicy(for: attack)
             let actions =
                 attack.resembledTunnel.map { .failure(.tunnel($0)) } ?? policy.actions(against: key, sparing: spared)
             plan.actions[key] = actions
@@ -110,7 +127,7 @@ extension Detector {
             plan.proposals[key] = proposal
             guard attack.confirmed != nil, attack.decision != .ignore else { continue }
             // A forged attack on a prefix must not prevent the mitigation of real ones on its hosts.
-            if attack.isUnverified, needsApproval(attack) { continue }
+            if attack.isDoubtful, needsApproval(attack) { continue }
             let isWide = !key.target.isHost || key.scope == .group
             let replaced = (isWide ? attacks : []).filter { narrow in
                 covers(key, narrow.key) && narrow.decision != .ignore && narrow.escalation.level == 0
@@ -138,6 +155,7 @@ extension Detector {
                 continue
             }
             let spared = ignored.filter { $0.kind == key.kind }.map(\.target)
+            let policy = effectivePolicy(for: attack)
             let narrow = policy.proposal(wide.action, against: attack, isNarrowed: true, sparing: spared)
             guard cost - wide.cost + narrow.cost <= policy.rulesMax else { continue }
             cost += narrow.cost - wide.cost

@@ -5,6 +5,8 @@ internal import FloodSampling
 internal import Packets
 
 extension Detector {
+    /// An attack has few sources if so many of them send most of its packets. Two shares prevent flapping.
+    private static let tunnelSourcesMax = 8, fewSourcesShare = (low: 0.75, high: 0.9)
     /// The shares of an attack's bytes above which it is taken for a tunnel's traffic, and below which it no longer is.
     /// The gap prevents a rule from flapping.
     private static let tunnelShare = (high: 0.5, low: 0.25)
@@ -61,6 +63,34 @@ extension Detector {
         guard header != .learnedInner, track.attack?.isUnverified == true else { return }
         track.attack?.isUnverified = false
         cachedPlan = nil
+    }
+
+    /// A real tunnel that cannot be learned, for example because its inner headers are cut off, differs from a flood
+    /// only in having few sources.
+    func countOuterSources(of track: Track) {
+        guard track.key.kind.isTunnel, let before = track.attack?.hasManySources else { return }
+        let largest = track.profile.sources.prefix(Detector.tunnelSourcesMax)
+        let shareMax = before ? Detector.fewSourcesShare.high : Detector.fewSourcesShare.low
+        let hasMany = !largest.isEmpty && largest.reduce(0) { $0 + $1.share } < shareMax
+        guard hasMany != before else { return }
+        track.attack?.hasManySources = hasMany
+        cachedPlan = nil
+    }
+
+    /// - Parameter needsRouteOverEndpoint: whether the only possible actions are routes that cover a learned endpoint.
+    func tunnelRisk(of attack: Attack, needsRouteOverEndpoint: Bool) -> TunnelRisk? {
+        guard attack.key.scope != .outgoing, attack.resembledTunnel == nil else { return nil }
+        if needsRouteOverEndpoint { return .routeOverEndpoint }
+        guard attack.key.kind.isTunnel, !attack.hasManySources else { return nil }
+        let isDeclaredEndpoint = policy.tunnels.contains { $0.destination.contains(attack.key.target) }
+        let areTunnelsDeclared = !policy.learnsTunnels || isDeclaredEndpoint && attack.key.scope == .target
+        return areTunnelsDeclared ? nil : .fewSources
+    }
+
+    func exposedTunnels(of key: AttackKey) -> [Tunnel] {
+        guard key.kind.includesTunnels, key.scope != .outgoing else { return [] }
+        let targets = key.scope == .group ? policy.group(of: key.target)?.prefixes ?? [] : [key.target]
+        return tunnelTable.all.filter { targets.contains(where: $0.destination.overlaps) }
     }
 
     /// Finds out whether an attack on an endpoint consists of packets that no rule can tell from a tunnel's.

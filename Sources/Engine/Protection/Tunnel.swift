@@ -50,14 +50,44 @@ extension FloodKind {
     var includesTunnels: Bool { isTunnel || self == .fragment || self == .total }
 }
 
+/// Why a mitigation needs approval even in the mode `automatic`.
+enum TunnelRisk: Sendable {
+    case fewSources, routeOverEndpoint
+
+    var warning: String {
+        switch self {
+        case .fewSources: "the packets have few sources and may be an undeclared tunnel, so a mitigation needs approval"
+        case .routeOverEndpoint: "the route would cut off a learned tunnel, so it needs approval"
+        }
+    }
+}
+
 extension Attack {
-    /// What a tunnel means for the mitigation, in every mode.
+    /// Keeps a warning short enough for syslog.
+    private static let namedTunnelsMax = 4
+
+    /// Whether forged packets could have caused it, or its mitigation could cut off a tunnel.
+    var isDoubtful: Bool { isUnverified || tunnelRisk != nil }
+
+    /// What tunnels mean for the mitigation, in every mode.
     package var tunnelWarning: String? {
+        let warnings = [reachWarning, tunnelRisk?.warning, exposureWarning].compactMap(\.self)
+        return warnings.isEmpty ? nil : warnings.joined(separator: "; ")
+    }
+
+    private var reachWarning: String? {
         guard let tunnel else { return nil }
         let reach =
             "the attack arrives inside the tunnel \(tunnel): routers match the outer header, "
             + "so a mitigation works only after decapsulation or at the tunnel's source"
         guard isUnverified else { return reach }
         return reach + "; the tunnel is not declared and could be forged, so a mitigation needs approval"
+    }
+
+    private var exposureWarning: String? {
+        guard !exposedTunnels.isEmpty else { return nil }
+        let named = exposedTunnels.prefix(Self.namedTunnelsMax).map { "the tunnel \($0)" }
+        let rest = exposedTunnels.count - named.count
+        return "a filter must spare " + (named + (rest > 0 ? ["\(rest) more"] : [])).joined(separator: " and ")
     }
 }

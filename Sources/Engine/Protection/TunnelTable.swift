@@ -91,12 +91,13 @@ struct TunnelTable {
         let key = Key(source: outer.source, destination: outer.destination, greKey: payload.greKey)
         if let tunnel = trustedTunnel(key, outer) {
             if protected.contains(inner.destination) { return .inner(inner, tunnel) }
-            // A flood to other addresses still loads the endpoint.
-            return inner.kind.isBulk ? .ignored : .outer
+            // A flood to other addresses still loads the endpoint. In a forged tunnel, it can be of any kind.
+            return inner.kind.isBulk && tunnel.state == .declared ? .ignored : .outer
         }
         guard inner.kind.isBulk else { return .outer }
         let isReturnTraffic = !protected.contains(outer.destination) && connects(outer.destination, to: outer.source)
-        return isReturnTraffic || preexisting.contains(key) ? .ignored : .outer
+        let isOrdinary = preexisting.contains(key) && protected.contains(inner.destination)
+        return isReturnTraffic || isOrdinary ? .ignored : .outer
     }
 
     private func trustedTunnel(_ key: Key, _ outer: FloodPacket) -> Tunnel? {
