@@ -82,6 +82,31 @@ struct EndKeyTests {
         #expect(try sample.text("service") == "cart")
     }
 
+    @Test(arguments: ["service", "source", "hostservice"]) func aCustomFieldCountsNoPackets(_ name: String) throws {
+        var definition = FlowDefinition(keys: [name], value: "frames")
+        definition.customFields = [name]
+        #expect(try Sample(packet: ethernet(0x0800, Self.ofHost)).evaluate(definition) == nil)
+        #expect(definition.protocolVersion == 0)
+        #expect(definition.released(version: 7) == definition)
+        for (field, key) in [(name, "cart"), ("other", nil)] {
+            var sample = Sample()
+            sample.named = NamedFlow(
+                dataSource: "x", samplingRate: 1, samplePool: 0, fields: [.init(name: field, value: .text("cart"))],
+                fault: nil)
+            #expect(try sample.evaluate(definition)?.key == key)
+        }
+    }
+
+    @Test func aLiveFlowHasTheOutermostTunnel() throws {
+        var definition = FlowDefinition(keys: ["tunnelsource,tunneldestination"], value: "frames")
+        let tunneled = Sample(packet: ethernet(0x0800, Self.inVXLAN(1, Self.inVXLAN(2, Self.ofGuest))))
+        #expect(try tunneled.evaluate(definition)?.key == "10.0.0.1,10.0.1.1")
+        #expect(try Sample(packet: ethernet(0x0800, Self.ofHost)).evaluate(definition) == nil)
+        definition.traits = TrafficTraits()
+        definition.traits?.knowsSwitchEndpoints = true
+        #expect(try tunneled.evaluate(definition) == nil)
+    }
+
     @Test(arguments: [5, 6, 7]) func earlierReleasesGetWhatTheyKnow(_ version: Int) throws {
         let names = EndKey.Level.allCases.flatMap { level in EndKey.Field.allCases.map { EndKey($0, at: level).name } }
         for name in names where EndKey(name: name) != nil {

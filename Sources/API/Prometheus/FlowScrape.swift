@@ -53,6 +53,7 @@ struct FlowScrape {
         body.set("t", request.text("t").map(JSONValue.string) ?? .number(15))
         body.set("dropped", .bool(request.values("dropped").first == "true"))
         body.set("fs", .string(separator))
+        body.set("customFields", .array([]))
         do throws(DefinitionError) {
             return try FlowDefinition(json: .object(body))
         } catch {

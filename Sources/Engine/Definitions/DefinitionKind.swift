@@ -50,6 +50,7 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
                     "values":{"type":"string"},"filter":{"type":"string"},"n":{"type":"integer"},"t":{"type":"number"},\
                     "dropped":{"type":"boolean"},"fs":{"type":"string"},"log":{"type":"boolean"},"flowStart":{"type":"boolean"},\
                     "activeTimeout":{"type":"number"},"ipfixCollectors":{"type":"array","items":{"type":"string"}},\
+                    "customFields":{"type":"array","items":{"type":"string"}},\
                     "aggMode":{"type":"string"},"match":{"type":"string"}},"example":{"keys":"ipsource,ipdestination","value":"bytes"}}
                     """)
         case .threshold:

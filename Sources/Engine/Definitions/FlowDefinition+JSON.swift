@@ -6,7 +6,7 @@ package import JSON
 extension FlowDefinition: DefinitionValue {
     static let members = [
         "keys", "value", "values", "filter", "n", "t", "dropped", "fs", "log", "flowStart", "activeTimeout", "ipfixCollectors", "aggMode",
-        "match",
+        "match", "customFields",
     ]
 
     /// Parses a request body. `n`, `t` and `activeTimeout` are clamped to their limits.
@@ -15,7 +15,10 @@ extension FlowDefinition: DefinitionValue {
             json, at: "", what: "an object such as {\"keys\":\"ipsource\",\"value\":\"bytes\"}")
         members.warnAboutOthers(than: FlowDefinition.members, knownElsewhere: ThresholdDefinition.members, &warnings)
         var filter = try members.text("filter") ?? ""
-        if let match = try members.text("match") { filter = try MatchExpression(match).filter(and: filter, &warnings) }
+        if let match = try members.text("match") {
+            let translated = try MatchExpression(match).filter(&warnings)
+            filter = MatchExpression.conjunction(filter, FlowDefinition.expandingShortKeys(of: translated))
+        }
         self.init(
             keys: try members.list("keys", countMax: FlowLimits.keys),
             value: try members.requiredText("value", meaning: "the value to measure, such as \"bytes\" or \"frames\""),
@@ -30,6 +33,11 @@ extension FlowDefinition: DefinitionValue {
             activeTimeout: try members.number("activeTimeout").map { nearestInt(to: $0.rounded()) } ?? 60,
             ipfixCollectors: try members.list("ipfixCollectors", countMax: DefinitionLimits.ipfixCollectors),
             aggMode: try FlowDefinition.readAggregationMode(members))
+        if members.value("customFields") == nil {
+            customFields = impliedCustomFields
+        } else {
+            customFields = endKeyNames.intersection(try members.list("customFields", countMax: FlowLimits.keys))
+        }
         try checkSyntax(&warnings)
     }
 
@@ -97,6 +105,7 @@ extension FlowDefinition: DefinitionValue {
         if flowStart { object.set("flowStart", .bool(true)) }
         if !ipfixCollectors.isEmpty { object.set("ipfixCollectors", .array(ipfixCollectors.map(JSONValue.string))) }
         if let aggMode { object.set("aggMode", .string(aggMode)) }
+        if customFields != impliedCustomFields { object.set("customFields", .array(customFields.sorted().map(JSONValue.string))) }
         return .object(object)
     }
 }

@@ -59,9 +59,8 @@ package struct MatchExpression: Sendable {
     package var names: Set<String> { Set(parts.compactMap(\.term.name)) }
 
     /// Errors and warnings cite the term as it was written.
-    /// - Parameter other: a filter in the flow language that must hold too; may be empty.
     package func filter(
-        and other: String = "", referents: [String: Referent] = [:], _ warnings: inout [DefinitionWarning]
+        referents: [String: Referent] = [:], _ warnings: inout [DefinitionWarning]
     ) throws(DefinitionError) -> String {
         var filter = ""
         for (term, symbol) in parts {
@@ -73,6 +72,11 @@ package struct MatchExpression: Sendable {
             filter += symbol
         }
         _ = try Self.check(filter, subject: "invalid filter")
+        return filter
+    }
+
+    /// Both are filters in the flow language, and may be empty.
+    package static func conjunction(_ other: String, _ filter: String) -> String {
         guard !other.trimmed.isEmpty else { return filter }
         return filter.isEmpty ? other : "(\(other))&(\(filter))"
     }

@@ -128,7 +128,7 @@ def test_keys_and_filters_read_the_same_header(directory):
             query = f"basedOn=summaries&keys=transport,service&match={key}"
             equal(f"{key} selects its row", keys(f"{query}=4789"), ["17,4789"])
             equal(f"{key} ignores the tenants", keys(f"{query}=443"), [])
-        for key, has_tunnels in ("ipsource", False), ("ipsource.inner", True):
+        for key, has_tunnels in ("ipsource", False), ("ipsource.inner", True), ("ipsource=10.1.1.1|ipsource.1", True):
             found = server.json(f"/history/compare/ALL/json?from=-20s&aggMode=dedup&filter={key}=10.1.1.1")
             equal(f"whether Explain looks into tunnels with {key}", "tunnels" in found["dimensions"], has_tunnels)
 

@@ -71,14 +71,15 @@ package struct MatchTranslation: Sendable {
             definition.set("match", .string(try await filter(match)))
             isChanged = true
         }
+        if await context.noteCustomFields(in: &definition) { isChanged = true }
         // The console defines flows with its keys, also during a rolling upgrade.
-        if case .string(let keys)? = definition["keys"], await !context.allNodesSupport(EndKey.protocolVersion) {
-            let typed = FlowDefinition(keys: [keys], value: "frames")
-            let customFields = await context.seenNames(forThresholds: false)
-            if !typed.mentions.contains(where: { customFields.contains($0.name) && EndKey(name: $0.name) != nil }) {
-                definition.set("keys", .string(await context.history.portable(typed).keys[0]))
-                isChanged = true
-            }
+        var warnings: [DefinitionWarning] = []
+        if await !context.allNodesSupport(EndKey.protocolVersion),
+            var typed = try? FlowDefinition(json: .object(definition), &warnings), !typed.endKeyNames.isEmpty
+        {
+            typed.keys = [typed.keys.joined(separator: ",")]
+            definition.set("keys", .string(await context.history.portable(typed).keys[0]))
+            isChanged = true
         }
         guard isChanged else { return request }
         var translated = request
@@ -90,13 +91,21 @@ package struct MatchTranslation: Sendable {
         do {
             let expression = try MatchExpression(match)
             var warnings: [DefinitionWarning] = []
-            let filter = try await expression.filter(and: other, referents: referents(of: expression.names), &warnings)
+            let filter = try await expression.filter(referents: referents(of: expression.names), &warnings)
             let seen = warnings.contains { $0.missing != nil } ? await context.seenNames(forThresholds: false) : []
             if let refusal = warnings.refusal(knowing: seen) { throw refusal }
-            return await context.history.portable(FlowDefinition(value: "frames", filter: filter)).filter ?? filter
+            return MatchExpression.conjunction(other, await unambiguous(filter))
         } catch let error as DefinitionError {
             throw HTTPProblem.badRequest(error.description)
         }
+    }
+
+    /// The translation of a match expression in terms that mean the same to all nodes, and beside custom fields.
+    private func unambiguous(_ filter: String) async -> String {
+        var definition = FlowDefinition(value: "frames", filter: filter)
+        definition.customFields = await context.customFields(of: definition)
+        if !definition.customFields.isEmpty { definition.filter = FlowDefinition.expandingShortKeys(of: filter) }
+        return await context.history.portable(definition).filter ?? filter
     }
 
     private func referents(of names: Set<String>) async throws -> [String: MatchExpression.Referent] {

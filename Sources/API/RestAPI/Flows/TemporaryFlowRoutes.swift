@@ -10,7 +10,7 @@ internal import Transport
 
 package enum TemporaryFlowRoutes {
     /// No logging and no export: a reader must not make the server send anything.
-    private static let members = ["keys", "value", "filter", "match", "n", "t", "fs", "dropped"]
+    private static let members = ["keys", "value", "filter", "match", "n", "t", "fs", "dropped", "customFields"]
     private static let bodyBytesMax = 16 << 10
 
     package static func routes(_ flows: TemporaryFlows, indent: Int) -> [Route] {

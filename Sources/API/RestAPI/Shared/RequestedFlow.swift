@@ -22,6 +22,7 @@ package enum RequestedFlow {
             if let text = request.text(name) { members.set(name, .string(text)) }
         }
         if let value { members.set("value", .string(value)) }
+        _ = await context.noteCustomFields(in: &members)
         let definition: FlowDefinition
         do { definition = try FlowDefinition(json: .object(members), &warnings) } catch {
             throw HTTPProblem.badRequest(error.description)
@@ -36,19 +37,26 @@ package enum RequestedFlow {
         for warning in context.labels?.latest?.table.warnings(about: .flow(definition)) ?? [] {
             request.warnings.add(warning)
         }
-        return await preferringCustomFields(definition, context)
+        return definition
+    }
+}
+
+extension APIContext {
+    /// A name such as `service` means a field of custom flows if those have had one.
+    func customFields(of definition: FlowDefinition) async -> Set<String> {
+        let names = definition.endKeyNames
+        return names.isEmpty ? [] : await names.intersection(seenNames(forThresholds: false))
     }
 
-    /// A key such as `service` leaves the packets out if custom flows have a field of that name.
-    private static func preferringCustomFields(_ definition: FlowDefinition, _ context: APIContext) async
-        -> FlowDefinition
-    {
-        let names = definition.keys.filter { EndKey(name: $0) != nil }
-        guard !names.isEmpty, await !context.seenNames(forThresholds: false).isDisjoint(with: names) else {
-            return definition
-        }
-        var custom = definition
-        custom.filter = (definition.filter.map { "(\($0))&" } ?? "") + "inputifindex=null"
-        return custom
+    /// Adds `customFields` to the JSON form of a flow definition, unless it has them or needs none.
+    /// - Returns: whether it has changed.
+    func noteCustomFields(in members: inout JSONObject) async -> Bool {
+        var warnings: [DefinitionWarning] = []
+        guard members["customFields"] == nil, let definition = try? FlowDefinition(json: .object(members), &warnings)
+        else { return false }
+        let fields = await customFields(of: definition)
+        guard fields != definition.customFields else { return false }
+        members.set("customFields", .array(fields.sorted().map(JSONValue.string)))
+        return true
     }
 }

@@ -37,6 +37,9 @@ extension Compiler {
         case .inner: read(&self, .inner)
         case .host: ifInSwitchTunnel({ read(&$0, .selected(.second)) }, otherwise: { read(&$0, .outer) })
         case .guest: ifInSwitchTunnel({ read(&$0, .selected(.third)) }, otherwise: { read(&$0, .selected(.second)) })
+        // Without the endpoints, the outermost tunnel may be a switch's.
+        case .tunnel where traits.switchEndpoints.isEmpty && !traits.knowsSwitchEndpoints:
+            read(&self, .selected(.encapsulating))
         case .tunnel: ifInSwitchTunnel({ read(&$0, .selected(.encapsulating)) }, otherwise: { $0.absent() })
         }
     }

@@ -75,7 +75,8 @@ extension Compiler {
             throw reader.error(function.usage, at: term.position)
         }
         let compiled = try compile(function, Array(term.arguments), reader)
-        program.signatures[Int(compiled.place)] = term.signature
+        // The same text has another value if a name in it is a custom field.
+        program.signatures[Int(compiled.place)] = term.signature + customFields.sorted().flatMap { Term.signature($0) }
         return compiled
     }
 
@@ -91,7 +92,7 @@ extension Compiler {
         }
         program.mentions.append(KeyMention(name: name, part: reader.part, position: position, role: role))
         if let (key, occurrence) = FlowKeys.find(name) { return append(key, occurrence: occurrence, named: name) }
-        if let key = EndKey(name: name) { return compile(key, isKey: role == .key) }
+        if let key = EndKey(name: name), !customFields.contains(name) { return compile(key, isKey: role == .key) }
         warn(at: position, reader, unknownKey: name) { "a known flow key" }
         program.names.append(name)
         return Compiled(place: append(Op(code: .key, table: Int32(truncatingIfNeeded: program.names.count - 1))), form: nil)
@@ -211,6 +212,9 @@ extension Compiler {
         guard program.warnings.count < FlowLimits.warnings else { return }
         var error = reader.error(expected(), at: position)
         if let unknownKey { error.problem = "unknown flow key '\(unknownKey)'\(KnownWords.hint(key: unknownKey, in: reader.part))" }
+        if let unknownKey, customFields.contains(unknownKey) {
+            error.problem = "'\(unknownKey)' means a field of custom flows here; to read it from packets, set customFields to []"
+        }
         program.warnings.append(FlowWarning(error: error, unknownKey: unknownKey))
     }
 

@@ -14,7 +14,7 @@ package enum PathDependence: Comparable, Sendable {
 extension FlowDefinition {
     /// The same samples without keys: the filter also requires that each key has a value.
     package var selection: FlowDefinition {
-        let required = keys.flatMap(Self.terms).filter(Self.mayBeAbsent).map { "\"\($0)\"!=null" }
+        let required = keys.flatMap(Self.terms).filter(mayBeAbsent).map { "\"\($0)\"!=null" }
         let given = filter.flatMap { $0.isEmpty ? nil : ["(\($0))"] } ?? []
         var result = self
         result.keys = []
@@ -46,7 +46,8 @@ extension FlowDefinition {
         return terms
     }
 
-    private static func mayBeAbsent(_ key: String) -> Bool {
+    private func mayBeAbsent(_ key: String) -> Bool {
+        guard !customFields.contains(key) else { return true }
         guard let program = try? Compiler.compile(FlowDefinition(keys: [key], value: "frames"), seed: 0),
             let root = program.keys.first
         else { return false }

@@ -5,11 +5,21 @@ extension FlowDefinition {
     /// - Parameter version: of the node protocol, which all nodes have.
     package func released(version: Int) -> FlowDefinition {
         replacingKeys { mention in
-            guard let key = EndKey(name: mention.name) else { return nil }
+            guard let key = EndKey(name: mention.name), !customFields.contains(mention.name) else { return nil }
             let expression = key.releasedExpression(readsTunnels: version >= PacketKey.tunnelsVersion)
             let groupsHosts = mention.isKey && key.groupsHosts && version >= Self.hostAddressVersion
             return groupsHosts ? "hostaddress:[\(expression)]" : expression
         }
+    }
+
+    /// A comparison such as `service=443` in a match expression reads packets, whatever fields custom flows have.
+    /// - Returns: the filter with the expressions of release 0.5, which all nodes know.
+    package static func expandingShortKeys(of filter: String) -> String {
+        let expanded = FlowDefinition(value: "frames", filter: filter).replacingKeys { mention in
+            guard mention.role == .subject, let key = EndKey(name: mention.name) else { return nil }
+            return key.level == .outer && key.wasShortKey ? key.formerExpansion : nil
+        }
+        return expanded.filter ?? filter
     }
 }
 
@@ -21,11 +31,13 @@ extension EndKey {
 
     /// By the expressions for which the names stood in release 0.5. Links to exports have them.
     package static let namesOfReleasedExpressions: [String: String] = {
-        let keys = EndKey.all.filter { !$0.needsSwitchEndpoints && ($0.field.isHost || !$0.field.isAddress) }
+        let keys = EndKey.all.filter(\.wasShortKey)
         return Dictionary(keys.map { ($0.formerExpansion, $0.name) }) { first, _ in first }
     }()
 
-    private var formerExpansion: String {
+    fileprivate var wasShortKey: Bool { !needsSwitchEndpoints && (field.isHost || !field.isAddress) }
+
+    fileprivate var formerExpansion: String {
         guard field.isWorkload, let end = field.end else { return releasedExpression(readsTunnels: true) }
         let address = end.rawValue + (level == .inner ? ".inner" : "")
         return "null:[or:[workload:ip\(address)]:[workload:ip6\(address)]]:\(PacketKey.absent)"

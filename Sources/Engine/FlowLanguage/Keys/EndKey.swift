@@ -92,6 +92,8 @@ package struct EndKey: Hashable, Sendable {
 package struct TrafficTraits: Hashable, Sendable {
     /// The addresses at which switches and routers begin or end tunnels, in order.
     package var switchEndpoints: [String] = []
+    /// False for live flows. `switchEndpoints` being empty then does not mean that switches have no tunnels.
+    package var knowsSwitchEndpoints = false
     /// The ports of services in the ephemeral range, in order, besides the well-known ones.
     package var highServicePorts: [UInt16] = []
 

@@ -28,6 +28,8 @@ package struct FlowDefinition: Hashable, Sendable {
     package var ipfixCollectors: [String]
     /// `AGENT`, `edge` or nil.
     package var aggMode: String?
+    /// The names, such as `service`, that mean a field of custom flows and not an ``EndKey``.
+    package var customFields: Set<String> = []
     /// Set by queries of the history; it is not part of the JSON form. nil until they are known.
     package var traits: TrafficTraits?
     /// Whether a flow has one value for the whole fabric: the sum over the edge ports of the topology.

@@ -24,7 +24,10 @@ package enum TrafficDimension: String, CaseIterable, Sendable {
         let equalities = filter.split { "&|()".contains($0) }.filter { !$0.contains("!") }.joined(separator: "|")
         let names = FlowDefinition(value: "frames", filter: equalities).mentions.map(\.name)
         let outer = PacketEnd.allCases.flatMap { end in ["ip", "ip6", "", "host"].map { $0 + end.rawValue } }
-        return names.contains(where: outer.contains) && !names.contains { $0.hasSuffix(".inner") }
+        let suffixes = Set(names.map { String($0.drop { $0 != "." }) })
+        // A match expression compares an address with all three headers, which says nothing about its level.
+        let selectsGuests = suffixes.contains(".inner") || suffixes.contains(".1") && !suffixes.contains(".2")
+        return names.contains(where: outer.contains) && !selectsGuests
     }
 
     func applied(to query: HistoryFlowsQuery, groupsByHost: Bool, at level: EndKey.Level) -> HistoryFlowsQuery {

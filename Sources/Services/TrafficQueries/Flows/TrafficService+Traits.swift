@@ -31,6 +31,7 @@ extension TrafficService {
                 traits.switchEndpoints = try await counting.switchEndpoints.value(for: interval) {
                     try await switchEndpoints(in: interval)
                 }
+                traits.knowsSwitchEndpoints = true
             }
             if inputs.contains(.highServicePorts) {
                 traits.highServicePorts = try await counting.highServicePorts.value(for: interval) {

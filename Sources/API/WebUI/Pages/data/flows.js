@@ -86,7 +86,7 @@ export function definitionOf({ keys, filter, unit, dropped, byHost = true, isInn
   const typed = (key) => {
     const name = isInner ? innerKey(key) : keyAt(key, 'host');
     return byHost && isGroupable(key, filter)
-      ? name
+      ? name.replace(/^or:.*/, 'hostaddress:[$&]')
       : name.replace(/^(host|guest)?(source|destination)(?=(\.inner)?$)/, '$&address');
   };
   return {
@@ -314,7 +314,10 @@ export async function tunnelsOf(query, signal) {
 }
 
 /** Whether a key stands for a host with all its addresses, unlike `ipsource`. @param {string} key */
-export const isWholeHostKey = (key) => /^(host|guest)?(source|destination)(\.inner)?$|^hostaddress:\[or:/.test(key);
+export const isWholeHostKey = (key) =>
+  /^(host|guest)?(source|destination)(\.inner)?$|^hostaddress:\[or:|^or:ip(source|destination):ip6\4(:mac\4)?$/.test(
+    key,
+  );
 
 /**
  * Whether a key can stand for hosts. Their primary addresses would contradict a filter for IPv6 or for one address.

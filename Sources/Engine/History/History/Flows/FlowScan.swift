@@ -191,7 +191,7 @@ extension FlowScan: WireCodable {
         writer.write(keptCell, tag: .keptCell)
         writer.write(flag: usesCurrentPorts, tag: .usesCurrentPorts)
         writer.write(flag: reusesColumns, tag: .reusesColumns)
-        writer.write(definition.traits.map(EncodedTraits.init), tag: .trafficTraits)
+        writer.write(KeyContext(of: definition), tag: .trafficTraits)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -208,23 +208,35 @@ extension FlowScan: WireCodable {
         keptCell = try reader.value(KeptCell.self, tag: .keptCell)
         usesCurrentPorts = try reader.flag(tag: .usesCurrentPorts)
         reusesColumns = try reader.flag(tag: .reusesColumns)
-        self.definition.traits = try reader.value(EncodedTraits.self, tag: .trafficTraits)?.traits
+        let context = try reader.value(KeyContext.self, tag: .trafficTraits)
+        self.definition.traits = context?.traits
+        self.definition.customFields = Set(context?.customFields ?? [])
     }
 }
 
-private struct EncodedTraits: WireCodable {
+/// What an `EndKey` depends on besides the text of a definition.
+private struct KeyContext: WireCodable {
     var traits = TrafficTraits()
+    var customFields: [String] = []
 
-    init(_ traits: TrafficTraits) { self.traits = traits }
+    init?(of definition: FlowDefinition) {
+        guard definition.traits != nil || !definition.customFields.isEmpty else { return nil }
+        traits = definition.traits ?? TrafficTraits()
+        customFields = definition.customFields.sorted()
+    }
 
     func encode(into writer: inout WireWriter) {
         writer.write(traits.switchEndpoints)
         writer.write(traits.highServicePorts.map { UInt32($0) })
+        writer.write(traits.knowsSwitchEndpoints)
+        writer.write(customFields)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         traits.switchEndpoints = try reader.value()
         traits.highServicePorts = try reader.value([UInt32].self).compactMap { UInt16(exactly: $0) }
+        traits.knowsSwitchEndpoints = try reader.value()
+        customFields = try reader.value()
     }
 }
 

@@ -40,7 +40,7 @@ final class TermContext {
             labels: labels, past: facts)
         factChanges = selection.facts?.keyChangeTimes ?? []
         compiled = flow.compiled
-        traitsDigest = flow.scan.definition.traits.hashValue
+        traitsDigest = flow.scan.definition.traits.hashValue ^ flow.scan.definition.customFields.hashValue
         cells = flow.counter.cells
         cache = flow.scan.reusesColumns ? context.ownStore.columnCache : nil
     }
