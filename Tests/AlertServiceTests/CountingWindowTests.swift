@@ -17,6 +17,14 @@ import Testing
         #expect(windows.count <= 7)
     }
 
+    @Test(arguments: [1, 120, 50_000] as [Int64])
+    func onlyTheLastMinutesAreLive(minutes: Int64) {
+        let now = start + 50_000 * minute
+        let windows = CountingWindow.ofPart(during: now - minutes * minute..<now, at: now)
+        let live = windows.filter { CountingWindow.isLive(evidence: $0.evidence, at: now) }
+        #expect(live == (minutes <= 120 ? Array(windows.suffix(1)) : []))
+    }
+
     @Test func theHalvesOfAnIntervalHaveItsWindows() {
         func windows(_ first: Int64, _ last: Int64) -> [CountingWindow] {
             CountingWindow.ofPart(during: start + first * minute..<start + last * minute, at: start + 100 * minute)

@@ -70,6 +70,46 @@ import Wire
         }
     }
 
+    private func endpoints(_ labels: [String: String]) throws -> EndpointFilter {
+        var table = table
+        table.segments = table.segments.filter { $0.key.kind == .vlan }
+        let ports: [UInt32: LabelSet] = [
+            1: ["kind": "host", "tenant": "green"], 2: ["kind": "fabric", "cable": "dark"],
+            3: ["kind": "external", "provider": "acme"],
+        ]
+        table.devices[leaf] = DeviceLabels(name: "leaf", labels: ["layer": "access"], ports: ports)
+        table.devices[IPAddress(v4: 10)] = DeviceLabels(
+            name: "spine", labels: ["layer": "core"], ports: [1: ["kind": "fabric"]])
+        return EndpointFilter(try LabelSelector(labels.map { ("label.\($0.key)", $0.value) }), in: table)
+    }
+
+    @Test(arguments: [["layer": "core"], ["kind": "fabric"], ["cable": "dark"], ["layer": "core", "tenant": "blue"]])
+    func transitPortsAreNoEndpoints(labels: [String: String]) throws {
+        #expect(try endpoints(labels).selectsOnlyTransit)
+    }
+
+    @Test(arguments: [
+        ["layer": "access"], ["kind": "host"], ["provider": "acme"], ["tenant": "green"], ["tenant": "former"],
+        ["layer": "access", "tenant": "blue"],
+    ])
+    func endpointsNeedNoSecondScan(labels: [String: String]) throws {
+        let endpoints = try endpoints(labels)
+        #expect(!endpoints.selectsOnlyTransit)
+        let definition = FlowDefinition(keys: ["hostsource"], value: "bytes", filter: endpoints.filter(for: .either))
+        #expect(definition.pathDependence == .endToEnd)
+    }
+
+    @Test func resultsThatMergeHosts() {
+        func merged(_ keys: [String], filter: String? = nil) -> IPAddress? {
+            table.mergedAddress(in: keys, of: FlowDefinition(keys: ["destination"], value: "bytes", filter: filter))
+        }
+        #expect(merged(["\(host)", "\(host),\(shared)"]) == shared)
+        #expect(merged([], filter: "ipsource=\(shared)") == shared)
+        #expect(merged(["\(host)", "\(shared)0"]) == nil)
+        #expect(merged(["\(shared)@vlan10"], filter: "ipsource=\(shared)") == nil)
+        #expect(merged(["\(shared)"], filter: "vlansource=10") == nil)
+    }
+
     @Test func manyValuesFitIntoAFilter() throws {
         let selector = try LabelSelector((1...1_000).map { (name: "label.site", value: "site\($0)") })
         let filter = EndpointFilter(selector, in: table).filter(for: .either)

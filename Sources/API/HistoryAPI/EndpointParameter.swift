@@ -9,12 +9,12 @@ extension Route.Parameter {
     static let endpoint = Route.Parameter(
         "endpoint",
         "`source`, `destination` or `either`: the label selector chooses the traffic from or to its hosts, ports, "
-            + "prefixes, VLANs and VNIs, instead of the ports that sample it.",
+            + "prefixes, VLANs and VNIs, instead of the ports that sample it. It is ignored if only transit ports match.",
         example: "either")
 }
 
 extension APIContext {
-    /// The filter that replaces the selector; nil without the parameter or without a selector.
+    /// The filter that replaces the selector; nil if the selector chooses the sampling ports.
     func endpointFilter(of request: RouteRequest) async throws -> String? {
         guard let text = request.text(Route.Parameter.endpoint.name) else { return nil }
         guard let endpoint = EndpointFilter.Endpoint(rawValue: text) else {
@@ -24,6 +24,11 @@ extension APIContext {
         guard !selector.isEmpty else { return nil }
         let table = try await labelTable(for: request)
         let translation = EndpointFilter(selector, in: table)
+        guard !translation.selectsOnlyTransit else {
+            request.warnings.add(
+                "the labels match no host, prefix, VLAN or VNI, so the result is all traffic that their ports sample")
+            return nil
+        }
         for warning in table.warnings(aboutLabels: selector.conditions.map(\.name)) { request.warnings.add(warning) }
         if endpoint != .source, translation.hasAmbiguousAddresses {
             request.warnings.add("hosts in several VLANs share addresses, so traffic to them may be missing")

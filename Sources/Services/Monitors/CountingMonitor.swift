@@ -208,7 +208,8 @@ package actor CountingMonitor: PersistentService {
     }
 
     private func refresh(_ request: Request) async throws {
-        let queue = request.includesPresent ? presentComputations : computations
+        let isLive = CountingWindow.isLive(evidence: request.window, at: now)
+        let queue = isLive ? presentComputations : computations
         try await queue.run(request) { try await self.infer(request) }
     }
 

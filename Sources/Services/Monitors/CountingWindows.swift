@@ -29,6 +29,11 @@ struct CountingWindow: Equatable {
         }
     }
 
+    /// Whether the evidence is only that of the last minutes. The last window of a long interval may span days.
+    static func isLive(evidence: Range<Int64>, at now: Int64) -> Bool {
+        evidence.upperBound == .max && now - evidence.lowerBound <= 2 * lengthMin
+    }
+
     /// The periods that were inferred from the evidence, limited to the window's own times.
     func applicable(_ periods: [CountingPeriod]) -> [CountingPeriod] {
         periods.filter { $0.interval.overlaps(times) }.map { CountingPeriod($0.interval.clamped(to: times), $0.rules) }

@@ -19,6 +19,9 @@ def test_tenants(browser, directory):
         check("the internet is no talker of the scope", "198.51.100.1" not in console.text("#talkers"))
         console.open("flows.html?label.tenant=blue")
         console.wait_text("#flows", "198.51.100.1")
+        console.click(".chart-tools a", "Alert on this", leads_to="settings.html")
+        console.wait_text("#preset-note", "the traffic that the scope sends")
+        console.open("flows.html?label.tenant=blue")
 
         console.search(SOURCE, leads_to="host.html")
         console.wait_text("#title", f"{SOURCE}@vlan10")

@@ -22,6 +22,9 @@ package struct EndpointFilter {
 
     /// Keeps the filter well below its size limit.
     private static let sharedAddressesMax = 500
+    /// Values of the label `kind`. The members of a LAG have its labels, and the kind of what it leads to.
+    private static let hostKind = "host"
+    private static let kindsWithoutEndpoint: Set = ["fabric", "lag", "unused"]
 
     package init(_ selector: LabelSelector, in table: LabelTable) {
         self.selector = selector
@@ -47,6 +50,31 @@ package struct EndpointFilter {
         case .destination: to
         case .either: from == to ? from : "(\(from)|\(to))"
         }
+    }
+
+    /// Whether the selector matches switches or ports, but none at which the filter finds an end of a packet.
+    package var selectsOnlyTransit: Bool {
+        let ofPorts = selector.conditions.filter { !matchesPrefixOrSegment($0) }
+        guard !ofPorts.isEmpty else { return false }
+        let needsHostPort = ofPorts.contains { carriers[$0.name]?.hasSwitches == true }
+        var hasMatch = false
+        for device in table.devices.values {
+            // A port that is not known has only the labels of its device.
+            for own in device.portSets + [[:]] {
+                let matches = ofPorts.allSatisfy { $0.values.matches(own[$0.name] ?? device.labels[$0.name]) }
+                guard matches else { continue }
+                let kind = own[ModelLabel.kind.rawValue] ?? ""
+                let hasEndpoint = needsHostPort ? kind == Self.hostKind : !Self.kindsWithoutEndpoint.contains(kind)
+                if hasEndpoint { return false }
+                hasMatch = true
+            }
+        }
+        return hasMatch
+    }
+
+    private func matchesPrefixOrSegment(_ condition: LabelSelector.Condition) -> Bool {
+        func matches(_ labels: LabelSet) -> Bool { condition.values.matches(labels[condition.name]) }
+        return table.segments.values.contains(where: matches) || table.prefixes.all.contains { matches($0.labels) }
     }
 
     /// Whether the selector's labels differ between hosts that share an address.
@@ -83,7 +111,8 @@ package struct EndpointFilter {
         let addresses = [false, true].map { label(end.key.required(readsTunnels: $0)) }
         let port = end == .source ? "inputifindex" : "outputifindex"
         // The uplinks of a switch inherit its labels, but what is behind them does not.
-        let hostPort = "[if:[label:\(port):\(ModelLabel.kind.rawValue)]:host:\(label(port)):\(addresses[0])]"
+        let kind = "[label:\(port):\(ModelLabel.kind.rawValue)]"
+        let hostPort = "[if:\(kind):\(Self.hostKind):\(label(port)):\(addresses[0])]"
         let ofPort = carriers.hasSwitches ? hostPort : label(port)
         let vlanKey = end == .source ? "or:vlan:vlansource" : "vlandestination"
         let ofVLAN = carriers.segments.contains(.vlan) ? [label(vlanKey)] : []

@@ -29,6 +29,7 @@ package enum Caveat: Sendable {
     case repeatedPackets
     case missingPorts(cause: String)
     case unreadData(reason: String)
+    case sharedAddress(example: IPAddress)
 
     // JSON responses have members for these.
     case gaps(count: Int, last: String)
@@ -87,6 +88,9 @@ package enum Caveat: Sendable {
             "some packets may count twice, as after NAT, so the values may be too high; see /fabric/roles/json"
         case .missingPorts(let cause): "aggregations may lack some ports: \(cause)"
         case .unreadData(let reason): "a part of the history was not read: \(reason)"
+        case .sharedAddress(let address):
+            "hosts in several VLANs use the same address, such as \(address), so values may combine their traffic; "
+                + "add the key or filter vlansource"
         case .gaps(let count, let last):
             "the history has gaps in this interval: \(count > 1 ? "\(count), the last one " : "")\(last)"
         case .downsampled(let oneIn): "the result is based on downsampled datagrams, down to 1 in \(oneIn)"

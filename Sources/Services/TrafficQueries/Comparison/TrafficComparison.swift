@@ -78,7 +78,9 @@ package struct TrafficComparison {
     /// The comparison is complete if there are none.
     package func warnings(naming name: (IPAddress) -> String) -> [String] {
         var found = warnings(about: "baseline", before, name) + warnings(about: "interval", during, name)
-        found += queryCaveats.compactMap { $0.text(about: "comparison") }
+        let changed = dimensions.flatMap(\.rates.significant).map(\.key)
+        let caveats = queryCaveats + traffic.sharedAddressCaveats(in: changed, of: during.query.definition)
+        found += caveats.compactMap { $0.text(about: "comparison") }
         if dimensions.contains(where: \.rates.isTruncated) {
             found.append(
                 "Only the largest \(Self.depth) entries of each list were compared, so some changes may be missing")

@@ -13,7 +13,7 @@ package import QueryScope
 package struct TrafficResult: Sendable {
     package var result: HistoryFlows
     /// Apart from the result's `gaps`, `oneIn` and `isTruncated`, it is complete if there are none.
-    package let caveats: [Caveat]
+    package fileprivate(set) var caveats: [Caveat]
     /// The query with the counting rules and the ports that gave the result.
     fileprivate let counted: HistoryFlowsQuery
 }
@@ -26,7 +26,9 @@ extension TrafficService {
     /// With a row for each host that shares its address. The live tables do not have the keys of those rows.
     package func flowsSeparatingHosts(_ query: HistoryFlowsQuery) async throws -> TrafficResult {
         let separates = await separatesSharedAddresses
-        return try await flows(query, variants: { [separates ? $0.separatingSharedAddresses : $0] })[0]
+        var found = try await flows(query, variants: { [separates ? $0.separatingSharedAddresses : $0] })[0]
+        found.caveats += sharedAddressCaveats(in: found.result.flows.map(\.key), of: query.definition)
+        return found
     }
 
     /// The samples behind a query, and their total, which states in advance what they lack.

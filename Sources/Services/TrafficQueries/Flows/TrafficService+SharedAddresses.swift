@@ -1,6 +1,7 @@
 // Keeps the hosts of different tenants apart in the results of queries.
 
 internal import Bytes
+internal import Definitions
 internal import FlowLanguage
 internal import History
 internal import Labels
@@ -13,6 +14,12 @@ extension TrafficService {
             guard labels?.latest?.table.sharedAddresses.isEmpty == false else { return false }
             return await history.allNodesSupport(NetworkSegment.protocolVersion)
         }
+    }
+
+    /// - Parameter keys: those that a response lists.
+    func sharedAddressCaveats(in keys: [String], of definition: FlowDefinition) -> [Caveat] {
+        let address = labels?.latest?.table.mergedAddress(in: keys, of: definition)
+        return address.map { [.sharedAddress(example: $0)] } ?? []
     }
 }
 

@@ -167,7 +167,7 @@ async function load(signal) {
     parameters = { ...definitionOf({ ...query, keys: [] }), aggMode: modeOf(query), ...range.parameters };
   const path = `history/compare/${segment(query.agents ?? 'ALL')}/json`;
   const response = await unlessMissing(
-    get(path, { ...parameters, byHost: isGroupable('source', query.filter) }, signal),
+    get(path, { ...parameters, endpoint: query.endpoint, byHost: isGroupable('source', query.filter) }, signal),
   );
   const parts = !response
     ? [notice('No comparison is available.', 'The history is disabled, or the leader runs an earlier release.')]

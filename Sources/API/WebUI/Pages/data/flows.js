@@ -24,7 +24,7 @@ import { range as timeRange } from './time-range.js';
 /**
  * @typedef {{keys: string[], agents?: string, filter?: string, unit?: string, mode?: string, dropped?: boolean, count?:
  *   number, byHost?: boolean, isInner?: boolean, isOuter?: boolean, hasOneStep?: boolean, hasFewSteps?: boolean,
- *   from?: number, to?: number}} FlowQuery
+ *   from?: number, to?: number, endpoint?: string}} FlowQuery
  *   It may also have label selectors, such as `label.site`.
  */
 /**
@@ -132,7 +132,7 @@ function fewSteps() {
   return timeRange.isLive && typeof from === 'number' ? { step, from: from - from % step } : { step };
 }
 
-/** @param {FlowQuery & {endpoint?: string}} query @returns {[string, import('./api.js').Parameters]} */
+/** @param {FlowQuery} query @returns {[string, import('./api.js').Parameters]} */
 const request = (query) => [`flows/${segment(query.agents ?? 'ALL')}`, {
   ...definitionOf(query),
   ...labelsOf(query),

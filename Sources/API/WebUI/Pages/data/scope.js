@@ -19,8 +19,6 @@ export const scope = Object.fromEntries(
 
 export const isScopedPage = scopedPages.test(location.pathname);
 export const hasScope = Object.keys(scope).length > 0;
-/** Flows are those from or to the scope, unless it selects by the role in their path. */
-export const isEndpointScope = hasScope && !['tier', 'kind', 'role'].some((name) => scope[labelPrefix + name]);
 
 /** @param {object} members @returns {Scope} */
 export const labelsOf = (members) =>
@@ -37,7 +35,7 @@ export function withScope(url, selector = scope) {
 /** Limits a request to the scope, unless it looks up certain switches or ports. @param {string} path */
 export function scopedRequest(path) {
   const takesScope = routesOfAgents.test(path) || routesOfLists.test(path) && !/[?&](agent|port)=/.test(path);
-  const isEndToEnd = isEndpointScope && /^history\/(flows|compare)/.test(path) && !path.includes('dropped=true');
+  const isEndToEnd = hasScope && /^history\/(flows|compare)/.test(path) && !path.includes('dropped=true');
   return isScopedPage && takesScope ? withScope(path, isEndToEnd ? { ...scope, endpoint: ['either'] } : scope) : path;
 }
 

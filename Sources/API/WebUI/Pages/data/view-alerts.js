@@ -6,7 +6,7 @@ import { isIP } from './addresses.js';
 import { get } from './api.js';
 import { allOf, loadTranslation, shortKey, shortKeys, splitKeys, unitOf } from './flow-language.js';
 import { definitionOf, isRate, modeOf, symbolOf } from './flows.js';
-import { scope as pageScope } from './scope.js';
+import { hasScope, scope as pageScope } from './scope.js';
 import { parameter } from './urls.js';
 
 /**
@@ -37,6 +37,10 @@ const modeTexts = {
   avg: 'averaged over the ports',
   agent: 'at the busiest switch',
 };
+
+/** A threshold's selector chooses ports, whereas the charts of a scope have the traffic from or to it. */
+const scopeNote = 'It watches only what these ports sample, usually the traffic that the scope sends. ' +
+  'The chart may also have what the scope receives, so check the suggested threshold. ';
 
 /** The selected agents; none if all are. @returns {Promise<{address: string, name?: string}[]>} */
 async function selectedAgents() {
@@ -153,7 +157,7 @@ async function flowPresets(agents, place) {
       unit: prefix + symbolOf(query) || query.unit,
       ...await flowRule(query, agents.map((agent) => agent.address), byFlow),
       note: `Fires when ${subject}${matching} is above the threshold, ${where}${place}. ` +
-        'This also creates a flow definition.',
+        (hasScope && !query.dropped ? scopeNote : '') + 'This also creates a flow definition.',
     };
   };
   const hasTotal = isRate(view) || keys.length === 0;

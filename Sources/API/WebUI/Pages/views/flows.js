@@ -11,7 +11,7 @@ import { explorerState, keyAt, narrowed, shortKey, shortKeys, splitKeys } from '
 import { definitionOf, flowsPath, isWholeHostKey, topFlows } from '../data/flows.js';
 import { hostOf } from '../data/hosts.js';
 import { loadNames } from '../data/names.js';
-import { isEndpointScope } from '../data/scope.js';
+import { hasScope } from '../data/scope.js';
 import { pageURL } from '../data/urls.js';
 import { button, byId, element, formById, notice, render } from '../components/elements.js';
 import { FlowPanel } from '../components/flow-panel.js';
@@ -142,7 +142,7 @@ form.addEventListener('submit', (event) => {
 });
 for (const name of ['unit', 'mode', 'dropped']) fields[name].addEventListener('change', () => form.requestSubmit());
 fields.endpoint.addEventListener('change', () => go({ endpoint: fields.endpoint.value }));
-fields.endpoint.parentElement?.toggleAttribute('hidden', !isEndpointScope);
+fields.endpoint.parentElement?.toggleAttribute('hidden', !hasScope);
 for (const name of ['keys', 'filter']) {
   complete(
     fields[name],
@@ -160,7 +160,7 @@ const currentQuery = () => ({
   mode: state.mode,
   dropped: Boolean(state.dropped),
   count: 100,
-  endpoint: isEndpointScope ? state.endpoint : '',
+  endpoint: hasScope ? state.endpoint : '',
 });
 
 function noFlows() {
@@ -225,6 +225,8 @@ const reload = refresh(byId('results'), async (signal) => {
     ifindex = state.filter.match(/\b(?:in|out)putifindex=(\d+)/)?.[1],
     isPort = ifindex && isIP(state.agents);
   [result] = await Promise.all([topFlows(query, signal), loadNames(isPort ? [state.agents] : [])]);
+  // Only the history knows the directions.
+  fields.endpoint.parentElement?.toggleAttribute('hidden', !hasScope || !result.isRecorded);
   const shown = panel.show(result).then(showSankey);
   render(byId('what'), state.name, isPort && [' on ', locationLinks({ agent: state.agents, ifindex })]);
   showCurl([

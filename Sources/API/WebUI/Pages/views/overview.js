@@ -10,7 +10,7 @@ import { portMeans } from '../data/history.js';
 import { eventsInRange, incompleteness } from '../data/incidents.js';
 import { knownLabels } from '../data/label-values.js';
 import { neighborsOf } from '../data/neighbors.js';
-import { hasScope, isEndpointScope } from '../data/scope.js';
+import { hasScope } from '../data/scope.js';
 import { range } from '../data/time-range.js';
 import { pageURL } from '../data/urls.js';
 import { collectorWatcher } from '../components/collector-notice.js';
@@ -25,7 +25,7 @@ import { refresh } from '../components/refresh.js';
 
 // Traffic
 
-const talkersQuery = { keys: ['source'], endpoint: isEndpointScope ? 'source' : undefined };
+const talkersQuery = { keys: ['source'], endpoint: hasScope ? 'source' : undefined };
 const talkers = new FlowPanel({ label: 'Top talkers', chart: byId('chart'), table: byId('talkers') });
 /**
  * The other scans of the history wait for the chart's, or for a moment if that is slow.
@@ -85,7 +85,7 @@ refresh(byId('traffic'), async (signal) => {
     byId('traffic-note'),
     isByPod ? 'by source pod' : 'by source',
     result.mode === 'dedup' && ', each packet counted once',
-    isEndpointScope && meanText(result),
+    hasScope && meanText(result),
     peak > 0 && `; peak ${charted.isLowerBound ? 'at least ' : ''}${scaled(peak, 'bit/s')}`,
     charted.pointError !== undefined &&
       `; downsampled, so points vary by about ${Math.round(100 * charted.pointError)} %`,
@@ -100,14 +100,17 @@ refresh(byId('traffic'), async (signal) => {
   ]);
 }, { interval: 5_000 });
 
-if (isEndpointScope) {
+if (hasScope) {
   const query = { keys: ['destination'], endpoint: 'destination' };
   const receivers = new FlowPanel({ label: 'Top receivers', chart: byId('received-chart'), table: byId('receivers') });
   render(byId('traffic-title'), 'Sent');
   byId('received').hidden = false;
   refresh(byId('received'), async (signal) => {
     await firstChart.promise;
+    if (byId('received').hidden) return;
     const result = await topFlows(query, signal);
+    // Without the history, flows are those that the ports of the scope sample, which is what it sends.
+    byId('received').hidden = !result.isRecorded;
     render(byId('received-note'), 'by destination', meanText(result));
     await receivers.show(result);
   }, { interval: 5_000 });
