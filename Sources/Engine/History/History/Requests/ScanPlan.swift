@@ -46,7 +46,7 @@ package struct ScanPlan: Sendable {
     package private(set) var held = Intervals()
     /// For each needed shard, the times that no host holds.
     private var missing: [Int: Intervals] = [:]
-    /// The times at which shards or agents are left out because scans could not read them, and the number of such scans.
+    /// The times of which scans could not read some shards or agents, and the number of such scans.
     private(set) var excluded = Intervals(), exclusionCount = 0
     /// The times at which datagrams of any shard may have been lost before they reached a host. Those that did arrive
     /// are read.
