@@ -22,6 +22,17 @@ extension Bench {
 }
 
 @Suite struct CommonCauseTests {
+    @Test func theTrafficOfAMembersLAGHasItsOwnFilter() throws {
+        var member = condition(1, 2)
+        member.labels["direction"] = "out"
+        member.lags = [AlertLocation(agent: "1", ifIndex: "100"), AlertLocation(agent: "2", ifIndex: "200")]
+        var bench = Bench()
+        bench.run([member])
+        let traffic = try #require(bench.incidents.first?.detailsJSON(listing: []).object?["traffic"]?.object)
+        #expect(traffic["filter"] == .string("outputifindex=2,100"))
+        #expect(traffic["lagFilter"] == .string("outputifindex=100"))
+    }
+
     @Test func aRecurrenceIsNoPageEvenAfterAFailover() throws {
         var bench = Bench(kind: "errors")
         for _ in 0..<30 {

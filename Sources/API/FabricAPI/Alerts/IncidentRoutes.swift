@@ -117,7 +117,8 @@ enum IncidentRoutes {
                 Weir extension. An open or resolved incident, with the `notifications` that were delivered and the \
                 destinations for \
                 which one is `pending`. `traffic` has the agents and the filter with which `/history/flows` shows the \
-                affected traffic. The header `Weir-Count` has the number of matching symptoms.
+                affected traffic. Samples that match its `lagFilter` name only the port's LAG, and include the other \
+                members. The header `Weir-Count` has the number of matching symptoms.
                 """,
             pathParameters: [id],
             queryParameters: [

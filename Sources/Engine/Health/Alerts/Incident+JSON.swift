@@ -47,10 +47,8 @@ extension Incident {
         object.set("pending", .array(pending.ordered().map(JSONValue.string)))
         object.set("topFlows", topFlowsJSON)
         if let traffic {
-            object.set(
-                "traffic",
-                .object(
-                    JSONObject(["agents": .string(traffic.agents), "filter": traffic.filter.map(JSONValue.string)])))
+            let members = ["agents": traffic.agents, "filter": traffic.filter, "lagFilter": lagFilter]
+            object.set("traffic", .object(JSONObject(members.compactMapValues(\.self))))
         }
         return .object(object)
     }
@@ -68,14 +66,25 @@ extension Incident {
         return labels["agent"].map { ($0, portFilter) }
     }
 
-    /// nil unless the first symptom is at a port.
+    /// nil unless the first symptom is at a port. Samples may name the LAG instead of its member.
     package var portFilter: String? {
+        guard let own = symptoms[0].condition.labels["dataSource"].flatMap({ UInt32($0) }), own > 0 else { return nil }
+        return filter(ports: ["\(own)"] + lagIfIndexes)
+    }
+
+    /// The part of `portFilter` whose samples may be those of the LAG's other members.
+    private var lagFilter: String? { portFilter == nil || lagIfIndexes.isEmpty ? nil : filter(ports: lagIfIndexes) }
+
+    private var lagIfIndexes: [String] {
+        let labels = symptoms[0].condition.labels
+        let lags = symptoms[0].condition.lags.filter { $0.agent == labels["agent"] }.compactMap(\.ifIndex)
+        return lags.filter { $0 != labels["dataSource"] }
+    }
+
+    private func filter(ports: [String]) -> String {
         let labels = symptoms[0].condition.labels
         let metric = labels["metric"] ?? ""
-        guard let own = labels["dataSource"].flatMap({ UInt32($0) }), own > 0 else { return nil }
-        // Samples may name the LAG instead of its member.
-        let lags = symptoms[0].condition.lags.filter { $0.agent == labels["agent"] }.compactMap(\.ifIndex)
-        let ifIndex = (["\(own)"] + lags.filter { $0 != "\(own)" }).joined(separator: ",")
+        let ifIndex = ports.joined(separator: ",")
         if metric.hasPrefix("ifout") || labels["direction"] == "out" { return "outputifindex=\(ifIndex)" }
         if metric.hasPrefix("ifin") || labels["direction"] == "in" { return "inputifindex=\(ifIndex)" }
         return "inputifindex=\(ifIndex)|outputifindex=\(ifIndex)"

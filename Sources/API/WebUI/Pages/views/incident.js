@@ -33,7 +33,7 @@ const symptomsMax = { page: 500, ticket: 20 };
 /**
  * @typedef {import('../data/incidents.js').Incident & {notifications?: Delivery[], pending?: string[], labels?:
  *   Record<string, string>, topFlows?: {key: string, bitsPerSecond: number}[], traffic?: {agents: string, filter?:
- *   string}, name?: string}} Details
+ *   string, lagFilter?: string}, name?: string}} Details
  */
 
 const id = parameter('id'),
@@ -129,7 +129,7 @@ const notifications = table(byId('notifications'), {
  */
 async function trafficOf({ kind, count, name, labels = {}, traffic }, signal) {
   const definition = kind === 'threshold' && (await get('flow/json', {}, signal))[labels.metric];
-  if (!definition) return traffic && { keys, ...traffic };
+  if (!definition) return traffic && { keys, agents: traffic.agents, filter: traffic.filter };
   // A fabric-wide flow has no location, and a group has several.
   const place = count === 1 && labels.agent !== '0.0.0.0' ? traffic : undefined;
   const threshold = (await get('threshold/json', {}, signal))[name ?? ''];
@@ -167,8 +167,11 @@ function showTraffic(query) {
         scaled(peak, 'bit/s')
       }`
     );
+    const filter = isIP(agents) && incident.traffic?.lagFilter;
+    const isOfLAG = !!filter && (await topFlows({ keys, agents, filter, mode: 'sum' }, signal)).flows.length > 0;
     render(
       byId('traffic-note'),
+      isOfLAG && 'of all members of the LAG · ',
       isIP(agents) && incident.count > 1 && ['only at ', locationLinks(incident.location), ' · '],
       element('a', {
         href: pageURL('flows', { ...result.query, keys: keys.join(',') }),
