@@ -80,7 +80,7 @@ package struct CountingEvidence: Sendable {
     /// Only while samples are added. Hashing all evidence again to merge it would take longer than the scan.
     private var indexOfPoint: [ObservationPoint: Int] = [:]
     private var indexOfObservation: [FlowObservation: Int] = [:]
-    /// The agents whose samples have AS numbers.
+    /// The agents whose samples have AS numbers. Only coordinators up to release 0.5 use it, in a rolling upgrade.
     package var bgpAgents: Set<IPAddress> = []
     /// Whether a part is from release 0.3, and so lacks networks and output ports.
     package private(set) var hasReleasedWorkers = false

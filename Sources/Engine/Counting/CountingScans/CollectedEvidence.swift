@@ -1,7 +1,7 @@
 // The evidence for counting rules on its way from all hosts to the one that evaluates it. The coordinator between them
 // reads only a header of each part.
 
-package import Bytes
+internal import Bytes
 internal import CountingAnalysis
 package import History
 internal import Wire
@@ -20,8 +20,6 @@ package struct CollectedEvidence: Sendable {
     package var count: Int { parts.reduce(0) { $0 + $1.count } }
     package var start: Int64 { slots.interval.lowerBound }
     package var hasReleasedWorkers: Bool { parts.contains(where: \.isFromReleasedWorker) }
-    /// The agents whose samples have AS numbers.
-    package var bgpAgents: Set<IPAddress> { Set(parts.flatMap(\.bgpAgents)) }
     var isOverLimit: Bool { count > CountingEvidence.observationsMax }
 
     mutating func add(_ part: EvidencePart) { if !isOverLimit { parts.append(part) } }
@@ -67,7 +65,8 @@ struct EvidencePart: Sendable {
     }
 
     let count: Int
-    let bgpAgents: [IPAddress]
+    /// Only for a coordinator of release 0.5, which reads it from this header during a rolling upgrade.
+    private let bgpAgents: [IPAddress]
     fileprivate(set) var inputPorts: [IPAddress: [UInt32]]
     private(set) var isFromReleasedWorker = false
     private let body: Body
