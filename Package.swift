@@ -466,9 +466,9 @@ let package = Package(
         .testTarget(
             name: "FabricHealthTests",
             dependencies: [
-                "AgentCoverage", "AgentRecords", "Bytes", "DatagramBuilding", "Definitions", "FabricHealth", "FlowLanguage",
-                "HostLocation", "JSON", "Labels", "NetworkModel", "NetworkTopology", "PacketBuilding", "Queries", "SeededRandom", "SFlow",
-                "ShardEngine",
+                "AgentCoverage", "AgentRecords", "Bytes", "CountingAnalysis", "DatagramBuilding", "Definitions", "FabricHealth",
+                "FlowLanguage", "HostLocation", "JSON", "Labels", "NetworkModel", "NetworkTopology", "PacketBuilding", "Queries",
+                "SeededRandom", "SFlow", "ShardEngine",
             ], swiftSettings: common),
         .testTarget(name: "SNMPTests", dependencies: ["Bytes", "Queries", "SNMP", "SNMPPolling"], swiftSettings: common),
         .testTarget(

@@ -2,6 +2,7 @@
 
 import AgentRecords
 import Bytes
+import CountingAnalysis
 import DatagramBuilding
 import NetworkModel
 import PacketBuilding
@@ -39,6 +40,53 @@ import Testing
         #expect(Array(network.discovered.keys) == ["a:swp2-b:swp2"])
     }
 
+    /// swp2 samples only on egress, swp3 leads to a host that also talks to others, and swp4 is a trunk.
+    @Test func bridgedFramesAreAsSent() {
+        var network = Network()
+        network.switches("a")
+        network.receive("a", 1, routedFrame(11, 12, ttl: 64), times: [1])
+        network.sample("a", at: 2, routedFrame(11, 12, ttl: 64), input: 1, output: 2, times: [2, 3, 4, 5, 6])
+        for time in stride(from: 10.0, to: 60, by: 10) {
+            for (port, neighbor, vlan) in [(3, 13, nil), (4, 14, 10)] as [(UInt32, Int, UInt32?)] {
+                let start = time + 4 * Double(port - 3)
+                let frame = routedFrame(11, 13, ttl: 64)
+                network.receive("a", 1, frame, times: [start])
+                network.receive("a", port, routedFrame(neighbor, 19, ttl: 64), times: [start + 1])
+                network.sample("a", at: port, frame, input: 1, output: port, vlan: vlan, times: [start + 2])
+            }
+        }
+        #expect(network.report().survey.inventory.devices.first?.ports[1].frames.samples == 5)
+    }
+
+    @Test func egressSamplesAreUsedAgainAfterAnHour() {
+        var network = Network()
+        for time in stride(from: 0.0, through: 3_800, by: 100) { network.switches("a", at: time) }
+        network.receive("a", 1, routedFrame(11, 1, ttl: 64), times: [1])
+        network.receive("a", 2, routedFrame(2, 1), times: [1])
+        network.sample("a", at: 2, routedFrame(11, 1, ttl: 64), input: 1, output: 2, times: [2, 3, 4, 5])
+        network.sample("a", at: 3, routedFrame(1, 13), input: 1, output: 3, times: [10, 3_700])
+        let ports = network.report(evaluatingEvery: 100).survey.inventory.devices.first?.ports
+        #expect(ports?.prefix(3).map(\.frames.samples) == [1, 1, 1])
+    }
+
+    @Test func theHalvesOfAnMLAGArePairedAfterARestart() {
+        var network = Network()
+        for time in [0.0, 10, 20, 30] {
+            for name in ["a", "b"] {
+                network.describe(time, name)
+                network.poll(time, name, 1, records: [lagRecord(actor: 1, partner: 11, aggregate: 101)])
+                network.poll(time, name, 2, records: [lagRecord(actor: 1, partner: 12, aggregate: 102)])
+                network.poll(time, name, 3)
+                network.receive(name, 3, routedFrame(13, 1, ttl: 64), output: 1, times: [time])
+            }
+        }
+        network.poll(45, "a", 3)
+        let report = network.report(restartingAt: 40)
+        var known = KnownPorts()
+        known.addLinks(of: report.survey.graph, report.liveness.inventory) { _ in true }
+        for agent in network.agents.values { #expect(known.unlinkedLAGs[agent] == [1: 1, 101: 1, 2: 2, 102: 2]) }
+    }
+
     private func chain(atB frame: Octets? = nil, times: [Double] = Network.usualTimes) -> Network {
         var network = Network()
         for time in [0.0, 10, 20] { network.switches("abc", at: time) }
@@ -67,8 +115,19 @@ import Testing
         #expect(verdict.summary.hasPrefix("The sampled headers of b are too short"))
     }
 
-    @Test func oneOddPacketIsNoDefect() {
-        #expect(chain(atB: shortFrame, times: [5]).report().survey.headerDefectsJSON == nil)
+    @Test func aFewOddPacketsAreNoDefect() {
+        #expect(chain(atB: shortFrame, times: [5, 6, 7, 8]).report().survey.headerDefectsJSON == nil)
+    }
+
+    @Test(arguments: [(1.0, true), (10, false)])
+    func unreadableHeadersAreADefectOnlyAsALargeShare(interval: Double, isDefect: Bool) {
+        var network = Network()
+        network.switches("a")
+        let malformed = ethernet(0x0800, [0x41] + zeros(40))
+        network.receive("a", 1, routedFrame(1, 2), times: (1...100).map { 2 * Double($0) })
+        network.receive("a", 2, malformed, times: Array(stride(from: 1, to: 200, by: 2 * interval)))
+        let defects = network.report().survey.inventory.devices.map { $0.facts?.headerDefect }
+        #expect(defects == [isDefect ? .unreadable : nil])
     }
 
     /// A tunnel that inherits the TTL seems to have passed a router more.

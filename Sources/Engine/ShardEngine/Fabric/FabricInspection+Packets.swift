@@ -52,22 +52,38 @@ extension FabricInspection {
     /// header with which the packet arrived; their egress samples only confirm what ingress samples have shown.
     private func isAsSent(_ frame: RawSpan, from input: UInt32, to port: Int) throws(OutOfBounds) -> Bool {
         let pair = PortFrames.Pair(remote: try frame.mac(at: 6), local: try frame.mac(at: 0))
-        if agent.fabric.samplesBeforeRewrite { return frames(at: port)?.pair == pair.mirrored }
-        guard let received = source(ofPort: input).flatMap(frames), received.pair == pair else { return true }
-        // Only ingress samples set these. Other frames are mirrored egress samples, which show nothing about an input.
-        let isFromIngress = received.initialTTLScore > 0 || received.traits.contains(.decrementedTTL)
-        // A bridge leaves the addresses as they are, so they are right at a port that has them already.
-        guard isFromIngress, frames(at: port)?.pair != pair.mirrored else { return true }
-        agent.fabric.samplesBeforeRewrite = true
-        forgetFrames(at: agent.fabric.frames.indices)
+        if frames(at: port)?.pair == pair.mirrored { return true }
+        let now = agent.lastArrival
+        var check = agent.fabric.rewrites ?? RewriteCheck()
+        let wasKnown = check.samplesBeforeRewrite(at: now)
+        guard isAsReceived(pair, from: input, to: port) else { return !wasKnown }
+        check.note(at: now)
+        agent.fabric.rewrites = check
+        if !wasKnown, check.samplesBeforeRewrite(at: now) { forgetEgressFrames() }
         return false
+    }
+
+    /// Whether an egress sample has the addresses of its input port, although its packet was not bridged.
+    private func isAsReceived(_ pair: PortFrames.Pair, from input: UInt32, to port: Int) -> Bool {
+        guard let atInput = source(ofPort: input).flatMap(frames), atInput.isFromIngress, atInput.pair == pair,
+            let atOutput = frames(at: port), atOutput.isFromIngress
+        else { return false }
+        let staysInVLAN = traits.contains(.sameVLAN) && !traits.contains(.routed)
+        let isForNeighbor = atOutput.pair.remote == pair.local
+        return !staysInVLAN && !isForNeighbor
+    }
+
+    /// Retains only the ports that have always had the addresses of their ingress samples.
+    private func forgetEgressFrames() {
+        let all = agent.fabric.frames
+        forgetFrames(at: all.indices.filter { !all[$0].isFromIngress || all[$0].changed > 0 })
     }
 
     private func frames(at source: Int) -> PortFrames? {
         source < agent.fabric.frames.count ? agent.fabric.frames[source] : nil
     }
 
-    private func forgetFrames(at sources: Range<Int>) {
+    private func forgetFrames(at sources: [Int]) {
         for source in sources { agent.fabric.changeFrames(ofSource: source) { $0 = PortFrames() } }
         agent.inspectionSchedule.settled = PortSet()
         for source in agent.fabric.frames.indices { agent.scheduleInspection(ofSource: source) }
@@ -85,7 +101,7 @@ extension FabricInspection {
         let isLocal = sample.input.kind == .internal || sample.output.kind == .internal
         guard isLocal || agent.fabric.pollingInterval > 0 && isPolled(named) else { return own }
         // Its earlier frames were those of other ports.
-        if let own, frames(at: own)?.samples ?? 0 > 0 { forgetFrames(at: own..<own + 1) }
+        if let own, frames(at: own)?.samples ?? 0 > 0 { forgetFrames(at: [own]) }
         return named
     }
 
@@ -163,6 +179,11 @@ extension FabricInspection {
         agent.fabric.forwarding = .inferred
         agent.fabric.transit = TransitEvidence()
     }
+}
+
+extension PortFrames {
+    /// Whether an ingress sample had `pair`. Only those set these members.
+    fileprivate var isFromIngress: Bool { initialTTLScore > 0 || traits.contains(.decrementedTTL) }
 }
 
 extension LLDPNeighbor {

@@ -13,7 +13,7 @@ extension FabricObservations {
         writer.write(adapters)
         writer.write(pollingInterval)
         if writer.format == .positional { forwarding.writePacked(into: &writer) } else { writer.write(forwarding) }
-        writer.write(flag: samplesBeforeRewrite, tag: .samplesBeforeRewrite)
+        writer.write(rewrites, tag: .samplesBeforeRewrite)
         writer.write(headers, tag: .headerCheck)
     }
 
@@ -25,7 +25,7 @@ extension FabricObservations {
         adapters = try reader.value()
         pollingInterval = try reader.time()
         forwarding = try reader.format == .positional ? Forwarding(packedIn: &reader) : reader.value()
-        samplesBeforeRewrite = try reader.flag(tag: .samplesBeforeRewrite)
+        rewrites = try reader.value(RewriteCheck.self, tag: .samplesBeforeRewrite)
         headers = try reader.value(HeaderCheck.self, tag: .headerCheck)
         let sources = 0..<bounds.sourceCount
         guard max(counters.count, frames.count) <= sources.count, faults.keys.allSatisfy(counters.indices.contains),

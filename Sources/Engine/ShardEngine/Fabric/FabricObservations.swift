@@ -31,8 +31,8 @@ struct FabricObservations {
     /// Only while `forwarding` is `absent`. Not part of snapshots.
     var transit = TransitEvidence()
     var forwarding = Forwarding.unknown
-    /// Whether an egress sample had the MAC addresses with which its packet had arrived.
-    var samplesBeforeRewrite = false
+    /// nil if no egress sample had the MAC addresses with which its packet had arrived.
+    var rewrites: RewriteCheck?
     /// nil if no inspected header had a defect.
     var headers: HeaderCheck?
     /// The if_counters records of the latest counter sample. Only pmacct sends several. Not part of snapshots.

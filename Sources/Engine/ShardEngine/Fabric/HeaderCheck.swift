@@ -5,32 +5,45 @@ internal import Packets
 internal import SFlow
 internal import Wire
 
-/// The latest defect of an agent's inspected headers, and how often it has occurred.
+/// A defect of an agent's inspected headers, and how far their number exceeds a tolerated share.
 struct HeaderCheck {
     private let defect: HeaderDefect
-    private var count: UInt32 = 1
+    /// Rises by the defect's weight with each header that has it, and falls by 1 with any other.
+    private var score: UInt32 = 0
     /// Unit: nanoseconds since the Unix epoch.
     private var seen: Int64
 
     /// Fewer are a few odd packets, and no setting of the agent.
-    private static let countMin: UInt32 = 4
+    private static let countMin: UInt32 = 8
     /// Unit: nanoseconds.
     private static let lifetime: Int64 = 600_000_000_000
 
+    /// The number of other headers that outweigh one with the defect. Ports are inspected in turn, and only the few
+    /// uplinks of a leaf have the tunnels that a short header cuts off.
+    private var weight: UInt32 { defect == .unreadable ? 3 : 32 }
+    private var scoreMax: UInt32 { 2 * Self.countMin * weight }
+
     func defect(at now: Int64) -> HeaderDefect? {
-        count >= Self.countMin && now - seen < Self.lifetime ? defect : nil
+        score >= Self.countMin * weight && now - seen < Self.lifetime ? defect : nil
     }
 
     /// - Parameter record: the body of the sampled header.
     static func update(_ check: inout HeaderCheck?, with header: SampledHeader, in record: RawSpan, at now: Int64) {
         // A longer header shows that the setting has been raised.
         if case .short(let bytes) = check?.defect, header.headerRange.count > bytes { check = nil }
-        guard let defect = defect(of: header, in: record) else { return }
-        guard let known = check, known.defect == defect, now - known.seen < lifetime else {
-            if check?.defect(at: now) == nil { check = HeaderCheck(defect: defect, seen: now) }
-            return
+        if let known = check, known.score == 0 || now - known.seen >= lifetime { check = nil }
+        let defect = defect(of: header, in: record)
+        if check == nil, let defect { check = HeaderCheck(defect: defect, seen: now) }
+        check?.note(defect, at: now)
+    }
+
+    private mutating func note(_ found: HeaderDefect?, at now: Int64) {
+        if found == defect {
+            score = min(score + weight, scoreMax)
+            seen = now
+        } else {
+            score -= 1
         }
-        check = HeaderCheck(defect: defect, count: min(known.count + 1, countMin), seen: now)
     }
 
     private static func defect(of header: SampledHeader, in record: RawSpan) -> HeaderDefect? {
@@ -48,14 +61,14 @@ struct HeaderCheck {
 extension HeaderCheck: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.write(defect)
-        writer.write(count)
+        writer.write(score)
         writer.write(seen)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         defect = try reader.value()
-        count = try reader.value()
+        score = try reader.value()
         seen = try reader.time()
-        guard count <= Self.countMin else { throw reader.fault(.badValue) }
+        guard score <= scoreMax else { throw reader.fault(.badValue) }
     }
 }

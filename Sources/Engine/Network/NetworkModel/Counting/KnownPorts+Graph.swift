@@ -18,18 +18,26 @@ extension KnownPorts {
             }
             if !own.isEmpty { neighbors[device.agent] = own }
         }
-        addUnlinkedLAGs(of: inventory, among: isSelected)
+        addUnlinkedLAGs(of: inventory, stored, among: isSelected)
     }
 
     /// The switches of an MLAG have one LACP system ID, so its halves report the same actor and partner.
-    private mutating func addUnlinkedLAGs(of inventory: Inventory, among isSelected: (IPAddress) -> Bool) {
+    private mutating func addUnlinkedLAGs(
+        of inventory: Inventory, _ stored: StoredInventory, among isSelected: (IPAddress) -> Bool
+    ) {
         var numberOfMLAG: [LAGSystems: UInt32] = [:]
         var next: UInt32 = 0
         for (index, device) in inventory.devices.enumerated() where !device.isHost && isSelected(device.agent) {
-            let lags = inventory.lagsOfDevice[index].filter { neighbors[device.agent]?[$0.ifIndex] == nil }
-            let systems = lags.map { inventory.physicalPorts($0).compactMap { inventory[$0]?.lagSystems }.first }
+            let lags = inventory.portsOfLAGs(of: index, stored).filter { ports in
+                ports.allSatisfy { neighbors[device.agent]?[$0] == nil }
+            }
+            let storedSystems = stored.switches[device.agent]?.lagSystemsOfMember ?? [:]
+            let systems = lags.map { ports in
+                let reported = ports.compactMap { inventory[Endpoint(device: index, ifIndex: $0)]?.lagSystems }
+                return reported.first ?? ports.compactMap { storedSystems[$0] }.first
+            }
             let lagCounts = Dictionary(systems.map { ($0, 1) }, uniquingKeysWith: +)
-            for (lag, systems) in zip(lags, systems) {
+            for (ports, systems) in zip(lags, systems) {
                 next += 1
                 var number = next
                 // Two LAGs to one partner, as to the inside and the outside of a firewall, cannot be paired.
@@ -37,9 +45,7 @@ extension KnownPorts {
                     number = numberOfMLAG[systems] ?? next
                     numberOfMLAG[systems] = number
                 }
-                for port in [lag] + inventory.physicalPorts(lag) {
-                    unlinkedLAGs[device.agent, default: [:]][port.ifIndex] = number
-                }
+                for port in ports { unlinkedLAGs[device.agent, default: [:]][port] = number }
             }
         }
     }
@@ -78,5 +84,17 @@ extension Inventory {
         let isPartial = reported.isEmpty || !devices[device].hasPolledAllPorts
         guard isPartial, let record = stored.switches[devices[device].agent] else { return reported }
         return Array(record.usedPorts.union(record.lagOfMember.values).union(reported))
+    }
+
+    /// For each LAG of a device, its own ifIndex and those of its members.
+    fileprivate func portsOfLAGs(of device: Int, _ stored: StoredInventory) -> [[UInt32]] {
+        let isPartial = devices[device].ports.isEmpty || !devices[device].hasPolledAllPorts
+        var lagOfMember = isPartial ? stored.switches[devices[device].agent]?.lagOfMember ?? [:] : [:]
+        for lag in lagsOfDevice[device] {
+            for member in physicalPorts(lag) { lagOfMember[member.ifIndex] = lag.ifIndex }
+        }
+        var members: [UInt32: [UInt32]] = [:]
+        for (member, lag) in lagOfMember { members[lag, default: []].append(member) }
+        return members.keys.ordered().map { [$0] + members[$0, default: []].ordered() }
     }
 }

@@ -24,6 +24,7 @@ extension StoredInventory.Switch {
             "portNames": .byIfIndex(portNames.mapValues(JSONValue.string)),
             "renumbering": renumbering?.json, "fingerprint": fingerprint.json,
             "lagOfMember": .byIfIndex(lagOfMember.mapValues { .count(Int($0)) }),
+            "lagSystems": lagSystemsOfMember.isEmpty ? nil : .byIfIndex(lagSystemsOfMember.mapValues(\.json)),
             "retiredPorts": .array(retiredPorts.ordered().map { .count(Int($0)) }),
             "disabledPorts": disabledPorts.isEmpty ? nil : .byIfIndex(disabledPorts.mapValues(JSONValue.time)),
             "usedPorts": .array(usedPorts.ordered().map { .count(Int($0)) }),
@@ -67,9 +68,20 @@ extension StoredInventory.Switch {
         renumbering = stored["renumbering"].flatMap(Renumbering.init)
         fingerprint = Fingerprint(stored: stored["fingerprint"]?.object ?? JSONObject())
         lagOfMember = stored["lagOfMember"]?.membersByIfIndex.compactMapValues(\.ifIndex) ?? [:]
+        lagSystemsOfMember = stored["lagSystems"]?.membersByIfIndex.compactMapValues(LAGSystems.init(json:)) ?? [:]
         retiredPorts = Set((stored["retiredPorts"]?.elements ?? []).compactMap(\.ifIndex))
         disabledPorts = stored["disabledPorts"]?.membersByIfIndex.compactMapValues(\.nanoseconds) ?? [:]
         usedPorts = Set((stored["usedPorts"]?.elements ?? []).compactMap(\.ifIndex))
+    }
+}
+
+extension LAGSystems {
+    fileprivate var json: JSONValue { .array([.string(actor.description), .string(partner.description)]) }
+
+    fileprivate init?(json: JSONValue) {
+        let systems = json.elements.compactMap(\.text).compactMap { UInt64($0, radix: 16) }
+        guard systems.count == 2 else { return nil }
+        self.init(actor: MACAddress(systems[0]), partner: MACAddress(systems[1]))
     }
 }
 

@@ -15,10 +15,22 @@ extension StoredInventory.Switch {
             // The LAG record of a port that misses its polls expires before its status does.
             guard lag != nil || now - device.ports[index].counters.polled <= pollingInterval else { continue }
             if lag == nil || lagOfMember.count < StoredInventory.portsMax { lagOfMember[ifIndex] = lag }
+            if lag == nil { lagSystemsOfMember[ifIndex] = nil }
         }
+        if !device.isHost { noteLAGSystems(of: device) }
         if !device.isHost { noteUsedPorts(of: device) }
         noteSampling(of: device)
         if !device.isHost { noteUnsampledPorts(of: device) }
+    }
+
+    private mutating func noteLAGSystems(of device: DeviceState) {
+        for member in lagOfMember.keys {
+            guard let index = device.index(ofPort: member), device.ports[index].counters.status == .up,
+                device.ports[index].aggregation != nil
+            else { continue }
+            let systems = device.ports[index].lagSystems
+            if lagSystemsOfMember[member] != systems { lagSystemsOfMember[member] = systems }
+        }
     }
 
     private mutating func noteUnsampledPorts(of device: DeviceState) {

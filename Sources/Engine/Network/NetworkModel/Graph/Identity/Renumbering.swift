@@ -235,6 +235,7 @@ extension StoredInventory.Switch {
         portNames = moves.applied(to: portNames)
         unsampledPorts = moves.applied(to: unsampledPorts)
         lagOfMember = moves.applied(to: lagOfMember).compactMapValues(moves.following)
+        lagSystemsOfMember = moves.applied(to: lagSystemsOfMember)
     }
 }
 
