@@ -73,6 +73,31 @@ private func bounds(_ samples: [Sample], _ known: KnownPorts = KnownPorts()) -> 
         #expect(bounds(sparseFabric().filter { $0.agent > 30 }).contains(3_000))
     }
 
+    /// Source 1 is a guest at an MLAG of leaf 1 and a leaf without sampling, which has port 2 of both spines.
+    @Test(arguments: [false, true]) func allUplinksOfAnUnsampledLeafAreWithinTheRange(isFirstSampledInTransit: Bool) {
+        var samples: [Sample] = []
+        func add(_ count: Int, agent: UInt32, port: UInt32, source: UInt32 = 1, ttl: UInt8) {
+            for _ in 0..<count {
+                let flow = UInt32(samples.count + 1)
+                let mac = agent == 1 ? source : 20 + port
+                samples.append(Sample(agent: agent, port: port, source: source, ttl: ttl, flow: flow, mac: mac))
+            }
+        }
+        add(100, agent: 1, port: 1, ttl: 63)
+        add(50, agent: 10, port: 1, ttl: 62)
+        add(50, agent: 11, port: 1, ttl: 62)
+        add(260, agent: 10, port: 2, ttl: 62)
+        add(100, agent: 11, port: 2, ttl: 62)
+        // Traffic within the leaf hides the excess in the totals.
+        add(1_000, agent: 1, port: 2, source: 2, ttl: 64)
+        add(100, agent: 1, port: 1, source: 3, ttl: 63)
+        if isFirstSampledInTransit { add(1, agent: 10, port: 1, ttl: 64) }
+        var known = KnownPorts()
+        for spine: UInt32 in [10, 11] { known.neighbors[IPAddress(v4: spine)] = [1: IPAddress(v4: 1)] }
+        known.monitoredPorts.ifIndexes[IPAddress(v4: 1)] = [1, 2]
+        #expect(bounds(samples, known).contains(1_560))
+    }
+
     @Test func aRoundRobinBondIsWithinTheRange() {
         let samples = (0..<200).map { Sample(agent: 1, port: 1 + $0 % 2, source: 1, ttl: 64, flow: 1, mac: 1) }
         #expect(bounds(samples) == 100...200)

@@ -11,8 +11,7 @@ extension CountingRules {
             self = .unknown
             return
         }
-        let inference = CountingInference(evidence, known)
-        self = RuleCompiler(inference).rules
+        self = RuleCompiler(CountingInference(evidence, known)).rules
         widenUncertaintyIfSparse(evidence)
     }
 }
@@ -58,8 +57,8 @@ struct CountingInference {
         judgeRareSources()
         applyGraph()
         RareServers(traffic, traits, verdicts, isFrequent: isFrequent).apply(to: &verdicts)
-        countUnsampledEntries()
         checkConservation(isNearInterruption: evidence.isNearInterruption)
+        countUnsampledEntries()  // After the check, because counting one entry hides the excess that shows the others.
         for (index, share) in translation.repeatedShares where verdicts[index].isCounted {
             verdicts[index] = verdicts[index].uncertain(byAtLeast: share)
         }
@@ -181,8 +180,7 @@ struct CountingInference {
             earlierFrames.formUnion(own)
         }
         var judge = PathJudge(traffic, traits, hasTranslation: translation.exits != nil)
-        let verdicts = judge.verdicts(for: path.map(\.value))
-        return Dictionary(uniqueKeysWithValues: zip(path.map(\.key), verdicts))
+        return Dictionary(uniqueKeysWithValues: zip(path.map(\.key), judge.verdicts(for: path.map(\.value))))
     }
 
     // MARK: Entries without sampling
@@ -214,12 +212,14 @@ struct CountingInference {
         var conservation = Conservation(traffic, traits, outbound, verdicts)
         conservation.isNearInterruption = isNearInterruption
         var byEntryAgent: [Int: [Range<Int>]] = [:]
-        var local: [Int] = []
-        var remote: [Int] = []
+        var (local, remote) = ([Int](), [Int]())
+        func isBusy(_ one: Int) -> Bool { traffic.observations[one].volume.samples >= SampledTraffic.conclusiveSamples }
         for source in traffic.sources {
             let first = traffic.observations[traits.order[source.lowerBound]]
             if traffic.origin(of: first) == .remote { remote += source } else { local += source }
-            if isFrequent[source.lowerBound] { byEntryAgent[traffic.agent(of: first), default: []].append(source) }
+            // The earliest sample of a busy source may be at a transit port by chance.
+            let entry = traits.order[source].first { isFrequent[$0] || verdicts[$0].isCounted && isBusy($0) }
+            if let entry { byEntryAgent[traffic.agent(of: traffic.observations[entry]), default: []].append(source) }
         }
         for sources in byEntryAgent.values {
             let observations = sources.flatMap { $0 }
