@@ -123,7 +123,7 @@ import Testing
     func unreadableHeadersAreADefectOnlyAsALargeShare(interval: Double, isDefect: Bool) {
         var network = Network()
         network.switches("a")
-        let malformed = ethernet(0x0800, [0x41] + zeros(40))
+        let malformed = ethernet(0x0800, zeros(40))
         network.receive("a", 1, routedFrame(1, 2), times: (1...100).map { 2 * Double($0) })
         network.receive("a", 2, malformed, times: Array(stride(from: 1, to: 200, by: 2 * interval)))
         let defects = network.report().survey.inventory.devices.map { $0.facts?.headerDefect }
