@@ -83,7 +83,7 @@ struct EndKeyTests {
     }
 
     @Test(arguments: ["service", "source", "hostservice"]) func aCustomFieldCountsNoPackets(_ name: String) throws {
-        var definition = FlowDefinition(keys: [name], value: "frames")
+        var definition = FlowDefinition(keys: [name], value: "count:agent")
         definition.customFields = [name]
         #expect(try Sample(packet: ethernet(0x0800, Self.ofHost)).evaluate(definition) == nil)
         #expect(definition.protocolVersion == 0)
