@@ -27,7 +27,7 @@ extension Bench {
         member.labels["direction"] = "out"
         member.lags = [AlertLocation(agent: "1", ifIndex: "100"), AlertLocation(agent: "2", ifIndex: "200")]
         var bench = Bench()
-        bench.run([member])
+        bench.run([member], seconds: 5)
         let traffic = try #require(bench.incidents.first?.detailsJSON(listing: []).object?["traffic"]?.object)
         #expect(traffic["filter"] == .string("outputifindex=2,100"))
         #expect(traffic["lagFilter"] == .string("outputifindex=100"))
