@@ -143,6 +143,33 @@ private func bounds(_ samples: [Sample], _ known: KnownPorts = KnownPorts()) -> 
         #expect(mixes.map(\.verdict) == [.first, .probablyRepeated])
     }
 
+    /// Only the ports with tunnels are selected. Each of three leaves sends over the spines 10 and 11 to the others,
+    /// and routes half of those packets. Leaf 3 also has the internet.
+    @Test(arguments: [false, true], [false, true]) func tunnelsCountAtTheSpines(inheritsTTL: Bool, isNested: Bool) {
+        var random = SeededGenerator(seed: 1)
+        let samples = (0..<6_000).map { (number: UInt32) in
+            let isFromInternet = Int.random(in: 0..<8, using: &random) == 0
+            let from: UInt32 = isFromInternet ? 3 : .random(in: 1...3, using: &random)
+            let flow = UInt32.random(in: 0..<32, using: &random)
+            let (to, spine) = (1 + (from + flow % 2) % 3, 10 + flow / 2 % 2)
+            let source = isFromInternet ? 1_000 + number : 10 * from + flow / 8
+            let ttl: UInt8 = isFromInternet ? .random(in: 50...55, using: &random) : 64 - UInt8(flow / 4 % 2)
+            let isAtSpine = number.isMultiple(of: 2)
+            var sample = Sample(
+                agent: isAtSpine ? spine : to, port: isAtSpine ? from : spine, source: source, ttl: ttl,
+                flow: 100 * source + flow, mac: 10_000 + (isAtSpine ? from : spine))
+            let tunnelTTL: UInt8 = (inheritsTTL ? ttl : 64) - (isAtSpine ? 0 : 1)
+            sample.observation.packet.position = PathPosition(ttl: ttl, tunnelTTL: tunnelTTL)
+            sample.observation.packet.sourceNetwork = isFromInternet ? source : 1
+            sample.observation.packet.destination = 10 * to + flow % 8 / 4
+            sample.observation.packet.isTruncated = isNested && !isFromInternet
+            return sample
+        }
+        var known = KnownPorts()
+        known.isSubset = true
+        #expect(bounds(samples, known) == 3_000...3_000)
+    }
+
     @Test func aOneArmedBalancerReturnsPacketsThatHaveCounted() {
         let samples = (1...600).map { (source: UInt32) in
             // At the border, at the leaf's uplink, and from the balancer.

@@ -23,9 +23,8 @@ package struct PathPosition: Hashable, Comparable, Sendable, BitwiseCopyable {
     package var tunnelRoutersPassed: Int { tunnelTTL.map(InitialTTL.routersPassed) ?? 0 }
     /// After every position in a tunnel with the same inner TTL.
     package var decapsulated: PathPosition { PathPosition(ttl: ttl, tunnelTTL: 0) }
-    /// The position that a packet would have if its tunnel had not inherited its TTL.
-    package var withoutInheritedTTL: PathPosition { tunnelTTL == ttl ? PathPosition(ttl: ttl, tunnelTTL: 64) : self }
     package var isInitial: Bool { tunnelTTL == nil && routersPassed == 0 }
+    package var isAtTunnelStart: Bool { tunnelTTL != nil && tunnelRoutersPassed == 0 }
 
     /// Increases along a path, and is comparable between sources with different initial TTLs.
     package var depth: Int {
@@ -38,12 +37,32 @@ package struct PathPosition: Hashable, Comparable, Sendable, BitwiseCopyable {
             && tunnelRoutersPassed <= (earlier.tunnelTTL == nil ? 0 : 1)
     }
 
+    /// Gives a tunnel that has just inherited the TTL of its packet an initial one.
+    package mutating func resetInheritedTTL() {
+        if tunnelTTL == ttl { self = PathPosition(ttl: ttl, tunnelTTL: 64) }
+    }
+
     package static func < (a: PathPosition, b: PathPosition) -> Bool { a.rawValue < b.rawValue }
 }
 
 extension PathPosition {
     init(ttl: UInt8, tunnelTTL: UInt8?) {
         rawValue = UInt32(ttl) * Self.router + (tunnelTTL.map(UInt32.init) ?? Self.untunneled)
+    }
+
+    /// A few tunnels of another kind do not decide about the others.
+    private static let inheritedFactor = 10
+
+    /// Whether the tunnels of a network start with the TTL of their packets. Where they have their own, equal TTLs are
+    /// about as common as a larger outer one, which a routed packet has at the first hop of its tunnel.
+    package static func tunnelsInheritTTL(at positions: some Sequence<PathPosition>) -> Bool {
+        var (equal, larger) = (0, 0)
+        for position in positions where position.routersPassed > 0 {
+            guard let tunnelTTL = position.tunnelTTL else { continue }
+            if tunnelTTL == position.ttl { equal += 1 }
+            if tunnelTTL > position.ttl { larger += 1 }
+        }
+        return equal > inheritedFactor * larger
     }
 }
 

@@ -57,9 +57,7 @@ struct AddressTranslation {
     private static func levels(_ traffic: SampledTraffic, _ traits: PortTraits, _ outbound: OutboundTraffic) -> [Level]
     {
         var levels = Array(repeating: Level(), count: TrafficClass.localRoutersMax + 1)
-        let tunneled = traffic.observations.lazy.filter {
-            $0.position.tunnelTTL != nil && $0.position.routersPassed == 0
-        }
+        let tunneled = traffic.observations.lazy.filter { !$0.position.isInitial && $0.position.routersPassed == 0 }
         let guestNetworks = Set(tunneled.map { traffic.packet(of: $0).sourceNetwork })
         for source in traffic.sources {
             let path = traits.order[source].filter { outbound.volumes[$0].samples > 0 }

@@ -67,7 +67,6 @@ struct PathJudge {
 
     private func verdict(for hop: PathHop, after entry: PathHop) -> CountingVerdict {
         let port = traits[hop.port]
-
         if isServer(hop) || isServer(entry) { return verdict(withServer: hop, entry) }
         // The ports of a LAG are parallel. Tenants may use one address at several LAGs.
         let peerVerdict = traits.mlagPorts[hop.port].compactMap { entryPorts[$0] }.first

@@ -37,6 +37,8 @@ struct PortTraits {
         var hasNoSampledUpstream = false
         /// Whether it receives tunnels that no router has forwarded, as from a hypervisor.
         var hasTunnelEndpoint = false
+        /// Whether its tunnels begin at an agent that has not sampled their packets, as in a query for tunnels.
+        var isTunnelEntry = false
         /// Whether sources of the `containerNetworks` enter at the port.
         var hasContainers = false
         /// Whether it is an interface of a server, where paths end.
@@ -49,7 +51,8 @@ struct PortTraits {
             if isStatedEdge { return .first }
             return isTransit || statedKind == .fabric ? .repeated : nil
         }
-        var isInner: Bool { graphVerdict.map { !$0.isCounted } ?? (hasSampledUpstream || isTrunk || facesSampling) }
+        private var seemsInner: Bool { !isTunnelEntry && (isTrunk || facesSampling) }
+        var isInner: Bool { graphVerdict.map { !$0.isCounted } ?? (hasSampledUpstream || seemsInner) }
         /// A host has a few addresses and initial TTLs.
         var hasOneHost: Bool { macCount == 1 && sourceCount <= 4 }
         /// Whether the port has as few sources as the port of a hypervisor. Ports with more sources are ordered by
@@ -102,7 +105,7 @@ struct PortTraits {
         let outputs = RepeatedOutputs(traffic, self)
         for port in outputs.ports { ports[port].repeatsOutput = true }
         for port in outputs.portsWithoutSampledUpstream { ports[port].hasNoSampledUpstream = true }
-        addRoutersByMAC()
+        addRoutersByMAC(isSubset: known.isSubset)
         findTrunksBetweenRouters()
         rank()
         compareWithFirstPorts()
@@ -138,9 +141,7 @@ struct PortTraits {
                 if sent.contains(port << 32 | Int(row.packet.destination)) { ports[port].returnedPackets += packets }
                 ports[port].outputs |= 1 &<< row.output
             }
-            if observation.position.tunnelTTL != nil, observation.position.tunnelRoutersPassed == 0 {
-                ports[port].hasTunnelEndpoint = true
-            }
+            if observation.position.isAtTunnelStart { ports[port].hasTunnelEndpoint = true }
             let current = (traffic.packet(of: observation).source, port)
             guard previous.map({ $0 != current }) ?? true else { continue }
             previous = current
@@ -195,10 +196,15 @@ struct PortTraits {
     }
 
     /// A router's MAC address names the neighbor long before both ends of the link are known.
-    private mutating func addRoutersByMAC() {
+    private mutating func addRoutersByMAC(isSubset: Bool) {
         var fromRouters = Array(repeating: 0.0, count: ports.count)
         let firstHops = portsWithoutEarlierSamples()
-        for observation in traffic.observations where observation.position.depth > 1 {
+        // By agent: the packets that it may have put into a tunnel.
+        var encapsulable = Array(repeating: 0.0, count: traffic.agents.count)
+        for observation in traffic.observations where observation.position.tunnelRoutersPassed == 0 {
+            encapsulable[traffic.agent(of: observation)] += observation.volume.packets
+        }
+        for observation in traffic.observations where !observation.position.isInitial {
             let port = observation.port
             // A switch that only bridges frames to a hypervisor seems to own its MAC address.
             let leadsToHypervisor = self[port].hasNoSampledUpstream && self[port].hasTunnelEndpoint
@@ -206,6 +212,10 @@ struct PortTraits {
             guard let router = segments.router(with: traffic.packet(of: observation).sourceMAC),
                 router != traffic.agent(of: observation)
             else { continue }
+            let isFromEndpoint = observation.position.isAtTunnelStart && self[port].macCount == 1
+            let isEntry = isSubset && isFromEndpoint && 2 * encapsulable[router] < self[port].volume.packets
+            if isEntry { ports[port].isTunnelEntry = true }
+            guard !isEntry, observation.position.depth > 1 else { continue }
             fromRouters[port] += observation.volume.packets
             if 2 * fromRouters[port] > self[port].volume.packets { ports[port].facesSampling = true }
             if self[port].macCount == 1, !self[port].hasSampledUpstream { ports[port].neighbor = router }
@@ -298,9 +308,9 @@ struct PortTraits {
                     continue
                 }
                 let mayBeGuest = !first.position.isInitial && later.position.tunnelTTL != nil
-                let mayBeRewritten =
-                    traffic.sampling(at: later.port) == .forwarded || traffic.hairpinShare(of: later) == 1
-                    || first.position.tunnelTTL != nil || mayBeGuest
+                let isHairpin = traffic.rows[later.rows].allSatisfy(traffic.isHairpin)
+                let isForwarded = traffic.sampling(at: later.port) == .forwarded
+                let mayBeRewritten = isForwarded || isHairpin || first.position.tunnelTTL != nil || mayBeGuest
                 let mayBeEntry =
                     later.position >= lastAtEntry
                     || mayBeRewritten && later.position.isWithinOneDevice(of: first.position)

@@ -125,7 +125,7 @@ struct SampledTraffic {
         indexOfAgent = Dictionary(uniqueKeysWithValues: zip(agents, agents.indices))
         localNetworks = Self.localNetworks(in: evidence)
         foreignSubnets = known.isSubset ? evidence.foreignSubnets(of: localNetworks) : []
-        findPortClasses(in: evidence, lags: agents.map { known.unlinkedLAGs[$0] ?? [:] })
+        findPortClasses(in: evidence, lags: agents.map { known.unlinkedLAGs[$0] ?? [:] }, isSubset: known.isSubset)
         removeSecondSamples()
         findObservations()
     }
@@ -155,15 +155,6 @@ struct SampledTraffic {
         }
     }
 
-    /// The share of packets that leave where they have arrived. Their samples look like ingress samples in any case.
-    func hairpinShare(of observation: SourceObservation) -> Double {
-        let ingressPort = ports[observation.port].ingressPort
-        let packets = rows[observation.rows].reduce(0) {
-            $0 + (ingressPort.isHairpin(output: $1.output) ? $1.volume.packets : 0)
-        }
-        return packets / observation.volume.packets
-    }
-
     /// The index of an interface as an input, in whichever direction its packets are sampled.
     func port(_ ifIndex: UInt32, of agent: Int) -> Int? {
         let index = ports.partitionPoint { ($0.agent, $0.ingressPort.port) < (agent, UInt64(ifIndex)) }
@@ -187,7 +178,7 @@ struct SampledTraffic {
         return Set(largest.prefix(CountingRules.localNetworksMax).map(\.key))
     }
 
-    private mutating func findPortClasses(in evidence: CountingEvidence, lags: [[UInt32: UInt32]]) {
+    private mutating func findPortClasses(in evidence: CountingEvidence, lags: [[UInt32: UInt32]], isSubset: Bool) {
         let agentOfPoint = evidence.points.map { indexOfAgent[$0.id.agent] ?? 0 }
         var keys: [(port: Port, trafficClass: TrafficClass, row: Int)] = []
         rows.reserveCapacity(evidence.count)
@@ -205,6 +196,7 @@ struct SampledTraffic {
             ($0.port.agent, $0.port.ingressPort.port, $0.trafficClass.number)
                 < ($1.port.agent, $1.port.ingressPort.port, $1.trafficClass.number)
         }
+        let inheritsTTL = isSubset && PathPosition.tunnelsInheritTTL(at: rows.lazy.map(\.packet.position))
         for (port, trafficClass, row) in keys {
             let isNewPort = port != ports.last
             if isNewPort { ports.append(port) }
@@ -213,8 +205,8 @@ struct SampledTraffic {
             }
             rows[row].portClass = portClasses.count - 1
             rows[row].agent = Int32(port.agent)
-            // No router is between a server and its LAG, whatever TTL its tunnel starts with.
-            if port.lag != nil { rows[row].packet.position = rows[row].packet.position.withoutInheritedTTL }
+            // A tunnel may start with any TTL at a server's LAG, and at the first ports of a part of the network.
+            if port.lag != nil || inheritsTTL { rows[row].packet.position.resetInheritedTTL() }
             portClasses[portClasses.count - 1].volume += rows[row].volume
         }
         // In this order, consecutive searches read the same memory.
@@ -250,7 +242,8 @@ struct SampledTraffic {
         rows.removeAll { [repeatsIngress, portClasses] in repeatsIngress[portClasses[$0.portClass].port] }
     }
 
-    private func isHairpin(_ row: Row) -> Bool { port(of: row).ingressPort.isHairpin(output: row.output) }
+    /// Whether the packets leave where they have arrived. Their samples look like ingress samples in any case.
+    func isHairpin(_ row: Row) -> Bool { port(of: row).ingressPort.isHairpin(output: row.output) }
 
     /// A port's other packets show in which directions it samples. Without any, it is like its agent's other ports.
     private mutating func halveHairpins() {
