@@ -4,11 +4,12 @@ import AgentRecords
 import Bytes
 import CountingAnalysis
 import DatagramBuilding
-import NetworkModel
+import JSON
 import PacketBuilding
 import Testing
 
 @testable import FabricHealth
+@testable import NetworkModel
 
 @Suite struct SampledPortTests {
     /// swp1 is the member of the LAG 6, and swp2 an ordinary port. All are busy.
@@ -23,6 +24,19 @@ import Testing
         var device = try #require(network.report().survey.inventory.devices.first)
         device.facts?.unsampledPorts = all.filter { $0 != sampled }
         #expect(device.unsampledPorts == unsampled)
+    }
+
+    /// Release 0.5 listed each port that samples did not name.
+    @Test(arguments: [([6], []), ([1, 2], [2]), ([1, 6], [1])] as [([UInt32], [UInt32])])
+    func aReleasedRecordHasOnePortForALAG(listed: [UInt32], unsampled: [UInt32]) throws {
+        let ports = listed.map { "'\($0)':{since:1000}" }.joined(separator: ",")
+        let text = """
+            {pollingInterval:20000,firstSeen:1000,lastSeen:2000,lagOfMember:{'1':6},usedPorts:[1,2,6],
+            unsampledPorts:{\(ports)}}
+            """
+        let read = try #require(StoredInventory.Switch(record: try RelaxedJSON.parse(Array(text.utf8), sizeMax: .max)))
+        #expect(read.unsampledPorts.keys.sorted() == unsampled)
+        #expect(StoredInventory.Switch(record: read.record) == read)
     }
 
     /// a and b have the addresses 1 and 2, a link at swp2, and the hosts 11 and 12 at swp1.

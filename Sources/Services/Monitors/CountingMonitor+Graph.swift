@@ -29,6 +29,13 @@ extension CountingMonitor {
         if scope == .network { known.statedKinds = graph.statedKinds.filter { !renumbered.contains($0.key) } }
         return known
     }
+
+    nonisolated func unsampledPorts(since start: Int64) async -> [IPAddress: Set<UInt32>] {
+        let ports = await fabric.report.liveness.inventory.unsampledIfIndexes
+        // The evidence has the ifIndexes that were sent.
+        let renumbered = await queries.history.identities().renumbered(since: start)
+        return ports.filter { !renumbered.contains($0.key) }
+    }
 }
 
 extension AgentSelector {

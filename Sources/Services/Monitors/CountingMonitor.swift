@@ -41,6 +41,8 @@ package actor CountingMonitor: PersistentService {
     package var persistence: Persistence
     private var timeline = CountingTimeline()
     private var stored: [CountingPeriod] = []
+    /// The starts of the stored periods that are wrong if the network has LAGs, until the inventory shows that.
+    private var lagUnawareStarts: Set<Int64> = []
     /// The recent epochs whose evidence was read, and the topology that applied.
     private var examined: [Range<Int64>] = []
     private var topologyVersion: UInt64?
@@ -229,13 +231,6 @@ package actor CountingMonitor: PersistentService {
                 expiry: .now + lifetime, usableUntil: .now + lifetime * 2))
     }
 
-    private nonisolated func unsampledPorts(since start: Int64) async -> [IPAddress: Set<UInt32>] {
-        let ports = await fabric.report.liveness.inventory.unsampledIfIndexes
-        // The evidence has the ifIndexes that were sent.
-        let renumbered = await queries.history.identities().renumbered(since: start)
-        return ports.filter { !renumbered.contains($0.key) }
-    }
-
     private func retain(_ inference: Inference) { inferences.add(inference) }
 
     @concurrent
@@ -313,9 +308,19 @@ package actor CountingMonitor: PersistentService {
         if !persistence.isLoaded, !persistence.isFailing {
             await JobClock.machine.wait(for: Task { _ = try? await load() }, atMost: .seconds(1))
         }
+        if !lagUnawareStarts.isEmpty { discardLAGUnawareRules(given: await fabric.current().liveness.inventory) }
         let version = queries.definitions().topology.version
         guard version != topologyVersion || !unexaminedEpochs(at: now).isEmpty else { return }
         try await computations.run(nil) { try await self.addEpochs(topologyVersion: version, at: now) }
+    }
+
+    /// Their times are then inferred from the history.
+    private func discardLAGUnawareRules(given inventory: StoredInventory) {
+        guard !inventory.switches.isEmpty else { return }
+        let starts = exchange(&lagUnawareStarts, with: [])
+        guard !starts.isEmpty, inventory.hasLAGCounters else { return }
+        timeline = CountingTimeline(stored: timeline.periods.filter { !starts.contains($0.interval.lowerBound) })
+        writeBehind()
     }
 
     private func addEpochs(topologyVersion version: UInt64, at now: Int64) async throws {
@@ -358,6 +363,7 @@ package actor CountingMonitor: PersistentService {
 
     package func readStored() async throws -> () -> Void {
         var periods: [CountingPeriod] = []
+        var unaware: Set<Int64> = []
         for (id, value) in try await store.load() {
             guard let period = CountingPeriod(record: value) else {
                 logger.error(
@@ -365,9 +371,11 @@ package actor CountingMonitor: PersistentService {
                 continue
             }
             periods.append(period)
+            if !CountingPeriod.isLAGAware(record: value) { unaware.insert(period.interval.lowerBound) }
         }
         return { [self] in
             stored = periods
+            lagUnawareStarts = unaware
             timeline = CountingTimeline(stored: periods)
             examined = []
             topologyVersion = nil

@@ -9,7 +9,10 @@ internal import PacketCounting
 internal import Wire
 
 extension CountingPeriod {
-    private static let member = "tagged"
+    private static let member = "tagged", lagAwareMember = "lagAware"
+
+    /// False up to release 0.5, whose inference took a LAG and its members for different ports.
+    static func isLAGAware(record: JSONValue) -> Bool { record.object?[lagAwareMember] != nil }
 
     /// nil if it is damaged.
     init?(record: JSONValue) {
@@ -18,5 +21,7 @@ extension CountingPeriod {
         try? self.init(wireBytes: bytes, tagged == nil ? .positional : .tagged)
     }
 
-    var record: JSONValue { .members([Self.member: .string(Base64.text(encoded(.tagged)))]) }
+    var record: JSONValue {
+        .members([Self.member: .string(Base64.text(encoded(.tagged))), Self.lagAwareMember: .bool(true)])
+    }
 }

@@ -6,8 +6,10 @@ import struct
 
 import pytest
 from alerts.support import hooks, put
-from weirtest import check, equal, wait_equal, wait_until
+from weirtest import check, equal, framed, serving, wait_equal, wait_until
+from weirtest.captures import replay
 from weirtest.faults import simulate_faults
+from weirtest.releases import each_of, release_of
 from weirtest.switches import Network, cables, mac, replayed
 
 VNI = 5000
@@ -77,6 +79,39 @@ def test_leaves_with_a_mac_address_for_each_port(directory, inner_ttl):
         equal("its tunnel", [hop["branches"][0].get("tunnels") for hop in forward["hops"]], [None, [tunnel], [tunnel]])
         reasons = [port["reason"] for port in server.json("/fabric/roles/json?search=spine")["ports"]]
         check("why the spine does not count", "over a link from leaf1" in reasons[0], reasons)
+
+
+@each_of([release_of((0, 5))])
+def test_short_headers_and_lags_in_a_released_history(directory, release):
+    """Each leaf has a server at swp1, the member of the LAG swp5. That release also counts the spine's tunnels."""
+    net, times = Network(), range(1, 620)
+    member = framed(7, bytes(16) + struct.pack(">I4B", 5, *[0x3D] * 4) + bytes(32))
+    for near, far in (1, 2), (2, 1):
+        leaf, ends = f"leaf{near}", (f"10.255.0.{near}", f"10.255.0.{far}")
+        packet = udp(f"10.{near}.0.1", f"10.{far}.0.1")
+        net.receive(leaf, 1, mac(10 + near) + mac(near) + packet, 6, times=times)
+        net.receive("spine", near, (mac(30) + mac(20 + near) + vxlan(packet, 64, ends))[:64], far, times=times)
+        net.receive(f"leaf{far}", 6, (mac(20 + far) + mac(30) + vxlan(packet, 63, ends))[:64], 1, times=times)
+        for seconds in range(0, 621, 20):
+            for switch, port in (leaf, 1), (leaf, 5), (leaf, 6), ("spine", near):
+                net.poll(seconds, switch, port, *[member] * (port == 1), received=1000 * seconds, sent=1000 * seconds)
+    storage = "--data-dir", directory / "data"
+    path = "/history/flows/ALL/json?keys=agent&value=frames&aggMode=dedup"
+
+    def counted(response):
+        return {flow["key"] for flow in response["flows"] if flow["total"] > 0}
+
+    with serving(*replay(net.write(directory / "a.pcap"), *storage), executable=release.unpack(directory)) as old:
+        old.wait_line("replayed ", 100)
+        wait_equal("both links", lambda: len(cables(old.json("/topology/discovered/json"))), 2)
+        wrong = old.json(f"{path}&from=-10m")
+        check("the release counts the spine", net.agent("spine") in counted(wrong), wrong)
+        wait_until("its rules are stored", (directory / "data/counting-0.json").exists)
+        old.terminate()
+    with serving(*storage) as server:
+        response = server.json(f"{path}&from={wrong['from']}&to={wrong['to']}")
+        equal("only the leaves count", counted(response), {net.agent("leaf1"), net.agent("leaf2")})
+        equal("and the graph decides the spine's ports", len(response["flows"]), 2)
 
 
 def test_bridged_hypervisors_have_no_link(directory):
@@ -154,8 +189,11 @@ def test_hosts_guests_and_tunnels(directory):
         check("and so do workloads", "pod" in totals("keys=sourceworkload&aggMode=dedup"))
         equal("by name", list(totals("keys=guestsource&aggMode=dedup&match=src+pod")), ["172.16.0.1"])
         at_spines = totals("keys=vxlanvni&aggMode=sum", "spine1;spine2")["10000"]
-        once = totals("keys=vxlanvni&aggMode=dedup")["10000"]
+        once = totals("keys=vxlanvni&aggMode=dedup&filter=vxlanvni=10000")["10000"]
         check("a VNI counts where it is added", abs(once / at_spines - 1) < 0.05, (once, at_spines))
+        # Without the filter, the guest's packets count at its host's port, which has the host's VNI.
+        by_vni = totals("keys=vxlanvni&aggMode=dedup")
+        check("a packet counts for one VNI", abs(sum(by_vni.values()) / at_spines - 1) < 0.05, (by_vni, at_spines))
 
 
 def test_a_service_on_a_high_port(directory):

@@ -20,6 +20,7 @@ extension StoredInventory.Switch {
             "unsampledUntil": unsampled.flatMap { $0.upperBound < .max ? .time($0.upperBound) : nil },
             "unsampledPeak": .known(unsampledPeak),
             "unsampledPorts": unsampledPorts.isEmpty ? nil : .byIfIndex(unsampledPorts.mapValues(Self.record(of:))),
+            "lagAware": unsampledPorts.isEmpty ? nil : .bool(true),
             "takeover": storedTakeover.first?.json,
             "portNames": .byIfIndex(portNames.mapValues(JSONValue.string)),
             "renumbering": renumbering?.json, "fingerprint": fingerprint.json,
@@ -72,6 +73,16 @@ extension StoredInventory.Switch {
         retiredPorts = Set((stored["retiredPorts"]?.elements ?? []).compactMap(\.ifIndex))
         disabledPorts = stored["disabledPorts"]?.membersByIfIndex.compactMapValues(\.nanoseconds) ?? [:]
         usedPorts = Set((stored["usedPorts"]?.elements ?? []).compactMap(\.ifIndex))
+        if stored["lagAware"] == nil { mergeUnsampledLAGs() }
+    }
+
+    /// Release 0.5 stored whichever of a LAG and its members samples did not name. Only both mean no sampling.
+    private mutating func mergeUnsampledLAGs() {
+        let listed = unsampledPorts
+        for (member, lag) in lagOfMember where usedPorts.contains(lag) {
+            unsampledPorts[lag] = nil
+            if listed[lag] == nil { unsampledPorts[member] = nil }
+        }
     }
 }
 

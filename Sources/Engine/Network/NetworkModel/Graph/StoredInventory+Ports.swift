@@ -3,6 +3,13 @@
 internal import AgentCoverage
 internal import AgentRecords
 
+extension StoredInventory {
+    /// Whether any LAG sends counters of its own.
+    package var hasLAGCounters: Bool {
+        switches.values.contains { $0.lagOfMember.values.contains(where: $0.usedPorts.contains) }
+    }
+}
+
 extension StoredInventory.Switch {
     mutating func describe(_ device: DeviceState, at now: Int64) {
         hostName = device.hostName ?? hostName
@@ -37,7 +44,7 @@ extension StoredInventory.Switch {
         guard device.facts?.hasPacketSamples == true else { return }
         let listed = device.unsampledPorts
         endUnsampledTimes(of: device, except: Set(listed))
-        // Release 0.5 has stored LAGs, whose time no sample would end.
+        // Release 0.5 has also stored LAGs without known members, whose time no sample would end.
         for lag in unsampledPorts.isEmpty ? [] : device.lagIfIndexes where unsampledPorts[lag] != nil {
             unsampledPorts[lag] = nil
         }
