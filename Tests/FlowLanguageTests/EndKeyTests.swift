@@ -40,8 +40,12 @@ struct EndKeyTests {
         }
         for sampled in [Self.ofHost, Self.inVXLAN(1, Self.ofHost)] {
             #expect(try text("hostsource,hostservice", of: sampled) == "10.0.0.2,443")
-            #expect(try text("guestsource", of: sampled) == nil)
+            for key in ["guestsource", "guesttransport", "guestservice", "guestsourceport"] {
+                #expect(try text(key, of: sampled) == nil, "\(key)")
+            }
         }
+        #expect(try text("tunnelservice", of: Self.ofHost) == nil)
+        #expect(try text("guesttransport,guestservice", of: Self.inVXLAN(2, Self.ip(3, 1, zeros(8)))) == "1,-")
     }
 
     @Test func theOuterHeaderIsOneHeader() throws {

@@ -14,12 +14,13 @@ extension Compiler {
         let groupsHosts = isKey && key.groupsHosts
         var compiled = atLevel(key.level) { compiler, header in
             let value = compiler.read(key.field, in: header)
+            if !key.isUniversal, key.field.needsPorts { return compiler.withDefault(value, ifPresent: header) }
             guard groupsHosts else { return value }
             return compiler.combine(Op(code: .hostAddress), [value], like: [value])
         }
         // A sample may end before the packet in a switch's tunnel.
         let mayLackHosts = key.level == .host && !traits.switchEndpoints.isEmpty
-        if !key.field.isAddress || mayLackHosts { compiled = withDefault(compiled) }
+        if key.isUniversal && !key.field.isAddress || mayLackHosts { compiled = withDefault(compiled) }
 
         let root = Int(compiled.place)
         program.ops[root].customField = Int32(truncatingIfNeeded: program.names.count)
@@ -138,6 +139,15 @@ extension Compiler {
     private mutating func withDefault(_ value: Compiled) -> Compiled {
         let op = Op(code: .null, table: literal(PacketKey.absent))
         return combine(op, [value], like: [value, Compiled(place: value.place, readings: [.word(PacketKey.absent)])])
+    }
+
+    /// Absent without the header, which has a protocol if it exists.
+    private mutating func withDefault(_ value: Compiled, ifPresent header: Header) -> Compiled {
+        let defaulted = withDefault(value)
+        let transport = read(.transport, in: header)
+        let isPresent = combine(Op(code: .range, secondNumber: UInt64(UInt8.max)), [transport])
+        let missing = absent()
+        return choose(if: isPresent, isOneOf: ["true"], defaulted, otherwise: missing)
     }
 
     private mutating func choose(

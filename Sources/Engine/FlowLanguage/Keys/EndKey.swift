@@ -27,6 +27,7 @@ package struct EndKey: Hashable, Sendable {
         package var isAddress: Bool { isHost || self == .sourceAddress || self == .destinationAddress }
         var isHost: Bool { self == .source || self == .destination }
         var isPort: Bool { self == .sourcePort || self == .destinationPort }
+        var needsPorts: Bool { isPort || self == .service }
         var isWorkload: Bool { self == .sourceWorkload || self == .destinationWorkload }
 
         /// The same field of a response.
@@ -85,7 +86,7 @@ package struct EndKey: Hashable, Sendable {
     var needsSwitchEndpoints: Bool { level != .outer && level != .inner }
     var groupsHosts: Bool { field.isHost && level != .tunnel }
     /// Whether every packet has a value.
-    var isUniversal: Bool { !field.isAddress || level != .tunnel && level != .guest }
+    var isUniversal: Bool { level != .tunnel && level != .guest }
 }
 
 /// What ``EndKey`` needs to know about a network, and a single packet does not show.
