@@ -4,6 +4,7 @@
 
 internal import Bytes
 internal import FlowLanguage
+internal import Labels
 
 struct MatchTerm: Sendable {
     private(set) var isNegated = false
@@ -63,12 +64,13 @@ struct MatchTerm: Sendable {
     var citation: String { "'\(String(text.unicodeScalars.prefix(100)))' in the filter" }
 
     /// Of the host or workload that it selects.
-    var name: String? { canBeHost && literalCondition == nil ? operand : nil }
+    var name: String? { canBeHost && literalCondition == nil && qualifiedAddress == nil ? operand : nil }
 
     /// Without its negation; empty beside a parenthesis.
     func condition(_ referents: [String: MatchExpression.Referent]) throws(DefinitionError) -> String {
         if text.isEmpty || text.utf8.contains(where: "=~".utf8.contains) { return comparison }
         if let literalCondition { return literalCondition }
+        if let qualifiedAddress { return try condition(of: qualifiedAddress) }
         guard let name, let referent = referents[name] else {
             throw .match(
                 "\(citation) is not a known name, address or service. "
@@ -85,6 +87,20 @@ struct MatchTerm: Sendable {
     }
 
     private var canBeHost: Bool { transport == nil && [nil, "host", "net"].contains(kind) }
+
+    private var qualifiedAddress: QualifiedAddress? { canBeHost ? operand.flatMap { QualifiedAddress($0) } : nil }
+
+    /// A tunnel shows the tenant of both ends. A VLAN shows only that of the sender, because routing changes it.
+    private func condition(of host: QualifiedAddress) throws(DefinitionError) -> String {
+        guard host.segment.kind == .vlan else {
+            let vni = PacketKey.vni.required(readsTunnels: false)
+            return "(\(vni)=\(host.segment.id)&\(addressCondition([host.address.description])))"
+        }
+        guard direction != "dst" else {
+            throw .match("\(citation): samples do not show the VLAN of a destination; write dst \(host.address)")
+        }
+        return "vlanhost:\(host.address.isIPv6 ? "ip6source" : "ipsource")=\"\(host)\""
+    }
 
     /// `source=10.1.1.1` means the same as `src 10.1.1.1`.
     private var comparison: String {

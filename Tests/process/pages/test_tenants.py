@@ -21,6 +21,11 @@ def test_tenants(browser, directory):
         console.wait_text("#flows", "198.51.100.1")
         console.click(".chart-tools a", "Alert on this", leads_to="settings.html")
         console.wait_text("#preset-note", "the traffic that the scope sends")
+        console.open("flows.html?keys=source")
+        console.wait_text("#flows", f"{SOURCE}@vlan30")
+        console.click("#flows button", f"{SOURCE}@vlan10")
+        wait_until("only the selected host", lambda: "@vlan30" not in console.text("#flows"))
+        console.wait_text("#flows", f"{SOURCE}@vlan10")
         console.open("flows.html?label.tenant=blue")
 
         console.search(SOURCE, leads_to="host.html")

@@ -11,7 +11,8 @@ extension LabelTable {
         let withoutVLAN = keys.filter { !$0.contains("@\(NetworkSegment.Kind.vlan.rawValue)") }
         guard keys.isEmpty || !withoutVLAN.isEmpty else { return nil }
         for text in [definition.filter ?? ""] + withoutVLAN {
-            let words = text.split { !$0.isHexDigit && $0 != "." && $0 != ":" }
+            // An address with its VLAN retains the @, and so is not found.
+            let words = text.split { !$0.isHexDigit && !".:@".contains($0) }
             let addresses = words.compactMap { IPAddress(String($0)) }
             if let shared = addresses.first(where: { sharedAddresses[$0] != nil }) { return shared }
         }
