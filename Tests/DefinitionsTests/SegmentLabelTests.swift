@@ -60,6 +60,32 @@ import Wire
         #expect(received.keyChangeTimes == [100])
     }
 
+    @Test func anAddressThatWasSharedHasNoTenant() throws {
+        var facts = PastFacts()
+        facts.labels["tenant"] = DatedLabel(devices: [:], prefixes: nil)
+        facts.sharedAddresses[host] = table.sharedAddresses[shared]
+        let received = try PastFacts(wireBytes: facts.encoded(.tagged), .tagged)
+        #expect(received.label("tenant", ofAddress: host, current: table) == Dated(nil))
+    }
+
+    @Test func matchSelectsTheHostOfATenant() throws {
+        func filter(_ match: String) throws -> String {
+            var warnings: [DefinitionWarning] = []
+            let expression = try MatchExpression(match)
+            let filter = try expression.filter(&warnings)
+            #expect(expression.names.isEmpty && warnings.isEmpty)
+            return filter
+        }
+        for match in ["10.1.1.11@vlan10", "src host 10.1.1.11@vlan10"] {
+            #expect(try filter(match) == #"vlanhost:ipsource="10.1.1.11@vlan10""#)
+        }
+        #expect(try filter("not 2001:db8::1@vlan10") == #"!(vlanhost:ip6source="2001:DB8::1@vlan10")"#)
+        #expect(try filter("dst 10.1.1.11@vni7") == "(or:vxlanvni:genevevni=7&\(try filter("dst 10.1.1.11")))")
+        for match in ["dst 10.1.1.11@vlan10", "10.1.1.11@vlan5000", "tcp 10.1.1.11@vlan10"] {
+            #expect(throws: DefinitionError.self) { try filter(match) }
+        }
+    }
+
     @Test(arguments: ["blue", "", "*", "b*e", #"it's (a) \ b|c,d*"#, #"'"#, "ü-*"])
     func anyValueGivesAValidFilter(value: String) throws {
         let selector = try LabelSelector([("label.tenant", value), ("label.site", "ams1")])
@@ -107,6 +133,7 @@ import Wire
         #expect(merged([], filter: "ipsource=\(shared)") == shared)
         #expect(merged(["\(host)", "\(shared)0"]) == nil)
         #expect(merged(["\(shared)@vlan10"], filter: "ipsource=\(shared)") == nil)
+        #expect(merged(["\(host)"], filter: "vlanhost:ipsource='\(shared)@vlan10'") == nil)
         #expect(merged(["\(shared)"], filter: "vlansource=10") == nil)
     }
 

@@ -114,6 +114,25 @@ private let origin = Network.origin
         #expect(log.compacted(horizon: now, now: now)[agent][.names].ports.count == 5)
     }
 
+    @Test func sharedAddressesAreDatedAndSurviveARestart() throws {
+        let hosts = try [10, 30].map { (id: UInt32) in
+            let port = LabelTable.AccessPort(agent: agent, ifIndex: id)
+            return VLANHost(mac: MACAddress(UInt64(id)), vlan: try #require(NetworkSegment(.vlan, id)), port: port)
+        }
+        let none = PersistentDictionary<IPAddress, [VLANHost]>()
+        var shared = none
+        shared[agent] = hosts
+        var recorder = FactRecorder()
+        recorder.record(sharedAddresses: shared, at: origin)
+        var restarted = FactRecorder(try FactLog(wireBytes: recorder.log.wireBytes))
+        for time in [day, day + hour] { restarted.record(sharedAddresses: none, at: origin + time) }
+        for facts in [restarted, FactRecorder(restarted.log)] {
+            #expect(facts.sharedAddresses(during: origin..<origin + hour) == [agent: hosts])
+            #expect(facts.sharedAddresses(during: origin..<origin + 3 * day) == [agent: hosts])
+            #expect(facts.sharedAddresses(during: origin + 2 * day..<origin + 3 * day).isEmpty)
+        }
+    }
+
     @Test(arguments: seeds(4)) func damagedPagesDoNotTrap(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         var network = Network()

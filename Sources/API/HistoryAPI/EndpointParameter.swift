@@ -3,6 +3,7 @@
 internal import Definitions
 internal import HTTPRouter
 internal import Labels
+internal import Monitors
 internal import RestAPI
 
 extension Route.Parameter {
@@ -15,14 +16,15 @@ extension Route.Parameter {
 
 extension APIContext {
     /// The filter that replaces the selector; nil if the selector chooses the sampling ports.
-    func endpointFilter(of request: RouteRequest) async throws -> String? {
+    func endpointFilter(of request: RouteRequest, during interval: Range<Int64>) async throws -> String? {
         guard let text = request.text(Route.Parameter.endpoint.name) else { return nil }
         guard let endpoint = EndpointFilter.Endpoint(rawValue: text) else {
             throw HTTPProblem.badRequest("endpoint=\(text): expected source, destination or either")
         }
         let selector = try request.labelSelector()
         guard !selector.isEmpty else { return nil }
-        let table = try await labelTable(for: request)
+        let current = try await labelTable(for: request)
+        let table = await labels?.table(withSharedAddressesDuring: interval) ?? current
         let translation = EndpointFilter(selector, in: table)
         guard !translation.selectsOnlyTransit else {
             request.warnings.add(

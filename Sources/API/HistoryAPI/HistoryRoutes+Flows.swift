@@ -124,7 +124,7 @@ extension HistoryRoutes {
         async throws -> HistoryFlowsQuery
     {
         let interval = try request.interval(now: context.queries.now)
-        let endpointFilter = try await context.endpointFilter(of: request)
+        let endpointFilter = try await context.endpointFilter(of: request, during: selected ?? interval)
         var query = HistoryFlowsQuery(
             try await RequestedFlow.definition(request, context, value: value),
             agents: try await PortParameters(request: request, context: context, known: parameters).agents(

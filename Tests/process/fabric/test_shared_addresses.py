@@ -2,7 +2,7 @@
 
 import json
 
-from weirtest import check, equal, wait_equal
+from weirtest import check, equal, serving, wait_equal
 from weirtest.switches import Network, frame, replayed
 
 SOURCE, DESTINATION, PRIVATE = "10.1.1.11", "10.1.1.21", "10.1.1.99"
@@ -26,11 +26,12 @@ def two_tenants():
 
 
 def test_shared_addresses(directory):
-    with replayed(two_tenants().write(directory / "tenants.pcap")) as server:
+    def flows(query):
+        found = server.json(f"/history/flows/ALL/json?aggMode=sum&{query}")["flows"]
+        return {flow["key"]: flow["samples"] // len(TIMES) for flow in found}
 
-        def flows(query):
-            found = server.json(f"/history/flows/ALL/json?aggMode=sum&{query}")["flows"]
-            return {flow["key"]: flow["samples"] // len(TIMES) for flow in found}
+    storage = "--data-dir", directory / "data"
+    with replayed(two_tenants().write(directory / "tenants.pcap"), *storage) as server:
 
         def verdict(source):
             return server.json(f"/fabric/verdict/json?source={source}&destination={DESTINATION}")
@@ -50,3 +51,13 @@ def test_shared_addresses(directory):
             equal(f"endpoint={endpoint}", "".join(sorted(found)), ports)
         for key in "hostaddress:[vlanhost:ipsource]", "source":
             equal(f"{key} has both hosts", flows(f"keys={key}&filter=ipsource={SOURCE}"), dict.fromkeys(hosts, 1))
+        for match in hosts[0], f"src+{hosts[0]}", f"src+{SOURCE}+and+not+{hosts[1]}":
+            equal(f"match={match}", flows(f"keys=source&match={match}"), {hosts[0]: 1})
+        response = server.json("/history/flows/ALL/json")
+        past = f"from={response['from']}&to={response['to']}"
+        server.terminate()
+
+    with serving(*storage) as server:
+        equal("both hosts after a restart", flows(f"keys=source&match=src+{SOURCE}&{past}"), dict.fromkeys(hosts, 1))
+        merged = server.get(f"/history/flows/ALL/json?keys=ipsource&{past}")
+        check("other keys have a warning", "several VLANs" in str(merged.headers), merged.headers)

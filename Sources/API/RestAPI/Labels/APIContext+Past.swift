@@ -87,12 +87,13 @@ extension PastNetwork {
         for name in needs.labels { facts.labels[name] = values(of: name) }
         if !needs.labels.isEmpty { facts.accessPorts = accessPorts }
         if needs.hostAddresses { facts.primaryAddresses = primaryAddresses }
+        if needs.sharedAddresses { facts.sharedAddresses = sharedAddresses }
         if needs.links { facts.links = links }
         if facts.accessPorts.count + facts.primaryAddresses.count > Self.changedHostsMax {
             request.warnings.add("the current hosts are used, because more than \(Self.changedHostsMax) have changed")
             (facts.accessPorts, facts.primaryAddresses) = ([:], [:])
         }
-        if needs.hostAddresses || !needs.labels.isEmpty, precedes(.hostsTruncated) {
+        if needs.hostAddresses || needs.sharedAddresses, precedes(.hostsTruncated) {
             request.warnings.add("earlier hosts may be missing: the oldest were deleted at their size limit")
         }
         return facts

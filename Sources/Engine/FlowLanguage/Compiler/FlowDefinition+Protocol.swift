@@ -27,6 +27,11 @@ extension FlowDefinition {
 
     /// Whether a key, a value or the filter uses `hostaddress:`.
     package var usesHostAddresses: Bool { (try? Compiler.compile(self, seed: 0))?.usesHostAddresses ?? false }
+
+    /// The same for `vlanhost:`.
+    package var usesVLANHosts: Bool {
+        (try? Compiler.compile(self, seed: 0))?.ops.contains { $0.code == .vlanHost } ?? false
+    }
 }
 
 extension Program {

@@ -50,10 +50,9 @@ extension CompiledFlow {
 
     /// The address, with the VLAN of the sending host if hosts in several VLANs use it.
     func vlanHost(_ value: Value, mac: Value, _ facts: SampleFacts, _ text: inout FixedBytes) -> Value {
-        guard let address = value.address, let sharing = facts.workloads?.labels.sharedAddresses[address] else {
-            return value
-        }
-        guard mac.kind == .mac, let host = sharing.first(where: { $0.mac.bits == mac.low }) else { return value }
+        guard let address = value.address, let tables = facts.workloads else { return value }
+        let sharing = tables.past?.sharedAddresses[address] ?? tables.labels.sharedAddresses[address]
+        guard mac.kind == .mac, let host = sharing?.first(where: { $0.mac.bits == mac.low }) else { return value }
         return text.appendText(QualifiedAddress(address, in: host.vlan).description)
     }
 

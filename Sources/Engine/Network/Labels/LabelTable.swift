@@ -45,7 +45,10 @@ package struct LabelTable: Equatable, Sendable {
 
     /// Whether the hosts that share an address differ in a label. The address then has no value for it.
     package func isAmbiguous(_ name: String, at address: IPAddress) -> Bool {
-        guard let sharing = sharedAddresses[address] else { return false }
+        sharedAddresses[address].map { isAmbiguous(name, among: $0) } ?? false
+    }
+
+    func isAmbiguous(_ name: String, among sharing: [VLANHost]) -> Bool {
         let values = sharing.map { label(name, of: $0.port.agent, port: $0.port.ifIndex) ?? segments[$0.vlan]?[name] }
         return values.contains { $0 != values[0] }
     }

@@ -59,7 +59,7 @@ package struct QualifiedAddress: Hashable, Sendable, CustomStringConvertible {
 }
 
 /// A host whose address another host uses at the same time in another VLAN.
-package struct VLANHost: Equatable, Sendable {
+package struct VLANHost: Hashable, Sendable {
     package let mac: MACAddress
     package let vlan: NetworkSegment
     package let port: LabelTable.AccessPort

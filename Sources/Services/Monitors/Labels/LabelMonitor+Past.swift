@@ -6,7 +6,7 @@ internal import Clocks
 internal import Definitions
 package import Facts
 internal import History
-internal import Labels
+package import Labels
 internal import QueryDistribution
 internal import ShardEngine
 internal import Supervision
@@ -40,6 +40,16 @@ extension LabelMonitor {
             network.precedes(.truncated)
             ? "the oldest were deleted at their size limit" : facts.incompleteness(during: interval)
         return Past(network: network, warning: reason.map { "earlier labels, links and hosts may be missing: \($0)" })
+    }
+
+    /// The current table, and in it also the addresses that were shared during an interval.
+    package nonisolated func table(withSharedAddressesDuring interval: Range<Int64>) async -> LabelTable? {
+        if facts.loaded == nil { await loadFacts() }
+        var table = latest?.table
+        for (address, hosts) in facts.loaded?.recorder.sharedAddresses(during: interval) ?? [:] {
+            table?.sharedAddresses[address] = hosts
+        }
+        return table
     }
 
     private nonisolated func waitForFacts() async {

@@ -190,6 +190,7 @@ package actor LabelMonitor: PersistentService {
             if let imported { recorder.record(prefixesOf: imported, at: now) }
             recorder.record(accessPorts: search.ports, at: now)
             recorder.record(primaryAddresses: primaryAddresses, at: now)
+            recorder.record(sharedAddresses: search.sharedAddresses, at: now)
         }
         tracker.update(report, polled: polled, until: .now + Self.slice)
         cachedOutcomes = nil

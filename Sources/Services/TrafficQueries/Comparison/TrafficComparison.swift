@@ -23,7 +23,7 @@ package struct TrafficComparison {
     /// Empty if either interval was not recorded.
     package private(set) var dimensions: [(dimension: TrafficDimension, rates: RateComparison)] = []
     /// The caveats that apply to both sides.
-    private let queryCaveats: [Caveat]
+    private var queryCaveats: [Caveat]
     private let traffic: TrafficService
 
     /// Number of flows that are read for each dimension and interval.
@@ -71,6 +71,8 @@ package struct TrafficComparison {
             let queries = [before, during].map { variants(of: $0.query)[index] }
             dimensions.append((dimension, try await compare(dimension, queries, results)))
         }
+        let changed = dimensions.flatMap(\.rates.significant).map(\.key)
+        queryCaveats += await traffic.sharedAddressCaveats(in: changed, of: both)
     }
 
     package var total: RateComparison.Change? { dimensions.first?.rates.total }
@@ -78,9 +80,7 @@ package struct TrafficComparison {
     /// The comparison is complete if there are none.
     package func warnings(naming name: (IPAddress) -> String) -> [String] {
         var found = warnings(about: "baseline", before, name) + warnings(about: "interval", during, name)
-        let changed = dimensions.flatMap(\.rates.significant).map(\.key)
-        let caveats = queryCaveats + traffic.sharedAddressCaveats(in: changed, of: during.query.definition)
-        found += caveats.compactMap { $0.text(about: "comparison") }
+        found += queryCaveats.compactMap { $0.text(about: "comparison") }
         if dimensions.contains(where: \.rates.isTruncated) {
             found.append(
                 "Only the largest \(Self.depth) entries of each list were compared, so some changes may be missing")

@@ -25,9 +25,9 @@ extension TrafficService {
 
     /// With a row for each host that shares its address. The live tables do not have the keys of those rows.
     package func flowsSeparatingHosts(_ query: HistoryFlowsQuery) async throws -> TrafficResult {
-        let separates = await separatesSharedAddresses
+        let separates = await separatesSharedAddresses(during: query.interval)
         var found = try await flows(query, variants: { [separates ? $0.separatingSharedAddresses : $0] })[0]
-        found.caveats += sharedAddressCaveats(in: found.result.flows.map(\.key), of: query.definition)
+        found.caveats += await sharedAddressCaveats(in: found.result.flows.map(\.key), of: query)
         return found
     }
 

@@ -9,16 +9,16 @@ internal import Monitors
 
 extension TrafficService {
     /// Separating hosts reads a further column, so networks without shared addresses are spared it.
-    var separatesSharedAddresses: Bool {
-        get async {
-            guard labels?.latest?.table.sharedAddresses.isEmpty == false else { return false }
-            return await history.allNodesSupport(NetworkSegment.protocolVersion)
-        }
+    func separatesSharedAddresses(during interval: Range<Int64>) async -> Bool {
+        let table = await labels?.table(withSharedAddressesDuring: interval)
+        guard table?.sharedAddresses.isEmpty == false else { return false }
+        return await history.allNodesSupport(NetworkSegment.protocolVersion)
     }
 
     /// - Parameter keys: those that a response lists.
-    func sharedAddressCaveats(in keys: [String], of definition: FlowDefinition) -> [Caveat] {
-        let address = labels?.latest?.table.mergedAddress(in: keys, of: definition)
+    func sharedAddressCaveats(in keys: [String], of query: HistoryFlowsQuery) async -> [Caveat] {
+        let table = await labels?.table(withSharedAddressesDuring: query.interval)
+        let address = table?.mergedAddress(in: keys, of: query.definition)
         return address.map { [.sharedAddress(example: $0)] } ?? []
     }
 }

@@ -8,13 +8,14 @@ internal import QueryScope
 /// The facts that the keys and the selector of a query read.
 package struct FactNeeds: Sendable {
     package internal(set) var labels: Set<String> = []
-    package internal(set) var hostAddresses = false, links = false
+    package internal(set) var hostAddresses = false, sharedAddresses = false, links = false
 
-    var isEmpty: Bool { labels.isEmpty && !hostAddresses && !links }
+    var isEmpty: Bool { labels.isEmpty && !hostAddresses && !sharedAddresses && !links }
 
     mutating func add(_ scan: FlowScan) {
         labels.formUnion(scan.definition.labelNames)
         if scan.definition.usesHostAddresses { hostAddresses = true }
+        if !labels.isEmpty || scan.definition.usesVLANHosts { sharedAddresses = true }
     }
 }
 

@@ -36,6 +36,8 @@ enum Attribute: UInt32 {
     /// `agent/ifIndex`.
     case accessPort = 20
     case primaryAddress = 21
+    /// The hosts that share the address: one `MAC vlanID agent/ifIndex` per line.
+    case sharingHosts = 22
 
     // The subject is `IPAddress.network`.
 
@@ -54,7 +56,7 @@ enum Attribute: UInt32 {
     /// discovery. Unit: nanoseconds.
     var discoveryTime: Int64 { self == .description || self == .lag ? 0 : 60 * minute }
 
-    var isOfHosts: Bool { self == .accessPort || self == .primaryAddress }
+    var isOfHosts: Bool { self == .accessPort || self == .primaryAddress || self == .sharingHosts }
 }
 
 enum Item {

@@ -137,4 +137,18 @@ package struct PastNetwork: Sendable {
     package var primaryAddresses: [IPAddress: Dated<IPAddress?>] {
         facts.primaryAddresses.differences(during: interval) { facts.currentPrimaries[$0] }
     }
+
+    package var sharedAddresses: [IPAddress: [VLANHost]] { facts.sharedAddresses(during: interval) }
+}
+
+extension FactRecorder {
+    /// The hosts that have shared an address at any time of an interval, where they differ from the current ones. A
+    /// sample's MAC address selects among them, so a host has one name for the entire interval: its latest.
+    package func sharedAddresses(during interval: Range<Int64>) -> [IPAddress: [VLANHost]] {
+        sharingHosts.differences(during: interval) { currentSharing[$0] }.compactMapValues { timeline in
+            var listed: Set<MACAddress> = []
+            let hosts = timeline.values.reversed().flatMap { $0 ?? [] }.filter { listed.insert($0.mac).inserted }
+            return hosts.isEmpty ? nil : hosts
+        }
+    }
 }

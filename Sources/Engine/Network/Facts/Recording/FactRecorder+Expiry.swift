@@ -29,6 +29,7 @@ extension FactRecorder {
     /// Whether `FactLog.expiringHosts` would remove anything.
     package func hasHostChanges(before horizon: Int64) -> Bool {
         accessPorts.hasChanges(before: horizon) || primaryAddresses.hasChanges(before: horizon)
+            || sharingHosts.hasChanges(before: horizon)
     }
 
     private mutating func record(oldestTime: Int64, at now: Int64) {

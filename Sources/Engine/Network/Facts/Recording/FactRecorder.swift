@@ -13,6 +13,7 @@ package struct FactRecorder: Sendable {
     package internal(set) var identities: [IPAddress: String]
     private(set) var accessPorts: HostTimelines<LabelTable.AccessPort>
     private(set) var primaryAddresses: HostTimelines<IPAddress>
+    private(set) var sharingHosts: HostTimelines<[VLANHost]>
     /// From the first missed renaming of a device until the leader learned of it from a worker.
     var unobservedTimes: [IPAddress: ClosedRange<Int64>] = [:]
     // These are the inputs as they were last recorded.
@@ -21,12 +22,14 @@ package struct FactRecorder: Sendable {
     private var prefixes: [AddressPrefix: LabelSet]?
     private(set) var currentPorts = AccessPorts()
     private(set) var currentPrimaries = PersistentDictionary<IPAddress, IPAddress>()
+    private(set) var currentSharing = PersistentDictionary<IPAddress, [VLANHost]>()
 
     package init(_ log: FactLog = FactLog()) {
         self.log = log
         identities = log.subjects.compactMapValues { $0[.identity][Item.device].last?.value?.nonEmpty }
         accessPorts = HostTimelines(.accessPort, in: log)
         primaryAddresses = HostTimelines(.primaryAddress, in: log)
+        sharingHosts = HostTimelines(.sharingHosts, in: log)
     }
 
     /// At the limit, new devices and changes of hosts are not recorded.
@@ -41,6 +44,7 @@ package struct FactRecorder: Sendable {
         let horizon = max(horizon, log.time(of: .hostsTruncated))
         accessPorts.expire(before: horizon) { [currentPorts] in currentPorts[$0] }
         primaryAddresses.expire(before: horizon) { [currentPrimaries] in currentPrimaries[$0] }
+        sharingHosts.expire(before: horizon) { [currentSharing] in currentSharing[$0] }
     }
 
     package mutating func append(_ facts: FactLog) {
@@ -111,5 +115,11 @@ package struct FactRecorder: Sendable {
         guard !isFull else { return }
         let old = exchange(&currentPrimaries, with: new)
         append(primaryAddresses.record(new.changedKeys(since: old), from: { old[$0] }, to: { new[$0] }, at: now))
+    }
+
+    package mutating func record(sharedAddresses new: PersistentDictionary<IPAddress, [VLANHost]>, at now: Int64) {
+        guard !isFull else { return }
+        let old = exchange(&currentSharing, with: new)
+        append(sharingHosts.record(new.changedKeys(since: old), from: { old[$0] }, to: { new[$0] }, at: now))
     }
 }

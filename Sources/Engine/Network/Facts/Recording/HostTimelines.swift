@@ -115,3 +115,18 @@ extension LabelTable.AccessPort: HostValue {
 
     var fact: String { "\(agent)/\(ifIndex)" }
 }
+
+extension [VLANHost]: HostValue {
+    init?(fact: String) {
+        self = fact.lines.compactMap { line -> VLANHost? in
+            let fields = line.fields(separatedBy: " ")
+            guard fields.count == 3, let mac = UInt64(fields[0], radix: 16), let vlan = NetworkSegment(fields[1]),
+                let port = LabelTable.AccessPort(fact: fields[2])
+            else { return nil }
+            return VLANHost(mac: MACAddress(mac), vlan: vlan, port: port)
+        }
+        if isEmpty { return nil }
+    }
+
+    var fact: String { String(lines: map { "\($0.mac) \($0.vlan) \($0.port.fact)" }) }
+}

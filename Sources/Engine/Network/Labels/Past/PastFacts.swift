@@ -10,6 +10,8 @@ package struct PastFacts: Sendable {
     package var accessPorts: [IPAddress: Dated<LabelTable.AccessPort?>] = [:]
     /// The table of `hostaddress:`.
     package var primaryAddresses: [IPAddress: Dated<IPAddress?>] = [:]
+    /// The hosts that have shared an address at any time of the query, where they differ from the current ones.
+    package var sharedAddresses: [IPAddress: [VLANHost]] = [:]
     /// The names of the configured links, by agent and ifIndex. The ifIndex 0 has the name of the node.
     package var links: [IPAddress: [UInt32: Dated<String?>]] = [:]
 
@@ -18,12 +20,15 @@ package struct PastFacts: Sendable {
 
     package init() {}
 
-    package var isEmpty: Bool { labels.isEmpty && accessPorts.isEmpty && primaryAddresses.isEmpty && links.isEmpty }
+    package var isEmpty: Bool {
+        labels.isEmpty && accessPorts.isEmpty && primaryAddresses.isEmpty && sharedAddresses.isEmpty && links.isEmpty
+    }
 
-    /// Adds all that `label:` reads.
+    /// Adds all that `label:` and `vlanhost:` read.
     package func hashLabels(into hasher: inout Hasher) {
         hasher.combine(labels)
         hasher.combine(accessPorts)
+        hasher.combine(sharedAddresses)
     }
 
     /// The times at which `label:` or `hostaddress:` can change, in ascending order.
@@ -77,7 +82,11 @@ extension PastFacts {
     /// The dated form of `LabelTable.label(_:ofAddress:)`; nil if the label is not among these facts.
     package func label(_ name: String, ofAddress address: IPAddress, current: LabelTable) -> Dated<String?>? {
         guard let label = labels[name] else { return nil }
-        guard !current.isAmbiguous(name, at: address) else { return label.devices[address]?.device ?? Dated(nil) }
+        if let sharing = sharedAddresses[address] ?? current.sharedAddresses[address],
+            current.isAmbiguous(name, among: sharing)
+        {
+            return label.devices[address]?.device ?? Dated(nil)
+        }
         let ofPort = accessPorts[address]?.flatMap(label.value) ?? label.value(ofPort: current.hosts[address])
         var own = label.devices[address]?.device.inheriting(ofPort) ?? ofPort
         if let vlan = current.hostVLANs[address] { own = own.inheriting(self.label(name, of: vlan, current: current)) }
@@ -97,6 +106,7 @@ extension PastFacts: WireCodable {
         writer.write(accessPorts)
         writer.write(primaryAddresses)
         writer.write(links)
+        writer.write(sharedAddresses.isEmpty ? nil : sharedAddresses, tag: .sharedAddresses)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -104,6 +114,7 @@ extension PastFacts: WireCodable {
         accessPorts = try reader.value()
         primaryAddresses = try reader.value()
         links = try reader.value()
+        sharedAddresses = try reader.value([IPAddress: [VLANHost]].self, tag: .sharedAddresses) ?? [:]
     }
 }
 
