@@ -91,6 +91,12 @@ package struct FabricProblem: Hashable, Sendable {
     /// The other end of the link.
     package var peer: Location?
     package var link: String?
+    /// Further ports or switches that the fault involves, such as those of a loop.
+    package var involved: [Location] = []
+    /// The VLAN, if the fault affects all of it; 0 for untagged frames.
+    package var vlan: Int?
+    /// The packets that it costs from `start` to `end`.
+    package var harm: Harm = Harm()
     /// One sentence that includes the location.
     package internal(set) var summary: String
     package let evidence: [Evidence]
