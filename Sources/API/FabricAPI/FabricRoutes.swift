@@ -102,7 +102,7 @@ package struct FabricRoutes: Sendable {
             .get, "/fabric/problems/json", needs: .read, group: FabricRoutes.group,
             summary: "List the current problems",
             details:
-                "Weir extension. `problems` is ranked by severity. `coverage` shows how many links could be "
+                "Weir extension. `problems` is ranked by severity and `harm`. `coverage` shows how many links could be "
                 + "checked, and `complete` is false while shards or ingest nodes are missing.",
             queryParameters: [
                 Route.Parameter(
@@ -131,7 +131,7 @@ package struct FabricRoutes: Sendable {
                 let ends = [problem.location.agent, problem.peer?.agent].compactMap(\.self)
                 return (agents.isEmpty || ends.contains(where: agents.contains)) && page.matches([problem.summary])
             }
-            let listed = await backdated(Array(page.part(of: problems)))
+            let listed = await backdated(Array(page.part(of: problems.rankedByHarm(at: report.time))))
             return response(
                 .members([
                     "time": .time(report.time), "complete": .bool(report.isComplete),

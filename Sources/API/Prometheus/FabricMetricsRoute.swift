@@ -31,7 +31,7 @@ package enum FabricMetricsRoute {
     private static func text(_ report: FabricReport, listing problems: [FabricProblem]) -> String {
         var text = PrometheusText.family("sflow_fabric_problems", help: "Current problems.", type: "gauge")
         let byKind = Dictionary(grouping: report.problems, by: \.kind)
-        for kind in FabricProblem.Kind.allCases {
+        for kind in FabricProblem.Kind.monitored {
             for severity in FabricProblem.Severity.allCases {
                 let count = byKind[kind, default: []].count { $0.severity == severity }
                 text += "sflow_fabric_problems{kind=\"\(kind.rawValue)\",severity=\"\(severity.rawValue)\"} \(count)\n"

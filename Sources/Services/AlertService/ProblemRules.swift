@@ -14,7 +14,7 @@ extension FabricReport {
     func rules(for destinations: [String: AlertSeverity]) -> [AlertRule] {
         let byKind = Dictionary(grouping: problems + symptoms + formerProblems, by: \.kind)
         let former = Set(formerProblems.map(\.id))
-        return FabricProblem.Kind.allCases.map { kind in
+        return FabricProblem.Kind.monitored.map { kind in
             var rule = AlertRule(.problem, name: kind.rawValue, destinations: destinations)
             rule.conditions = (byKind[kind] ?? []).map { problem in
                 var condition = problem.condition

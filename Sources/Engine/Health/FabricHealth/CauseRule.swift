@@ -39,7 +39,7 @@ package struct CauseRule: Sendable {
 extension CauseRule {
     private typealias Kinds = Set<FabricProblem.Kind>
 
-    private static let all: Kinds = Set(FabricProblem.Kind.allCases)
+    private static let all: Kinds = Set(FabricProblem.Kind.monitored)
     private static let outages: Kinds = [.linkDown, .linkFlapping]
     private static let congestion: Kinds = all.filter(\.isCongestion)
     private static let jobProblems: Kinds = all.filter(\.isOfJob)

@@ -27,6 +27,11 @@ package struct FabricProblem: Hashable, Sendable {
         case samplingStopped = "sampling_stopped"
         case samplingMismatch = "sampling_mismatch"
         case counterMismatch = "counter_mismatch"
+        /// The drops of the traffic that a verdict is about.
+        case drops
+
+        /// The kinds that are checked continuously, and can open incidents.
+        package static let monitored: [Kind] = allCases.filter { $0 != .drops }
 
         /// Whether it tends to come and go. The evidence of recovery from the other kinds takes minutes anyway.
         package var mayRecur: Bool {
@@ -119,6 +124,12 @@ package struct FabricProblem: Hashable, Sendable {
     var episode: FaultEpisode?
     package internal(set) var origin: Origin?
     package var job: JobDetails?
+    /// Why its packets were dropped, if the agent reports that.
+    package internal(set) var reason: String?
+    /// The largest flows at its port while it was worst; nil unless they were read.
+    package var flows: [FlowRate]?
+    /// The repeats that it stands for, in order of time; empty if it has occurred once.
+    package internal(set) var occurrences: [FabricProblem] = []
 
     /// What a later `Check` needs to know about its size, and by which a recurrence is compared with it.
     package var magnitude: Double? {
@@ -188,7 +199,7 @@ package struct FabricProblem: Hashable, Sendable {
             "summary": .string(summary), "location": location.json, "peer": peer?.json,
             "link": link.map(JSONValue.string),
             "evidence": .object(evidence.reduce(into: JSONObject()) { $0.set($1.name, .number($1.value)) }),
-            "origin": origin?.json,
+            "harm": harmJSON, "origin": origin?.json,
             "job": job.map { _ in .string(location.node) },
             "suspects": job.map { .array($0.suspects.map(JSONValue.string)) },
             "checked": job?.json,

@@ -206,6 +206,11 @@ extension FabricSurvey {
         json.set("status", .string(status(port)))
         json.set("kind", .string(graph.kind(of: port).rawValue))
         guard let state = inventory[port], status(port) != "unknown" else { return json }
+        if state.counters.repeatedShare > 0 { json.set("cachedCounters", .bool(true)) }
+        for (direction, rate) in [("in", state.counters.correctedRates.input), ("out", state.counters.correctedRates.output)] {
+            let share: Double = Double(rate / state.counters.speed)
+            if share.isFinite { json.set("\(direction)Utilization", .number((100_000 * share).rounded() / 1_000)) }
+        }
         if state.counters.hasChanged { json.set("since", .time(state.counters.statusSince)) }
         if let speed = JSONValue.known((Double(state.counters.speed) / 1e6).rounded() * 1e6) {
             json.set("speed", speed)

@@ -63,7 +63,7 @@ extension FabricProblem {
     /// Whether the problem affects the output of its port rather than the input; nil if it affects both.
     var affectsOutput: Bool? {
         switch kind {
-        case .silentLoss, .errors, .discards, .saturation: id.hasSuffix(":out")
+        case .silentLoss, .errors, .discards, .drops, .saturation: id.hasSuffix(":out")
         case .hashCollision: true
         default: nil
         }

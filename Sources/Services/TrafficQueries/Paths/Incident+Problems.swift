@@ -19,7 +19,7 @@ extension Incident {
             else { return nil }
             var problem = FabricProblem(
                 kind, severity, at: port, variant: condition.labels["direction"], start: condition.since ?? start,
-                symptom.summary)
+                symptom.summary, evidence: kind == .silentLoss ? ["lossPercent": condition.magnitude ?? .nan] : [:])
             problem.peer = condition.peer.flatMap(location)
             problem.end = symptom.end ?? end
             // An incident stays open without evidence, but a finding does not.

@@ -118,7 +118,7 @@ package struct PathCheck {
         let ends = (direction.from.locations + direction.to.locations).map(\.port.agent)
         let filter = direction.filter
         let path = try await traffic.path(filter: filter, ends: ends, survey)
-        var verdict = PathVerdict(path, source: direction.from.locations, destination: direction.to.locations)
+        var verdict = PathVerdict(path, source: direction.from.locations, destination: direction.to.locations, during: interval)
         if let agent = verdict.deadEnd { verdict.nestedTunnel = try await traffic.nestedTunnel(of: path, at: agent) }
         try await ports.run(on: &verdict, filter: filter)
         verdict.unchecked += unchecked + direction.from.unchecked + direction.to.unchecked
@@ -131,10 +131,11 @@ package struct PathCheck {
 
     package func conclusion(_ forward: PathVerdict, _ reverse: PathVerdict) -> (PathVerdict.Status, String) {
         if traffic.isDisabled { return (forward.status, "The history is disabled, so the path is unknown") }
-        if reverse.findings.first?.severity ?? .info > forward.findings.first?.severity ?? .info {
+        if reverse.isWorse(than: forward) {
             return (.problem, "\(reverse.summary) (return path)")
         }
         return switch (forward.status, reverse.status) {
+        case (.ok, .unknown) where reverse.deadEnd != nil: (.unknown, "\(reverse.summary) (return path)")
         case (.ok, .unknown): (.ok, "\(forward.summary); the return path could not be checked")
         case (.unknown, .ok): (.unknown, "\(forward.summary); no loss or congestion found on the return path")
         default: (forward.status, forward.summary)

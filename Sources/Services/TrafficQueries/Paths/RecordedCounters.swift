@@ -7,8 +7,6 @@ internal import History
 internal import QueryScope
 
 struct RecordedCounters {
-    private typealias Peaks = [PathVerdict.Port: PathVerdict.Peaks]
-
     private struct Poll {
         let period: Range<Int64>
         /// In percent.
@@ -31,25 +29,29 @@ struct RecordedCounters {
     private static let repeatsMin: Int = 3
 
     func check(_ verdict: inout PathVerdict, _ timelines: CounterTimelines, _ survey: FabricSurvey) async throws {
-        var peaks: Peaks = verdict.ports.reduce(into: [:]) { $0[$1] = timelines.peaks(at: $1) }
-        let full = verdict.ports.filter { peaks[$0]?.utilization ?? 0 >= 100 * CounterLimits.saturation.lowerBound }
+        var peaks: [PathVerdict.Port: Double] = [:]
+        let full = verdict.ports.filter { timelines[$0].peak(.utilization) ?? 0 >= 100 * CounterLimits.saturation.lowerBound }
         for port in full.prefix(Self.correctedMax) {
             guard let index = survey.inventory.indexOfAgent[port.agent] else { continue }
             let device: DeviceState = survey.inventory.devices[index]
             let polling: Int64 = device.pollingInterval
             let read = max(0, interval.lowerBound - Self.earlierPolls * polling)..<interval.upperBound + polling
             if let polls = try await polls(of: port, during: read, polling: polling) {
-                if let corrected = correctedUtilization(polls) { peaks[port]?.utilization = corrected }
+                peaks[port] = correctedUtilization(polls)
                 continue
             }
             guard try await isCached(port, of: device) else { continue }
             guard let mean = try await highestMean(of: port, polling: polling) else { continue }
-            peaks[port]?.utilization = mean
+            peaks[port] = mean
             let location = survey.inventory.location(agent: port.agent, ifIndex: port.ifIndex)
             let note: String = "\(location) has cached counters, so only its mean utilization was checked"
             if !verdict.unchecked.contains(note) { verdict.unchecked.append(note) }
         }
-        verdict.checkCounters(during: interval) { peaks[$0] ?? (nil, nil, nil, nil) }
+        verdict.checkCounters { port in
+            var timeline: PortTimeline = timelines[port]
+            if let corrected = peaks[port] { timeline.limitUtilization(to: corrected) }
+            return timeline
+        }
     }
 
     /// The highest utilization in percent; nil if no poll needs a correction.

@@ -39,7 +39,7 @@ package struct RecordedTraffic {
     private var scanned: [(definition: FlowDefinition, result: HistoryFlows)] = []
 
     static let ports = ["null:inputifindex:0", "null:outputifindex:0"]
-    private static let tunnelsPerPortMax = 8
+    private static let tunnelsPerPortMax = 8, largeFlowRows = 40
 
     package init(_ traffic: TrafficService, _ interval: Range<Int64>) async {
         service = traffic
@@ -238,6 +238,7 @@ package struct RecordedTraffic {
                 isIngress: $0.fields[2] == "ingress",
                 ttl: Int($0.fields[3]), bitsPerSecond: 8 * ($0.flow.rate ?? 0), samples: $0.flow.samples)
             samples.tunnelTTL = Int($0.fields[4])
+            samples.isFlooded = $0.fields[1] == "multiple"
             return samples
         }
     }
@@ -245,30 +246,29 @@ package struct RecordedTraffic {
     /// The flows that have at least a twentieth of a member's load; nil without the history.
     package mutating func largeFlows(on member: LoadSharingGroup.Member) async throws -> JSONValue? {
         guard let agent = member.location.agent else { return nil }
-        return try await largeFlows(at: agent, member.ifIndexes, isOutput: true, rateMin: member.rate / 20, count: .max)
+        let flows = try await largeFlows(at: agent, member.ifIndexes, isOutput: true, count: .max)
+        return flows?.filter { $0.bitsPerSecond >= member.rate / 20 }.json
     }
 
-    /// - Parameter rateMin: Unit: bits per second.
-    mutating func largeFlows(
-        at agent: IPAddress, _ ifIndexes: [UInt32], isOutput: Bool, rateMin: Double = 0, count: Int
-    ) async throws
-        -> JSONValue?
-    {
+    /// nil without the history.
+    mutating func largeFlows(at agent: IPAddress, _ ifIndexes: [UInt32], isOutput: Bool, byPackets: Bool = false, count: Int) async throws -> [FlowRate]? {
         let filter = (isOutput ? "outputifindex=" : "inputifindex=") + ifIndexes.map(String.init).joined(separator: ",")
-        let rows = try await rows(
-            tupleKeys, value: "bytes", filter: filter, agents: .listed(addresses: [agent], names: []), count: 40)
-        // A flow that is sampled on ingress and on egress has two rows.
-        var listed: Set<[String]> = []
-        let flows = rows.filter {
-            8 * ($0.flow.rate ?? 0) >= rateMin && listed.insert(FlowTuple($0.fields).fields).inserted
-        }.prefix(
-            count
-        ).map { row in
-            var object = FlowTuple(row.fields).json
-            object.set("bitsPerSecond", .number(8 * (row.flow.rate ?? 0)))
-            return JSONValue.object(object)
+        func rates(of value: String, count: Int) async throws -> [(flow: FlowTuple, rate: Double)] {
+            let rows = try await rows(
+                FlowTuple.keysWithFrames(readsTunnels: readsTunnels), value: value, filter: filter,
+                agents: .listed(addresses: [agent], names: []), count: count)
+            return rows.map { (FlowTuple($0.fields), $0.flow.rate ?? 0) }
         }
-        return isDisabled ? nil : .array(flows)
+        // Flows with many packets may have few bytes.
+        let bytes = try await rates(of: "bytes", count: byPackets ? HistoryFlowsQuery.countMax : Self.largeFlowRows)
+        var flows: [FlowRate] = []
+        for (flow, rate) in byPackets ? try await rates(of: "frames", count: Self.largeFlowRows) : bytes {
+            // A flow that is sampled on ingress and on egress has two rows.
+            guard flows.count < count, !flows.contains(where: { $0.flow.isSameFlow(as: flow) }) else { continue }
+            guard let byteRate = bytes.first(where: { $0.flow == flow })?.rate else { continue }
+            flows.append(FlowRate(flow, bitsPerSecond: 8 * byteRate, packetsPerSecond: byPackets ? rate : nil))
+        }
+        return isDisabled ? nil : flows
     }
 
     /// The tunnel endpoints and VNIs behind which a host is, the busiest first.

@@ -1,4 +1,4 @@
-// Checks the counters of a port for an interval: the latest polls, or recorded ones. Both apply the shards' limits.
+// Checks the counters of a port for an interval: the latest polls, or recorded ones. `CounterEvidence` is their rule.
 
 internal import AgentRecords
 internal import Bytes
@@ -48,38 +48,34 @@ extension FabricReport {
 }
 
 extension FabricSurvey {
-    func checkCounters(of port: PathVerdict.Port, during interval: Range<Int64>, _ peaks: PathVerdict.Peaks)
-        -> [(FabricProblem.Kind, CheckResult)]
-    {
+    /// One failing result for each period of a fault in the recorded counters, or else a single result.
+    func check(_ kind: FabricProblem.Kind, at port: PathVerdict.Port, _ timeline: PortTimeline) -> [CheckResult] {
         let location: NetworkLocation = inventory.location(agent: port.agent, ifIndex: port.ifIndex)
-        let direction: String = port.isOutput ? "output" : "input"
-        let start: Int64 = interval.lowerBound
-        func failing(_ kind: FabricProblem.Kind, _ summary: String, rate: Double = .nan) -> CheckResult {
-            .failing(
-                FabricProblem(
-                    kind, .warning, at: location, variant: port.isOutput ? "out" : "in", start: start, summary,
-                    evidence: ["packetsPerSecond": rate]))
+        let device: Int? = inventory.indexOfAgent[port.agent]
+        guard let highest = timeline.peak(kind.metric) else { return [.unknown] }
+        let hasWrongSpeed: Bool = highest > 100 * CounterLimits.saturation.upperBound
+        if kind == .saturation ? hasWrongSpeed : device.map(inventory.countsCapturedPackets) == true {
+            return [.unknown]
         }
-        func loss(_ kind: FabricProblem.Kind, _ rate: Double?, _ limit: CounterLimits.Loss) -> CheckResult {
-            let countsLoss: Bool = inventory.indexOfAgent[port.agent].map(inventory.countsCapturedPackets) != true
-            guard let rate, countsLoss else { return .unknown }
-            guard limit.isReached(by: rate, of: peaks.packets ?? 0) else { return .healthy(since: start) }
-            let summary: String = "Up to \(rate.brief) \(direction) \(kind.rawValue) per second at \(location)"
-            return failing(kind, summary, rate: rate)
+        let polling: Int64 = device.map { inventory.devices[$0].pollingInterval } ?? 0
+        let periods: [Range<Int64>] = timeline.periods(of: kind, pollingInterval: polling)
+        guard let first = periods.first else { return [.healthy(since: timeline.period(of: 0..<1).lowerBound)] }
+        if kind == .saturation, inventory.endpoint(port.agent, port.ifIndex).map(carriesRDMA) == true {
+            return [.healthy(since: first.lowerBound, reason: "\(location) ran at line rate, which is normal for RDMA")]
         }
-        func saturation() -> CheckResult {
-            let load: Double = (peaks.utilization ?? .infinity) / 100
-            guard load <= CounterLimits.saturation.upperBound else { return .unknown }
-            guard load >= CounterLimits.saturation.lowerBound else { return .healthy(since: start) }
-            if inventory.endpoint(port.agent, port.ifIndex).map(carriesRDMA) == true {
-                return .healthy(since: start, reason: "\(location) ran at line rate, which is normal for RDMA")
-            }
-            return failing(.saturation, "Congestion at \(location): up to \(load.percent) \(direction) utilization")
+        return periods.map { period in
+            let peak: Double = timeline.peak(kind.metric, during: period) ?? highest
+            let all: Double = peak + (timeline.peak(.pkts, during: period) ?? 0)
+            let harm: Harm = timeline.harm(of: kind, during: period)
+            // A burst fills at most two polls, however long the steps are.
+            let isSustained: Bool = (harm.lostPerSecond ?? 0) * Double(period.count) > peak * Double(2 * polling)
+            var problem: FabricProblem = CounterEvidence(
+                kind: kind, isOutput: port.isOutput, value: peak, reference: kind == .saturation ? 100 : all,
+                isPeak: true, isSustained: isSustained
+            ).problem(at: location, start: period.lowerBound)
+            problem.end = period.upperBound
+            problem.harm = harm
+            return .failing(problem)
         }
-        return [
-            (.discards, loss(.discards, peaks.discards, CounterLimits.discards)),
-            (.errors, loss(.errors, peaks.errors, CounterLimits.errors)),
-            (.saturation, saturation()),
-        ]
     }
 }

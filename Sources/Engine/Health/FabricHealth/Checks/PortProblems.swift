@@ -83,7 +83,9 @@ struct PortProblems {
         {
             return .unknown
         }
-        var problem = fault.problem(at: survey.inventory.location(end))
+        let episode: FaultEpisode? = report.memory.episode(of: fault.kind, at: survey.inventory.switchPort(end))
+        var problem = fault.problem(at: survey.inventory.location(end), isSustained: episode?.isSustained == true)
+        problem.episode = episode
         if let (name, peer) = survey.link(at: end) {
             problem.link = name
             problem.peer = peer.map(survey.inventory.location)
@@ -116,13 +118,10 @@ struct PortProblems {
         return inventory[end].flatMap { $0.frames.comeFromOneHost ? $0.frames.pair.remote : nil }
     }
 
-    /// The problem with its final severity. Only a loss that continues is critical.
+    /// The problem with its final severity.
     private func weighed(_ problem: FabricProblem, _ fault: PortFault, at end: Endpoint) -> FabricProblem {
-        var problem = problem
         let port = report.survey.inventory.switchPort(end)
-        problem.episode = report.memory.episode(of: fault.kind, at: port)
         let isBurst = problem.episode?.isSustained != true
-        if isBurst, problem.kind == .errors { problem.severity = .warning }
         if isBurst, problem.kind == .discards { return problem.postponed("they may be a single burst") }
         if fault.kind == .inputDiscards, let sustained = problem.episode?.sustainedSince,
             report.memory.accessLists.isUndecided(port, sustained: sustained, recurred: fault.start, at: report.time)
@@ -192,10 +191,8 @@ extension PortFault.Kind {
 }
 
 extension PortFault {
-    fileprivate func problem(at location: FabricProblem.Location) -> FabricProblem {
+    fileprivate func problem(at location: FabricProblem.Location, isSustained: Bool) -> FabricProblem {
         let isInput = [.inputErrors, .inputDiscards, .inputSaturation, .pauseReceived, .receivePower].contains(kind)
-        let direction = isInput ? "input" : "output"
-        let share = value / reference
         func problem(
             _ kind: FabricProblem.Kind, isCritical: Bool, _ text: String, _ evidence: KeyValuePairs<String, Double>
         )
@@ -207,19 +204,10 @@ extension PortFault {
                 evidence: evidence)
         }
         switch kind {
-        case .inputErrors, .outputErrors, .inputDiscards, .outputDiscards:
-            let isError = kind == .inputErrors || kind == .outputErrors
-            return problem(
-                isError ? .errors : .discards, isCritical: share >= (isError ? 0.001 : 0.01) && value >= 10,
-                """
-                has \(value.brief) \(direction) \(isError ? "errors" : "discards") per second, \(share.percent) of \
-                its packets
-                """,
-                ["packetsPerSecond": value, "percent": 100 * share])
-        case .inputSaturation, .outputSaturation:
-            return problem(
-                .saturation, isCritical: false, "has an \(direction) utilization of \(share.percent)",
-                ["utilization": 100 * share, "bitsPerSecond": value, "speed": reference])
+        case .inputErrors, .outputErrors, .inputDiscards, .outputDiscards, .inputSaturation, .outputSaturation:
+            return CounterEvidence(
+                kind: kind.problemKind, isOutput: !isInput, value: value, reference: reference, isSustained: isSustained
+            ).problem(at: location, start: start)
         case .pauseReceived, .pauseSent:
             return problem(
                 .pfcPause, isCritical: detail.isPauseStorm || reference >= 0.5,

@@ -28,6 +28,7 @@ struct LossEvidence: Sendable {
             .silentLoss, severity, at: port, variant: variant, start: start, summary, evidence: window?.figures ?? [:])
         problem.peer = peer
         problem.link = link
+        problem.harm = Harm(lostPerSecond: window?.lostPerSecond)
         problem.findSubjects()
         return .failing(problem)
     }
@@ -108,6 +109,7 @@ extension LossEvidence {
 
 extension LossWindow {
     var share: Double { lost / sent }
+    var lostPerSecond: Double { lost / (lossyPeriod.isEmpty ? seconds : Double(lossyPeriod.count) / 1e9) }
     var showsLoss: Bool { lost > detectable && isSustained }
 
     /// Whether the opposite direction of a link has a surplus that explains this loss. No cable delivers more than was

@@ -34,6 +34,20 @@ package struct Drop: Sendable {
         isEgress = output != 0 || ["no_buffer_space", "red", "egress_vlan_filter", "tc_egress"].contains(reason)
     }
 
+    static let unknownReason = "unknown"
+    private static let queueCauses = ["no_buffer_space": "queue full", "red": "early drop (WRED)"]
+    private static let otherCauses = [
+        "acl": "denied by an ACL", "ttl_exceeded": "TTL exceeded", "pkt_too_big": "larger than the MTU",
+        unknownReason: "the switch reports no reason; check its filters and VLANs",
+    ]
+
+    static func isOfFullQueue(_ reason: String) -> Bool { queueCauses[reason] != nil }
+
+    /// The reason in words.
+    static func cause(_ reason: String) -> String {
+        queueCauses[reason] ?? otherCauses[reason] ?? String(reason.map { $0 == "_" ? " " : $0 })
+    }
+
     package var lacksOutput: Bool { isEgress && output == 0 }
 
     var port: UInt32? { isEgress ? (output != 0 ? output : nil) : input != 0 ? input : nil }
@@ -122,7 +136,8 @@ extension [Drop] {
         let drops = Dictionary(groups.map { ($0[0].dropPort, $0) }, uniquingKeysWith: +)
         let rates = Dictionary(counters.map { ($0.dropPort, $0) }) { first, _ in first }
         var seen: Set<DropPort> = []
-        let totals = DropsByPort(self, counters: counters, seconds: seconds, inventory).rates
+        let byPort = DropsByPort(self, counters: counters, seconds: seconds, inventory)
+        let totals = byPort.rates
         let counting = counters.map(\.dropPort).filter { totals[$0] ?? 0 > 0 }
         let keys = (counting + groups.map { $0[0].dropPort }).filter { seen.insert($0).inserted }
         func location(of port: DropPort) -> NetworkLocation {
@@ -137,7 +152,7 @@ extension [Drop] {
                 "location": location(of: port).json, "packetsPerSecond": .number(rate),
                 "inputDiscardsPerSecond": .known(rates[port]?.input),
                 "outputDiscardsPerSecond": .known(rates[port]?.output),
-                "reasons": (drops[port] ?? []).reasonsJSON,
+                "reasons": (drops[port] ?? []).map(byPort.calibrated).reasonsJSON,
             ])
         }
         return (.array(rows), matching.count)

@@ -8,6 +8,9 @@ struct DropsByPort {
     /// Unit: packets per second.
     private(set) var rates: [DropPort: Double] = [:]
 
+    /// For input and for output: the factors by which the estimates of a port's drops add up to its rate.
+    private var calibrations: [Bool: [DropPort: Double]] = [:]
+
     /// - Parameter seconds: the time that the drops cover.
     init(_ drops: [Drop], counters: [DiscardRates], seconds: Double, _ inventory: Inventory) {
         let dropsOfAgent = Dictionary(grouping: drops, by: \.agent)
@@ -26,13 +29,20 @@ struct DropsByPort {
                         ports[counter.ifIndex]?.coverage = polled / seconds
                     }
                 }
-                add(ports, of: agent, inventory)
+                add(ports, of: agent, isEgress: isEgress, inventory)
             }
         }
     }
 
+    /// The drop with its part of its port's rate, which is more exact than the samples that name the port.
+    func calibrated(_ drop: Drop) -> Drop {
+        var drop = drop
+        drop.estimate *= calibrations[drop.isEgress]?[drop.dropPort] ?? 1
+        return drop
+    }
+
     /// - Parameter ports: of one direction. The key nil has the drops whose port is unknown.
-    private mutating func add(_ ports: [UInt32?: DropEvidence], of agent: IPAddress, _ inventory: Inventory) {
+    private mutating func add(_ ports: [UInt32?: DropEvidence], of agent: IPAddress, isEgress: Bool, _ inventory: Inventory) {
         var found = ports.mapValues(\.rate)
         // The drops of a group that the counters of its ports do not include.
         func remainder(of group: UInt32?, among members: [UInt32]) -> Double {
@@ -50,7 +60,12 @@ struct DropsByPort {
             found[lag.ifIndex] = remainder(of: lag.ifIndex, among: members)
         }
         found[UInt32?.none] = remainder(of: nil, among: ports.keys.compactMap(\.self).ordered())
-        for (ifIndex, rate) in found { rates[DropPort(agent: agent, ifIndex: ifIndex), default: 0] += rate }
+        for (ifIndex, rate) in found {
+            let port = DropPort(agent: agent, ifIndex: ifIndex)
+            rates[port, default: 0] += rate
+            guard let own = ports[ifIndex], own.counted > 0, own.explains(rate, with: ports[nil]) else { continue }
+            calibrations[isEgress, default: [:]][port] = rate / own.estimate
+        }
     }
 }
 
@@ -65,6 +80,13 @@ private struct DropEvidence {
 
     /// For 95 % confidence.
     private static let standardErrors = 2.0
+
+    /// Whether its drops can be those of the rate. Otherwise some of that has reasons which were not reported.
+    /// - Parameter unlocated: the drops of its switch whose port is unknown.
+    func explains(_ rate: Double, with unlocated: DropEvidence?) -> Bool {
+        let error = Self.standardErrors * (variance + (unlocated?.variance ?? 0)).squareRoot()
+        return estimate > 0 && estimate + (unlocated?.estimate ?? 0) + error >= rate
+    }
 
     /// The counter is exact, but only between its polls. The larger of both values would have an upward bias.
     var rate: Double {

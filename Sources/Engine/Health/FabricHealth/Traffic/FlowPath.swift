@@ -25,6 +25,7 @@ package struct FlowPath: Sendable {
         let bitsPerSecond: Double
         let samples: Int
         var hop: Int?
+        var isFlooded = false
     }
 
     let survey: FabricSurvey
@@ -37,6 +38,8 @@ package struct FlowPath: Sendable {
 
     /// Ends the search in a forwarding loop.
     private static let hopsMax = 32
+    /// Links between switches have similar sampling rates, so the next one would have sampled some of so many packets.
+    private static let linkSamplesMin = 5
 
     package init(_ samples: [PathSamples], drops: [Drop], _ survey: FabricSurvey) {
         (self.survey, self.drops) = (survey, drops)
@@ -49,7 +52,7 @@ package struct FlowPath: Sendable {
             return Branch(
                 ports: ports, bitsPerSecond: counted.reduce(0) { $0 + $1.bitsPerSecond },
                 samples: counted.reduce(0) { $0 + $1.samples },
-                hop: counted.max { $0.samples < $1.samples }?.routers)
+                hop: counted.max { $0.samples < $1.samples }?.routers, isFlooded: all.contains(where: \.isFlooded))
         }
         // Drops can be reported where no packet was sampled.
         var entered = Set(branches.map { Ports(agent: $0.ports.agent, input: $0.ports.input, output: 0) })
@@ -102,6 +105,31 @@ package struct FlowPath: Sendable {
 
     private func link(_ agent: IPAddress, _ ifIndex: UInt32) -> (name: String, peer: Endpoint?)? {
         survey.inventory.endpoint(agent, ifIndex).flatMap(survey.link(at:))
+    }
+
+    /// The rate of the traffic at its busiest switch.
+    var bitsPerSecond: Double {
+        Dictionary(branches.map { ($0.ports.agent, $0.bitsPerSecond) }, uniquingKeysWith: +).values.max() ?? 0
+    }
+
+    /// Whether the samples show that most of the traffic does not reach these switches, which sample all their ports.
+    func stopsShort(of switches: Set<IPAddress>) -> Bool {
+        let earlier: [Branch] = branches.filter { !switches.contains($0.ports.agent) && $0.samples > 0 }
+        let arrived: [Branch] = branches.filter { switches.contains($0.ports.agent) }
+        let arrivedSamples: Int = arrived.reduce(0) { $0 + $1.samples }
+        guard arrivedSamples > 0 else {
+            return earlier.contains { branch in
+                let isFromSwitch: Bool = survey.neighbor(of: branch.ports.agent, branch.ports.input) != nil
+                // A bridge floods what it cannot deliver.
+                return branch.isFlooded || branch.samples >= (isFromSwitch ? Self.linkSamplesMin : LossLimits.samplesMin)
+            }
+        }
+        func error(of samples: Int) -> Double { LossLimits.margin / Double(samples).squareRoot() }
+        let arrivedMax: Double = arrived.reduce(0) { $0 + $1.bitsPerSecond } * (1 + error(of: arrivedSamples))
+        return earlier.contains { branch in
+            let sentMin: Double = branch.bitsPerSecond * (1 - error(of: branch.samples))
+            return !survey.isServer(branch.ports.agent) && arrivedMax < (1 - LossLimits.sampledShare) * sentMin
+        }
     }
 
     /// The ports of each branch, in the order of the hops; 0 for an unknown one.

@@ -18,7 +18,7 @@ package struct Overloads: Sendable {
     fileprivate var traffic: [Port: [String]]?
 
     /// The mean utilization from which the load is a likely reason for a full queue.
-    static let busy: Float = 0.5
+    package static let busy: Float = 0.5
     fileprivate static let portsPerRead = 64
 
     mutating func note(_ found: [Port: [String]], current: [Port]) {

@@ -16,6 +16,8 @@ package struct PathSamples: Sendable {
     let samples: Int
     /// The TTL of the outer header, if `ttl` is that of an encapsulated packet.
     package var tunnelTTL: Int?
+    /// Whether the switch has sent the packets to several ports.
+    package var isFlooded = false
 
     package init(
         agent: IPAddress, input: UInt32, output: UInt32, isIngress: Bool, ttl: Int?, bitsPerSecond: Double, samples: Int

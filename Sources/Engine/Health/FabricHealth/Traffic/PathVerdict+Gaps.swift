@@ -42,7 +42,7 @@ extension PathVerdict {
     /// Adds the outages that the first poll after the interval has shown. The recorded status is down from the poll
     /// before that one, because the link may have failed at any time between them.
     package mutating func add(outagesAfter interval: Range<Int64>, among problems: [FabricProblem]) {
-        let later = problems.filter { CauseRule.ownCable.causes.contains($0.kind) && $0.start >= interval.upperBound }
+        let later = problems.filter { $0.isOutage && $0.start >= interval.upperBound }
         let backdated: [FabricProblem] = later.map { outage in
             var problem: FabricProblem = outage
             problem.start -= pollingInterval(at: outage.location)
@@ -53,7 +53,7 @@ extension PathVerdict {
         add(backdated, during: interval)
     }
 
-    func pollingInterval(at location: NetworkLocation) -> Int64 {
+    package func pollingInterval(at location: NetworkLocation) -> Int64 {
         let device: Int? = location.agent.flatMap { survey.inventory.indexOfAgent[$0] }
         return device.map { survey.inventory.devices[$0].pollingInterval } ?? 0
     }

@@ -18,22 +18,24 @@ extension PathVerdict {
         return receivingEnds.compactMap { RecordedLink(towards: $0, in: survey) }.filter { $0.isClear(of: obstacles) }
     }
 
-    /// Call it after the known problems are added. A loss that has an incident retains that one's figures and times.
+    /// Call it after the known problems are added.
     package mutating func add(measured links: [RecordedLink], during interval: Range<Int64>) {
         var unknown: Set<NetworkLocation> = Set(receivingEnds.map(survey.inventory.location))
         for link in links {
             if link.hasDeficit { silence = silence ?? "\(link.receiver) counted fewer packets than were sent to it" }
             for result in link.results(during: interval) where result != .unknown {
                 unknown.remove(link.receiver)
-                guard let problem = result.problem else { continue }
-                if !findings.contains(where: { $0.describes(problem) }) { add([problem], during: interval) }
+                guard var problem = result.problem else { continue }
+                let period: Range<Int64> = problem.period.clamped(to: interval)
+                (problem.start, problem.end) = (period.lowerBound, period.upperBound)
+                add(measured: problem)
             }
         }
         if let slot = links.first?.slotLength, slot > RecordedLink.slotLengthMin {
             let minutes: Int64 = Int64(LossWindow.lengths[0]) * slot / (60 * second)
             unchecked.append("Silent loss of less than \(minutes) minutes may show only in a shorter interval")
         }
-        let lossy = findings.filter { $0.kind == FabricProblem.Kind.silentLoss.rawValue }.map(\.location)
+        let lossy = findings.filter { $0.kind == .silentLoss }.map(\.location)
         note(Self.unmeasuredLoss, unknown.subtracting(lossy).map(\.description))
         if unknown.isEmpty, lossy.isEmpty { detectableLossShare = links.compactMap(\.detectableShare).max() }
     }

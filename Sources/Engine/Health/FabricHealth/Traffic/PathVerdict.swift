@@ -4,7 +4,6 @@
 package import AgentRecords
 package import Bytes
 package import HostLocation
-package import JSON
 internal import NetworkModel
 
 package struct PathVerdict: Sendable {
@@ -26,19 +25,21 @@ package struct PathVerdict: Sendable {
         package var output: SwitchPort? { isOutput ? SwitchPort(agent, ifIndex) : nil }
     }
 
-    /// The highest polls of the interval; nil if unknown. Units: per second, and percent.
-    package typealias Peaks = (packets: Double?, discards: Double?, errors: Double?, utilization: Double?)
-
     let survey: FabricSurvey
     private var portSet: Set<Port> = []
     /// The switches of each hop, and those whose ports on the path have counters.
     private let switchesOfHops: [[IPAddress]]
-    private var checked: Set<IPAddress> = []
+    var checked: Set<IPAddress> = []
+    var timelines: [Port: PortTimeline] = [:]
+    /// The rate of the traffic; nil for a link, all of whose traffic counts.
+    private(set) var bitsPerSecond: Double?
+    /// Both ends of the links by which the traffic may reach or leave the switch of a host, if no sample shows which.
+    private(set) var approaches: Set<SwitchPort> = []
     private var isPartial = false
     /// Whether the path cannot be followed through a switch, because that does not sample all its ports.
     private var isUntraceable = false
-    private var isOfLink = false
-    /// A switch that should have sampled the traffic, but has not.
+    private var isOfLink: Bool { bitsPerSecond == nil }
+    /// A switch that should have sampled the traffic, but has sampled little or none.
     package private(set) var deadEnd: IPAddress?
     /// A switch on the path whose sampled headers may not show the traffic.
     private var blindSwitch: IPAddress?
@@ -50,22 +51,17 @@ package struct PathVerdict: Sendable {
     var silence: String?
     /// In the order of the hops.
     package private(set) var ports: [Port] = []
-    /// The traffic's own drops come first.
-    package var findings: [Finding] = []
+    /// Each has an `end`. The worst comes first once the verdict is concluded.
+    package var findings: [FabricProblem] = []
     package var unchecked: [String] = []
 
-    private static let findingsMax = 50
     private let isTruncated: Bool
-
-    private static let congestionReasons = ["no_buffer_space": "queue full", "red": "early drop (WRED)"]
-    private static let otherReasons = [
-        "acl": "denied by an ACL", "ttl_exceeded": "TTL exceeded", "pkt_too_big": "larger than the MTU",
-    ]
 
     /// - Parameters source, destination: where other packets of the hosts were received. Their ports are checked even
     ///   if no packet of this traffic was sampled there, as with a small flow or an unplugged cable.
-    package init(_ path: FlowPath, source: [HostAttachment], destination: [HostAttachment]) {
+    package init(_ path: FlowPath, source: [HostAttachment], destination: [HostAttachment], during interval: Range<Int64>) {
         survey = path.survey
+        bitsPerSecond = path.bitsPerSecond
         isTruncated = path.isTruncated
         let steps = path.steps
         let hops = Set(steps.map(\.hop))
@@ -104,10 +100,17 @@ package struct PathVerdict: Sendable {
                 }
             }
         }
+        var hostSwitches: Set<IPAddress> = []
         for (attachments, isOutput) in [(source, false), (destination, true)] {
             let ends = attachments.accessPorts.compactMap { inventory.endpoint($0.agent, $0.ifIndex) }.ordered()
             if isOutput, ends.isEmpty, !steps.isEmpty {
                 unchecked.append("The destination's port is unknown, so the traffic may not arrive there")
+            }
+            let switches = ends.map { inventory.devices[$0.device].agent }
+            hostSwitches.formUnion(switches)
+            let areSampling = ends.allSatisfy { !inventory.devices[$0.device].lacksSampling }
+            if isOutput, !ends.isEmpty, areSampling, !isTruncated, path.stopsShort(of: Set(switches)) {
+                deadEnd = deadEnd ?? switches[0]
             }
             guard
                 !ends.contains(where: {
@@ -117,13 +120,7 @@ package struct PathVerdict: Sendable {
             else { continue }
             for end in ends {
                 add(end, isOutput: isOutput)
-                guard !agents.contains(inventory.devices[end.device].agent) else { continue }
-                unsampled.append(end.device)
-                if isOutput, !inventory.devices[end.device].lacksSampling,
-                    steps.contains(where: { $0.samples >= LossLimits.samplesMin })
-                {
-                    deadEnd = deadEnd ?? inventory.devices[end.device].agent
-                }
+                if !agents.contains(inventory.devices[end.device].agent) { unsampled.append(end.device) }
             }
         }
         isPartial = !unsampled.isEmpty || hops.count < hops.max() ?? 0
@@ -134,6 +131,9 @@ package struct PathVerdict: Sendable {
         let blind = (unsampled + lastSwitches).filter { inventory.devices[$0].facts?.headerDefect != nil }
         blindSwitch = blind.first.map { inventory.devices[$0].agent }
         let untraced = switchesWithOneDirection.subtracting(agents)
+        for port in untraced.intersection(hostSwitches).flatMap(survey.linkedPorts) {
+            approaches.formUnion([port, survey.link(at: port)?.peer].compactMap(\.self).flatMap(survey.members))
+        }
         isUntraceable = ports.contains { port in
             guard untraced.contains(port.agent), let end = inventory.endpoint(port.agent, port.ifIndex) else {
                 return false
@@ -160,7 +160,7 @@ package struct PathVerdict: Sendable {
         let distinct = path.drops.filter { $0.port != nil || !located.contains("\($0.agent) \($0.reason)") }
         // The largest come first.
         let groups = distinct.groups { "\($0.agent) \($0.port ?? 0) \($0.reason)" }
-        for drops in groups.prefix(PathVerdict.findingsMax) { add(drops) }
+        for drops in groups.prefix(PathVerdict.findingsMax) { add(drops, during: interval) }
         if groups.count > PathVerdict.findingsMax {
             unchecked.append(
                 "Only the largest \(PathVerdict.findingsMax) of \(groups.count) causes of drops were checked")
@@ -172,7 +172,6 @@ package struct PathVerdict: Sendable {
         self.survey = survey
         switchesOfHops = []
         isTruncated = false
-        isOfLink = true
         if link.name != nil, link.ends.count == 1 { unchecked.append("No agent reports the other end of this link") }
         for port in link.ends.flatMap(\.ports) {
             guard let agent = port.location.agent, let ifIndex = port.location.ifIndex else { continue }
@@ -205,128 +204,6 @@ package struct PathVerdict: Sendable {
         return listed.joined(separator: ", ") + rest
     }
 
-    private func congestion(at port: Port) -> (port: Port, ifIndexes: [UInt32]) {
-        let lag = survey.inventory.endpoint(port.agent, port.ifIndex).flatMap {
-            survey.inventory[$0]?.aggregation?.ifIndex
-        }
-        return (port, [port.ifIndex] + (lag.map { [$0] } ?? []))
-    }
-
-    static func cause(_ reason: String) -> String {
-        congestionReasons[reason] ?? otherReasons[reason] ?? String(reason.map { $0 == "_" ? " " : $0 })
-    }
-
-    private mutating func add(_ drops: [Drop]) {
-        let drop = drops[0]
-        let location = survey.inventory.location(agent: drop.agent, ifIndex: drop.port)
-        let cause = PathVerdict.cause(drop.reason)
-        guard drop.reason != "ttl_exceeded" || drops.estimate >= 1 else {
-            return unchecked.append("A few packets exceeded their TTL at \(location), as those of a traceroute do")
-        }
-        // Less than this may be TCP probing for bandwidth.
-        var finding = Finding(
-            kind: "drops", severity: drops.estimate >= 1 ? .critical : .warning, location: location,
-            summary: "Drops at \(location): \(cause)",
-            reason: drop.reason, packetsPerSecond: drops.estimate)
-        if PathVerdict.congestionReasons[drop.reason] != nil, let ifIndex = drop.port {
-            finding.congested = congestion(at: Port(agent: drop.agent, ifIndex: ifIndex, isOutput: drop.isEgress))
-        }
-        findings.append(finding)
-    }
-
-    /// Checks the recorded counters, so that the result does not depend on an incident.
-    package mutating func checkCounters(during interval: Range<Int64>, _ peaks: (Port) -> Peaks) {
-        var missing: [String] = []
-        for port in ports {
-            let location = survey.inventory.location(agent: port.agent, ifIndex: port.ifIndex)
-            for (kind, result) in survey.checkCounters(of: port, during: interval, peaks(port)) {
-                if kind == .discards, result != .unknown { checked.insert(port.agent) }
-                switch result {
-                case .failing(let problem):
-                    var found: Finding = finding(problem)
-                    found.packetsPerSecond = problem.evidence.first?.value
-                    findings.append(found)
-                case .healthy(_, let reason?): unchecked.append(reason)
-                case .healthy: break
-                case .unknown: missing.append(location.description)
-                }
-            }
-        }
-        note("Discards, errors or utilization are not known for", missing)
-    }
-
-    private func finding(_ problem: FabricProblem) -> Finding {
-        var finding = Finding(
-            kind: problem.kind.rawValue, severity: problem.severity, location: problem.location,
-            summary: problem.summary, affectsOutput: problem.affectsOutput)
-        guard let agent = problem.location.agent, let ifIndex = problem.location.ifIndex else { return finding }
-        guard problem.kind.isCongestion, let isOutput = problem.affectsOutput else { return finding }
-        // Input discards are rarely a full queue.
-        guard isOutput || problem.kind == .saturation else { return finding }
-        finding.congested = congestion(at: Port(agent: agent, ifIndex: ifIndex, isOutput: isOutput))
-        return finding
-    }
-
-    package mutating func add(_ bursts: [PortBurst], at port: Port) {
-        for burst in bursts {
-            guard let problem = survey.check(burst, at: SwitchPort(port.agent, port.ifIndex)).problem else { continue }
-            let undated = findings.firstIndex {
-                $0.congested?.port == port && $0.kind == problem.kind.rawValue && $0.period == nil
-            }
-            if let undated {
-                findings[undated].period = burst.period
-                continue
-            }
-            var found: Finding = finding(problem)
-            found.period = burst.period
-            found.isBurst = true
-            findings.append(found)
-        }
-    }
-
-    /// A burst adds nothing to the drops that it has caused, unless it is a collision.
-    package mutating func removeExplainedBursts() {
-        let others = findings.filter { !$0.isBurst }
-        findings.removeAll { burst in
-            guard burst.isBurst, burst.kind == "saturation", let period = burst.period else { return false }
-            return others.contains {
-                $0.congested?.port == burst.congested?.port && $0.period?.overlaps(period) == true
-            }
-        }
-    }
-
-    /// Adds those of the current and past problems that affect the path.
-    package mutating func add(_ problems: [FabricProblem], during interval: Range<Int64>) {
-        let inputs: Set<SwitchPort> = Set(ports.filter { !$0.isOutput }.map { SwitchPort($0.agent, $0.ifIndex) })
-        let known: Findings = Findings(problems.filter { $0.severity > .info }, during: interval, survey)
-        for problem in known.affecting(inputs: inputs, outputs: Set(ports.compactMap(\.output))) {
-            if problem.kind == .switchSilent { silence = "\(problem.summary), so the path cannot be checked" }
-            guard CauseRule.trafficPath.causes.contains(problem.kind) else { continue }
-            let index: Int = findings.firstIndex { $0.describes(problem) } ?? findings.count
-            if index == findings.count { findings.append(finding(problem)) }
-            findings[index].merge(problem, during: interval)
-        }
-    }
-
-    /// Call it after the last check. A stray drop is less likely to be the cause than a faulty port.
-    package mutating func rank() {
-        assert(ports.count == portSet.count, "BUG: a port was checked twice")
-        // The traffic's own drops are a part of their queue's discards, and say more.
-        let criticalQueues: Set<Port> = Set(findings.filter { $0.severity == .critical }.compactMap(\.congested?.port))
-        for (index, finding) in findings.enumerated() where finding.kind == "drops" {
-            if let port = finding.congested?.port, criticalQueues.contains(port) {
-                findings[index].severity = .critical
-            }
-        }
-        let outages: [Finding] = Array(findings.filter(\.isOutage).prefix(PathVerdict.findingsMax))
-        let ranks = findings.map { $0.rank(beside: outages, pollingInterval: pollingInterval(at: $0.location)) }
-        if findings.count > PathVerdict.findingsMax {
-            unchecked.append("Only the first \(PathVerdict.findingsMax) of \(findings.count) findings are listed")
-        }
-        let order: [Int] = findings.indices.ordered { ranks[$0] == ranks[$1] ? $0 < $1 : ranks[$0] < ranks[$1] }
-        findings = order.prefix(PathVerdict.findingsMax).map { findings[$0] }
-    }
-
     private var checkedHopCount: Int { switchesOfHops.count { $0.allSatisfy(checked.contains) } }
 
     package var status: Status {
@@ -354,7 +231,8 @@ package struct PathVerdict: Sendable {
             return "The sampled headers of \(blind) are too short or unreadable, so the path cannot be followed"
         }
         if let deadEnd = deadEnd.map(name) {
-            return "The traffic is not seen at \(deadEnd): it is lost on the way, or that switch does not sample it"
+            let part = switchesOfHops.joined().map(name).contains(deadEnd) ? "Most of the traffic" : "The traffic"
+            return "\(part) is not seen at \(deadEnd): it is lost on the way, or that switch does not sample it"
         }
         if checkedHopCount == 0 { return "No drops were reported on \(hops), but there are no port counters to check" }
         let share = checkedHopCount < count ? "\(checkedHopCount) of " : ""
@@ -364,8 +242,6 @@ package struct PathVerdict: Sendable {
 
     /// Whether any switch has sampled the traffic.
     package var hasHops: Bool { !switchesOfHops.isEmpty }
-
-    package var findingsJSON: JSONValue { .array(findings.map(\.json)) }
 }
 
 extension DeviceState {

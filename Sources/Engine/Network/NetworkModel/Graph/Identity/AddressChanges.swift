@@ -109,7 +109,7 @@ extension StoredInventory {
             }
         }
         if !moves.isEmpty { moveLinks { SwitchPort(moves[$0.agent] ?? $0.agent, $0.ifIndex) } }
-        retireReplaced(overdue, by: newcomers.filter { takeovers[$0.agent] == nil }, at: now)
+        retireReplaced(overdue, by: newcomers.filter { takeovers[$0.agent] == nil }, among: devices, at: now)
     }
 
     func start(of device: DeviceState) -> Int64 {
@@ -203,9 +203,11 @@ extension StoredInventory {
         insert(record, at: device.agent)
     }
 
-    /// A silent switch whose name has passed to a new agent was replaced, unless that one is cabled elsewhere. The name
-    /// alone does not make them one device, so nothing is inherited.
-    private mutating func retireReplaced(_ overdue: [IPAddress: Switch], by newcomers: [DeviceState], at now: Int64) {
+    /// A silent switch was replaced if a new agent has both its name and its cables. Sites often reuse names. The two are
+    /// still different devices, so nothing is inherited.
+    private mutating func retireReplaced(
+        _ overdue: [IPAddress: Switch], by newcomers: [DeviceState], among devices: [DeviceState], at now: Int64
+    ) {
         let switchCount = switches.count
         let heirs = Dictionary(grouping: newcomers.filter { !$0.isHost || $0.node != nil }, by: \.hostName)
         let namesakes = Dictionary(switches.values.compactMap(\.hostName).map { ($0, 1) }, uniquingKeysWith: +)
@@ -213,10 +215,26 @@ extension StoredInventory {
             guard let name = StoredInventory.distinctive(record.hostName), namesakes[name] ?? 0 <= 2 else { continue }
             guard let heir = heirs[name]?.first(where: { start(of: $0) > record.lastSeen }) else { continue }
             // Until its second poll, it may yet turn out to be the same device.
-            guard heir.pollingInterval > 0, record.fingerprint.hasNeighbors(of: heir) != false else { continue }
+            guard heir.pollingInterval > 0 else { continue }
+            let hasCables: Bool? = record.fingerprint.hasNeighbors(of: heir)
+            guard hasCables ?? hasLinkReturned(of: agent, after: record.lastSeen, among: devices) else { continue }
             retire(agent, because: StoredInventory.newAddressReason, at: now)
         }
         if switches.count < switchCount { removeLinksToRetiredSwitches() }
+    }
+
+    /// Whether the far end of one of a switch's links has come up since a time.
+    private func hasLinkReturned(of agent: IPAddress, after time: Int64, among devices: [DeviceState]) -> Bool {
+        let ownEnds = switches[agent]?.links.values.map { SwitchPort($0.peer, $0.peerIfIndex) } ?? []
+        let farEnds = Dictionary(grouping: ownEnds, by: \.agent)
+        return devices.contains { device in
+            let stored = switches[device.agent]?.links.compactMap { $1.peer == agent ? $0 : nil } ?? []
+            let ifIndexes: [UInt32] = stored + farEnds[device.agent, default: []].map(\.ifIndex)
+            return ifIndexes.compactMap(device.index(ofPort:)).contains { index in
+                let poll: PortPoll = device.ports[index].counters
+                return poll.status == .up && poll.hasChanged && poll.statusSince > time
+            }
+        }
     }
 
     private mutating func noteReusedAddresses(_ devices: [DeviceState]) {
