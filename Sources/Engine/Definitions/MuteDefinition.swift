@@ -29,11 +29,13 @@ package struct MuteDefinition: DefinitionValue {
         "threshold",
         "hash_collision", "rail_mismatch", "job_stalled", "job_slowed", "workload_source_down",
         "history_storage_failing", "netbox_failing",
+        "bridging_loop", "broadcast_storm", "routing_loop", "black_hole",
     ]
     /// For kinds that are newer than mutes: the first version of the node protocol whose coordinators accept them.
     private static let protocolVersions = [
         "workload_source_down": 6, "subagent_silent": 6, "sampling_stopped": 6, "counter_mismatch": 6,
         "history_storage_failing": 6, "netbox_failing": 6,
+        "bridging_loop": 8, "broadcast_storm": 8, "routing_loop": 8, "black_hole": 8,
     ]
 
     private static let listNames = ["switches", "ports", "kinds"]

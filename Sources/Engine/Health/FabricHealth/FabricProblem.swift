@@ -10,8 +10,12 @@ package struct FabricProblem: Hashable, Sendable {
         case collectorDown = "collector_down"
         case switchSilent = "switch_silent"
         case subAgentSilent = "subagent_silent"
+        case bridgingLoop = "bridging_loop"
+        case broadcastStorm = "broadcast_storm"
+        case routingLoop = "routing_loop"
         case linkDown = "link_down"
         case linkFlapping = "link_flapping"
+        case blackHole = "black_hole"
         case silentLoss = "silent_loss"
         case opticalPower = "optical_power"
         case errors, discards
