@@ -57,6 +57,21 @@ import Testing
         #expect(report.liveness.inventory.currentAddresses.isEmpty)
     }
 
+    /// Neither agent has sampled frames that would show its neighbors.
+    @Test(arguments: [false, true]) func aNamesakeReplacesASwitchOnlyWithItsCables(isPluggedIn: Bool) {
+        var network = Network()
+        for time in stride(from: 0.0, through: 400, by: 20) {
+            network.describe(time, "s", name: "s")
+            network.poll(time, "s", 5, .init(status: time <= 100 || isPluggedIn && time >= 300 ? .up : .down))
+            guard time <= 100 || time >= 300 else { continue }
+            let agent = time <= 100 ? "old" : "new"
+            network.describe(time, agent, name: "leaf")
+            for port: UInt32 in 1...2 { network.poll(time, agent, port) }
+        }
+        network.receive("old", 2, lldpFrame("s", "swp5"))
+        #expect(network.report().problems.map(\.kind) == (isPluggedIn ? [] : [.switchSilent]))
+    }
+
     /// Their names have changed by 110 s, but their MAC addresses are sampled only later.
     @Test(arguments: [nil, 110, 130] as [Int64?]) func aSwapIsRecognizedAcrossARestart(restart: Int64?) throws {
         var network = Network()

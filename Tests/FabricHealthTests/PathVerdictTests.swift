@@ -7,10 +7,28 @@ import Testing
 
 @testable import FabricHealth
 
+extension PortTimeline {
+    /// An hour of 8 Gb/s, in polls of 10 seconds.
+    /// - Parameter polls: those that have the given values. The others are healthy.
+    init(discards: Double = 0, errors: Double = 0, utilization: Double = 10, at polls: [Int] = Array(0..<360)) {
+        self.init(during: 0..<hour, step: 10 * second)
+        func series(_ value: Double, else healthy: Double) -> [Double?] {
+            var values: [Double?] = Array(repeating: healthy, count: 360)
+            for poll in polls { values[poll] = value }
+            return values
+        }
+        means = [
+            .pkts: series(1e6, else: 1e6), .octets: series(1e9, else: 1e9), .discards: series(discards, else: 0),
+            .errors: series(errors, else: 0), .utilization: series(utilization, else: 10),
+        ]
+        maxima = means
+    }
+}
+
 @Suite struct PathVerdictTests {
     private let survey: FabricSurvey
     private let a: IPAddress, b: IPAddress
-    private let healthy: PathVerdict.Peaks = (packets: 1e6, discards: 0, errors: 0, utilization: 10)
+    private let healthy = PortTimeline()
 
     init() throws {
         var network = Network()
@@ -21,18 +39,33 @@ import Testing
         b = try #require(network.agents["b"])
     }
 
-    private func unchecked(sampledAt agents: [IPAddress], samples: Int = 100) -> PathVerdict {
-        let hops = agents.enumerated().map { hop, agent in
-            PathSamples(
-                agent: agent, input: 1, output: 2, isIngress: true, ttl: 64 - hop, bitsPerSecond: 1e9, samples: samples)
-        }
-        return PathVerdict(FlowPath(hops, drops: [], survey), source: [], destination: [])
+    private func samples(at agent: IPAddress, count: Int = 100, bitsPerSecond: Double = 1e9) -> PathSamples {
+        PathSamples(
+            agent: agent, input: 1, output: 2, isIngress: true, ttl: agent == a ? 64 : 63, bitsPerSecond: bitsPerSecond,
+            samples: count)
     }
 
-    private func verdict(atLastPort peaks: PathVerdict.Peaks) -> PathVerdict {
+    private func unchecked(sampledAt agents: [IPAddress], samples count: Int = 100) -> PathVerdict {
+        let path = FlowPath(agents.map { samples(at: $0, count: count) }, drops: [], survey)
+        return PathVerdict(path, source: [], destination: [], during: 0..<hour)
+    }
+
+    private func verdict(atLastPort counters: PortTimeline) -> PathVerdict {
         var verdict = unchecked(sampledAt: [a, b])
-        verdict.checkCounters(during: 100..<200) { $0.agent == b && $0.isOutput ? peaks : healthy }
+        verdict.checkCounters { $0.agent == b && $0.isOutput ? counters : healthy }
         return verdict
+    }
+
+    private func drops(_ reason: String, perSecond: Double, at agent: IPAddress, output: UInt32 = 0) -> [Drop] {
+        var drop = Drop(agent: agent, input: 1, output: output, reason: reason, flow: .unknown)
+        drop.estimate = perSecond
+        return [drop]
+    }
+
+    private func concluded(_ verdict: PathVerdict) -> [FabricProblem] {
+        var verdict = verdict
+        verdict.conclude()
+        return verdict.findings
     }
 
     @Test func onlyCheckedPathsAreHealthy() {
@@ -42,18 +75,18 @@ import Testing
     }
 
     @Test func countersHaveTheLimitsOfIncidents() {
-        func kinds(discards: Double = 0, errors: Double = 0, utilization: Double = 10) -> [String] {
-            verdict(atLastPort: (1e6, discards, errors, utilization)).findings.map(\.kind)
+        func kinds(discards: Double = 0, errors: Double = 0, utilization: Double = 10) -> [FabricProblem.Kind] {
+            verdict(atLastPort: PortTimeline(discards: discards, errors: errors, utilization: utilization)).findings.map(\.kind)
         }
         #expect(kinds(discards: 99, errors: 0.9, utilization: 89).isEmpty)
-        #expect(kinds(discards: 101, errors: 1.1, utilization: 91) == ["discards", "errors", "saturation"])
+        #expect(kinds(discards: 101, errors: 1.1, utilization: 91) == [.discards, .errors, .saturation])
         #expect(kinds(utilization: 400).isEmpty, "the speed is wrong")
     }
 
     @Test(arguments: [(19, PathVerdict.Status.ok), (20, .unknown)])
     func onlyASmallFlowMaySkipAHop(samples: Int, status: PathVerdict.Status) {
         var verdict = unchecked(sampledAt: [a], samples: samples)
-        verdict.checkCounters(during: 100..<200) { _ in healthy }
+        verdict.checkCounters { _ in healthy }
         #expect(verdict.status == status)
         #expect(verdict.unchecked.contains("No packet of this traffic was sampled at b"))
     }
@@ -65,7 +98,7 @@ import Testing
     }
 
     @Test func faultsCountOnlyInTheirTime() {
-        func periods(during interval: Range<Int64>) -> [Range<Int64>?] {
+        func periods(during interval: Range<Int64>) -> [Range<Int64>] {
             var past = fault(.linkDown, at: 2)
             past.end = 170
             var verdict = verdict(atLastPort: healthy)
@@ -80,17 +113,68 @@ import Testing
 
     @Test func anOutagePrecedesItsEffects() {
         var verdict = unchecked(sampledAt: [a, b])
-        let elsewhere = survey.inventory.location(agent: b, ifIndex: 1)
-        verdict.findings = [
-            PathVerdict.Finding(kind: "drops", severity: .critical, location: elsewhere, summary: "", reason: "unknown")
-        ]
-        verdict.checkCounters(during: 100..<200) { $0.agent == a && $0.isOutput ? (1e6, 1e5, 0, 10) : healthy }
-        var flapping = fault(.linkFlapping, at: 2)
+        verdict.checkCounters { $0.agent == a && $0.isOutput ? PortTimeline(discards: 1e5, at: [1]) : healthy }
+        verdict.add(drops("unknown", perSecond: 1e3, at: b), during: 0..<hour)
+        var flapping = past(.linkFlapping, seconds: 10..<11)
         flapping.severity = .warning
-        verdict.add([fault(.discards, at: 2, isOutput: true), flapping], during: 100..<200)
-        verdict.rank()
-        #expect(verdict.findings.map(\.kind) == ["link_flapping", "drops", "discards"])
-        #expect(verdict.findings.last?.severity == .critical, "as its incident is")
+        verdict.add([past(.discards, seconds: 20..<60), flapping], during: 0..<hour)
+        let findings = concluded(verdict)
+        #expect(findings.map(\.kind) == [.linkFlapping, .drops, .discards])
+        #expect(findings.last?.severity == .critical, "as its incident is")
+        #expect(findings.last?.period == 10 * second..<20 * second, "as its polls show")
+    }
+
+    @Test func repeatsAreOneFindingWithTheirTimesAndHarm() throws {
+        let findings = concluded(verdict(atLastPort: PortTimeline(errors: 50, at: [3, 4, 6, 100])))
+        let finding = try #require(findings.first)
+        #expect(findings.count == 1)
+        #expect(finding.period == 30 * second..<1_010 * second)
+        #expect(finding.occurrences.map(\.seconds) == [40, 10])
+        #expect(finding.cost(in: finding.seconds).rounded() == 2_000)
+    }
+
+    @Test(arguments: [([5], FabricProblem.Severity.warning), ([5, 6, 7], .critical)])
+    func onlyALossThatContinuesIsCritical(polls: [Int], severity: FabricProblem.Severity) {
+        #expect(verdict(atLastPort: PortTimeline(errors: 2_000, at: polls)).findings.map(\.severity) == [severity])
+    }
+
+    /// The traffic has an eighth of the link.
+    @Test(arguments: [(4.0, FabricProblem.Kind.silentLoss), (4_000, .drops)])
+    func theFaultThatCostsTheTrafficMostIsFirst(dropRate: Double, first: FabricProblem.Kind) {
+        var verdict = verdict(atLastPort: healthy)
+        verdict.add(drops("no_buffer_space", perSecond: dropRate, at: b, output: 2), during: 0..<hour)
+        var loss = past(.silentLoss, seconds: 100..<220)
+        loss.harm = Harm(lostPerSecond: 370_000)
+        verdict.add([loss], during: 0..<hour)
+        #expect(concluded(verdict).first?.kind == first)
+    }
+
+    @Test func aStormPrecedesTheDiscardsThatItCauses() {
+        var verdict = verdict(atLastPort: PortTimeline(discards: 1e5, at: [11, 12]))
+        var loop = FabricProblem(
+            .bridgingLoop, .critical, at: survey.inventory.location(agent: a, ifIndex: 4), start: 100 * second, "A loop")
+        loop.harm = Harm(endangeredPerSecond: 10)
+        verdict.add([loop], during: 0..<hour)
+        #expect(concluded(verdict).map(\.kind) == [.discards], "its port is not on the path")
+        loop.restoreInvolved(from: ["flooding \(a) 4"], in: survey)
+        verdict.add([loop], during: 0..<hour)
+        #expect(concluded(verdict).map(\.kind) == [.bridgingLoop, .discards])
+    }
+
+    @Test(arguments: [(3, false, 0, false), (3, true, 0, true), (20, false, 0, true), (200, false, 7, true), (200, false, 150, false), (8, false, 1, false)])
+    func trafficStopsShort(sent: Int, isFlooded: Bool, arrived: Int, stopsShort: Bool) {
+        var first = samples(at: a, count: sent, bitsPerSecond: Double(sent))
+        first.isFlooded = isFlooded
+        let last = arrived > 0 ? [samples(at: b, count: arrived, bitsPerSecond: Double(arrived))] : []
+        #expect(FlowPath([first] + last, drops: [], survey).stopsShort(of: [b]) == stopsShort)
+    }
+
+    @Test func problemsOfEqualSeverityAreRankedByHarm() {
+        var (brief, lasting) = (past(.errors, seconds: 90..<100), past(.discards, seconds: 0..<100))
+        brief.harm = Harm(lostPerSecond: 50)
+        lasting.harm = Harm(lostPerSecond: 10)
+        let ranked = [brief, lasting, fault(.linkDown, at: 2)].rankedByHarm(at: 100 * second)
+        #expect(ranked.map(\.kind) == [.linkDown, .discards, .errors])
     }
 
     private func past(_ kind: FabricProblem.Kind, seconds: Range<Int64>) -> FabricProblem {
@@ -104,18 +188,19 @@ import Testing
         var verdict = verdict(atLastPort: healthy)
         let outages: [Range<Int64>] = [10..<20, 500..<520, 505..<530]
         verdict.add(outages.map { past(.linkDown, seconds: $0) }, during: 0..<hour)
-        let seconds: [Int] = verdict.findings.compactMap(\.period).map { $0.count / Int(second) }
+        let seconds: [Int] = verdict.findings.map(\.period).map { $0.count / Int(second) }
         #expect(seconds == [10, 30])
     }
 
-    @Test(arguments: [(Int64(15), "link_down"), (900, "errors")])
-    func anOutageExplainsOnlyTheFindingsOfItsTime(start: Int64, first: String) {
+    @Test(arguments: [(Int64(15), FabricProblem.Kind.linkDown), (900, .errors)])
+    func anOutageExplainsOnlyTheFindingsOfItsTime(start: Int64, first: FabricProblem.Kind) {
         var verdict = verdict(atLastPort: healthy)
         var outage = past(.linkDown, seconds: 10..<20)
         outage.severity = .warning
-        verdict.add([outage, past(.errors, seconds: start..<start + 10)], during: 0..<hour)
-        verdict.rank()
-        #expect(verdict.findings.first?.kind == first)
+        var errors = past(.errors, seconds: start..<start + 100)
+        errors.harm = Harm(lostPerSecond: 5e5)
+        verdict.add([outage, errors], during: 0..<hour)
+        #expect(concluded(verdict).first?.kind == first)
     }
 
     @Test func anOutageOfWeirIsNotHealthy() {
@@ -145,14 +230,13 @@ import Testing
 
     @Test func dropsHaveTheSeverityOfTheirQueue() {
         var verdict = verdict(atLastPort: healthy)
-        let discards = fault(.discards, at: 2, isOutput: true)
-        verdict.add([discards], during: 100..<200)
-        var drops = PathVerdict.Finding(kind: "drops", severity: .warning, location: discards.location, summary: "")
-        drops.congested = verdict.findings.first?.congested
-        verdict.findings.append(drops)
-        verdict.rank()
-        #expect(verdict.findings.map(\.kind) == ["drops", "discards"])
-        #expect(verdict.findings.map(\.severity) == [.critical, .critical])
+        var discards = past(.discards, seconds: 100..<200)
+        discards.harm = Harm(lostPerSecond: 1e5)
+        verdict.add([discards], during: 0..<hour)
+        verdict.add(drops("no_buffer_space", perSecond: 0.1, at: a, output: 2), during: 0..<hour)
+        let findings = concluded(verdict)
+        #expect(findings.map(\.kind) == [.drops, .discards])
+        #expect(findings.map(\.severity) == [.critical, .critical])
     }
 
     /// Two of 30 slots lose packets. The times of the polls explain the traffic of 15 seconds.

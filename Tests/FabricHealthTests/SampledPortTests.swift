@@ -109,8 +109,8 @@ import Testing
         let first = PathSamples(
             agent: try #require(network.agents["a"]), input: 1, output: 2, isIngress: true, ttl: 64,
             bitsPerSecond: 1e9, samples: 3)
-        var verdict = PathVerdict(FlowPath([first], drops: [], survey), source: [], destination: [])
-        verdict.checkCounters(during: 100..<200) { _ in (packets: 1e6, discards: 0, errors: 0, utilization: 10) }
+        var verdict = PathVerdict(FlowPath([first], drops: [], survey), source: [], destination: [], during: 0..<hour)
+        verdict.checkCounters { _ in PortTimeline() }
         #expect(verdict.status == .unknown)
         #expect(verdict.summary.hasPrefix("The sampled headers of b are too short"))
     }

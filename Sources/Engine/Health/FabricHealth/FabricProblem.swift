@@ -40,7 +40,10 @@ package struct FabricProblem: Hashable, Sendable {
         /// Whether it tends to come and go. The evidence of recovery from the other kinds takes minutes anyway.
         package var mayRecur: Bool {
             [.switchSilent, .linkDown, .opticalPower, .errors, .discards, .pfcPause, .saturation].contains(self)
+                || isOfForwarding
         }
+        /// Every link stays up during such a fault. The `magnitude` of a black hole is its VLAN.
+        package var isOfForwarding: Bool { [.bridgingLoop, .broadcastStorm, .routingLoop, .blackHole].contains(self) }
         package var isCongestion: Bool {
             [.discards, .pfcPause, .saturation, .ecmpImbalance, .lagImbalance, .hashCollision].contains(self)
         }
@@ -138,6 +141,7 @@ package struct FabricProblem: Hashable, Sendable {
     /// What a later `Check` needs to know about its size, and by which a recurrence is compared with it.
     package var magnitude: Double? {
         if kind == .errors || kind == .discards { return episode?.share }
+        if kind == .blackHole { return evidence.first { $0.name == "vlan" }?.value }
         if kind == .pfcPause { return evidence.first { $0.name == "framesPerSecond" }?.value }
         return evidence.first {
             ["lossPercent", "utilization", "baselineSeconds", "expectedWorkers", "subAgent"].contains($0.name)
@@ -222,6 +226,13 @@ enum Subject {
     static func status(_ port: FabricProblem.Location) -> String { text("status", port) }
     static func signal(_ port: FabricProblem.Location) -> String { text("signal", port) }
     static func congestion(_ port: FabricProblem.Location) -> String { text("congestion", port) }
+
+    /// nil unless the subject is an aspect of a port.
+    static func port(_ subject: String) -> SwitchPort? {
+        let words: [String] = subject.split(separator: " ").map(String.init)
+        guard words.count == 3, let agent = IPAddress(words[1]), let ifIndex = UInt32(words[2]) else { return nil }
+        return SwitchPort(agent, ifIndex)
+    }
 
     private static func text(_ aspect: String, _ port: FabricProblem.Location) -> String {
         "\(aspect) \(port.agent?.description ?? port.node) \(port.ifIndex ?? 0)"

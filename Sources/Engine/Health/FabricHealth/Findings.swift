@@ -3,6 +3,7 @@
 
 package import AgentRecords
 internal import Bytes
+internal import NetworkModel
 
 /// The result of checking one object for one interval.
 package enum CheckResult: Equatable, Sendable {
@@ -32,7 +33,7 @@ package struct Findings: Sendable {
         self.problems = problems.filter { interval.map($0.overlaps) ?? true }
         for (index, problem) in self.problems.enumerated() {
             let peer: NetworkLocation? = problem.kind.affectsBothEnds ? problem.peer : nil
-            for case let location? in [problem.location, peer] {
+            for case let location? in [problem.location, peer] + problem.involved {
                 guard let agent = location.agent else { continue }
                 let port: SwitchPort = SwitchPort(agent, location.ifIndex ?? 0)
                 for affected in Set([port] + survey.members(of: port)) { atPort[affected, default: []].append(index) }
@@ -56,10 +57,20 @@ package struct Findings: Sendable {
 }
 
 extension FabricProblem.Kind {
-    fileprivate var affectsBothEnds: Bool { [.linkDown, .linkFlapping, .opticalPower, .pfcPause].contains(self) }
+    fileprivate var affectsBothEnds: Bool { [.linkDown, .linkFlapping, .opticalPower, .pfcPause, .blackHole].contains(self) }
 }
 
 extension FabricProblem {
+    package var isFlood: Bool { CauseRule.storm.causes.contains(kind) }
+
+    /// Takes the ports of a loop or a storm from the subjects that its incident has stored. Their switches were flooded.
+    package mutating func restoreInvolved(from subjects: [String], in survey: FabricSurvey) {
+        guard kind.isOfForwarding else { return }
+        involved = subjects.compactMap(Subject.port).map {
+            survey.inventory.location(agent: $0.agent, ifIndex: isFlood ? nil : $0.ifIndex)
+        }
+    }
+
     /// Whether the problem affects the output of its port rather than the input; nil if it affects both.
     var affectsOutput: Bool? {
         switch kind {

@@ -41,7 +41,9 @@ struct FindingDetails {
     private func indicesToExamine(_ findings: [FabricProblem]) -> ArraySlice<Int> {
         var ports: Set<PathVerdict.Port?> = []
         var faults: Set<FabricProblem.Fault> = []
-        let eligible = findings.indices.filter { findings[$0].congestedPort != nil || findings[$0].kind.isOfCounter }
+        let eligible = findings.indices.filter {
+            findings[$0].congestedPort != nil || findings[$0].kind.isOfCounter || findings[$0].isFlood
+        }
         let turns: [(turn: Int, index: Int)] = eligible.map { index in
             let isFirstOfFault: Bool = faults.insert(findings[index].fault).inserted
             return (ports.insert(findings[index].port).inserted ? 0 : isFirstOfFault ? 1 : 2, index)
@@ -51,6 +53,10 @@ struct FindingDetails {
 
     /// Only the flows at the time of a fault can have caused it, however busy the port was at other times.
     private func examine(_ finding: inout FabricProblem, pollingInterval: Int64) async throws {
+        if finding.isFlood, let agent = finding.location.agent, let ifIndex = finding.location.ifIndex {
+            let input = PathVerdict.Port(agent: agent, ifIndex: ifIndex, isOutput: false)
+            finding.flows = try await flows(at: input, during: finding.period, byPackets: true)
+        }
         guard let port = finding.port else { return }
         var worst: Range<Int64> = finding.period
         var isBusy: Bool = true
@@ -77,11 +83,18 @@ struct FindingDetails {
             let isEntireFault: Bool = Int64(finding.period.count - worst.count) <= 2 * pollingInterval
             if found.burst.isFull, isEntireFault { finding.narrow(to: worst) }
         }
-        var traffic = await RecordedTraffic(service, worst)
         // A port that discards without a full link or queue is limited by the number of packets.
         let isByPackets: Bool = !isBusy && finding.kind == .discards && !finding.isOfFullQueue
-        finding.flows = try await traffic.largeFlows(
-            at: port.agent, survey.ifIndexesInSamples(of: port), isOutput: port.isOutput, byPackets: isByPackets,
+        finding.flows = try await flows(at: port, during: worst, byPackets: isByPackets)
+    }
+
+    private func flows(at port: PathVerdict.Port, during period: Range<Int64>, byPackets: Bool) async throws
+        -> [FlowRate]?
+    {
+        guard !period.isEmpty else { return nil }
+        var traffic = await RecordedTraffic(service, period)
+        return try await traffic.largeFlows(
+            at: port.agent, survey.ifIndexesInSamples(of: port), isOutput: port.isOutput, byPackets: byPackets,
             count: Self.flowsMax)
     }
 

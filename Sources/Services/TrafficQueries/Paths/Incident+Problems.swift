@@ -21,6 +21,7 @@ extension Incident {
                 kind, severity, at: port, variant: condition.labels["direction"], start: condition.since ?? start,
                 symptom.summary, evidence: kind == .silentLoss ? ["lossPercent": condition.magnitude ?? .nan] : [:])
             problem.peer = condition.peer.flatMap(location)
+            problem.restoreInvolved(from: condition.subjects, in: survey)
             problem.end = symptom.end ?? end
             // An incident stays open without evidence, but a finding does not.
             if problem.end == nil, symptom.state == .unknown { problem.end = max(problem.start, symptom.lastFailing) }

@@ -148,7 +148,7 @@ extension FabricProblem {
     }
 
     /// Whether it stops the traffic of a link that is up. Only a partial loss is measured by packet counts.
-    fileprivate var blocksLink: Bool { kind == .silentLoss && magnitude == nil }
+    fileprivate var blocksLink: Bool { kind == .blackHole || kind == .silentLoss && magnitude == nil }
 
     /// The same for all occurrences of a fault, whatever evidence has shown them.
     package struct Fault: Hashable {
@@ -188,6 +188,7 @@ extension FabricProblem {
         return .members([
             "kind": .string(kind.rawValue), "severity": .string(severity.rawValue), "summary": .string(summary),
             "location": location.json, "link": link.map(JSONValue.string), "reason": reason.map(JSONValue.string),
+            "vlan": vlan.map(JSONValue.count),
             "packetsPerSecond": .known(evidence.first { $0.name == "packetsPerSecond" }?.value),
             "incident": incident.map(JSONValue.string), "flows": flows?.json,
             "from": .time(start), "to": .time(period.upperBound), "harm": harmJSON,

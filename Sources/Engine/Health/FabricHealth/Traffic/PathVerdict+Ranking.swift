@@ -9,7 +9,7 @@ extension PathVerdict {
 
     /// Ranks the single occurrences, so that the worst ones can be examined further.
     package mutating func rank() {
-        let causes: [FabricProblem] = Array(findings.filter(\.isOutage).prefix(Self.findingsMax))
+        let causes: [FabricProblem] = Array(findings.filter { Self.rule(ofCause: $0) != nil }.prefix(Self.findingsMax))
         for (index, finding) in findings.enumerated() {
             findings[index].isSymptom = isStray(finding) || causes.contains { explains(finding, by: $0) }
         }
@@ -82,14 +82,20 @@ extension PathVerdict {
         return finding.severity < .critical || finding.reason == Drop.unknownReason && deadEnd == nil
     }
 
+    private static func rule(ofCause cause: FabricProblem) -> CauseRule? {
+        [CauseRule.ownCable, .storm, .routingLoop, .blackHole].first { $0.causes.contains(cause.kind) }
+    }
+
     private func explains(_ effect: FabricProblem, by cause: FabricProblem) -> Bool {
-        let isAtSamePort: Bool =
-            effect.location.agent == cause.location.agent && effect.location.ifIndex == cause.location.ifIndex
-        guard !effect.isOutage, isAtSamePort else { return false }
-        // The port went down at some time since its previous poll.
+        guard !effect.isOutage, !effect.isFlood, let rule = Self.rule(ofCause: cause) else { return false }
+        guard rule.explains(effect.kind == .drops ? .discards : effect.kind) else { return false }
+        let ports: [NetworkLocation?] = [cause.location, cause.peer] + cause.involved
+        let isAtItsPort = ports.contains { $0?.agent == effect.location.agent && $0?.ifIndex == effect.location.ifIndex }
+        guard isAtItsPort || cause.isFlood else { return false }
+        // The fault began at some time since the previous poll.
         let polling: Int64 = pollingInterval(at: cause.location)
-        let down: ClosedRange<Int64> = cause.start - polling...cause.period.upperBound
-        return CauseRule.ownCable.onset(ofEffectsOf: down, period: polling).overlaps(effect.period)
+        let time: ClosedRange<Int64> = cause.start - polling...cause.period.upperBound
+        return rule.onset(ofEffectsOf: time, period: polling).overlaps(effect.period)
     }
 }
 
