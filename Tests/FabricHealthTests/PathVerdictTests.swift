@@ -76,7 +76,8 @@ extension PortTimeline {
 
     @Test func countersHaveTheLimitsOfIncidents() {
         func kinds(discards: Double = 0, errors: Double = 0, utilization: Double = 10) -> [FabricProblem.Kind] {
-            verdict(atLastPort: PortTimeline(discards: discards, errors: errors, utilization: utilization)).findings.map(\.kind)
+            verdict(atLastPort: PortTimeline(discards: discards, errors: errors, utilization: utilization)).findings
+                .map(\.kind)
         }
         #expect(kinds(discards: 99, errors: 0.9, utilization: 89).isEmpty)
         #expect(kinds(discards: 101, errors: 1.1, utilization: 91) == [.discards, .errors, .saturation])
@@ -152,7 +153,8 @@ extension PortTimeline {
     @Test func aStormPrecedesTheDiscardsThatItCauses() {
         var verdict = verdict(atLastPort: PortTimeline(discards: 1e5, at: [11, 12]))
         var loop = FabricProblem(
-            .bridgingLoop, .critical, at: survey.inventory.location(agent: a, ifIndex: 4), start: 100 * second, "A loop")
+            .bridgingLoop, .critical, at: survey.inventory.location(agent: a, ifIndex: 4), start: 100 * second, "A loop"
+        )
         loop.harm = Harm(endangeredPerSecond: 10)
         verdict.add([loop], during: 0..<hour)
         #expect(concluded(verdict).map(\.kind) == [.discards], "its port is not on the path")
@@ -161,7 +163,10 @@ extension PortTimeline {
         #expect(concluded(verdict).map(\.kind) == [.bridgingLoop, .discards])
     }
 
-    @Test(arguments: [(3, false, 0, false), (3, true, 0, true), (20, false, 0, true), (200, false, 7, true), (200, false, 150, false), (8, false, 1, false)])
+    @Test(arguments: [
+        (3, false, 0, false), (3, true, 0, true), (20, false, 0, true), (200, false, 7, true), (200, false, 150, false),
+        (8, false, 1, false),
+    ])
     func trafficStopsShort(sent: Int, isFlooded: Bool, arrived: Int, stopsShort: Bool) {
         var first = samples(at: a, count: sent, bitsPerSecond: Double(sent))
         first.isFlooded = isFlooded

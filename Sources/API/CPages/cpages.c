@@ -92,6 +92,9 @@ static const unsigned char components_fabric_map_js[] = {
 static const unsigned char components_fabric_tiers_js[] = {
 #embed "../WebUI/Pages/components/fabric-tiers.js"
 };
+static const unsigned char components_finding_list_js[] = {
+#embed "../WebUI/Pages/components/finding-list.js"
+};
 static const unsigned char components_flow_panel_js[] = {
 #embed "../WebUI/Pages/components/flow-panel.js"
 };
@@ -190,6 +193,9 @@ static const unsigned char data_attacks_js[] = {
 };
 static const unsigned char data_description_js[] = {
 #embed "../WebUI/Pages/data/description.js"
+};
+static const unsigned char data_cached_counters_js[] = {
+#embed "../WebUI/Pages/data/cached-counters.js"
 };
 static const unsigned char data_fabric_js[] = {
 #embed "../WebUI/Pages/data/fabric.js"
@@ -520,6 +526,7 @@ static const struct cpages_file files[] = {
     FILE_OF("components/fabric-drawing.js", components_fabric_drawing_js),
     FILE_OF("components/fabric-map.js", components_fabric_map_js),
     FILE_OF("components/fabric-tiers.js", components_fabric_tiers_js),
+    FILE_OF("components/finding-list.js", components_finding_list_js),
     FILE_OF("components/flow-panel.js", components_flow_panel_js),
     FILE_OF("components/heat-map.js", components_heat_map_js),
     FILE_OF("components/incident-table.js", components_incident_table_js),
@@ -552,6 +559,7 @@ static const struct cpages_file files[] = {
     FILE_OF("data/agents.js", data_agents_js),
     FILE_OF("data/api.js", data_api_js),
     FILE_OF("data/attacks.js", data_attacks_js),
+    FILE_OF("data/cached-counters.js", data_cached_counters_js),
     FILE_OF("data/description.js", data_description_js),
     FILE_OF("data/fabric.js", data_fabric_js),
     FILE_OF("data/flow-language.js", data_flow_language_js),

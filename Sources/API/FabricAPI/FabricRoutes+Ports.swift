@@ -18,6 +18,9 @@ extension FabricRoutes {
                 Route.Parameter("agent", "Only ports of this agent address; may be repeated.", example: "10.0.1.1"),
                 Route.Parameter("kind", "Only ports of this kind.", example: "unknown"),
                 Route.Parameter(
+                    "cachedCounters", "Only ports whose agent repeats its counters. Their utilization is corrected.",
+                    example: "true"),
+                Route.Parameter(
                     "maxPorts", "Maximum number of ports (default 1000); `count` includes the others.", example: "10"),
             ]
                 + Route.Parameter.paging(
@@ -27,9 +30,11 @@ extension FabricRoutes {
             let agents = try request.agentAddresses()
             let kind: PortKind? = try request.text("kind").map { try choice($0, for: "kind") }
             let limit = try request.count("maxPorts", default: 1_000, max: 100_000)
+            let areCached = try request.isSet("cachedCounters")
             let survey = await monitor.current().survey
             return response(
-                survey.portsJSON(agents: agents, kind: kind, try await context.page(of: request, size: limit)))
+                survey.portsJSON(
+                    agents: agents, kind: kind, areCached: areCached, try await context.page(of: request, size: limit)))
         }
     }
 }

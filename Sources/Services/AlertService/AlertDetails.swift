@@ -126,7 +126,8 @@ struct AlertDetails: Sendable {
         let end = instant.nanoseconds + 1
         let start = max(end - 2 * AlertDetails.flowWindow, min(end, alert.start) - AlertDetails.flowWindow)
         let definition = FlowDefinition(
-            keys: FlowTuple.keysWithFrames(readsTunnels: await queries.history.readsTunnels), value: "bytes", filter: filter,
+            keys: FlowTuple.keysWithFrames(readsTunnels: await queries.history.readsTunnels), value: "bytes",
+            filter: filter,
             dropped: false)
         var query = HistoryFlowsQuery(definition, agents: agents, interval: start..<end)
         query.count = Self.topFlowsMax * Self.rowsPerFlow

@@ -55,4 +55,5 @@ def test_utilization_of_a_link(directory, end, utilization):
         network.poll(seconds, "a", 1, sent=int(0.65 * LINE_RATE) * (seconds // 30 * 30))
     with replayed(network.write(directory / "a.pcap")) as server:
         [port] = server.json(f"/fabric/link/json?agent={network.agent('a')}&ifindex=1")["ends"]
-    equal("the utilization", port.get("outUtilization"), utilization)
+        [listed] = server.json("/fabric/ports/json?cachedCounters=true")["ports"]
+    equal("the utilization", [one.get("outUtilization") for one in (port, *port["ports"], listed)], [utilization] * 3)

@@ -118,8 +118,9 @@ def test_burst_is_the_same_in_verdict_and_incident(directory, starts, severity):
         findings = server.json("/fabric/verdict/json?source=10.1.0.1&from=-90s")["forward"]["findings"]
         incident = server.json("/incidents/json")["incidents"][0]
     recent = [start for start in starts if start > DURATION - 90]
-    times = sorted(finding["from"] / 1000 - CAPTURE_START for finding in findings)
-    equal("each burst has a finding", times, pytest.approx(recent, abs=2))
+    bursts = [one for finding in findings for one in finding.get("occurrences", [finding])]
+    times = [burst["from"] / 1000 - CAPTURE_START for burst in bursts]
+    equal("each burst is listed", times, pytest.approx(recent, abs=2))
     for finding in findings:
         equal("the incident", (incident["kind"], incident["severity"]), (finding["kind"], severity))
         equal("its port", incident["summary"].split(" for ")[0], finding["summary"].split(" for ")[0])

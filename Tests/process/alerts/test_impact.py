@@ -276,7 +276,8 @@ def test_recorded_ecmp_collision():
         link = server.json(f"/fabric/link/json?{port}&from=1426272725000&to=1426272743000")
         longer = server.json("/fabric/verdict/json?source=10.4.1.2&destination=10.4.2.2&from=-1h")
     equal("the port agrees", link["findings"], verdict["forward"]["findings"])
-    starts = [one["from"] for one in longer["forward"]["findings"] if one["kind"] == "hash_collision"]
+    collisions = [one for one in longer["forward"]["findings"] if one["kind"] == "hash_collision"]
+    starts = [one["from"] for finding in collisions for one in finding.get("occurrences", [finding])]
     check("a longer range has it among others", len(starts) > 1 and 1426272724000 in starts, starts)
     check("the collision", verdict["summary"].startswith("ECMP collision at spine2 swp50"), verdict["summary"])
     flows = verdict["forward"]["findings"][0]["flows"]

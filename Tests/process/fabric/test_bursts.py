@@ -58,11 +58,13 @@ def test_paths_and_links_list_each_burst_with_its_time_and_flows(directory):
                 one["to"] / 1000 - CAPTURE_START,
                 sorted(int(flow["source"][-1]) for flow in one["flows"]),
             )
-            for one in response["findings"]
+            for finding in response["findings"]
+            for one in finding.get("occurrences", [finding])
         ]
 
     with replayed(network.write(directory / "bursts.pcap")) as server:
         for interval, bursts in (between(0, 900), expected), (between(290, 310), expected[1:2]):
             path = server.json(f"/fabric/verdict/json?destination=10.2.0.1&{interval}")["forward"]
             link = server.json(f"/fabric/link/json?agent={network.agents['a']}&ifindex=6&{interval}")
+            equal("repeats are one finding", [one["occurrenceCount"] for one in link["findings"]], [len(bursts)])
             equal(interval, (described(path), described(link)), (bursts, bursts))

@@ -34,6 +34,11 @@ def test_a_new_address():
         equal("its history", rates(server, "10.0.9.1"), [before])
 
 
+def test_a_namesake_at_another_site():
+    with replayed(input_file("outages/namesake.pcap")) as server:
+        equal("the switch is still missing", incidents(server), [("switch_silent", "failing")])
+
+
 def test_all_coordinators_know_former_addresses(directory):
     net = Network()
     for seconds in range(8):

@@ -78,8 +78,10 @@ def test_silent_loss_without_an_incident(directory):
     with replayed(network.write(directory / "a.pcap")) as server:
         _, path = topology(directory, "a swp1 b swp1")
         server.ask("/topology/json", "PUT", body=json.dumps(json.loads(path.read_text())["topology"]))
-        found = [times(one, "from", "to") for one in link(server, network, "b", 0, 2000)["findings"]]
-    equal("each loss", found, [[200, 360], [1000, 1160]])
+        [finding] = link(server, network, "b", 0, 2000)["findings"]
+    equal("each loss", [times(one, "from", "to") for one in finding["occurrences"]], [[200, 360], [1000, 1160]])
+    equal("the times of both", times(finding, "from", "to"), [200, 1160])
+    equal("their harm", finding["harm"], {"lostPackets": pytest.approx(400 * 320, rel=0.1), "seconds": 320})
 
 
 def test_a_short_loss_is_not_ruled_out(directory):

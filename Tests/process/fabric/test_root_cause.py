@@ -6,11 +6,13 @@ import socket
 import struct
 import threading
 
+import pytest
 from api.test_names import serve_names
 from weirtest import CAPTURE_START, check, equal, wait_equal, wait_until
 from weirtest.captures import replay
 from weirtest.clusters import clustered
 from weirtest.faults import simulate_faults
+from weirtest.inputs import input_file
 from weirtest.switches import Network, frame, mac, replayed
 
 FAULTS = "saturation:start=30:duration=30,switch-silent:start=80:duration=30,dark-lane:start=160,discards:start=160"
@@ -216,6 +218,15 @@ def test_traffic_that_vanishes_is_not_healthy(directory):
             (verdict["status"], verdict["summary"].split(":")[0]),
             ("unknown", "The traffic is not seen at b"),
         )
+
+
+def test_a_filter_is_dated_and_explained():
+    with replayed(input_file("outages/filter.pcap")) as server:
+        verdict = server.json("/fabric/verdict/json?source=10.1.0.11&destination=10.1.0.22&from=-90s")
+    [finding] = verdict["forward"]["findings"]
+    equal("its duration", (finding["to"] - finding["from"]) / 1000, pytest.approx(70, abs=4))
+    equal("its harm", finding["harm"]["lostPackets"], pytest.approx(7_400, rel=0.05))
+    check("its cause", finding["summary"].endswith("check its filters and VLANs"), finding)
 
 
 def test_threshold_on_one_port(directory):

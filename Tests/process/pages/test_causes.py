@@ -131,6 +131,9 @@ def is_it_the_network(console, spike):
         f"path.html?source=host1&destination=10.1.0.0/16&from={spike.begin - 50_000}&to={spike.begin - 20_000}"
     )
     console.wait_text("#forward .good", "No loss or congestion found")
+    equal(
+        "its limits are one line", console.page.value("document.querySelectorAll('#verdict details[open]').length"), 0
+    )
 
 
 def is_this_cable_bad(console, dark, lane):

@@ -50,7 +50,11 @@ def check_path(console, server, incident, largest):
     requests = console.page.value("performance.getEntriesByType('resource').map(entry => entry.name)")
     query = next(urlparse(url).query for url in requests if "/fabric/verdict/" in url)
     verdict = server.json(f"/fabric/verdict/json?{query}")
-    starts = [one.get("from", 0) for one in verdict["forward"]["findings"] if one["kind"] == incident["kind"]]
+    findings = [one for one in verdict["forward"]["findings"] if one["kind"] == incident["kind"]]
+    starts = [one["from"] for finding in findings for one in finding.get("occurrences", [finding])]
+    if incident["kind"] == "silent_loss":
+        equal("the loss is the headline", verdict["forward"]["findings"][0]["kind"], "silent_loss")
+        console.page.wait("its link is drawn as faulty", "!!document.querySelector('path.link.critical')")
     check("the path has its start", any(abs(start - incident["start"]) <= POLL for start in starts), starts)
     if incident["kind"] == "saturation":
         check_blamed_flow(console, largest)

@@ -207,7 +207,9 @@ extension FabricSurvey {
         json.set("kind", .string(graph.kind(of: port).rawValue))
         guard let state = inventory[port], status(port) != "unknown" else { return json }
         if state.counters.repeatedShare > 0 { json.set("cachedCounters", .bool(true)) }
-        for (direction, rate) in [("in", state.counters.correctedRates.input), ("out", state.counters.correctedRates.output)] {
+        for (direction, rate) in [
+            ("in", state.counters.correctedRates.input), ("out", state.counters.correctedRates.output),
+        ] {
             let share: Double = Double(rate / state.counters.speed)
             if share.isFinite { json.set("\(direction)Utilization", .number((100_000 * share).rounded() / 1_000)) }
         }

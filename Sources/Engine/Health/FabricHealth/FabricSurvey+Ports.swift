@@ -81,7 +81,9 @@ extension FabricSurvey {
     }
 
     /// - Parameter agents: empty for all.
-    package func portsJSON(agents: Set<IPAddress>, kind: PortKind?, _ page: ListPage) -> JSONValue {
+    package func portsJSON(agents: Set<IPAddress>, kind: PortKind?, areCached: Bool = false, _ page: ListPage)
+        -> JSONValue
+    {
         var listed: [JSONValue] = []
         var count = 0
         for (index, device) in inventory.devices.enumerated() where agents.isEmpty || agents.contains(device.agent) {
@@ -92,6 +94,7 @@ extension FabricSurvey {
                 guard page.matches([inventory.names[index], address, device.ports[slot].name]) else { continue }
                 guard page.scope.contains(device.agent, port: end.ifIndex) else { continue }
                 guard kind == nil || graph.kind(of: end) == kind else { continue }
+                guard !areCached || device.ports[slot].counters.repeatedShare > 0 else { continue }
                 defer { count += 1 }
                 guard page.positions.contains(count) else { continue }
                 var port = json(ofMember: end)

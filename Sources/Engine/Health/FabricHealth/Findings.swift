@@ -57,7 +57,9 @@ package struct Findings: Sendable {
 }
 
 extension FabricProblem.Kind {
-    fileprivate var affectsBothEnds: Bool { [.linkDown, .linkFlapping, .opticalPower, .pfcPause, .blackHole].contains(self) }
+    fileprivate var affectsBothEnds: Bool {
+        [.linkDown, .linkFlapping, .opticalPower, .pfcPause, .blackHole].contains(self)
+    }
 }
 
 extension FabricProblem {

@@ -16,7 +16,9 @@ struct CounterTimelines {
     /// Many ports get fewer steps, so that their points fit into one query.
     private static let stepsMax: Int = 300, stepsOfAllPortsMax: Int = 10_000
 
-    init(of ports: [PathVerdict.Port], during interval: Range<Int64>, step: Int64? = nil, in history: HistoryCoordinator) async throws {
+    init(
+        of ports: [PathVerdict.Port], during interval: Range<Int64>, step: Int64? = nil, in history: HistoryCoordinator
+    ) async throws {
         let listed = ports.prefix(HistoryMetricsQuery.countMax)
         let stepCount: Int = max(1, min(Self.stepsMax, Self.stepsOfAllPortsMax / max(1, listed.count)))
         self.interval = interval

@@ -118,7 +118,8 @@ package struct PathCheck {
         let ends = (direction.from.locations + direction.to.locations).map(\.port.agent)
         let filter = direction.filter
         let path = try await traffic.path(filter: filter, ends: ends, survey)
-        var verdict = PathVerdict(path, source: direction.from.locations, destination: direction.to.locations, during: interval)
+        var verdict = PathVerdict(
+            path, source: direction.from.locations, destination: direction.to.locations, during: interval)
         if let agent = verdict.deadEnd { verdict.nestedTunnel = try await traffic.nestedTunnel(of: path, at: agent) }
         try await ports.run(on: &verdict, filter: filter)
         verdict.unchecked += unchecked + direction.from.unchecked + direction.to.unchecked

@@ -30,7 +30,9 @@ struct RecordedCounters {
 
     func check(_ verdict: inout PathVerdict, _ timelines: CounterTimelines, _ survey: FabricSurvey) async throws {
         var peaks: [PathVerdict.Port: Double] = [:]
-        let full = verdict.ports.filter { timelines[$0].peak(.utilization) ?? 0 >= 100 * CounterLimits.saturation.lowerBound }
+        let full = verdict.ports.filter {
+            timelines[$0].peak(.utilization) ?? 0 >= 100 * CounterLimits.saturation.lowerBound
+        }
         for port in full.prefix(Self.correctedMax) {
             guard let index = survey.inventory.indexOfAgent[port.agent] else { continue }
             let device: DeviceState = survey.inventory.devices[index]

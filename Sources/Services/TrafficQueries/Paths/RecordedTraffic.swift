@@ -251,7 +251,9 @@ package struct RecordedTraffic {
     }
 
     /// nil without the history.
-    mutating func largeFlows(at agent: IPAddress, _ ifIndexes: [UInt32], isOutput: Bool, byPackets: Bool = false, count: Int) async throws -> [FlowRate]? {
+    mutating func largeFlows(
+        at agent: IPAddress, _ ifIndexes: [UInt32], isOutput: Bool, byPackets: Bool = false, count: Int
+    ) async throws -> [FlowRate]? {
         let filter = (isOutput ? "outputifindex=" : "inputifindex=") + ifIndexes.map(String.init).joined(separator: ",")
         func rates(of value: String, count: Int) async throws -> [(flow: FlowTuple, rate: Double)] {
             let rows = try await rows(

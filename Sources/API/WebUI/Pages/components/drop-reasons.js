@@ -30,6 +30,16 @@ const explanations = new Map(Object.entries({
   bgp_flowspec: 'Matched a FlowSpec rule',
 }));
 
+const unreported = 'not reported', roundingShare = 0.01;
+
+/** The rows add up to the port's rate on the Drops page. @param {Reason[]} reasons @param {number} total */
+export function withUnreported(reasons, total) {
+  const rest = reasons.reduce((left, row) => left - (row.packetsPerSecond ?? 0), total);
+  return rest > roundingShare * total
+    ? [...reasons, { reason: unreported, packetsPerSecond: rest, notifications: 0 }]
+    : reasons;
+}
+
 export const noReasons = () =>
   notice(
     'No drops were reported with a reason.',
@@ -41,7 +51,7 @@ export const reasonColumn = nameColumn(
   'Reason',
   (row) => row.reason,
   (row) =>
-    pageURL('flows', {
+    row.reason === unreported ? null : pageURL('flows', {
       keys: 'agent,source,destination',
       filter: `reason=${row.reason}`,
       unit: 'frames',

@@ -8,15 +8,15 @@ import { keyOf, statusOf } from '../data/fabric.js';
 import { portHistory } from '../data/history.js';
 import { loadHostsOf } from '../data/hosts.js';
 import { eventsInRange, setBandScope } from '../data/incidents.js';
-import { linkAt, statusInRange } from '../data/link.js';
+import { linkAt, statusInRange, utilization } from '../data/link.js';
 import { range } from '../data/time-range.js';
 import { parameter } from '../data/urls.js';
 import { locationColumn, numberColumn, table, utilizationColumn, viewColumn, wide } from './columns.js';
 import { badge, byId, element, muted, render, verdict } from './elements.js';
+import { findingList } from './finding-list.js';
 import { incidentList } from './incident-table.js';
 import { diagnosis, isDark } from './link-diagnosis.js';
 import { locationLinks, locationText, nodeText, statusBadge } from './mentions.js';
-import { findingList } from './path-verdict.js';
 import { RangeChart } from './range-chart.js';
 import { refresh } from './refresh.js';
 import { spanBars } from './spans.js';
@@ -62,8 +62,8 @@ const portTable = table(byId('ports'), {
       ],
     ),
     wide(numberColumn('Speed', (port) => port.speed || null, (speed) => scaled(speed, 'bit/s'), 'bit/s')),
-    utilizationColumn('In', (port) => port.metrics?.ifinutilization),
-    utilizationColumn('Out', (port) => port.metrics?.ifoututilization),
+    utilizationColumn('In', (port) => utilization(port, 'in')),
+    utilizationColumn('Out', (port) => utilization(port, 'out')),
     rateColumn('Errors/s', 'ifinerrors', 'ifouterrors'),
     wide(rateColumn('FCS errors/s', 'eth_fcserrors')),
     rateColumn('Discards/s', 'ifindiscards', 'ifoutdiscards'),

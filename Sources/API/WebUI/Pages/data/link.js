@@ -7,8 +7,8 @@ import { range } from './time-range.js';
 /** @typedef {{microwatts: number, dBm?: number, minDBm?: number, maxDBm?: number, wavelength?: number}} Power */
 /** @typedef {{lane: number, rx?: Power, tx?: Power, biasMicroamps?: number}} Lane */
 /**
- * @typedef {import('./fabric.js').Location & {status?: string, speed?: number, distributing?: boolean, metrics?:
- *   Record<string, number>, lanes?: Lane[], lagIfindex?: string}} Port
+ * @typedef {import('./fabric.js').End & {status?: string, speed?: number, distributing?: boolean, metrics?:
+ *   Record<string, number>, lanes?: Lane[], lagIfindex?: string, cachedCounters?: boolean}} Port
  */
 /**
  * @typedef {import('./fabric.js').End & {silent?: boolean, lag?: boolean, ports: Port[]}} LinkEnd
@@ -24,6 +24,10 @@ import { range } from './time-range.js';
  */
 export const linkAt = (agent, ifindex, signal) =>
   unlessMissing(get('fabric/link/json', { agent, ifindex, to: range.isOpen ? undefined : range.interval.to }, signal));
+
+/** Metrics are not corrected for cached counters. @param {Port} port @param {'in' | 'out'} side */
+export const utilization = (port, side) =>
+  port.cachedCounters ? port[`${side}Utilization`] : port.metrics?.[`if${side}utilization`];
 
 /** The latest poll can be this old. Unit: milliseconds. */
 const pollAgeMax = 60_000;

@@ -4,6 +4,7 @@
 import { scaled } from '../format.js';
 import { showCurl } from '../frame.js';
 import { get } from '../data/api.js';
+import { cachedPorts } from '../data/cached-counters.js';
 import { currentProblems, keyOf } from '../data/fabric.js';
 import { flowsPath, topFlows, totalPoints } from '../data/flows.js';
 import { portMeans } from '../data/history.js';
@@ -163,10 +164,12 @@ async function busiestPorts(signal) {
   }
   /** @type {any[][][]} */
   const tables = await Promise.all(['in', 'out'].map((direction) => get(busiestPath(direction), {}, signal)));
+  const cached = await cachedPorts(tables.flat().map((cells) => cells.find(Boolean).agent), signal);
   return tables.flat().map((cells) => {
     const { agent, dataSource } = cells.find(Boolean),
       [inUtilization, outUtilization, port] = cells.map((cell) => cell?.metricValue);
-    return { agent, ifindex: dataSource, port, inUtilization, outUtilization };
+    const own = { agent, ifindex: dataSource, port, inUtilization, outUtilization };
+    return cached.get(keyOf(own)) ?? own;
   });
 }
 

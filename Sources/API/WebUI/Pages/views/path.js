@@ -48,7 +48,7 @@ const allNodesMax = 24;
 const entriesMax = 300;
 /** The traffic of a prefix can pass every link. */
 const maxBranches = 300;
-const tunnelsMax = 3;
+const tunnelsMax = 3, faultWidthMin = 4;
 const source = parameter('source'), destination = parameter('destination'), filter = parameter('filter');
 const [form, fields] = formById('query');
 for (const [name, value] of Object.entries({ source, destination, filter })) fields[name].value = value;
@@ -85,8 +85,11 @@ function linksToDraw(hops, known) {
   return inferred.length > maxBranches ? drawn : [...drawn, ...inferred];
 }
 
-/** @param {FabricDrawing} drawing @param {Hop[]} hops @param {Link[]} known */
-function draw(drawing, hops, known) {
+/**
+ * @param {FabricDrawing} drawing @param {Hop[]} hops @param {Link[]} known
+ * @param {import('../components/finding-list.js').Finding[]} findings the worst first
+ */
+function draw(drawing, hops, known, findings) {
   /** @type {Map<string | undefined, number>} */
   const rates = new Map();
   for (const side of /** @type {const} */ (['input', 'output'])) {
@@ -101,14 +104,15 @@ function draw(drawing, hops, known) {
     drawn,
     (link) => {
       const rate = rates.get(link.name);
-      if (rate !== undefined) {
-        return {
-          classes: 'lit',
-          text: scaled(rate, 'bit/s'),
-          rank: 2 + rate / largest,
-          width: 1 + 7 * rate / largest,
-        };
+      const position = findings.findIndex((finding) => finding.link === link.name);
+      const width = 1 + 7 * (rate ?? 0) / largest;
+      if (position >= 0) {
+        const { severity, summary } = findings[position];
+        // Only the worst finding is red, so that it stands out.
+        const classes = position === 0 && severity === 'critical' ? 'critical' : 'warning';
+        return { classes, text: summary, rank: 4 + findings.length - position, width: Math.max(faultWidthMin, width) };
       }
+      if (rate !== undefined) return { classes: 'lit', text: scaled(rate, 'bit/s'), rank: 2 + rate / largest, width };
       if (link.name.startsWith('inferred ')) {
         return {
           classes: 'lit inferred',
@@ -123,9 +127,12 @@ function draw(drawing, hops, known) {
     (node) => {
       const hop = hops.find((hop) => hop.node === node);
       if (!hop) return { classes: 'unlit', text: '', rank: 0 };
+      const finding = findings.find(({ location }) => location.agent === hop.agent);
+      const fault = finding?.summary ?? (hop.drops.length > 0 ? 'drops packets' : '');
+      const isWorst = finding === findings[0] && finding?.severity !== 'warning';
       return {
-        classes: hop.drops.length > 0 ? 'lit bad' : 'lit',
-        text: `hop ${hop.hop}${hop.drops.length > 0 ? ', drops packets' : ''}`,
+        classes: fault ? `lit ${isWorst ? 'bad' : 'warn'}` : 'lit',
+        text: `hop ${hop.hop}${fault && `, ${fault}`}`,
         rank: 1,
       };
     },
@@ -214,7 +221,7 @@ function showPath() {
     const outer = [...hops.slice(0, 1), ...hops.slice(-1)].map((hop) => hop.agent);
     const known = await linksAround(ports, signal, outer);
     hopTable.show(steps);
-    draw(drawing, hops, known);
+    draw(drawing, hops, known, response.forward?.findings ?? []);
     reloadProblems();
     /** @param {string} text @param {{addresses: string[]}} [host] */
     const end = (text, host) =>

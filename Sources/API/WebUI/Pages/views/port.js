@@ -15,7 +15,7 @@ import { loadNames } from '../data/names.js';
 import { neighborsOf } from '../data/neighbors.js';
 import { range } from '../data/time-range.js';
 import { isPort, pageURL, parameter, switchURL } from '../data/urls.js';
-import { dropReasonTable } from '../components/drop-reasons.js';
+import { dropReasonTable, withUnreported } from '../components/drop-reasons.js';
 import { byId, element, figure, notice, render, setTitle } from '../components/elements.js';
 import { FlowPanel } from '../components/flow-panel.js';
 import { showLink } from '../components/link-details.js';
@@ -29,6 +29,9 @@ const keys = ['source', 'destination', 'service'];
 
 /** @param {AbortSignal} signal */
 const findNeighbor = async (signal) => (await neighborsOf([port], signal)).get(keyOf(port));
+
+/** @param {import('../data/link.js').LinkDetails | null} link */
+const cachedPort = (link) => link?.ends[0].ports.find((one) => one.ifindex === ifindex && one.cachedCounters);
 
 /**
  * The flows of one direction, sampled at the port itself or else at the other ports of its switch. These are
@@ -70,9 +73,10 @@ function showDirection(direction) {
       ),
   });
   refresh(byId(direction), async (signal) => {
-    const [own, counters] = await Promise.all([
+    const [own, counters, link] = await Promise.all([
       flowsAt(port, isInput, signal),
       portHistory(agent, metrics, {}, signal),
+      linkAt(agent, ifindex, signal),
     ]);
     // A server usually sends only counters, but its switch samples the same packets.
     const neighbor = own.flows.length === 0 ? await findNeighbor(signal) : undefined;
@@ -86,9 +90,10 @@ function showDirection(direction) {
     const { agents, filter } = flows.query;
     const found = flows.isRecorded && flows.flows.length > 0 ? await tunnelsOf(flows.query, signal) : [];
     const tunnels = found.map(([source, destination, vni]) => tunnelText({ source, destination, vni }));
+    const peak = cachedPort(link) ? 'cached by the agent' : `peak ${percent(utilization?.max)}`;
     render(
       byId(`${direction}-note`),
-      utilization && `Counters (line): mean ${percent(utilization.mean)}, peak ${percent(utilization.max)}. `,
+      utilization && `Counters (line): mean ${percent(utilization.mean)}, ${peak}. `,
       neighbor && flows.flows.length > 0 && element('span', {}, 'Flows as sampled at ', locationLinks(neighbor), '. '),
       tunnels.length > 0 && `Largest tunnels: ${tunnels.join('; ')}. `,
       element('a', { href: pageURL('flows', { keys: keys.join(','), agents, filter, mode: 'sum' }) }, 'Explore'),
@@ -132,9 +137,15 @@ function showStatus() {
       past = statusInRange(recorded?.series[0], recorded),
       [end] = link?.ends ?? [],
       own = end?.ifindex === ifindex ? end : port;
-    /** @param {number} share @param {number} octets */
+    const cached = cachedPort(link);
+    /** @param {number | undefined} share @param {number} octets */
     const load = (share, octets) =>
-      isCurrent ? [percent(share), element('small', {}, ` ${scaled(8 * octets, 'bit/s')}`)] : nothing;
+      isCurrent && !(cached && share === undefined)
+        ? [
+          percent(share),
+          element('small', {}, ` ${scaled(cached ? Number(share) * speed / 100 : 8 * octets, 'bit/s')}`),
+        ]
+        : nothing;
     setTitle(locationText(own));
     render(byId('title'), element('a', { href: switchURL(agent) }, name(nodeText(own))), ' ', name(portText(own)));
     render(
@@ -147,8 +158,8 @@ function showStatus() {
       (!range.isLive || past.includes('down')) && figure('In this time range', statusBadge(past)),
       figure('Status now', statusBadge(!isCurrent ? undefined : adminStatus === 'down' ? 'disabled' : status)),
       figure('Speed', speed ? scaled(speed, 'bit/s') : nothing),
-      figure('In now', load(input, inOctets)),
-      figure('Out now', load(output, outOctets)),
+      figure('In now', load(cached ? cached.inUtilization : input, inOctets)),
+      figure('Out now', load(cached ? cached.outUtilization : output, outOctets)),
       figure('Neighbor', locationLinks(neighbor ?? link?.ends[1]) ?? 'unknown', 'long'),
     );
   }, { interval: 5_000, isTimed: false });
@@ -159,9 +170,10 @@ function showDiscards() {
   refresh(byId('discards'), async (signal) => {
     // The server finds the output port of egress drops, which agents seldom name.
     const { ports } = await get('fabric/drops/json', { agent, maxRows: 10_000, ...range.parameters }, signal);
-    reasons.show(
-      ports.find((/** @type {{location: Location}} */ row) => row.location.ifindex === ifindex)?.reasons ?? [],
-    );
+    const { reasons: named = [], packetsPerSecond = 0 } = ports.find((/** @type {{location: Location}} */ row) =>
+      row.location.ifindex === ifindex
+    ) ?? {};
+    reasons.show(withUnreported(named, packetsPerSecond));
   }, { interval: 10_000 });
 }
 

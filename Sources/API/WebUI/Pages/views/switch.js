@@ -7,6 +7,7 @@ import { showCurl } from '../frame.js';
 import { segment } from '../server.js';
 import { faultsText, lossPercent, silentAgents } from '../data/agents.js';
 import { get, send, unlessMissing } from '../data/api.js';
+import { cachedPorts } from '../data/cached-counters.js';
 import { isSilent, linksOf, loadSharingGroups, peersOf } from '../data/fabric.js';
 import { flowsThrough } from '../data/flows.js';
 import { portKey, portMeans } from '../data/history.js';
@@ -104,10 +105,11 @@ function showTraffic(address) {
  * @returns {Promise<Source[]>}
  */
 async function dataSources(address, metrics, signal) {
-  const [sampling, peers, recorded] = await Promise.all([
+  const [sampling, peers, recorded, cached] = await Promise.all([
     get(`datasources/${segment(address)}/json`, {}, signal),
     linksOf(address, signal).then(peersOf),
     range.isLive ? null : portMeans(address, recordedMetrics, signal),
+    cachedPorts(range.isLive ? [address] : [], signal),
   ]);
   /** @type {Map<string, Source>} */
   const sources = new Map(sampling.map((/** @type {Source} */ source) => [source.dataSource, source]));
@@ -119,6 +121,10 @@ async function dataSources(address, metrics, signal) {
   for (const source of sources.values()) {
     source.peer = peers.get(portKey(address, source.dataSource)) ??
       peers.get(portKey(address, String(metrics[`${source.dataSource}.agg_attachedaggid`])));
+    const corrected = cached.get(portKey(address, source.dataSource));
+    if (corrected) {
+      [source.ifinutilization, source.ifoututilization] = [corrected.inUtilization, corrected.outUtilization];
+    }
     if (!recorded) continue;
     const means = recorded.get(portKey(address, source.dataSource))?.means ?? {};
     for (const metric of recordedMetrics) source[metric] = means[metric];

@@ -48,7 +48,9 @@ package struct PortTimeline: Sendable {
 
     /// What a fault of the kind has cost. Only errors and discards are counted; other faults endanger all packets.
     package func harm(of kind: FabricProblem.Kind, during period: Range<Int64>) -> Harm {
-        guard kind == .errors || kind == .discards else { return Harm(endangeredPerSecond: mean(.pkts, during: period)) }
+        guard kind == .errors || kind == .discards else {
+            return Harm(endangeredPerSecond: mean(.pkts, during: period))
+        }
         return Harm(lostPerSecond: mean(kind.metric, during: period))
     }
 

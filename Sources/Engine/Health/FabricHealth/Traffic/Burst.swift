@@ -6,7 +6,9 @@ package struct Burst: Sendable {
     let seconds: Double
     let utilization: Double
     /// Whether it filled the port, beyond what the sampling error explains.
-    package var isFull: Bool { Burst.full.contains(utilization) && lowerBound >= Burst.certain && seconds >= Burst.secondsMin }
+    package var isFull: Bool {
+        Burst.full.contains(utilization) && lowerBound >= Burst.certain && seconds >= Burst.secondsMin
+    }
     private let lowerBound: Double
 
     /// A step above this utilization extends a burst.

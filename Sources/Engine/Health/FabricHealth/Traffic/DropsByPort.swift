@@ -42,7 +42,9 @@ struct DropsByPort {
     }
 
     /// - Parameter ports: of one direction. The key nil has the drops whose port is unknown.
-    private mutating func add(_ ports: [UInt32?: DropEvidence], of agent: IPAddress, isEgress: Bool, _ inventory: Inventory) {
+    private mutating func add(
+        _ ports: [UInt32?: DropEvidence], of agent: IPAddress, isEgress: Bool, _ inventory: Inventory
+    ) {
         var found = ports.mapValues(\.rate)
         // The drops of a group that the counters of its ports do not include.
         func remainder(of group: UInt32?, among members: [UInt32]) -> Double {

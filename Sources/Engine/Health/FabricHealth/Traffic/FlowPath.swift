@@ -121,7 +121,8 @@ package struct FlowPath: Sendable {
             return earlier.contains { branch in
                 let isFromSwitch: Bool = survey.neighbor(of: branch.ports.agent, branch.ports.input) != nil
                 // A bridge floods what it cannot deliver.
-                return branch.isFlooded || branch.samples >= (isFromSwitch ? Self.linkSamplesMin : LossLimits.samplesMin)
+                return branch.isFlooded
+                    || branch.samples >= (isFromSwitch ? Self.linkSamplesMin : LossLimits.samplesMin)
             }
         }
         func error(of samples: Int) -> Double { LossLimits.margin / Double(samples).squareRoot() }

@@ -90,7 +90,9 @@ extension PathVerdict {
         guard !effect.isOutage, !effect.isFlood, let rule = Self.rule(ofCause: cause) else { return false }
         guard rule.explains(effect.kind == .drops ? .discards : effect.kind) else { return false }
         let ports: [NetworkLocation?] = [cause.location, cause.peer] + cause.involved
-        let isAtItsPort = ports.contains { $0?.agent == effect.location.agent && $0?.ifIndex == effect.location.ifIndex }
+        let isAtItsPort = ports.contains {
+            $0?.agent == effect.location.agent && $0?.ifIndex == effect.location.ifIndex
+        }
         guard isAtItsPort || cause.isFlood else { return false }
         // The fault began at some time since the previous poll.
         let polling: Int64 = pollingInterval(at: cause.location)

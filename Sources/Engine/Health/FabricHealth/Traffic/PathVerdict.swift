@@ -59,7 +59,9 @@ package struct PathVerdict: Sendable {
 
     /// - Parameters source, destination: where other packets of the hosts were received. Their ports are checked even
     ///   if no packet of this traffic was sampled there, as with a small flow or an unplugged cable.
-    package init(_ path: FlowPath, source: [HostAttachment], destination: [HostAttachment], during interval: Range<Int64>) {
+    package init(
+        _ path: FlowPath, source: [HostAttachment], destination: [HostAttachment], during interval: Range<Int64>
+    ) {
         survey = path.survey
         bitsPerSecond = path.bitsPerSecond
         isTruncated = path.isTruncated
