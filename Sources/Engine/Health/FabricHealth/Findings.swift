@@ -65,7 +65,7 @@ extension FabricProblem.Kind {
 extension FabricProblem {
     package var isFlood: Bool { CauseRule.storm.causes.contains(kind) }
 
-    /// Takes the ports of a loop or a storm from the subjects that its incident has stored. Their switches were flooded.
+    /// Takes the ports of a loop, or the switches of a storm, from the subjects that its incident has stored.
     package mutating func restoreInvolved(from subjects: [String], in survey: FabricSurvey) {
         guard kind.isOfForwarding else { return }
         involved = subjects.compactMap(Subject.port).map {

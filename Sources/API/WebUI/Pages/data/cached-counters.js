@@ -1,6 +1,6 @@
 // @ts-check
-// An agent that caches its counters reports a steady 65 % as 0, 97.5 and 97.5 %. Metrics are as the agent sent them, and
-// fabric health has the corrected values.
+// An agent that caches its counters reports a steady 65 % as 0, 97.5 and 97.5 %. Metrics are as the agent sent them,
+// and fabric health has the corrected values.
 
 import { get } from './api.js';
 import { keyOf } from './fabric.js';

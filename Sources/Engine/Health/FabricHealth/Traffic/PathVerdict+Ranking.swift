@@ -76,7 +76,7 @@ extension PathVerdict {
         return all > bitsPerSecond ? bitsPerSecond / all : 1
     }
 
-    /// A few drops are less likely to be the cause than a faulty port, and bridges drop flooded copies without a reason.
+    /// A few drops are rarely the cause, and bridges drop flooded copies without a reason.
     private func isStray(_ finding: FabricProblem) -> Bool {
         guard finding.kind == .drops, finding.congestedPort == nil else { return false }
         return finding.severity < .critical || finding.reason == Drop.unknownReason && deadEnd == nil

@@ -203,8 +203,8 @@ extension StoredInventory {
         insert(record, at: device.agent)
     }
 
-    /// A silent switch was replaced if a new agent has both its name and its cables. Sites often reuse names. The two are
-    /// still different devices, so nothing is inherited.
+    /// A silent switch was replaced if a new agent has its name and its cables, since sites often reuse names. Where no
+    /// cables are known, its ports must do. The two are still different devices, so nothing is inherited.
     private mutating func retireReplaced(
         _ overdue: [IPAddress: Switch], by newcomers: [DeviceState], among devices: [DeviceState], at now: Int64
     ) {
@@ -216,25 +216,26 @@ extension StoredInventory {
             guard let heir = heirs[name]?.first(where: { start(of: $0) > record.lastSeen }) else { continue }
             // Until its second poll, it may yet turn out to be the same device.
             guard heir.pollingInterval > 0 else { continue }
-            let hasCables: Bool? = record.fingerprint.hasNeighbors(of: heir)
-            guard hasCables ?? hasLinkReturned(of: agent, after: record.lastSeen, among: devices) else { continue }
+            let hasPorts: Bool = record.portNames.isEmpty || record.hasPortNames(of: heir)
+            let hasCables: Bool? =
+                record.fingerprint.hasNeighbors(of: heir)
+                ?? hasLinkReturned(of: agent, after: record.lastSeen, among: devices)
+            guard hasCables ?? hasPorts else { continue }
             retire(agent, because: StoredInventory.newAddressReason, at: now)
         }
         if switches.count < switchCount { removeLinksToRetiredSwitches() }
     }
 
-    /// Whether the far end of one of a switch's links has come up since a time.
-    private func hasLinkReturned(of agent: IPAddress, after time: Int64, among devices: [DeviceState]) -> Bool {
+    /// Whether the far end of one of a switch's links has come up since a time; nil if it has no links.
+    private func hasLinkReturned(of agent: IPAddress, after time: Int64, among devices: [DeviceState]) -> Bool? {
         let ownEnds = switches[agent]?.links.values.map { SwitchPort($0.peer, $0.peerIfIndex) } ?? []
         let farEnds = Dictionary(grouping: ownEnds, by: \.agent)
-        return devices.contains { device in
-            let stored = switches[device.agent]?.links.compactMap { $1.peer == agent ? $0 : nil } ?? []
+        let polls: [PortPoll] = devices.flatMap { device -> [PortPoll] in
+            let stored: [UInt32] = switches[device.agent]?.links.compactMap { $1.peer == agent ? $0 : nil } ?? []
             let ifIndexes: [UInt32] = stored + farEnds[device.agent, default: []].map(\.ifIndex)
-            return ifIndexes.compactMap(device.index(ofPort:)).contains { index in
-                let poll: PortPoll = device.ports[index].counters
-                return poll.status == .up && poll.hasChanged && poll.statusSince > time
-            }
+            return ifIndexes.compactMap(device.index(ofPort:)).map { device.ports[$0].counters }
         }
+        return polls.isEmpty ? nil : polls.contains { $0.status == .up && $0.hasChanged && $0.statusSince > time }
     }
 
     private mutating func noteReusedAddresses(_ devices: [DeviceState]) {
