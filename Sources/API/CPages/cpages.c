@@ -92,6 +92,9 @@ static const unsigned char components_fabric_map_js[] = {
 static const unsigned char components_fabric_tiers_js[] = {
 #embed "../WebUI/Pages/components/fabric-tiers.js"
 };
+static const unsigned char components_finding_list_js[] = {
+#embed "../WebUI/Pages/components/finding-list.js"
+};
 static const unsigned char components_flow_panel_js[] = {
 #embed "../WebUI/Pages/components/flow-panel.js"
 };
@@ -190,6 +193,9 @@ static const unsigned char data_attacks_js[] = {
 };
 static const unsigned char data_description_js[] = {
 #embed "../WebUI/Pages/data/description.js"
+};
+static const unsigned char data_cached_counters_js[] = {
+#embed "../WebUI/Pages/data/cached-counters.js"
 };
 static const unsigned char data_fabric_js[] = {
 #embed "../WebUI/Pages/data/fabric.js"
@@ -362,6 +368,9 @@ static const unsigned char switch_html[] = {
 static const unsigned char table_js[] = {
 #embed "../WebUI/Pages/table.js"
 };
+static const unsigned char topology_css[] = {
+#embed "../WebUI/Pages/topology.css"
+};
 static const unsigned char topology_html[] = {
 #embed "../WebUI/Pages/topology.html"
 };
@@ -520,6 +529,7 @@ static const struct cpages_file files[] = {
     FILE_OF("components/fabric-drawing.js", components_fabric_drawing_js),
     FILE_OF("components/fabric-map.js", components_fabric_map_js),
     FILE_OF("components/fabric-tiers.js", components_fabric_tiers_js),
+    FILE_OF("components/finding-list.js", components_finding_list_js),
     FILE_OF("components/flow-panel.js", components_flow_panel_js),
     FILE_OF("components/heat-map.js", components_heat_map_js),
     FILE_OF("components/incident-table.js", components_incident_table_js),
@@ -552,6 +562,7 @@ static const struct cpages_file files[] = {
     FILE_OF("data/agents.js", data_agents_js),
     FILE_OF("data/api.js", data_api_js),
     FILE_OF("data/attacks.js", data_attacks_js),
+    FILE_OF("data/cached-counters.js", data_cached_counters_js),
     FILE_OF("data/description.js", data_description_js),
     FILE_OF("data/fabric.js", data_fabric_js),
     FILE_OF("data/flow-language.js", data_flow_language_js),
@@ -610,6 +621,7 @@ static const struct cpages_file files[] = {
     FILE_OF("style.css", style_css),
     FILE_OF("switch.html", switch_html),
     FILE_OF("table.js", table_js),
+    FILE_OF("topology.css", topology_css),
     FILE_OF("topology.html", topology_html),
     FILE_OF("views/applications.js", views_applications_js),
     FILE_OF("views/audit.js", views_audit_js),

@@ -10,8 +10,12 @@ package struct FabricProblem: Hashable, Sendable {
         case collectorDown = "collector_down"
         case switchSilent = "switch_silent"
         case subAgentSilent = "subagent_silent"
+        case bridgingLoop = "bridging_loop"
+        case broadcastStorm = "broadcast_storm"
+        case routingLoop = "routing_loop"
         case linkDown = "link_down"
         case linkFlapping = "link_flapping"
+        case blackHole = "black_hole"
         case silentLoss = "silent_loss"
         case opticalPower = "optical_power"
         case errors, discards
@@ -27,11 +31,19 @@ package struct FabricProblem: Hashable, Sendable {
         case samplingStopped = "sampling_stopped"
         case samplingMismatch = "sampling_mismatch"
         case counterMismatch = "counter_mismatch"
+        /// The drops of the traffic that a verdict is about.
+        case drops
+
+        /// The kinds that are checked continuously, and can open incidents.
+        package static let monitored: [Kind] = allCases.filter { $0 != .drops }
 
         /// Whether it tends to come and go. The evidence of recovery from the other kinds takes minutes anyway.
         package var mayRecur: Bool {
             [.switchSilent, .linkDown, .opticalPower, .errors, .discards, .pfcPause, .saturation].contains(self)
+                || isOfForwarding
         }
+        /// Every link stays up during such a fault. The `magnitude` of a black hole is its VLAN.
+        package var isOfForwarding: Bool { [.bridgingLoop, .broadcastStorm, .routingLoop, .blackHole].contains(self) }
         package var isCongestion: Bool {
             [.discards, .pfcPause, .saturation, .ecmpImbalance, .lagImbalance, .hashCollision].contains(self)
         }
@@ -91,6 +103,12 @@ package struct FabricProblem: Hashable, Sendable {
     /// The other end of the link.
     package var peer: Location?
     package var link: String?
+    /// Further ports or switches that the fault involves, such as those of a loop.
+    package var involved: [Location] = []
+    /// The VLAN, if the fault affects all of it; 0 for untagged frames.
+    package var vlan: Int?
+    /// The packets that it costs from `start` to `end`.
+    package var harm: Harm = Harm()
     /// One sentence that includes the location.
     package internal(set) var summary: String
     package let evidence: [Evidence]
@@ -113,10 +131,17 @@ package struct FabricProblem: Hashable, Sendable {
     var episode: FaultEpisode?
     package internal(set) var origin: Origin?
     package var job: JobDetails?
+    /// Why its packets were dropped, if the agent reports that.
+    package internal(set) var reason: String?
+    /// The largest flows at its port while it was worst; nil unless they were read.
+    package var flows: [FlowRate]?
+    /// The repeats that it stands for, in order of time; empty if it has occurred once.
+    package internal(set) var occurrences: [FabricProblem] = []
 
     /// What a later `Check` needs to know about its size, and by which a recurrence is compared with it.
     package var magnitude: Double? {
         if kind == .errors || kind == .discards { return episode?.share }
+        if kind == .blackHole { return evidence.first { $0.name == "vlan" }?.value }
         if kind == .pfcPause { return evidence.first { $0.name == "framesPerSecond" }?.value }
         return evidence.first {
             ["lossPercent", "utilization", "baselineSeconds", "expectedWorkers", "subAgent"].contains($0.name)
@@ -182,7 +207,7 @@ package struct FabricProblem: Hashable, Sendable {
             "summary": .string(summary), "location": location.json, "peer": peer?.json,
             "link": link.map(JSONValue.string),
             "evidence": .object(evidence.reduce(into: JSONObject()) { $0.set($1.name, .number($1.value)) }),
-            "origin": origin?.json,
+            "harm": harmJSON, "origin": origin?.json,
             "job": job.map { _ in .string(location.node) },
             "suspects": job.map { .array($0.suspects.map(JSONValue.string)) },
             "checked": job?.json,
@@ -201,6 +226,13 @@ enum Subject {
     static func status(_ port: FabricProblem.Location) -> String { text("status", port) }
     static func signal(_ port: FabricProblem.Location) -> String { text("signal", port) }
     static func congestion(_ port: FabricProblem.Location) -> String { text("congestion", port) }
+
+    /// nil unless the subject is an aspect of a port.
+    static func port(_ subject: String) -> SwitchPort? {
+        let words: [String] = subject.split(separator: " ").map(String.init)
+        guard words.count == 3, let agent = IPAddress(words[1]), let ifIndex = UInt32(words[2]) else { return nil }
+        return SwitchPort(agent, ifIndex)
+    }
 
     private static func text(_ aspect: String, _ port: FabricProblem.Location) -> String {
         "\(aspect) \(port.agent?.description ?? port.node) \(port.ifIndex ?? 0)"
