@@ -420,6 +420,8 @@ package final class SettingKeys: Sendable {
         help:
             "Simulate faults: link-down, link-flap, switch-silent, switch-down, saturation, errors, discards, pfc, dark-lane, silent-loss, "
             + "ecmp-imbalance or lag-imbalance. Append :start=60, :duration=N or :every=N in seconds, or :percent=N of frames lost. "
+            + "A bridged network has bridging-loop, broadcast-storm, routing-loop and black-hole, and the harmless "
+            + "standby-port, stp-change, access-list, multicast-video, vm-move, mlag, traceroute and rack-boot. "
             + "The faults of a GPU fabric are straggler, errors, hang, link-down, hash-collision, swapped-rails and pfc")
     package let lag = SettingKey<Int>(
         "lag", .integer(1...8), default: 1, for: [.simulate], help: "Number of LAG members between each leaf and each spine")
