@@ -10,11 +10,11 @@ struct Sent {
 }
 
 /// Runs a fabric, and parses all datagrams that it sends.
-func run(_ fabric: inout FabricSimulator, seconds: Int) throws -> [Sent] {
+func run(_ fabric: inout some SimulatedNetwork, seconds: Int) throws -> [Sent] {
     try run(&fabric, ticks: seconds * FabricSimulator.ticksPerSecond)
 }
 
-func run(_ fabric: inout FabricSimulator, ticks: Int) throws -> [Sent] {
+func run(_ fabric: inout some SimulatedNetwork, ticks: Int) throws -> [Sent] {
     var sent: [Sent] = []
     for _ in 0..<ticks {
         fabric.nextTick()

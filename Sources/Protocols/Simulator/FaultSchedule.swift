@@ -5,10 +5,12 @@ struct Specification<Kind: CaseIterable & RawRepresentable<String>> {
     let kind: Kind
     let options: [(name: Substring, value: Substring)]
 
-    init(_ text: String) throws(SimulatedFaultError) {
+    /// - Parameter otherKinds: those that the same option accepts for another network, for the error message.
+    init(_ text: String, otherKinds: [String] = []) throws(SimulatedFaultError) {
         let words = text.split(separator: ":", omittingEmptySubsequences: false)
         guard let kind = Kind(rawValue: String(words[0])) else {
-            throw SimulatedFaultError("expected one of " + Kind.allCases.map { $0.rawValue }.joined(separator: ", "))
+            let kinds = Kind.allCases.map { $0.rawValue } + otherKinds
+            throw SimulatedFaultError("expected one of " + kinds.joined(separator: ", "))
         }
         self.kind = kind
         options = words.dropFirst().map { word in

@@ -26,7 +26,7 @@ package struct SimulatedFault: Hashable, Sendable {
 
     /// Parses `errors` or `errors:start=30:duration=60:every=300:percent=0.5`.
     package init(_ text: String) throws(SimulatedFaultError) {
-        let parsed = try Specification<Kind>(text)
+        let parsed = try Specification<Kind>(text, otherKinds: CampusEvent.Kind.allCases.map(\.rawValue))
         self.init(kind: parsed.kind)
         for (name, value) in parsed.options where try !schedule.set(name, to: value) {
             guard name == "percent", kind == .errors || kind == .silentLoss else {

@@ -43,6 +43,7 @@ struct SimulateCommand {
     }
 
     func makeFabric() throws -> any SimulatedNetwork {
+        if let kind = CampusSimulator.firstKind(in: settings) { return try CampusSimulator(settings, for: kind) }
         if settings.pods > 1 { return try threeTiers() }
         guard settings.gpu else { return try FabricSimulator(configuration()) }
         let epoch = settings.write == nil ? SteadyClock.now : SimulateCommand.fileEpoch
@@ -107,6 +108,9 @@ struct SimulateCommand {
         say("wrote file=\(path) datagrams=\(count)\n")
         // The truth, for whoever wants to know how good an answer is.
         if let fabric = fabric as? GPUSimulator { say(fabric.truthText(epochMilliseconds: SimulateCommand.fileEpoch / 1_000_000)) }
+        if let campus = fabric as? CampusSimulator {
+            say(campus.truthText(epochMilliseconds: SimulateCommand.fileEpoch / 1_000_000))
+        }
         guard let fabric = fabric as? FabricSimulator else { return }
         for wave in fabric.attackTruth() {
             let times = [wave.seconds.lowerBound, wave.seconds.upperBound].map { SimulateCommand.fileEpoch / 1_000_000 + Int64($0) * 1000 }
