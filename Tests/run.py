@@ -133,6 +133,8 @@ BENCH_RUNS = [
     "--gpu-seeds 3..<4",
     "--gpu-seeds 11..<12",
     "--gpu-seeds 58..<59",
+    # Each loop, storm, black hole and look-alike with each kind of agent.
+    "--campus-seeds 0..<36",
 ]
 EXHAUSTIVE_BENCH_RUNS = ["--seeds 100..<300", "--seeds 30..<300 --overlay", "--properties 10..<30"]
 

@@ -2,6 +2,7 @@
 
 import FabricHealth
 import Glibc
+import Simulator
 
 @main
 struct Bench {
@@ -28,6 +29,9 @@ struct Bench {
         case ("--gpu-seeds", let first?, let end?) where first < end:
             for seed in first..<end { try bench.runGPU(seed, isTraced: false) }
         case ("--gpu-seed", let seed?, _): try bench.runGPU(seed, isTraced: arguments.contains("--trace"))
+        case ("--campus-seeds", let first?, let end?) where first < end:
+            for seed in first..<end { try bench.runCampus(seed, isTraced: false) }
+        case ("--campus-seed", let seed?, _): try bench.runCampus(seed, isTraced: arguments.contains("--trace"))
         case ("--known", _, _):
             for seed in knownFailures.keys.sorted() { try bench.run(seed, isTraced: false) }
         case ("--week", _, _): try bench.runHealthy(days: 7)
@@ -36,7 +40,7 @@ struct Bench {
             print(
                 """
                 Usage: incident-bench --seeds A..<B | --seed N [--trace] | --gpu-seeds A..<B | --gpu-seed N [--trace] \
-                | --properties A..<B | --known | --week | --days N
+                | --campus-seeds A..<B | --campus-seed N [--trace] | --properties A..<B | --known | --week | --days N
                 --overlay after --seeds or --seed puts the sampled traffic into tunnels
                 """
             )
@@ -96,6 +100,25 @@ struct Bench {
         timesToPage += judge.timesToPage
     }
 
+    private mutating func runCampus(_ seed: Int, isTraced: Bool) throws {
+        let scenario = try CampusScenario(seed: seed)
+        if isTraced { print(scenario) }
+        let run = try CampusRun(scenario, trace: isTraced ? Bench.tracer() : nil)
+        if isTraced { for event in run.events { print(event.kind, event.ports.map { "\($0.node) \($0.name)" }) } }
+        let judge = CampusJudge(run)
+        let title = "campus seed \(seed) (\(run.events[0].kind.rawValue), \(run.agentKind.rawValue))"
+        report(judge.findings, of: title, known: knownCampusFailures[seed] ?? [])
+        count("scenarios", 1)
+        count("scenarios with a finding", judge.findings.isEmpty ? 0 : 1)
+        count("simulated minutes", scenario.seconds / 60)
+        count("faults", judge.fault == nil ? 0 : 1)
+        count("pages", judge.pages.count)
+        for kind in Finding.Kind.allCases where kind != .notEscalated && kind != .wrongJob {
+            count(kind.rawValue, judge.findings.count { $0.kind == kind })
+        }
+        if let seconds = judge.timeToPage { timesToPage.append(seconds) }
+    }
+
     private mutating func runHealthy(days: Int) throws {
         let scenario = Scenario(days: days)
         let simulation = try Simulation(scenario, step: scenario.fabric.longestInterval)
@@ -134,19 +157,24 @@ struct Bench {
         }
     }
 
-    private mutating func add(_ judge: Judge, of simulation: Simulation, seed: Int) {
-        let collector = simulation.collector
-        collector.stop()
-        for finding in judge.findings {
-            let isKnown = knownFailures[seed]?.contains(finding.kind) == true
-            print("seed \(seed): \(finding.kind.rawValue)\(isKnown ? " (known)" : ""): \(finding.text)")
+    /// Prints the findings of a scenario. Those that are not known fail the run, and so do known ones that are gone.
+    private mutating func report(_ findings: [Finding], of title: String, known: [Finding.Kind]) {
+        for finding in findings {
+            let isKnown = known.contains(finding.kind)
+            print("\(title): \(finding.kind.rawValue)\(isKnown ? " (known)" : ""): \(finding.text)")
             if !isKnown { findingCount += 1 }
         }
-        for kind in knownFailures[seed] ?? [] where !judge.findings.contains(where: { $0.kind == kind }) {
-            print("seed \(seed): \(kind.rawValue) was expected; remove it from KnownFailures.swift")
+        for kind in known where !findings.contains(where: { $0.kind == kind }) {
+            print("\(title): \(kind.rawValue) was expected; remove it from KnownFailures.swift")
             findingCount += 1
         }
         fflush(nil)
+    }
+
+    private mutating func add(_ judge: Judge, of simulation: Simulation, seed: Int) {
+        let collector = simulation.collector
+        collector.stop()
+        report(judge.findings, of: "seed \(seed)", known: knownFailures[seed] ?? [])
         count("scenarios", 1)
         count("scenarios with a finding", judge.findings.isEmpty ? 0 : 1)
         count("simulated minutes", Int(collector.time / 60))

@@ -23,6 +23,8 @@ protocol CollectorScenario {
     /// Whether there is a history, and a monitor of GPU jobs.
     var hasHistory: Bool { get }
     var isPFCReversed: Bool { get }
+    /// Whether the destination also subscribes to two counter thresholds.
+    var hasThresholds: Bool { get }
 }
 
 final class Collector: @unchecked Sendable {
@@ -65,6 +67,7 @@ final class Collector: @unchecked Sendable {
             (.threshold, "busy", "{metric:'ifoututilization',value:70,filter:{ifname:['host*']},notify:['noc']}"),
             (.threshold, "storm", "{metric:'ifinbroadcastpkts',value:1000,severity:'critical',notify:['noc']}"),
         ]
+        if !scenario.hasThresholds { texts.removeAll { $0.kind == .threshold } }
         if let topology = scenario.topology { texts.append((.topology, "", topology)) }
         definitions = try texts.reduce(DefinitionSet.empty) { set, text in
             let definition = try Definition(text.kind, json: RelaxedJSON.parse(Array(text.json.utf8), sizeMax: 1 << 20))

@@ -18,3 +18,5 @@ let knownFailures: [Int: [Finding.Kind]] = [
     // The cause is unknown.
     9_201_524: [.neverResolved],
 ]
+
+let knownCampusFailures: [Int: [Finding.Kind]] = [:]

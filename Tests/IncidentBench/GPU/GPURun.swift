@@ -61,16 +61,7 @@ struct GPURun {
         var random = SeededGenerator(seed: scenario.seed)
         var known: Set<String> = []
         for second in 1...scenario.seconds {
-            for _ in 0..<FabricSimulator.ticksPerSecond {
-                fabric.nextTick()
-                for datagram in fabric.datagrams where random.number(0...1) >= scenario.loss {
-                    // Bit 0 selects the ingest node. Bit 1 selects the worker, by the hash that the history expects.
-                    let hash = datagram.agent.stableHash
-                    let node = Int(hash % 2 * 2 + hash / 2 % 2)
-                    let bytes = fabric.withPayload(of: datagram) { $0.withUnsafeBytes { Array($0) } }
-                    collector.receive(bytes, from: node, at: Double(datagram.timeNanoseconds) / 1e9)
-                }
-            }
+            collector.receiveSecond(of: &fabric, loss: scenario.loss, &random)
             collector.advance(to: Double(second))
             problems.append(collector.leader?.problems ?? [])
             trace?(collector)
