@@ -13,6 +13,8 @@ import Testing
         #expect(!help.contains("--leaves") || command == .simulate)
     }
 
+    @Test func overviewNamesTheDemo() { #expect(SettingsTable.weir.help(nil).contains("  weir serve --demo  ")) }
+
     @Test func helpFitsTheScreen() {
         for help in Command.allCases.map(SettingsTable.weir.help) + [SettingsTable.weir.help(nil)] {
             for line in help.split(separator: "\n") {

@@ -46,6 +46,7 @@ import Testing
     @Test func flags() throws {
         #expect(try resolve(["--demo"]).settings.demo == .yes)
         #expect(try resolve(["--demo", "gpu"]).settings.demo == .gpu)
+        #expect(try resolve(["--demo", "fabric"]).settings.demo == .fabric)
         #expect(try resolve(["--demo", "yes"]).settings.demo == .yes)
         #expect(try resolve(["--demo", "--http-log"]).settings.httpLog)
         #expect(try resolve(["--demo", "--no-demo"]).settings.demo == .no)

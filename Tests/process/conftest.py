@@ -23,7 +23,7 @@ def server():
 @pytest.fixture
 def demo_server():
     """A server with the simulated fabric."""
-    with weirtest.serving("--demo") as running:
+    with weirtest.serving(*weirtest.FABRIC_DEMO) as running:
         yield running
 
 

@@ -68,6 +68,9 @@ static const unsigned char components_current_verdict_js[] = {
 static const unsigned char components_definition_editor_js[] = {
 #embed "../WebUI/Pages/components/definition-editor.js"
 };
+static const unsigned char components_demo_tips_js[] = {
+#embed "../WebUI/Pages/components/demo-tips.js"
+};
 static const unsigned char components_destination_form_js[] = {
 #embed "../WebUI/Pages/components/destination-form.js"
 };
@@ -512,6 +515,7 @@ static const struct cpages_file files[] = {
     FILE_OF("components/csv.js", components_csv_js),
     FILE_OF("components/current-verdict.js", components_current_verdict_js),
     FILE_OF("components/definition-editor.js", components_definition_editor_js),
+    FILE_OF("components/demo-tips.js", components_demo_tips_js),
     FILE_OF("components/destination-form.js", components_destination_form_js),
     FILE_OF("components/drop-reasons.js", components_drop_reasons_js),
     FILE_OF("components/drop-tables.js", components_drop_tables_js),

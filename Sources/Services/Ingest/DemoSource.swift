@@ -8,7 +8,7 @@ internal import Synchronization
 
 package final class DemoSource: DatagramSource, Sendable {
     private struct State {
-        var fabric: any SimulatedNetwork
+        var networks: [any SimulatedNetwork]
         /// The time of the simulation's first tick. Unit: nanoseconds since the Unix epoch.
         let start: Int64
         var ticks: Int64 = 0
@@ -20,14 +20,14 @@ package final class DemoSource: DatagramSource, Sendable {
     private let counters: IngestCounters
 
     /// - Parameter start: the time of the first tick. The past is processed at once, so that there are rates and a history immediately.
-    package init(_ fabric: any SimulatedNetwork, start: Int64, counters: IngestCounters) {
-        state = Mutex(State(fabric: fabric, start: start))
+    package init(_ networks: [any SimulatedNetwork], start: Int64, counters: IngestCounters) {
+        state = Mutex(State(networks: networks, start: start))
         self.counters = counters
     }
 
     /// Sends everything up to the present. Blocks.
-    /// - Parameter onStep: called every five simulated seconds, with that time.
-    package func simulatePast(into sink: any DatagramSink, onStep: (Int64) -> Void = { _ in }) {
+    /// - Parameter onStep: called every `stepSeconds` of simulated time, with that time.
+    package func simulatePast(into sink: any DatagramSink, stepSeconds: Int64, onStep: (Int64) -> Void) {
         var filler = BatchFiller(sink: sink, counters: counters)
         // The present moves on meanwhile, and what is left out would look like an outage. A very slow machine never catches up.
         let limit = SteadyClock.now + 120_000_000_000
@@ -35,7 +35,7 @@ package final class DemoSource: DatagramSource, Sendable {
         while case let time = tick(into: &filler), time < min(SteadyClock.now, limit) {
             guard time >= nextStep else { continue }
             onStep(time)
-            nextStep = time + 5_000_000_000
+            nextStep = time + stepSeconds * 1_000_000_000
         }
     }
 
@@ -51,11 +51,10 @@ package final class DemoSource: DatagramSource, Sendable {
     /// - Returns: the time at the end of the tick.
     private func tick(into filler: inout BatchFiller) -> Int64 {
         state.withLock { state in
-            state.fabric.nextTick()
             state.ticks += 1
-            for datagram in state.fabric.datagrams {
-                let arrival = state.start + datagram.timeNanoseconds
-                state.fabric.withPayload(of: datagram) { filler.add($0, udpSource: datagram.agent, arrival: arrival) }
+            for index in state.networks.indices {
+                state.networks[index].nextTick()
+                filler.add(datagramsOf: state.networks[index], start: state.start)
             }
             filler.flush()
             return state.start + state.ticks * FabricSimulator.tickNanoseconds
@@ -65,5 +64,16 @@ package final class DemoSource: DatagramSource, Sendable {
     package func stop() {
         stopSignal.request()
         finished.wait()
+    }
+}
+
+extension BatchFiller {
+    /// Adds the datagrams of the last tick.
+    /// - Parameter start: the time at which the simulation began. Unit: nanoseconds since the Unix epoch.
+    package mutating func add(datagramsOf network: some SimulatedNetwork, start: Int64) {
+        for datagram in network.datagrams {
+            let arrival = start + datagram.timeNanoseconds
+            network.withPayload(of: datagram) { add($0, udpSource: datagram.agent, arrival: arrival) }
+        }
     }
 }

@@ -50,6 +50,24 @@ package final class LocalHistoryHost: HistoryHost {
         // Deferred datagrams are not recorded yet.
         for executor in executors { await executor.run { _ in } }
         if let agents = request.namedAgents { await updateNames(of: agents) }
+        return try await scan(service.store, for: request)
+    }
+
+    /// A host for a history that is no longer being recorded. It uses this one's threads and live state.
+    package func host(ofEnded store: HistoryStore) -> any HistoryHost { EndedHistory(store: store, live: self) }
+
+    private struct EndedHistory: HistoryHost {
+        let store: HistoryStore
+        let live: LocalHistoryHost
+
+        func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
+            try await live.scan(store, for: request)
+        }
+    }
+
+    private func scan<Request: HistoryRequest>(_ store: HistoryStore, for request: Request) async throws
+        -> Request.Response
+    {
         let current = current.withLock { $0 }
         let environment = await current.environment()
         let workloads = workloads.loaded
@@ -59,7 +77,7 @@ package final class LocalHistoryHost: HistoryHost {
             work()
             meter?.addScan(onThisThreadSince: start)
         }
-        return try await service.scans.run(needsMemory: Request.needsMemory) { [store = service.store] isCancelled in
+        return try await service.scans.run(needsMemory: Request.needsMemory) { isCancelled in
             let start = CPUMeter.threadNanoseconds()
             defer { meter?.addScan(onThisThreadSince: start) }
             return try request.respond(

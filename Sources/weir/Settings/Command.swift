@@ -91,6 +91,8 @@ package enum Command: String, CaseIterable, Sendable {
 /// The simulated fabric that replaces the sFlow listener.
 package enum Demo: String, Sendable {
     case no, yes, gpu
+    /// Only the leaf–spine fabric of `yes`, without its Internet edge and its weeks of history.
+    case fabric
 }
 
 package enum ReplayPace: String, CaseIterable, Sendable {

@@ -111,7 +111,7 @@ extension SettingKind where Value == Demo {
     /// A flag that also accepts the name of a fabric.
     static var demo: SettingKind {
         SettingKind(
-            expected: "yes, no or gpu", placeholder: "yes|no|gpu", shape: .flag,
+            expected: "yes, no, fabric or gpu", placeholder: "yes|no|fabric|gpu", shape: .flag,
             parse: { text in SettingKind<Bool>.boolean.parse(text).map { $0 ? .yes : .no } ?? Demo(rawValue: text.lowercased()) },
             format: { $0.rawValue })
     }

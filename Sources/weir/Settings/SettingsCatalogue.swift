@@ -61,7 +61,11 @@ package final class SettingKeys: Sendable {
             """)
     package let demo = SettingKey<Demo>(
         "demo", .demo, default: .no, for: [.serve, .ingest],
-        help: "Generate traffic from a simulated fabric instead of listening for sFlow; with the value gpu, from a GPU fabric")
+        help:
+            """
+            Simulate a network instead of listening for sFlow. The value fabric omits the Internet edge and the five \
+            weeks of history, as do a data directory and a cluster; gpu simulates a GPU fabric
+            """)
 
     // MARK: HTTP
 

@@ -24,6 +24,9 @@ extension SettingsTable {
         lines += ["Usage: weir [COMMAND] [--option value …]", "", "Commands"]
         for command in Command.allCases { lines += entry(command.rawValue, command.summary) }
         for utility in Utility.allCases { lines += entry(utility.usage, utility.summary) }
+        lines += ["", "Try it without a network"]
+        lines += entry("weir serve --demo", "Simulate one, and serve the console at http://localhost:8008")
+        lines += entry("weir serve --demo gpu", "The same with a GPU fabric and training jobs")
         lines += ["", "Exit codes"]
         for code in ExitCode.allCases { lines += entry("\(code.rawValue)", code.meaning) }
         return (lines + [""] + rules()).joined(separator: "\n") + "\n"

@@ -18,7 +18,7 @@ from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 import pytest
-from weirtest import ROOT, Late, check, figure, serving, wait_until
+from weirtest import FABRIC_DEMO, ROOT, Late, check, figure, serving, wait_until
 
 pytestmark = pytest.mark.timeout(280)
 
@@ -134,7 +134,7 @@ def try_all(port: int, collector: int) -> None:
 
 def test_documented_requests() -> None:
     with (
-        serving("--demo", "--http-hostname", "127.0.0.1") as server,
+        serving(*FABRIC_DEMO, "--http-hostname", "127.0.0.1") as server,
         socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as collector,
     ):
         collector.bind(("127.0.0.1", 0))

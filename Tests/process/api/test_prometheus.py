@@ -113,7 +113,7 @@ def like_named(server):
 
 
 def test_fabric():
-    with serving("--demo", "-Dprometheus.type=yes") as server:
+    with serving(*FABRIC_DEMO, "-Dprometheus.type=yes") as server:
         wait_until("the fabric is there", lambda: server.json("/metric/ALL/max:ifinutilization/json")[0]["metricN"] > 20)
         text = server.get("/prometheus/metrics/ALL/ALL/txt").text
         samples, types = read("the fabric", text)

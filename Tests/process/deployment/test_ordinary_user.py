@@ -37,7 +37,7 @@ def test_ordinary_user():
         store.mkdir()
         os.chown(store, NOBODY, NOBODY)
         unprivileged = {"user": NOBODY, "group": NOBODY, "extra_groups": [], "cwd": "/"}
-        with serving("--demo", **unprivileged) as server:
+        with serving(*FABRIC_DEMO, **unprivileged) as server:
             equal("it answers", server.get("/version").status, 200)
         unreadable_definitions(pathlib.Path(name) / "data", unprivileged)
         nodes = []

@@ -7,7 +7,7 @@ import pytest
 from weirtest import check, equal, serving, wait_equal
 from weirtest.console import Console
 
-PLANTED = {"yes": {"errors", "saturation", "discards", "link_down", "silent_loss"}, "gpu": {"errors", "job_slowed"}}
+PLANTED = {"fabric": {"errors", "saturation", "discards", "link_down", "silent_loss"}, "gpu": {"errors", "job_slowed"}}
 # The words by which any page names a kind of fault.
 WORDS = {"link_down": "down", "errors": "input errors", "saturation": "utilization", "silent_loss": "not arrive"}
 # Samples date congestion up to a poll before the counters do. Unit: milliseconds.

@@ -226,5 +226,5 @@ def look(server, browser):
 
 def test_every_page(browser, directory):
     (directory / "shared").symlink_to(ROOT / "Tests/process/applications/apps/shared")
-    with serving("--demo", "--http-hostname", "127.0.0.1", "--apps-dir", directory) as server:
+    with serving(*FABRIC_DEMO, "--http-hostname", "127.0.0.1", "--apps-dir", directory) as server:
         look(server, browser)

@@ -11,7 +11,7 @@ from weirtest.tables import Peer
 pytestmark = pytest.mark.timeout(200)
 
 SERVER = [
-    "--demo",
+    *FABRIC_DEMO,
     "--attack",
     "ntp",
     "--protect",

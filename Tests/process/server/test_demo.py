@@ -59,7 +59,7 @@ def shown_by_a_cluster():
 
 
 def test_demo():
-    with serving("--demo") as server:
+    with serving(*FABRIC_DEMO) as server:
         first_look(server)
         first_page(server)
         grows(server)

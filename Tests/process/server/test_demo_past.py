@@ -3,7 +3,7 @@
 import statistics
 
 import pytest
-from weirtest import check, equal, serving
+from weirtest import FABRIC_DEMO, check, equal, serving
 
 
 def check_incidents(server):
@@ -42,7 +42,7 @@ def check_drops_are_blamed_on_the_flows_of_their_time(server):
 
 @pytest.mark.timeout(300)
 def test_past():
-    with serving("--http-hostname", "127.0.0.1", "--demo", ready_seconds=100) as server:
+    with serving("--http-hostname", "127.0.0.1", *FABRIC_DEMO, ready_seconds=100) as server:
         check_incidents(server)
         check_history(server)
         check_drops_are_blamed_on_the_flows_of_their_time(server)

@@ -85,7 +85,7 @@ def test_parent_cgroup(directory, membership, limit):
     log = directory / "log"
     with (
         log.open("w") as errors,
-        subprocess.Popen(command(setup, "--demo"), stdout=subprocess.DEVNULL, stderr=errors) as process,
+        subprocess.Popen(command(setup, *FABRIC_DEMO), stdout=subprocess.DEVNULL, stderr=errors) as process,
     ):
         try:
             wait_until("the limit is reached", lambda: "Memory limit reached" in log.read_text(), 30)

@@ -78,7 +78,7 @@ def test_limits():
     figures()
     with serving("--sflow-port", "0") as server:
         too_long_group(server, long_group(server))
-    with serving("--demo") as server:
+    with serving(*FABRIC_DEMO) as server:
         wait_until("the fabric is there", lambda: server.json("/metric/ALL/max:ifinutilization/json")[0]["metricN"] > 20)
         figure("demo_rss_mb", round(server.resident_megabytes(), 1))
         clients = slow_clients(server)
@@ -87,7 +87,7 @@ def test_limits():
         figure("stop_seconds", round(time.monotonic() - before, 2))
         for client in clients:
             client.close()
-    with serving("--demo") as server:
+    with serving(*FABRIC_DEMO) as server:
         server.process.send_signal(signal.SIGTERM)
         equal("told to stop right after the start, it ends with 0", server.wait_exit(10), 0)
     with serving("--sflow-port", "0") as server:

@@ -35,6 +35,8 @@ CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / "
 SEED = int(os.environ.get("SEED", random.randrange(2**32)))
 # Exit status of a helper script whose only failure is an expired deadline, as with timeout(1).
 TIMEOUT_STATUS = 124
+# The demo without its Internet edge and its five weeks of history, which only test_demo_complete.py should pay for.
+FABRIC_DEMO = ["--demo", "fabric"]
 # For tests that only need live traffic. Without a history, the demo simulates 45 seconds of the past instead of 15 minutes, which
 # saves about five CPU seconds.
 BRIEF_DEMO = ["--demo", "--history-memory", "0"]

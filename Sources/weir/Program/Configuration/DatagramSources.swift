@@ -10,17 +10,16 @@ internal import Logging
 internal import Membership
 internal import Resolver
 internal import Settings
-internal import Simulator
 internal import Supervision
 
 struct DatagramSources {
     private let settings: Settings
     private let logger: Logger
-    private let demoPastSeconds: Int
+    /// nil without `--demo`.
+    private let demo: DemoScenario?
 
-    /// - Parameter hasHistory: whether this process records a history, for which the demo simulates a longer past.
-    init(_ settings: Settings, hasHistory: Bool = false, logger: Logger) {
-        demoPastSeconds = hasHistory ? (settings.demo == .gpu ? 480 : 900) : 45
+    init(_ settings: Settings, demo: DemoScenario?, logger: Logger) {
+        self.demo = demo
         self.settings = settings
         self.logger = logger
     }
@@ -39,10 +38,9 @@ struct DatagramSources {
                 onEnd: onReplayed)
             return (replay, "none")
         }
-        if settings.demo != .no {
-            let start = SteadyClock.now - Int64(demoPastSeconds) * 1_000_000_000
-            let fabric = try demoFabric(settings, pastSeconds: demoPastSeconds, start: start)
-            return (DemoSource(fabric, start: start, counters: counters), "none")
+        if let demo {
+            let start = SteadyClock.now - Int64(demo.recentSeconds) * 1_000_000_000
+            return (DemoSource(try demo.networks(start: start), start: start, counters: counters), "none")
         }
         var configuration = UDPReceiver.Configuration(
             address: try settings.sflowAddress.map(listeningAddress), port: settings.sflowPort)
@@ -98,16 +96,6 @@ struct DatagramSources {
             }
         return ReplaySource.Configuration(path: path, pace: pace, end: end)
     }
-}
-
-/// - Parameter start: the time of the first tick, `pastSeconds` ago. Unit: nanoseconds since the Unix epoch.
-func demoFabric(_ settings: Settings, pastSeconds: Int, start: Int64) throws -> any SimulatedNetwork {
-    if settings.demo == .gpu { return try GPUSimulator(.demo(pastSeconds: pastSeconds), epochNanoseconds: start) }
-    var configuration = FabricConfiguration()
-    configuration.faults = SimulatedFault.demo
-    // Five seconds after the start.
-    configuration.attack = try simulatedAttack(settings, from: pastSeconds + 5)
-    return try FabricSimulator(configuration)
 }
 
 extension EndOfService {

@@ -8,6 +8,7 @@ import { currentProblems, keyOf } from '../data/fabric.js';
 import { flowsPath, topFlows, totalPoints } from '../data/flows.js';
 import { portMeans } from '../data/history.js';
 import { eventsInRange, incompleteness } from '../data/incidents.js';
+import { isOfJob } from '../data/jobs.js';
 import { knownLabels } from '../data/label-values.js';
 import { neighborsOf } from '../data/neighbors.js';
 import { hasScope } from '../data/scope.js';
@@ -16,9 +17,11 @@ import { pageURL } from '../data/urls.js';
 import { collectorWatcher } from '../components/collector-notice.js';
 import { locationColumn, table, utilizationColumn, wide } from '../components/columns.js';
 import { currentVerdict } from '../components/current-verdict.js';
-import { byId, element, notice, render } from '../components/elements.js';
+import { showDemoTips } from '../components/demo-tips.js';
+import { byId, element, notice, render, verdict } from '../components/elements.js';
 import { FlowPanel } from '../components/flow-panel.js';
 import { incidentList } from '../components/incident-table.js';
+import { problemItems } from '../components/problem-table.js';
 import { refresh } from '../components/refresh.js';
 
 /** @typedef {import('../data/fabric.js').End} End */
@@ -120,22 +123,37 @@ if (hasScope) {
 
 const incidents = incidentList(byId('incidents'), { empty: () => element('span') });
 
+/**
+ * An incident is listed by its cause, which does not name the jobs that it slows or stalls.
+ * @param {import('../data/fabric.js').Problem[]} problems
+ * @param {import('../data/incidents.js').Incident[]} listed
+ */
+function affectedJobs(problems, listed) {
+  const open = listed.filter(({ state }) => state !== 'resolved');
+  if (!range.isLive || !open.some(({ count }) => count > 1)) return null;
+  const named = new Set(open.filter(isOfJob).map(({ location }) => location?.node));
+  const jobs = problems.filter((problem) => isOfJob(problem) && !named.has(problem.location?.node));
+  return jobs.length > 0 && verdict('warn', 'Affected jobs', problemItems(jobs.map(({ id }) => id), jobs));
+}
+
 const reloadIncidents = refresh(byId('findings'), async (signal) => {
   const events = await eventsInRange({}, signal);
   incidents.show(events.incidents);
   render(byId('all-incidents'), 'in this time range · ', element('a', { href: pageURL('incidents') }, 'all incidents'));
   render(byId('incident-caveats'), incompleteness(events) || null);
   // The check of a large fabric takes seconds, so the list does not wait for it.
-  render(byId('verdict'), currentVerdict(await currentProblems(signal), events.incidents));
+  const report = await currentProblems(signal);
+  render(byId('verdict'), currentVerdict(report, events.incidents));
+  render(byId('affected-jobs'), affectedJobs(report.problems, events.incidents));
 }, { isTimed: false });
 addEventListener('partialchange', reloadIncidents);
 
 const collectorNotice = collectorWatcher();
-refresh(
-  byId('collector'),
-  async (signal) => render(byId('stage'), collectorNotice(await get('analyzer/json', {}, signal))),
-  { isTimed: false },
-);
+refresh(byId('collector'), async (signal) => {
+  const analyzer = await get('analyzer/json', {}, signal);
+  render(byId('stage'), collectorNotice(analyzer));
+  showDemoTips(byId('tips'), analyzer);
+}, { isTimed: false });
 
 // Busiest links
 

@@ -150,7 +150,7 @@ struct CoordinatorCommand {
                 shardCount: shards, replicas: settings.replicas, minWorkers: settings.minWorkers,
                 freezeMaximum: Int64(settings.freezeMax * 1e9)),
             terms: terms, define: define,
-            demoTopology: { try Definition.topology(of: FabricSimulator(FabricConfiguration()).topology()) })
+            demoTopology: { try Definition.topology(of: [FabricSimulator(FabricConfiguration())]) })
     }
 }
 

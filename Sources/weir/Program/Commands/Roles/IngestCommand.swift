@@ -45,7 +45,7 @@ struct IngestCommand {
             MemberLink.Configuration(coordinators: settings.coordinator.map { PeerAddress(host: $0.host, port: $0.port) }, join: join),
             peers: peers, logger: logger)
         // The sockets are opened before a leader is known: their buffers hold the datagrams that agents send until then.
-        let sources = DatagramSources(settings, logger: logger)
+        let sources = DatagramSources(settings, demo: try DemoScenario(settings), logger: logger)
         let (source, sflow) = try sources.open(
             clock: clock, counters: node.counters, collectors: collectors
         ) { report in

@@ -26,7 +26,6 @@ internal import RecordStorage
 internal import RestAPI
 internal import Settings
 internal import ShardEngine
-internal import Simulator
 internal import Supervision
 internal import Worker
 internal import WorkloadService
@@ -55,11 +54,15 @@ struct ServeCommand {
         let access = try accessPolicy(settings, store: nil, logger: logger)
         let collectors = DatagramForwarder(isLive: settings.replay == nil && settings.demo == .no)
         let definitions = try await startDefinitions(pool: pool, exports: exports, speaker: speaker, collectors: collectors)
+        let demo = try DemoScenario(settings, hasHistory: history != nil)
+        try await demo?.define(in: definitions)
+        let demoHistory = demo.flatMap { DemoHistory($0, before: pool.history, logger: logger) }
         pool.history?.setEnvironment { await definitions.flowEnvironment }
 
         let supervisor = Supervisor(clock: .machine.following(clock), isStepping: settings.replay != nil, logger: logger)
         var node = ControlPlane.Node(
-            hosts: { pool.hosts }, historyHosts: { [pool.history ?? DisabledHistory()] }, clock: clock, events: events,
+            hosts: { pool.hosts }, historyHosts: { [pool.history ?? DisabledHistory()] + (demoHistory?.hosts ?? []) },
+            clock: clock, events: events,
             definitions: definitions, ingest: { counters.snapshot }, forwarding: { collectors.statistics },
             records: settings.dataDir.map(RecordBackend.directory) ?? .none, speaker: speaker,
             logEvents: { if !$0.isEmpty { events.accept(Outbox(events: $0), of: 0) } }, publishTenantPorts: { collectors.set($0) },
@@ -70,10 +73,11 @@ struct ServeCommand {
         // The first samples need the stored workloads and labels. The jobs report errors.
         _ = try? await control.workloads.table()
         _ = await control.labels.current()
+        try await demo?.assignWorkloads(in: control.workloads)
         let http = try PublicServer(settings, control, access: access, logger: logger) { context in
             [ClusterRoutes.single(context, shards: pool.shardCount) { await definitions.current.version }]
         }
-        let sources = DatagramSources(settings, hasHistory: history != nil, logger: logger)
+        let sources = DatagramSources(settings, demo: demo, logger: logger)
         func openSource() throws -> (source: any DatagramSource, sflow: String) {
             try sources.open(clock: clock, counters: counters, collectors: collectors) { time in
                 let settling = settling(pool, definitions.active)
@@ -92,11 +96,14 @@ struct ServeCommand {
             }
         }
         // The demo's past comes first: scripts would otherwise get events for it.
-        let early = settings.demo != .no ? try openSource() : nil
-        if let demo = early?.source as? DemoSource { await simulatePast(of: demo, into: pool, control) }
+        let early = demo != nil ? try openSource() : nil
+        if let demo, let source = early?.source as? DemoSource {
+            await demo.simulateRecentPast(of: source, into: pool, control, logger: logger)
+        }
         await pool.drain()
         let port = try await http.start(), bgpPort = try await speaker?.start()
         supervisor.start(pool.jobs(memoryMax: memoryMax(settings), logger: logger) + control.jobs + [http.auditJob] + http.jobs)
+        if let demoHistory { supervisor.start([demoHistory.job]) }
         let (source, sflow) = try early ?? openSource()
         say("ready role=serve http=\(port) sflow=\(sflow)\(bgpPort.map { " bgp=\($0)" } ?? "")\n")
         tellServiceManagerReady()
@@ -125,31 +132,6 @@ struct ServeCommand {
         if let error = reason.error { throw error }
     }
 
-    /// The faults of the demo's past become incidents, unless those would be sent to somebody or mixed with stored ones.
-    private func simulatePast(of demo: DemoSource, into pool: ExecutorPool, _ control: ControlPlane) async {
-        logger.notice("Simulating the past of the demo")
-        let checks = Supervisor(clock: control.supervisor.clock, isStepping: true, logger: logger), set = control.node.definitions.active
-        if settings.dataDir == nil, set.notifications.isEmpty, set.thresholds.isEmpty {
-            var gpuJobs = control.gpuJobs.job
-            gpuJobs.pause = { _ in .seconds(20) }
-            checks.start([control.fabricMonitor.job, control.fabricMonitor.dropReasonsJob, gpuJobs, control.alerts.job])
-        }
-        await withCheckedContinuation { (finished: CheckedContinuation<Void, Never>) in
-            startThread(named: "weir-demo") {
-                demo.simulatePast(into: pool) { time in
-                    let hasStepped = Semaphore()
-                    Task {
-                        await pool.drain()
-                        await checks.step(to: time)
-                        hasStepped.signal()
-                    }
-                    hasStepped.wait()
-                }
-                finished.resume()
-            }
-        }
-    }
-
     private func makePool(_ events: any EventSink, _ history: HistoryService?) -> ExecutorPool {
         let executors = executorCount(settings)
         return ExecutorPool(
@@ -171,11 +153,6 @@ struct ServeCommand {
             reservedMetricNames: Set(Catalogue.standard.names), catalogue: standardCatalogue(settings),
             definitionsMax: settings.definitionsMax, report: reporter(logger))
         try await service.start(define: settings.define.map(defineFile))
-        if settings.demo != .no, await service.current.topology.isEmpty {
-            let fabric = try demoFabric(settings, pastSeconds: 0, start: 0).topology()
-            try await service.apply(.put(name: "", .topology(of: fabric)))
-            for (name, rule) in try settings.demo.labelRules() { try await service.apply(.put(name: name, rule)) }
-        }
         return service
     }
 

@@ -6,9 +6,9 @@ internal import Simulator
 
 extension Definition {
     /// The definition contains links only, because the agents themselves report the names of nodes and ports.
-    static func topology(of fabric: FabricTopology) throws(DefinitionError) -> Definition {
+    static func topology(of networks: [any SimulatedNetwork]) throws(DefinitionError) -> Definition {
         var links = JSONObject()
-        for link in fabric.links {
+        for link in networks.flatMap({ $0.topology().links }) {
             var ends = JSONObject()
             ends.set("node1", .string(link.node1))
             ends.set("port1", .string(link.port1))

@@ -1,0 +1,80 @@
+"""`weir serve --demo` has something on every page. Its five weeks take seconds, so one server has all checks."""
+
+import time
+
+import pytest
+from weirtest import Server, check, equal, figure, serving, wait_equal
+from weirtest.browser import Browser
+from weirtest.console import Console
+
+DAY = 86_400_000
+
+
+def check_history(server: Server) -> None:
+    status = server.json("/history/json")
+    check("five weeks", status["to"] - status["from"] >= 35 * DAY, status)
+    equal("without a gap", server.json("/history/flows/ALL/json?from=-35d")["gaps"], [])
+    for start, end in [("-25h", "-24h"), ("-169h", "-168h")]:
+        query = f"/history/flows/ALL/json?aggMode=dedup&from={start}&to={end}&step=5m"
+        flows = server.json(f"{query}&keys=sourceworkload")["flows"]
+        names = {flow["key"] for flow in flows if all(flow["points"])}
+        check(f"workloads at {start}", {"shop/frontend", "shop/api"} <= names, flows)
+        check(f"a tenant at {start}", server.json(f"{query}&keys=ipsource&label.tenant=web&endpoint=source")["flows"])
+
+
+def check_usage(server: Server) -> None:
+    for label, ports in [("provider", [1, 1]), ("customer", [1, 1, 2])]:
+        rows = server.json(f"/history/usage/ALL/json?from=-35d&groupBy=label.{label}")["rows"]
+        equal(f"the ports of each {label}", sorted(row["ports"] for row in rows), ports)
+        check("their bills are complete", all(row["coverage"] > 0.999 and not row.get("warnings") for row in rows), rows)
+    midnight = int(time.time() * 1000) // DAY * DAY
+    days = f"from={midnight - 28 * DAY}&to={midnight}&step=1d"
+    [acme] = server.json(f"/history/usage/ALL/json?{days}&label.customer=acme&sum=true")["rows"]
+    peak = max(step["in"]["mean"] for step in acme["steps"])
+    quiet = [time.gmtime(step["from"] / 1000).tm_wday for step in acme["steps"] if step["in"]["mean"] < 0.8 * peak]
+    equal("weekends are quieter", sorted(quiet), [5] * 4 + [6] * 4)
+    rows = server.json(f"/history/usage/ALL/json?{days}")["rows"]
+    filling = {(row["agent"], row["ifname"]) for row in rows if 0 < row.get("reaches80", 0) - midnight < 40 * DAY}
+    equal("one link is filling up", filling, {("10.0.2.1", "swp2"), ("10.0.2.2", "swp2")})
+
+
+def check_incidents(server: Server) -> None:
+    report = server.json("/protection/attacks/json")
+    equal("no ongoing attack", report["attacks"], [])
+    equal("one has ended", [(one["target"], one["kind"]) for one in report["past"]], [("203.0.113.10", "ntp")])
+    equal("no rules for routers", server.json("/bgp/rule/json"), {})
+    incidents = server.json("/incidents/json?from=-36d&severity=warning")["incidents"]
+    planted = {"attack", "errors", "saturation", "link_down", "silent_loss"}
+    equal("only the planted incidents", {one["kind"] for one in incidents} - {"pfc"}, planted)
+    equal("no job fails", {name: job for name, job in server.analyzer()["jobs"].items() if job["failures"]}, {})
+
+
+def follow_tips(console: Console) -> None:
+    for tip, page, selector, text in [
+        ("cause of an incident", "incidents.html", "main", "input errors"),
+        ("filling up", "capacity.html", "#label-usage", "acme"),
+        ("yesterday", "flows.html", "main table", "203.0.113."),
+        ("workloads", "flows.html", "main table", "shop/frontend"),
+        ("DDoS", "protection.html", "#past", "203.0.113.10"),
+    ]:
+        console.open()
+        console.click("#tips a", tip, leads_to=page)
+        console.wait_text(selector, text)
+    console.open()
+    console.click("#tips button", "Dismiss")
+    console.open()
+    check("dismissed tips stay hidden", console.page.value("document.getElementById('tips').hidden"))
+    equal("no errors in the browser", console.page.console, [])
+
+
+@pytest.mark.timeout(400)
+def test_complete_demo(browser: Browser) -> None:
+    with serving("--demo", "--http-hostname", "127.0.0.1", ready_seconds=100) as server:
+        figure("seconds_to_console", round(server.ready_seconds, 1))
+        wait_equal("the history is recorded", lambda: server.analyzer()["jobs"]["demo-history"]["runs"] > 0, True, 200)
+        figure("seconds_to_history", round(time.monotonic() - server.started, 1))
+        check_incidents(server)
+        check_history(server)
+        check_usage(server)
+        follow_tips(Console(browser.page(), f"http://127.0.0.1:{server.http}/"))
+        equal("SIGTERM ends it with 0", server.terminate(), 0)
