@@ -17,7 +17,9 @@ import Testing
 
     private static let acme = Port(agent: IPAddress(v4: 0x0A00_0201), ifIndex: 3)
     private static let provider = Port(agent: IPAddress(v4: 0x0A00_0201), ifIndex: 1)
-    private static let link = (Port(agent: IPAddress(v4: 0x0A00_0201), ifIndex: 2), Port(agent: IPAddress(v4: 0x0A00_0202), ifIndex: 2))
+    private static let link = (
+        Port(agent: IPAddress(v4: 0x0A00_0201), ifIndex: 2), Port(agent: IPAddress(v4: 0x0A00_0202), ifIndex: 2)
+    )
 
     /// The octets of each port, by its counters and by its samples.
     private func run(_ network: DemandSimulator, seconds: Int64, step: Int64 = 30) throws -> [Port: Totals] {

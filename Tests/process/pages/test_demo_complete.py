@@ -26,7 +26,9 @@ def check_usage(server: Server) -> None:
     for label, ports in [("provider", [1, 1]), ("customer", [1, 1, 2])]:
         rows = server.json(f"/history/usage/ALL/json?from=-35d&groupBy=label.{label}")["rows"]
         equal(f"the ports of each {label}", sorted(row["ports"] for row in rows), ports)
-        check("their bills are complete", all(row["coverage"] > 0.999 and not row.get("warnings") for row in rows), rows)
+        check(
+            "their bills are complete", all(row["coverage"] > 0.999 and not row.get("warnings") for row in rows), rows
+        )
     midnight = int(time.time() * 1000) // DAY * DAY
     days = f"from={midnight - 28 * DAY}&to={midnight}&step=1d"
     [acme] = server.json(f"/history/usage/ALL/json?{days}&label.customer=acme&sum=true")["rows"]

@@ -83,7 +83,8 @@ package struct InternetEdge {
 
     /// The router at the other end of a port.
     private static func neighbor(_ router: Int, _ ifIndex: UInt32) -> MACAddress {
-        ifIndex == linkPort ? mac(ofRouter: 1 - router) : MACAddress(0x0204_0000_0001 + UInt64(port(router, ifIndex)) << 8)
+        ifIndex == linkPort
+            ? mac(ofRouter: 1 - router) : MACAddress(0x0204_0000_0001 + UInt64(port(router, ifIndex)) << 8)
     }
 
     private static func hops(of customer: Customer, isInbound: Bool) -> [Hop] {

@@ -87,7 +87,9 @@ final class DemoHistory: Sendable {
     }
 
     /// - Returns: false if the task was cancelled.
-    private func simulate(_ networks: [DemandSimulator], start: Int64, into pool: ExecutorPool, _ service: HistoryService) async -> Bool {
+    private func simulate(
+        _ networks: [DemandSimulator], start: Int64, into pool: ExecutorPool, _ service: HistoryService
+    ) async -> Bool {
         var networks = networks
         var filler = BatchFiller(sink: pool, counters: IngestCounters())
         var elapsed: Int64 = 0

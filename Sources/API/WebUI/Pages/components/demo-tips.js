@@ -9,9 +9,17 @@ const storageKey = `${base} dismissed the demo tips`;
 
 const tips = () => [
   ['Find the cause of an incident', 'and the flows that it affects', pageURL('incidents', {}, {})],
-  ['See which link is filling up', 'and what customers would be billed', pageURL('capacity', { period: '30d', by: 'customer' }, {})],
+  [
+    'See which link is filling up',
+    'and what customers would be billed',
+    pageURL('capacity', { period: '30d', by: 'customer' }, {}),
+  ],
   ['Compare this hour with yesterday', 'and see what changed', pageURL('flows', { previous: 'day' }, { from: '-1h' })],
-  ['See which workloads talk to each other', 'by name instead of by address', pageURL('flows', { keys: 'sourceworkload,destinationworkload' }, {})],
+  [
+    'See which workloads talk to each other',
+    'by name instead of by address',
+    pageURL('flows', { keys: 'sourceworkload,destinationworkload' }, {}),
+  ],
   ['Review a DDoS attack', 'which ended before the demo started', pageURL('protection', {}, {})],
 ];
 
