@@ -5,6 +5,7 @@ internal import Bytes
 internal import Clocks
 internal import Definitions
 internal import JSON
+internal import NetworkTopology
 internal import Settings
 internal import Simulator
 internal import WorkloadService

@@ -2,6 +2,7 @@
 
 internal import ActiveDefinitions
 internal import AlertService
+internal import Bytes
 internal import Datagrams
 internal import Definitions
 internal import GPUMonitoring
