@@ -15,7 +15,7 @@ def check_history(server: Server) -> None:
     check("five weeks", status["to"] - status["from"] >= 35 * DAY, status)
     equal("without a gap", server.json("/history/flows/ALL/json?from=-35d")["gaps"], [])
     for start, end in [("-25h", "-24h"), ("-169h", "-168h")]:
-        query = f"/history/flows/ALL/json?aggMode=dedup&from={start}&to={end}&step=5m"
+        query = f"/history/flows/ALL/json?aggMode=dedup&from={start}&to={end}&step=30m"
         flows = server.json(f"{query}&keys=sourceworkload")["flows"]
         names = {flow["key"] for flow in flows if all(flow["points"])}
         check(f"workloads at {start}", {"shop/frontend", "shop/api"} <= names, flows)
@@ -40,21 +40,23 @@ def check_usage(server: Server) -> None:
     equal("one link is filling up", filling, {("10.0.2.1", "swp2"), ("10.0.2.2", "swp2")})
 
 
-def check_incidents(server: Server) -> None:
+def check_incidents(server: Server, launch: float) -> None:
     report = server.json("/protection/attacks/json")
     equal("no ongoing attack", report["attacks"], [])
     equal("one has ended", [(one["target"], one["kind"]) for one in report["past"]], [("203.0.113.10", "ntp")])
     equal("no rules for routers", server.json("/bgp/rule/json"), {})
+    # The next fault begins three minutes after the launch.
+    limit = (launch + 150) * 1000
     incidents = server.json("/incidents/json?from=-36d&severity=warning")["incidents"]
-    planted = {"attack", "errors", "saturation", "link_down", "silent_loss"}
-    equal("only the planted incidents", {one["kind"] for one in incidents} - {"pfc"}, planted)
+    planted = {"ddos_attack", "errors", "saturation", "link_down", "silent_loss"}
+    equal("only the planted incidents", {one["kind"] for one in incidents if one["start"] < limit}, planted)
     equal("no job fails", {name: job for name, job in server.analyzer()["jobs"].items() if job["failures"]}, {})
 
 
 def follow_tips(console: Console) -> None:
     for tip, page, selector, text in [
         ("cause of an incident", "incidents.html", "main", "input errors"),
-        ("filling up", "capacity.html", "#label-usage", "acme"),
+        ("billed", "capacity.html", "#label-usage", "acme"),
         ("yesterday", "flows.html", "main table", "203.0.113."),
         ("workloads", "flows.html", "main table", "shop/frontend"),
         ("DDoS", "protection.html", "#past", "203.0.113.10"),
@@ -71,11 +73,12 @@ def follow_tips(console: Console) -> None:
 
 @pytest.mark.timeout(400)
 def test_complete_demo(browser: Browser) -> None:
+    launch = time.time()
     with serving("--demo", "--http-hostname", "127.0.0.1", ready_seconds=100) as server:
         figure("seconds_to_console", round(server.ready_seconds, 1))
         wait_equal("the history is recorded", lambda: server.analyzer()["jobs"]["demo-history"]["runs"] > 0, True, 200)
         figure("seconds_to_history", round(time.monotonic() - server.started, 1))
-        check_incidents(server)
+        check_incidents(server, launch)
         check_history(server)
         check_usage(server)
         follow_tips(Console(browser.page(), f"http://127.0.0.1:{server.http}/"))

@@ -22,6 +22,7 @@ def test_network_is_the_suspect(browser, directory):
         console, origin = console_of(browser, server), f"{fault['node']} {fault['port']}"
         console.open()
         console.wait_text("#incidents", "pauses start", origin)
+        console.wait_text("#affected-jobs", job["id"], "instead of")
         console.click("nav a", "Jobs", leads_to="jobs.html")
         equal("the slowed job is first", [row[1] for row in console.rows("#jobs")], ["slowed", "running", "running"])
         page = server.json("/jobs/json?ranked=true&brief=true&limit=1")

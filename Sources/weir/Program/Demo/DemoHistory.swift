@@ -30,10 +30,10 @@ final class DemoHistory: Sendable {
     static let length = 35 * day * second
     private static let periods = [
         Period(age: 8 * day, step: 30, pollingInterval: 300, samplingRate: 16_000_000),
-        Period(age: 26 * hour, step: 10, pollingInterval: 300, samplingRate: 2_000_000),
-        Period(age: 5, step: 5, pollingInterval: 300, samplingRate: 400_000),
+        Period(age: 26 * hour, step: 10, pollingInterval: 300, samplingRate: 1_000_000),
+        Period(age: 5, step: 5, pollingInterval: 300, samplingRate: 250_000),
         // All ports are polled at the very end, so that no gap remains.
-        Period(age: 0, step: 5, pollingInterval: 5, samplingRate: 400_000),
+        Period(age: 0, step: 5, pollingInterval: 5, samplingRate: 250_000),
     ]
     private static let bytesMax = 64 << 20
 

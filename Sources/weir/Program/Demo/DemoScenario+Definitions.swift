@@ -12,9 +12,11 @@ internal import WorkloadService
 internal import Workloads
 
 extension DemoScenario {
-    /// The default mode alerts without mitigating.
+    /// The default mode alerts without mitigating. The console's form shows this group.
     static var protection: ProtectionDefinition {
-        get throws { try ProtectionDefinition.none.protecting(["203.0.113.0/24"], as: "customers") }
+        get throws {
+            try ProtectionDefinition.none.protecting(["203.0.113.0/24"], as: ProtectionDefinition.commandLineGroup)
+        }
     }
 
     /// Replaces nothing that the user has defined.
@@ -31,23 +33,29 @@ extension DemoScenario {
         }
     }
 
-    /// Each workload has the same host of every rack, since before the history.
+    /// They have run since before the history.
     func assignWorkloads(in service: WorkloadService) async throws {
         guard isComplete else { return }
         let start = SteadyClock.now - 2 * DemoHistory.length
-        let workloads = Self.workloads.enumerated().map { slot, workload in
-            let addresses = (1...fabric.leaves).flatMap { ["10.1.\($0).\(slot + 1)", "fd00:1:\($0)::\(slot + 1)"] }
-            return Workload(
-                name: "\(workload.namespace)/\(workload.name)", start: start,
-                addresses: addresses.compactMap { AddressPrefix($0) }, labels: ["namespace": workload.namespace])
+        let workloads = workloadAddresses.map { name, addresses in
+            Workload(
+                name: name, start: start, addresses: addresses.compactMap { AddressPrefix($0) },
+                labels: ["namespace": String(name.prefix { $0 != "/" })])
         }
         try await service.update { table in for workload in workloads { table.insert(workload) } }
     }
 
-    private static let workloads = [
-        (namespace: "shop", name: "frontend"), (namespace: "shop", name: "api"),
-        (namespace: "storage", name: "objects"), (namespace: "analytics", name: "batch"),
-    ]
+    private var workloadAddresses: [String: [String]] {
+        func inEachRack(host: Int) -> [String] {
+            (1...fabric.leaves).flatMap { rack in ["10.1.\(rack).\(host)", "fd00:1:\(rack)::\(host)"] }
+        }
+        return [
+            "shop/frontend": inEachRack(host: 1), "shop/api": inEachRack(host: 2),
+            "storage/objects": inEachRack(host: 3), "analytics/batch": inEachRack(host: 4),
+            "acme/web": ["203.0.113.0/26", "203.0.113.128/26"], "birchwood/backup": ["203.0.113.64/26"],
+            "cobalt/video": ["203.0.113.192/26"],
+        ]
+    }
 
     private var labelRules: [(name: String, json: String)] {
         settings.demo == .gpu ? Self.gpuRules : Self.fabricRules + (isComplete ? Self.edgeRules : [])

@@ -10,8 +10,8 @@ const storageKey = `${base} dismissed the demo tips`;
 const tips = () => [
   ['Find the cause of an incident', 'and the flows that it affects', pageURL('incidents', {}, {})],
   [
-    'See which link is filling up',
-    'and what customers would be billed',
+    'See what customers would be billed',
+    'and which link is filling up',
     pageURL('capacity', { period: '30d', by: 'customer' }, {}),
   ],
   ['Compare this hour with yesterday', 'and see what changed', pageURL('flows', { previous: 'day' }, { from: '-1h' })],
