@@ -43,6 +43,14 @@ package struct AddressFiles: Sendable {
             ? NothingKnown() : SpreadDirectory(countries: countries.contents, systems: systems.contents)
     }
 
+    /// Those that are not configured, or cannot be used.
+    var missingDatabases: DefinitionInputs {
+        var missing: DefinitionInputs = []
+        if countries.contents == nil { missing.insert(.countries) }
+        if systems.contents == nil { missing.insert(.autonomousSystems) }
+        return missing
+    }
+
     var vendorNames: any VendorNames { vendors.contents.map(ListedVendors.init) ?? NothingKnown() }
 }
 

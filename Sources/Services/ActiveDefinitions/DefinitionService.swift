@@ -152,6 +152,7 @@ package actor DefinitionService {
 
     /// Countries and autonomous systems of addresses.
     package var addressDatabase: any AddressDatabase { programs.environment.addresses }
+    package var missingDatabases: DefinitionInputs { files.missingDatabases }
 
     /// The groups, maps and databases, for definitions that are evaluated over the history.
     package var flowEnvironment: FlowEnvironment { programs.environment }

@@ -5,6 +5,7 @@ package import BGPSpeaker
 package import ClusterLeadership
 package import Definitions
 package import EventLogs
+package import FlowLanguage
 package import History
 internal import HTTPRouter
 package import Ingest
@@ -50,6 +51,7 @@ package struct APIContext: Sendable {
     package var jobs: @Sendable () -> [JobStatus] = { [] }
     /// The configuration changes in a range of nanoseconds since the Unix epoch, the latest first.
     package var changes: @Sendable (Range<Int64>) -> [JSONValue] = { _ in [] }
+    package var missingDatabases: @Sendable () async -> DefinitionInputs = { [] }
     package var fabricThresholds: FabricThresholds?
     package var fabricMonitor: FabricMonitor?
     package var hostDirectory: HostMonitor?

@@ -37,6 +37,9 @@ package enum RequestedFlow {
         for warning in context.labels?.latest?.table.warnings(about: .flow(definition)) ?? [] {
             request.warnings.add(warning)
         }
+        let missing = await context.missingDatabases().intersection(definition.inputs)
+        if missing.contains(.countries) { request.warnings.add("no country database is loaded; set --geo-country") }
+        if missing.contains(.autonomousSystems) { request.warnings.add("no AS database is loaded; set --geo-asn") }
         return definition
     }
 }

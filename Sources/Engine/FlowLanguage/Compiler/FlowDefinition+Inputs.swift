@@ -3,9 +3,9 @@
 internal import SFlow
 
 package struct DefinitionInputs: OptionSet, Sendable {
-    package let rawValue: UInt8
+    package let rawValue: UInt16
 
-    package init(rawValue: UInt8) { self.rawValue = rawValue }
+    package init(rawValue: UInt16) { self.rawValue = rawValue }
 
     /// AS numbers and other attributes of BGP routes.
     package static let bgpAttributes = DefinitionInputs(rawValue: 1)
@@ -16,6 +16,9 @@ package struct DefinitionInputs: OptionSet, Sendable {
     /// The members of ``TrafficTraits``.
     package static let switchEndpoints = DefinitionInputs(rawValue: 32)
     package static let highServicePorts = DefinitionInputs(rawValue: 64)
+    /// The databases behind `country:` and `asn:`.
+    package static let countries = DefinitionInputs(rawValue: 128)
+    package static let autonomousSystems = DefinitionInputs(rawValue: 256)
 
     fileprivate init(_ op: Op) {
         switch op.origin {
@@ -23,7 +26,13 @@ package struct DefinitionInputs: OptionSet, Sendable {
         case .routing(let attribute): self = attribute.layout == .extendedGateway ? .bgpAttributes : []
         case .ipv4(.source), .ipv4(.destination), .ipv6(.source), .ipv6(.destination): self = .ipAddresses
         case .sample(.outputIfIndex): self = .outputPort
-        default: self = op.code == .workload ? .workloads : []
+        default:
+            switch op.code {
+            case .workload: self = .workloads
+            case .country: self = .countries
+            case .autonomousSystem: self = .autonomousSystems
+            default: self = []
+            }
         }
     }
 }

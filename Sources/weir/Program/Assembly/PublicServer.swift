@@ -1,6 +1,7 @@
 // The public port: the REST API, the paths for Prometheus and the pages. Both the single process and the coordinator use it.
 
 internal import Access
+internal import ActiveDefinitions
 internal import AlertService
 internal import Applications
 internal import Clocks
@@ -74,6 +75,7 @@ final class PublicServer: Sendable {
         context.hostDirectory = control.hosts
         context.alerts = control.alerts
         context.labels = control.labels
+        context.missingDatabases = { [definitions = node.definitions] in await definitions.missingDatabases }
         context.speaker = node.speaker
         context.workloads = control.workloads.current
         context.changes = { access.audit.changes(in: $0) }
