@@ -198,7 +198,7 @@ extension RouteRequest {
     }
 
     /// The values of the parameter `port`.
-    fileprivate func switchPorts() throws -> Set<SwitchPort> {
+    func switchPorts() throws -> Set<SwitchPort> {
         let ports = try values("port").map { text in
             let parts = text.split(separator: ">")
             guard parts.count == 2, let agent = IPAddress(String(parts[0])), let ifIndex = UInt32(parts[1]) else {

@@ -1,5 +1,6 @@
 // Routes for hosts: their switch ports, their names, and the verdict on the network between two hosts.
 
+internal import AgentRecords
 internal import Alerts
 internal import AlertService
 internal import Bytes
@@ -122,13 +123,15 @@ package struct HostRoutes: Sendable {
                 "Weir extension. `hosts` has a member for each known address, and for the best "
                 + "matches of `search`, of which there are `count`. Addresses with the same `id` are one host. Names "
                 + "come from agents, LLDP, and reverse DNS if `--dns-servers` is set. `shared` lists the hosts "
-                + "that use one of the addresses in different VLANs.",
+                + "that use one of the addresses in different VLANs. `ports` has the `hostCount` of each `port` at "
+                + "which hosts were located in the last day, and the `address` of one of them.",
             queryParameters: [
                 Route.Parameter(
                     "address",
                     "Up to \(HostRoutes.addressesMax) IP or MAC addresses, separated by `,`; may be repeated.",
                     example: "10.1.1.1"),
                 Route.Parameter("search", "A part of a name.", example: "host1"),
+                Route.Parameter("port", "An access port, as `AGENT>IFINDEX`; may be repeated.", example: "10.0.1.1>1"),
                 Route.Parameter("offset", "Number of matches to skip.", example: "0"),
                 Route.Parameter("limit", "Maximum number of matches (default 20).", example: "10"),
             ],
@@ -149,13 +152,31 @@ package struct HostRoutes: Sendable {
             if let text = request.text("search") { matches = await hosts.search(text) }
             for host in page.part(of: matches ?? []) { found.set(host.addresses[0].description, host.json) }
             let shared = addresses.flatMap(sharingHosts)
+            let ports = try await attachedHosts(at: request.switchPorts())
             let body = JSONValue.members([
                 "reverseDNS": .bool(hosts.usesDNS), "complete": .bool(await hosts.directory.isComplete),
                 "hosts": .object(found), "count": matches.map { .count($0.count) },
-                "shared": shared.isEmpty ? nil : .array(shared.map { .string($0.description) }),
+                "shared": shared.isEmpty ? nil : .array(shared.map { .string($0.description) }), "ports": ports,
             ])
             return .json(indent: context.indent) { $0.value(body) }
         }
+    }
+
+    /// nil without ports.
+    private func attachedHosts(at ports: Set<SwitchPort>) async -> JSONValue? {
+        guard !ports.isEmpty else { return nil }
+        let wanted = Set(ports.map { LabelTable.AccessPort(agent: $0.agent, ifIndex: $0.ifIndex) })
+        let attached = context.labels?.latest?.table.hosts.addresses(at: wanted) ?? [:]
+        let primaryAddresses = await hosts.directory.read { $0.primaryAddresses }
+        let rows = attached.sorted { ($0.key.agent, $0.key.ifIndex) < ($1.key.agent, $1.key.ifIndex) }
+        return .array(
+            rows.map { port, addresses in
+                let distinct = Set(addresses.map { primaryAddresses[$0] ?? $0 })
+                return JSONValue.members([
+                    "agent": .string(port.agent.description), "ifindex": .string(String(port.ifIndex)),
+                    "address": distinct.min().map { .string($0.description) }, "hostCount": .count(distinct.count),
+                ])
+            })
     }
 
     private func sharingHosts(of address: HostAddress) -> [QualifiedAddress] {

@@ -46,6 +46,18 @@ package struct AccessPorts: Equatable, Sendable {
     package var count: Int { blocks.values.reduce(0) { $0 + $1.ports.count } }
     package var addresses: [IPAddress] { changedAddresses(since: AccessPorts()) }
 
+    /// The addresses at some ports. It takes time in proportion to all addresses.
+    package func addresses(at ports: Set<LabelTable.AccessPort>) -> [LabelTable.AccessPort: [IPAddress]] {
+        var found: [LabelTable.AccessPort: [IPAddress]] = [:]
+        for (first, block) in blocks where block.ports.contains(where: ports.contains) {
+            for offset in 0..<Self.blockSize {
+                guard let port = block[offset], ports.contains(port) else { continue }
+                found[port, default: []].append(Self.address(offset, inBlockOf: first))
+            }
+        }
+        return found
+    }
+
     package func changedAddresses(since old: AccessPorts) -> [IPAddress] {
         blocks.changedKeys(since: old.blocks).flatMap { first in
             let before = old.blocks[first] ?? Block()
