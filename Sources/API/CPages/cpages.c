@@ -11,6 +11,9 @@ static const unsigned char address_js[] = {
 static const unsigned char agents_html[] = {
 #embed "../WebUI/Pages/agents.html"
 };
+static const unsigned char api_css[] = {
+#embed "../WebUI/Pages/api.css"
+};
 static const unsigned char api_html[] = {
 #embed "../WebUI/Pages/api.html"
 };
@@ -83,6 +86,9 @@ static const unsigned char components_elements_js[] = {
 static const unsigned char components_explanation_js[] = {
 #embed "../WebUI/Pages/components/explanation.js"
 };
+static const unsigned char components_explorer_controls_js[] = {
+#embed "../WebUI/Pages/components/explorer-controls.js"
+};
 static const unsigned char components_fabric_drawing_js[] = {
 #embed "../WebUI/Pages/components/fabric-drawing.js"
 };
@@ -91,6 +97,9 @@ static const unsigned char components_fabric_map_js[] = {
 };
 static const unsigned char components_fabric_tiers_js[] = {
 #embed "../WebUI/Pages/components/fabric-tiers.js"
+};
+static const unsigned char components_flow_directions_js[] = {
+#embed "../WebUI/Pages/components/flow-directions.js"
 };
 static const unsigned char components_flow_panel_js[] = {
 #embed "../WebUI/Pages/components/flow-panel.js"
@@ -124,6 +133,9 @@ static const unsigned char components_naming_forms_js[] = {
 };
 static const unsigned char components_navigation_js[] = {
 #embed "../WebUI/Pages/components/navigation.js"
+};
+static const unsigned char components_other_end_js[] = {
+#embed "../WebUI/Pages/components/other-end.js"
 };
 static const unsigned char components_pager_js[] = {
 #embed "../WebUI/Pages/components/pager.js"
@@ -191,6 +203,12 @@ static const unsigned char data_attacks_js[] = {
 static const unsigned char data_description_js[] = {
 #embed "../WebUI/Pages/data/description.js"
 };
+static const unsigned char data_dimensions_js[] = {
+#embed "../WebUI/Pages/data/dimensions.js"
+};
+static const unsigned char data_explorer_state_js[] = {
+#embed "../WebUI/Pages/data/explorer-state.js"
+};
 static const unsigned char data_fabric_js[] = {
 #embed "../WebUI/Pages/data/fabric.js"
 };
@@ -241,6 +259,9 @@ static const unsigned char data_scope_js[] = {
 };
 static const unsigned char data_search_js[] = {
 #embed "../WebUI/Pages/data/search.js"
+};
+static const unsigned char data_selections_js[] = {
+#embed "../WebUI/Pages/data/selections.js"
 };
 static const unsigned char data_services_js[] = {
 #embed "../WebUI/Pages/data/services.js"
@@ -364,6 +385,9 @@ static const unsigned char table_js[] = {
 };
 static const unsigned char topology_html[] = {
 #embed "../WebUI/Pages/topology.html"
+};
+static const unsigned char traffic_css[] = {
+#embed "../WebUI/Pages/traffic.css"
 };
 static const unsigned char views_applications_js[] = {
 #embed "../WebUI/Pages/views/applications.js"
@@ -493,6 +517,7 @@ static const unsigned char widgets_sunburst_css[] = {
 static const struct cpages_file files[] = {
     FILE_OF("address.js", address_js),
     FILE_OF("agents.html", agents_html),
+    FILE_OF("api.css", api_css),
     FILE_OF("api.html", api_html),
     FILE_OF("applications.html", applications_html),
     FILE_OF("audit.html", audit_html),
@@ -517,9 +542,11 @@ static const struct cpages_file files[] = {
     FILE_OF("components/drop-tables.js", components_drop_tables_js),
     FILE_OF("components/elements.js", components_elements_js),
     FILE_OF("components/explanation.js", components_explanation_js),
+    FILE_OF("components/explorer-controls.js", components_explorer_controls_js),
     FILE_OF("components/fabric-drawing.js", components_fabric_drawing_js),
     FILE_OF("components/fabric-map.js", components_fabric_map_js),
     FILE_OF("components/fabric-tiers.js", components_fabric_tiers_js),
+    FILE_OF("components/flow-directions.js", components_flow_directions_js),
     FILE_OF("components/flow-panel.js", components_flow_panel_js),
     FILE_OF("components/heat-map.js", components_heat_map_js),
     FILE_OF("components/incident-table.js", components_incident_table_js),
@@ -531,6 +558,7 @@ static const struct cpages_file files[] = {
     FILE_OF("components/mute-form.js", components_mute_form_js),
     FILE_OF("components/naming-forms.js", components_naming_forms_js),
     FILE_OF("components/navigation.js", components_navigation_js),
+    FILE_OF("components/other-end.js", components_other_end_js),
     FILE_OF("components/pager.js", components_pager_js),
     FILE_OF("components/path-verdict.js", components_path_verdict_js),
     FILE_OF("components/permissions.js", components_permissions_js),
@@ -553,6 +581,8 @@ static const struct cpages_file files[] = {
     FILE_OF("data/api.js", data_api_js),
     FILE_OF("data/attacks.js", data_attacks_js),
     FILE_OF("data/description.js", data_description_js),
+    FILE_OF("data/dimensions.js", data_dimensions_js),
+    FILE_OF("data/explorer-state.js", data_explorer_state_js),
     FILE_OF("data/fabric.js", data_fabric_js),
     FILE_OF("data/flow-language.js", data_flow_language_js),
     FILE_OF("data/flows.js", data_flows_js),
@@ -570,6 +600,7 @@ static const struct cpages_file files[] = {
     FILE_OF("data/point-error.js", data_point_error_js),
     FILE_OF("data/scope.js", data_scope_js),
     FILE_OF("data/search.js", data_search_js),
+    FILE_OF("data/selections.js", data_selections_js),
     FILE_OF("data/services.js", data_services_js),
     FILE_OF("data/switch-commands.js", data_switch_commands_js),
     FILE_OF("data/time-range.js", data_time_range_js),
@@ -611,6 +642,7 @@ static const struct cpages_file files[] = {
     FILE_OF("switch.html", switch_html),
     FILE_OF("table.js", table_js),
     FILE_OF("topology.html", topology_html),
+    FILE_OF("traffic.css", traffic_css),
     FILE_OF("views/applications.js", views_applications_js),
     FILE_OF("views/audit.js", views_audit_js),
     FILE_OF("views/capacity.js", views_capacity_js),
