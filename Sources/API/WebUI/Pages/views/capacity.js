@@ -30,7 +30,6 @@ import { billedPorts } from '../components/billed-ports.js';
 import { choice } from '../components/choice.js';
 import {
   exported,
-  locationColumn,
   numberColumn,
   sentenceColumn,
   table,
@@ -53,6 +52,7 @@ import {
 } from '../components/elements.js';
 import { legendEntry } from '../components/heat-map.js';
 import { locationLinks, locationText } from '../components/mentions.js';
+import { loadAttachedHosts, otherEndColumn } from '../components/other-end.js';
 import { refresh } from '../components/refresh.js';
 
 /** @typedef {import('../data/usage.js').Usage} Usage */
@@ -147,7 +147,7 @@ const linkTable = table(byId('link-usage'), {
   limit: 15,
   columns: [
     titleColumn('Port'),
-    wide(locationColumn('Other end', (row) => row.peer)),
+    wide(otherEndColumn('Other end', (row) => row)),
     ...figureColumns,
     wide({ ...sentenceColumn('Reaches 80 %', forecastText), value: (row) => row.reaches80 }),
   ],
@@ -158,6 +158,7 @@ const linkTable = table(byId('link-usage'), {
 async function linkRows({ rows, from, to }, signal) {
   const ports = rows.map(({ agent, dataSource, ifname }) => ({ agent, ifindex: dataSource, port: ifname }));
   const [links] = await Promise.all([linksAt(ports, true, signal), loadHostNames(ports.map((port) => port.agent))]);
+  await loadAttachedHosts(ports, signal);
   const peers = peersOf(links), ranks = new Map(ports.map((port, rank) => [keyOf(port), rank]));
   return ports.flatMap((port, rank) => {
     const peer = peers.get(keyOf(port)), peerRank = peer && ranks.get(keyOf(peer));

@@ -19,6 +19,7 @@ import { currentVerdict } from '../components/current-verdict.js';
 import { byId, element, notice, render } from '../components/elements.js';
 import { FlowPanel } from '../components/flow-panel.js';
 import { incidentList } from '../components/incident-table.js';
+import { loadAttachedHosts, otherEndColumn } from '../components/other-end.js';
 import { refresh } from '../components/refresh.js';
 
 /** @typedef {import('../data/fabric.js').End} End */
@@ -176,7 +177,7 @@ const busiest = table(byId('ports'), {
   key: (row) => keyOf(row.port),
   columns: [
     locationColumn('Port', (row) => row.port),
-    wide(locationColumn('Other end', (row) => row.peer)),
+    wide(otherEndColumn('Other end', (row) => row)),
     utilizationColumn('In', (row) => row.port.inUtilization),
     utilizationColumn('Out', (row) => row.port.outUtilization),
   ],
@@ -190,7 +191,7 @@ refresh(byId('links'), async (signal) => {
   const ports = [...new Map((await busiestPorts(signal)).map((port) => [keyOf(port), port])).values()].sort((a, b) =>
     load(b) - load(a)
   ).slice(0, 2 * linksMax);
-  const peers = await neighborsOf(ports, signal);
+  const [peers] = await Promise.all([neighborsOf(ports, signal), loadAttachedHosts(ports, signal)]);
   const listed = new Set();
   busiest.show(
     ports.flatMap((port) => {

@@ -16,7 +16,6 @@ import { hostURL, isPort, metricURL, parameter, portURL } from '../data/urls.js'
 import { change, confirmed } from '../components/actions.js';
 import {
   exported,
-  locationColumn,
   nameColumn,
   numberColumn,
   table,
@@ -29,6 +28,7 @@ import { FlowPanel } from '../components/flow-panel.js';
 import { heatMap } from '../components/heat-map.js';
 import { showIncidentsAt } from '../components/incident-table.js';
 import { statusBadge } from '../components/mentions.js';
+import { loadAttachedHosts, otherEndColumn } from '../components/other-end.js';
 import { refresh } from '../components/refresh.js';
 
 /** A data source, with its metrics by name and its sampling statistics. @typedef {Record<string, any>} Source */
@@ -126,6 +126,8 @@ async function dataSources(address, metrics, signal) {
       ? { 0: 'down', 1: 'up' }[Number(means.ifoperstatus)] ?? 'partly down'
       : undefined;
   }
+  const unlinked = [...sources.values()].filter((source) => !source.peer);
+  await loadAttachedHosts(unlinked.map(({ dataSource }) => ({ agent: address, ifindex: dataSource })), signal);
   // Unused ports last; a link that is down stays in its place.
   const isUnused = (/** @type {Source} */ source) => Number(source.ifoperstatus === 'down' && !source.peer);
   return [...sources.values()].filter((source) => isPort(source.dataSource) || source.flowSamples > 0)
@@ -164,7 +166,9 @@ function showSources(address, isOverdue) {
       viewColumn('Status', status, (row) => statusBadge(status(row))),
       utilizationColumn('In', (row) => row.ifinutilization),
       utilizationColumn('Out', (row) => row.ifoututilization),
-      wide(locationColumn('Neighbor', (row) => row.peer)),
+      wide(
+        otherEndColumn('Neighbor', ({ dataSource, peer }) => ({ port: { agent: address, ifindex: dataSource }, peer })),
+      ),
       wide(numberColumn('Speed', (row) => row.ifspeed || null, (speed) => scaled(speed, 'bit/s'), 'bit/s')),
       bothDirections('Errors/s', 'errors'),
       bothDirections('Discards/s', 'discards'),
