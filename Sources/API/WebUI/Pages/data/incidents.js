@@ -67,12 +67,17 @@ export function changeText({ method, path, user }) {
 
 /**
  * All charts of a page share one request.
- * @type {{scope: Scope, bands: Band[], poll?: Poll, listeners: (() => void)[]}}
+ * @type {{scope: Scope, isRelated?: (incident: Incident) => boolean, bands: Band[], poll?: Poll,
+ *   listeners: (() => void)[]}}
  */
 const shared = { scope: {}, bands: [], listeners: [] };
 
-/** Limits the bands of this page's charts to some switches or ports. @param {Scope} scope */
-export function setBandScope(scope) {
+/**
+ * Charts shade only related incidents: by default those at the scope's switches or ports, and none without them.
+ * @param {Scope} scope @param {(incident: Incident) => boolean} [isRelated]
+ */
+export function setBandScope(scope, isRelated) {
+  shared.isRelated = isRelated;
   if (JSON.stringify(scope) === JSON.stringify(shared.scope)) return;
   shared.scope = scope;
   shared.poll?.again();
@@ -88,7 +93,8 @@ export function onBands(listener) {
   shared.listeners.push(listener);
   if (shared.poll) return;
   shared.poll = new Poll(10_000, async (/** @type {AbortSignal} */ signal) => {
-    const { incidents, changes } = await eventsInRange(shared.scope, signal);
+    const { scope } = shared, { incidents: all, changes } = await eventsInRange(scope, signal);
+    const incidents = all.filter(shared.isRelated ?? (() => Boolean(scope.agent?.length)));
     shared.bands = [
       ...changes.map((change) => ({
         from: change.time,

@@ -7,6 +7,7 @@ import { ServerError } from '../server.js';
 import { get, withQuery } from '../data/api.js';
 import { portHistory } from '../data/history.js';
 import { loadHostsOf } from '../data/hosts.js';
+import { setBandScope } from '../data/incidents.js';
 import { labelsInUse } from '../data/label-values.js';
 import { hasScope } from '../data/scope.js';
 import { range } from '../data/time-range.js';
@@ -18,6 +19,7 @@ import { caveats, RangeChart } from '../components/range-chart.js';
 import { refresh } from '../components/refresh.js';
 
 const metrics = ['ifindiscards', 'ifoutdiscards'], labels = ['input', 'output'];
+setBandScope({}, ({ kind, symptoms = [] }) => [{ kind }, ...symptoms].some((one) => one.kind === 'discards'));
 const chart = new RangeChart(byId('chart'), 'Discards', (value) => scaled(value, 'pps'));
 render(byId('legend'), labels.map((label, index) => legendEntry(`c${index}`, label)));
 

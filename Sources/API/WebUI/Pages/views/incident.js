@@ -7,7 +7,8 @@ import { segment } from '../server.js';
 import { isIP, withAddressText } from '../data/addresses.js';
 import { get, unlessMissing } from '../data/api.js';
 import { currentProblems, keyOf } from '../data/fabric.js';
-import { allOf, explorerState } from '../data/flow-language.js';
+import { explorerState } from '../data/explorer-state.js';
+import { allOf } from '../data/flow-language.js';
 import { flowsThrough, topFlows } from '../data/flows.js';
 import { hostText } from '../data/hosts.js';
 import { loadServerTime, setBandScope } from '../data/incidents.js';
@@ -147,7 +148,8 @@ async function trafficOf({ kind, count, name, labels = {}, traffic }, signal) {
 function showTraffic(query) {
   const { agents = 'ALL' } = query;
   const { agent, ifindex } = incident.location ?? {};
-  setBandScope({ agent, ifindex: agent && isPort(ifindex) ? ifindex : undefined });
+  const isRelated = (/** @type {{id: string}} */ other) => Boolean(agent) || other.id === incident.id;
+  setBandScope({ agent, ifindex: agent && isPort(ifindex) ? ifindex : undefined }, isRelated);
   const panel = new FlowPanel({
     label: 'Affected traffic',
     chart: byId('chart'),

@@ -7,9 +7,9 @@ import { showCurl } from '../frame.js';
 import { Poll } from '../server.js';
 import { get } from '../data/api.js';
 import { currentProblems } from '../data/fabric.js';
-import { explorerState } from '../data/flow-language.js';
+import { explorerState } from '../data/explorer-state.js';
 import { topFlows } from '../data/flows.js';
-import { changeText, eventsInRange, eventsPath, incompleteness } from '../data/incidents.js';
+import { changeText, eventsInRange, eventsPath, incompleteness, setBandScope } from '../data/incidents.js';
 import { loadHostNames, loadNames } from '../data/names.js';
 import { around, range } from '../data/time-range.js';
 import { isPort, metricURL, pageURL, parameter, portURL } from '../data/urls.js';
@@ -33,6 +33,7 @@ const namedSwitchesMax = 50;
 /** Limits the list to the events of one threshold. */
 const threshold = parameter('threshold');
 
+setBandScope({}, () => true);
 const chart = new RangeChart(byId('chart'), 'Traffic', (value) => scaled(value, 'bit/s'));
 
 refresh(byId('traffic'), async (signal) => {

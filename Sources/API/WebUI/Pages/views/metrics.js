@@ -6,8 +6,10 @@ import { complete } from '../completion.js';
 import { counted, duration, isNumber, percent, scaled, unitOf } from '../format.js';
 import { showCurl } from '../frame.js';
 import { segment } from '../server.js';
+import { isIP } from '../data/addresses.js';
 import { get } from '../data/api.js';
 import { portHistory, portMeans } from '../data/history.js';
+import { setBandScope } from '../data/incidents.js';
 import { loadHostNames } from '../data/names.js';
 import { range } from '../data/time-range.js';
 import { locationColumn, nameColumn, numberColumn, table, withBar } from '../components/columns.js';
@@ -141,6 +143,7 @@ const reloadChart = refresh(byId('statistic'), async (signal) => {
   const flows = direction && !state.filter
     ? { keys: [], agents: state.agents, filter: ifindex && `${direction}putifindex=${ifindex}` }
     : undefined;
+  setBandScope({ agent: state.agents.split(';').filter(isIP), ifindex: isIP(state.agents) ? ifindex : undefined });
   chart.show(statistics, series, {
     metrics: [metric],
     agents: state.agents,
