@@ -165,7 +165,8 @@ def names_and_filters(console, directory):
     check("IPv6 is in lower case", "fd00:" in console.text("#flows") and "FD00" not in console.text("main"))
     check(
         "a phone shows the rates",
-        console.page.value("document.querySelector('#flows td.bar').getBoundingClientRect().right") <= 390,
+        console.page.value("document.querySelector('#flows td.bar:not([data-only])').getBoundingClientRect().right")
+        <= 390,
     )
     console.page.look(1280)
     for text, message in [

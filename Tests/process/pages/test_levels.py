@@ -27,7 +27,7 @@ def test_hosts_by_default_and_guests_with_one_click(browser, directory):
 
         def explored(keys, flow):
             arguments = f"{{keys: '{keys}', value: 'bytes'}}, '{flow}'"
-            return console.page.value(f"import('./data/flow-language.js').then(m => m.explorerState({arguments}))")
+            return console.page.value(f"import('./data/explorer-state.js').then(m => m.explorerState({arguments}))")
 
         equal("an alert has all NICs", explored("hostsource", "10.1.1.1")["filter"], "hostaddress:hostsource=10.1.1.1")
         equal("a definition of 0.5", explored("null:[or:ipprotocol:ip6nexthdr]:-", "6")["keys"], "transport")

@@ -169,7 +169,7 @@ def pages_agree(console, truth):
     near("Capacity: utilization", cell("#link-usage", "95th of speed", port, "%"), utilization)
 
     console.open("metrics.html?metric=ifinutilization&statistic=max&from=-5m")
-    console.click("button.previous")
+    console.choose("select.previous", "previous period")
     console.wait_text(".chart-tools", "dashed")
     console.click("#chart canvas")
     console.wait_text(".reading", "previous period")

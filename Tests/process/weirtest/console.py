@@ -56,6 +56,21 @@ class Console:
         if leads_to is not None:
             self.settle(leads_to)
 
+    def choose(self, selector, title):
+        """Selects an option of a menu, which takes two clicks."""
+        self.page.wait(
+            f"{selector} offers '{title}'",
+            f"""(menu => {{
+                const option = [...menu.options].find(option => option.text === {json.dumps(title)});
+                if (!option || !menu.checkVisibility()) return false;
+                option.selected = true;
+                return menu.dispatchEvent(new Event('change', {{bubbles: true}}));
+            }})(document.querySelector({json.dumps(selector)}))""",
+            30,
+        )
+        self.clicks += 2
+        self.settle()
+
     def fill(self, **values):
         """Sets fields of the open dialog, as the keyboard would."""
         self.page.wait("a dialog is open", "document.querySelector('dialog[open]') !== null")

@@ -16,6 +16,7 @@ import { hostLink, locationLinks, locationText } from './mentions.js';
  * @property {(row: Row) => string} [text] also exported as CSV; a column without it is not exported
  * @property {(row: Row) => unknown} [value] sorted by, and exported if it is a number
  * @property {(row: Row) => string} [csv]
+ * @property {string} [csvTitle]
  * @property {(cell: HTMLElement, row: Row) => void} [paint]
  * @property {string} [unit] of `value`
  * @property {boolean} [isNumber]

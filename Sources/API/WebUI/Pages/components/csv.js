@@ -14,7 +14,7 @@ function field(value) {
 /** @param {Column[]} columns @param {unknown[]} rows */
 function csvText(columns, rows) {
   const exported = columns.filter((column) => column.text);
-  const header = exported.map(({ title, unit }) => unit ? `${title} (${unit})` : title);
+  const header = exported.map(({ title, csvTitle = title, unit }) => unit ? `${csvTitle} (${unit})` : csvTitle);
   const cells = rows.map((row) =>
     exported.map((column) => (column.csv ?? (column.isNumber ? column.value : null) ?? column.text)?.(row))
   );

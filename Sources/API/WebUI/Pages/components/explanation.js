@@ -1,6 +1,5 @@
 // @ts-check
-// What changed: the hosts, services, conversations and ports that grew or shrank most against the time before the
-// range.
+// What changed: the hosts, services, conversations and ports that grew or shrank most against an earlier period.
 
 import { write } from '../address.js';
 import { clockTime, dateTime, scaled } from '../format.js';
@@ -25,6 +24,7 @@ import {
 } from './columns.js';
 import { button, element, notice, sentence, verdict } from './elements.js';
 import { tunnelText, valueText } from './mentions.js';
+import { baselineOffset } from './previous-period.js';
 import { refresh } from './refresh.js';
 
 /** @typedef {import('../data/flows.js').FlowQuery} FlowQuery */
@@ -165,9 +165,15 @@ async function load(signal) {
   if (range.isLive || !parameter('explain')) return close();
   const { query } = current,
     parameters = { ...definitionOf({ ...query, keys: [] }), aggMode: modeOf(query), ...range.parameters };
+  const { from, to } = range.interval, offset = baselineOffset();
+  const baseline = { baselineFrom: Math.max(0, from - offset), baselineTo: to - offset };
   const path = `history/compare/${segment(query.agents ?? 'ALL')}/json`;
   const response = await unlessMissing(
-    get(path, { ...parameters, endpoint: query.endpoint, byHost: isGroupable('source', query.filter) }, signal),
+    get(
+      path,
+      { ...parameters, ...baseline, endpoint: query.endpoint, byHost: isGroupable('source', query.filter) },
+      signal,
+    ),
   );
   const parts = !response
     ? [notice('No comparison is available.', 'The history is disabled, or the leader runs an earlier release.')]
@@ -176,7 +182,7 @@ async function load(signal) {
     : [
       notice(
         'There is nothing to compare.',
-        'This range, or the same length of time before it, was not recorded. Drag across a shorter part of the chart.',
+        'This range or the earlier period was not recorded. Drag across a shorter part of the chart.',
       ),
     ];
   if (!signal.aborted) content.replaceChildren(...parts);
@@ -192,7 +198,7 @@ export function explain(chart, query) {
   current.query = query;
   // Directly below a chart that has the full width; a long table may follow it.
   (chart.closest('.columns') ?? chart).after(section);
-  content.replaceChildren('Comparing with the time before…');
+  content.replaceChildren('Comparing…');
   section.scrollIntoView({ block: 'nearest' });
   if (current.reload) current.reload();
   else current.reload = refresh(section, load, { interval });

@@ -1,23 +1,29 @@
 // @ts-check
 // Top flows as a stacked chart and a table.
 
-import { name } from '../dom.js';
 import { counted, scaled } from '../format.js';
 import { addressText, isIP, withoutSegment } from '../data/addresses.js';
 import { shortKey } from '../data/flow-language.js';
-import { isGroupable, symbolOf, topFlows, totalPoints, unknownShareMin } from '../data/flows.js';
+import { isCount, isGroupable, symbolOf, topFlows, totalPoints, unknownShareMin } from '../data/flows.js';
 import { groupedAddresses, hostOf, hostText, loadHosts, namesOf, pathEnd } from '../data/hosts.js';
 import { loadNames } from '../data/names.js';
 import { range } from '../data/time-range.js';
-import { hostURL, pathURL, portURL, switchURL } from '../data/urls.js';
-import { exported, locationColumn, numberColumn, table, viewColumn, wide, withBar } from './columns.js';
-import { button, element, link, notice, render } from './elements.js';
-import { hostLink, hostNote, isHostKey, locationLinks, valueText } from './mentions.js';
+import { pathURL, portURL } from '../data/urls.js';
+import { exported, numberColumn, table, viewColumn, wide, withBar } from './columns.js';
+import { element, link, notice, render } from './elements.js';
+import { hostLink, isHostKey, locationLinks, valueText } from './mentions.js';
 import { caveats, RangeChart } from './range-chart.js';
 
 /** @typedef {import('../data/flows.js').Flow} Flow */
 /** @typedef {import('../data/flows.js').FlowResult} FlowResult */
 /** @typedef {import('./columns.js').Column<Flow>} Column */
+/** @typedef {'latest' | 'mean' | 'peak'} Rate */
+/**
+ * @typedef {object} Explorer The parts of the table that differ in the flow explorer.
+ * @property {(key: string) => string} titleOf
+ * @property {(keys: string[], index: number, flow: Flow, others: string[]) => import('./elements.js').Content} cell
+ * @property {(keys: string[], hasLocation: boolean) => Column[]} columns
+ */
 /**
  * @typedef {object} Options
  * @property {string} label
@@ -26,15 +32,15 @@ import { caveats, RangeChart } from './range-chart.js';
  * @property {string[]} [keyTitles]
  * @property {number} [limit] the number of rows that are shown at first
  * @property {() => Node | null} [empty]
- * @property {(key: string, value: string) => void} [onFilter] makes values buttons, and shows where each flow was
- *   measured
+ * @property {Explorer} [explorer]
+ * @property {(result: FlowResult, charted: Flow[], redraw: () => void) => boolean} [omitsOther] from the chart
  * @property {{source?: string, destination?: string}} [ends] the addresses that the filter fixes, for links to paths
  * @property {import('./range-chart.js').Subject} [subject] the counters that the chart also shows
  */
 
-const colourCount = 8, colouredRowsMin = 3;
-/** A flow loses its colour only to one that is this much larger, so that colours do not flicker. */
-const hysteresis = 1.25;
+const colourCount = 8;
+/** A live table is ranked by the latest rates once one of them is this many times the largest mean. */
+const surgeFactor = 2;
 /** Smaller sampling errors are not worth the reader's attention. */
 const errorShownMin = 0.05;
 /** A larger one is far from symmetric, and the number of samples says more. */
@@ -48,8 +54,10 @@ const fallbackReasons = {
   transit: 'no edge port sampled this traffic',
 };
 
-/** In a live range, a flow matters if it is large now or has been large. @param {Flow} flow */
-const sizeOf = (flow) => Math.max(flow.mean ?? 0, range.isLive && flow.latest || 0);
+/** @param {FlowResult['query']} query @returns {Rate[]} */
+const ratesOf = (query) => isCount(query) ? ['mean'] : range.isLive ? ['latest', 'mean'] : ['mean', 'peak'];
+/** @param {Flow[]} flows @param {Rate} rate */
+const largest = (flows, rate) => Math.max(0, ...flows.map((flow) => flow[rate] ?? 0));
 
 /**
  * Why the rates are not those of each packet once; empty if they are, or if the user chose so.
@@ -96,6 +104,10 @@ export class FlowPanel {
   /** @type {FlowResult | null} */
   #result = null;
   #largest = 1;
+  /** The column by which rows are ranked and coloured. @type {Rate} */
+  #ranking = 'mean';
+  #isRankedByUser = false;
+  #redraw = () => {};
 
   /** @param {Options} options */
   constructor(options) {
@@ -115,26 +127,38 @@ export class FlowPanel {
     this.#result = result;
     const names = result.query.keys.map(shortKey);
     const keys = this.#options.keyTitles ?? (new Set(names).size < names.length ? result.query.keys : names);
+    const isSurging = largest(result.flows, 'latest') > surgeFactor * largest(result.flows, 'mean');
+    const rates = ratesOf(result.query), hasLatest = rates.includes('latest');
+    if (!rates.includes(this.#ranking)) this.#ranking = 'mean';
+    if (hasLatest && isSurging && !this.#isRankedByUser && this.#ranking !== 'latest') {
+      this.#ranking = 'latest';
+      this.#built = null;
+    }
     const draw = () => {
-      const flows = result.flows.toSorted((a, b) => sizeOf(b) - sizeOf(a));
-      this.#assignColours(flows);
-      this.#chart?.show(result, [...this.#series(result, keys), ...overlays], {
-        flows: { ...result.query, mode: result.mode },
+      const flows = result.flows.toSorted((a, b) => (b[this.#ranking] ?? -1) - (a[this.#ranking] ?? -1));
+      const charted = flows.slice(0, colourCount),
+        isOmitted = this.#options.omitsOther?.(result, charted, draw) ?? false;
+      this.#assignColours(charted);
+      // Live counts cannot be combined across ports, so an alert watches each.
+      const mode = isCount(result.query) ? 'max' : result.mode;
+      this.#chart?.show(result, [...this.#series(result, keys, isOmitted), ...overlays], {
+        flows: { ...result.query, mode },
         ...this.#options.subject,
       }, result.isRecorded && result.other ? totalLoader(result) : undefined);
       return flows;
     };
+    this.#redraw = draw;
     // The first chart does not wait for names.
     if (!this.#built) draw();
     const addresses = result.flows.flatMap((flow) => flow.values.filter((_, index) => isHostKey(keys[index])));
     const agents = result.flows.flatMap(
-      (flow) => [this.#options.onFilter && flow.agent, flow.values[keys.indexOf('agent')]],
+      (flow) => [this.#options.explorer && flow.agent, flow.values[keys.indexOf('agent')]],
     );
     await Promise.all([loadHosts(addresses), loadNames(agents)]);
     if (result !== this.#result) return;
     const flows = draw();
-    this.#largest = Math.max(...flows.map(sizeOf));
-    this.#table(keys, result).show(flows);
+    this.#largest = Math.max(largest(flows, 'mean'), hasLatest ? largest(flows, 'latest') : 0);
+    this.#table(keys, result, rates).show(flows);
     const recording = result.isRecorded
       ? caveats(result)
       : 'The history is disabled, so counting began when this page was opened.';
@@ -146,25 +170,16 @@ export class FlowPanel {
     return this.#colours.has(flow.key) ? `c${this.#colours.get(flow.key)}` : 'other';
   }
 
-  /**
-   * The first rows, and then by peak, so that a past spike has a colour unless it is only a few samples.
-   * @param {Flow[]} flows
-   */
+  /** Flows retain their colours when their order changes. @param {Flow[]} flows */
   #assignColours(flows) {
-    /** @param {Flow} flow */
-    const weight = (flow) =>
-      Math.max(sizeOf(flow), (flow.peak ?? 0) * Math.max(0, 1 - (flow.error ?? 0))) *
-      (this.#colours.has(flow.key) ? hysteresis : 1);
-    const chosen = [
-      ...new Set([...flows.slice(0, colouredRowsMin), ...flows.toSorted((a, b) => weight(b) - weight(a))]),
-    ].slice(0, colourCount).map((flow) => flow.key);
+    const chosen = flows.map((flow) => flow.key);
     this.#colours = new Map([...this.#colours].filter(([key]) => chosen.includes(key)));
     const free = [...Array(colourCount).keys()].filter((slot) => ![...this.#colours.values()].includes(slot));
     chosen.filter((key) => !this.#colours.has(key)).forEach((key, index) => this.#colours.set(key, free[index]));
   }
 
-  /** @param {FlowResult} result @param {string[]} keys @returns {import('./range-chart.js').Series[]} */
-  #series(result, keys) {
+  /** @param {FlowResult} result @param {string[]} keys @param {boolean} isOmitted whether other flows are */
+  #series(result, keys, isOmitted) {
     const { flows, other, isRecorded } = result;
     // Results of functions such as `avg:bytes` have no sum.
     const kind = other || !isRecorded ? 'area' : 'line', rest = flows.filter((flow) => !this.#colours.has(flow.key));
@@ -176,27 +191,32 @@ export class FlowPanel {
       values: flow.points,
     })).sort((a, b) => a.colour.localeCompare(b.colour));
     const values = totalPoints({ ...result, flows: rest });
-    return values.some(Boolean) ? [...series, { label: 'other', kind, colour: '--other', values }] : series;
+    return values.some(Boolean) ? [...series, { label: 'other', kind, colour: '--other', values, isOmitted }] : series;
   }
 
-  /** The table is built again when its columns change. @param {string[]} keys @param {FlowResult} result */
-  #table(keys, { query, mode }) {
+  /**
+   * The table is built again when its columns change.
+   * @param {string[]} keys @param {FlowResult} result @param {Rate[]} rates
+   */
+  #table(keys, { query, mode }, rates) {
     // A sum over all edge ports has no location.
-    const hasLocation = mode !== 'dedup';
-    const signature = JSON.stringify([keys, query.unit, query.dropped, range.isLive, hasLocation]);
+    const hasLocation = mode !== 'dedup' && !isCount(query);
+    const { label, limit = 10, empty, explorer } = this.#options,
+      titles = query.keys.map((key) => explorer?.titleOf(key));
+    const signature = JSON.stringify([query.keys, titles, query.unit, query.dropped, rates, hasLocation]);
     if (this.#built?.signature === signature) return this.#built.table;
-    const { label, limit = 10, empty, onFilter } = this.#options;
+    /** @param {{column: number, isDescending: boolean}} sort */
+    const onSort = ({ column, isDescending }) => {
+      this.#isRankedByUser = true;
+      if (isDescending) this.#ranking = rates[column - keys.length] ?? this.#ranking;
+      this.#redraw();
+    };
     const columns = [
-      ...keys.map((_, index) => this.#keyColumn(keys, index)),
-      ...this.#rateColumns(symbolOf(query)),
+      ...keys.map((_, index) => this.#keyColumn(keys, index, query.keys)),
+      ...rates.map((rate) => this.#rateColumn(rate, query)),
       exported(numberColumn('Relative error', (flow) => flow.error)),
       exported(numberColumn('Samples', (flow) => flow.samples)),
-      ...onFilter && hasLocation
-        ? [
-          wide(locationColumn('Peak at', (/** @type {Flow} */ flow) =>
-            flow.agent ? { agent: flow.agent, ifindex: flow.dataSource } : undefined)),
-        ]
-        : [],
+      ...explorer?.columns(query.keys, hasLocation) ?? [],
       ...keys.flatMap((key, index) =>
         isHostKey(key) || key === 'agent'
           ? exported({ title: `${key} name`, text: (/** @type {Flow} */ flow) => namesOf(flow.values[index]) })
@@ -210,6 +230,8 @@ export class FlowPanel {
         label,
         columns,
         limit,
+        onSort,
+        sort: { column: keys.length + rates.indexOf(this.#ranking), isDescending: true },
         key: (flow) => flow.key,
         empty: empty ?? (() => notice('No packets were sampled in this time range.')),
       }),
@@ -217,58 +239,37 @@ export class FlowPanel {
     return this.#built.table;
   }
 
-  /** @param {string[]} keys @param {number} index @returns {Column} */
-  #keyColumn(keys, index) {
-    const key = keys[index], { onFilter } = this.#options;
+  /** @param {string[]} keys @param {number} index @param {string[]} queried the keys in full @returns {Column} */
+  #keyColumn(keys, index, queried) {
+    const key = keys[index], { explorer } = this.#options;
     /** @param {Flow} flow */
     const view = (flow) => {
-      const { values } = flow,
-        others = this.#valuesAt(flow, index).slice(1),
-        value = values[index],
-        text = valueText(key, value),
-        agent = values[keys.indexOf('agent')];
+      const value = flow.values[index], agent = flow.values[keys.indexOf('agent')];
+      const others = this.#valuesAt(flow, index).slice(1);
+      if (explorer) return explorer.cell(queried, index, flow, others);
+      if (isHostKey(key)) return hostLink(value, others);
+      if (key === 'agent') return locationLinks({ agent });
       const isPortKey = agent && /^(inputifindex|outputifindex|datasource)$/.test(key);
-      if (!onFilter) {
-        return isHostKey(key)
-          ? [hostLink(value, others)]
-          : key === 'agent'
-          ? [locationLinks({ agent })]
-          : [link(text, isPortKey ? portURL(agent, value) : null)];
-      }
-      const url = isHostKey(key)
-        ? hostURL(value)
-        : key === 'agent'
-        ? switchURL(value)
-        : isPortKey
-        ? portURL(agent, value)
-        : null;
-      const filter = button(name(text), () => onFilter(this.#result?.query.keys[index] ?? key, value), {
-        class: 'link',
-        title: `Filter by this ${key}`,
-      });
-      return [
-        filter,
-        hostNote(value, others),
-        url && element('a', { class: 'open', href: url, title: 'Open its page', 'aria-label': `Open ${text}` }, '↗'),
-      ];
+      return link(valueText(key, value), isPortKey ? portURL(agent, value) : null);
     };
     const column = viewColumn(
       key,
       (/** @type {Flow} */ flow) => this.#valuesAt(flow, index).join(' '),
       (flow) => [
         index === 0 && this.#chart !== undefined && element('span', { class: `swatch ${this.colourOf(flow)}` }),
-        ...view(flow),
+        ...[view(flow)].flat(),
       ],
     );
-    return index < 2 || onFilter ? column : wide(column);
+    if (explorer) return { ...column, title: explorer.titleOf(queried[index]), csvTitle: key };
+    return index < 2 ? column : wide(column);
   }
 
-  /** @param {string} unit @returns {Column[]} */
-  #rateColumns(unit) {
+  /** Phones show only the rate that ranks the rows. @param {Rate} rate @param {FlowResult['query']} query */
+  #rateColumn(rate, query) {
+    // A count includes only what was sampled.
+    const isLowerBound = () => this.#result?.isLowerBound || isCount(query);
     /** @param {number | null} value */
-    const format = (value) => `${this.#result?.isLowerBound && value ? '≥ ' : ''}${this.format(value)}`;
-    /** @param {string} title @param {'latest' | 'mean' | 'peak'} member @returns {Column} */
-    const rate = (title, member) => numberColumn(title, (flow) => flow[member], format, unit);
+    const format = (value) => `${isLowerBound() && value ? '≥ ' : ''}${this.format(value)}`;
     /** @param {Flow} flow */
     const error = ({ error, samples }) =>
       error && error >= errorShownMin
@@ -277,13 +278,13 @@ export class FlowPanel {
           title: `Sampling error (95 % confidence) from ${counted(samples, 'sample')}`,
         }, error < errorShownMax ? ` ±${Math.round(100 * error)} %` : ` (${counted(samples, 'sample')})`)
         : null;
-    const mean = withBar({
-      ...rate('Mean', 'mean'),
-      paint: (cell, flow) => render(cell, format(flow.mean), error(flow)),
-    }, (flow) => (flow.mean ?? 0) / this.#largest);
-    return range.isLive
-      ? [withBar(rate('Latest', 'latest'), (flow) => (flow.latest ?? 0) / this.#largest), wide(mean)]
-      : [mean, wide(rate('Peak', 'peak'))];
+    const title = isCount(query) ? 'Count' : rate[0].toUpperCase() + rate.slice(1);
+    const plain = numberColumn(title, (/** @type {Flow} */ flow) => flow[rate], format, symbolOf(query));
+    const column = rate === 'peak' ? plain : withBar({
+      ...plain,
+      paint: (cell, flow) => render(cell, format(flow[rate]), rate === 'mean' && error(flow)),
+    }, (flow) => (flow[rate] ?? 0) / this.#largest);
+    return rate === this.#ranking ? column : wide(column);
   }
 
   /** The values of one key that a row has added up. @param {Flow} flow @param {number} index */

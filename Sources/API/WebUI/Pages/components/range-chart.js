@@ -18,7 +18,7 @@ import { PreviousPeriod } from './previous-period.js';
 /** @typedef {import('../data/history.js').Timeline} Timeline */
 /**
  * @typedef {{label: string, kind: string, colour: string, values: import('../data/history.js').Points, isRule?:
- *   boolean}} Series
+ *   boolean, isOmitted?: boolean}} Series
  */
 /** @typedef {import('../data/alert-url.js').Subject} Subject */
 /** @typedef {import('./previous-period.js').Loader} Loader */
@@ -59,7 +59,7 @@ export class RangeChart {
     this.#redraw = () =>
       this.#chart.show({
         times,
-        series: [...series, ...this.#previous.series(times)],
+        series: [...series.filter((one) => !one.isOmitted), ...this.#previous.series(times)],
         gaps,
         start: from,
         end: to,
@@ -73,7 +73,7 @@ export class RangeChart {
       flows && button('What changed?', () => {
         this.#select(range.interval);
         explain(this.#place, flows);
-      }, { class: 'link', title: 'Compare this range with the time before. To explain a spike, drag across it.' }),
+      }, { class: 'link', title: 'Compare this range with the earlier period. To explain a spike, drag across it.' }),
       url && element('a', { href: withAppliedScope(url), 'data-needs': 'write' }, 'Alert on this'),
     );
   }

@@ -1,6 +1,7 @@
 // @ts-check
 // A Sankey diagram of flows: a column for each key, and a band for each flow.
 
+import { titleOf } from '../data/dimensions.js';
 import { shortKey } from '../data/flow-language.js';
 import { hostText } from '../data/hosts.js';
 import { notice, render, svg } from './elements.js';
@@ -38,7 +39,7 @@ function nodesOf(flows, index) {
 export function drawSankey(place, { flows: all, query: { keys } }, panel, onFilter) {
   const flows = all.filter((flow) => Number(flow.mean) > 0).slice(0, flowsMax);
   if (keys.length < 2) {
-    return render(place, notice('A Sankey diagram needs at least two keys.', 'Try the preset Conversations.'));
+    return render(place, notice('A Sankey diagram needs at least two dimensions.', 'Try the preset Conversations.'));
   }
   if (flows.length === 0) return render(place);
   const columns = keys.map((_, index) => nodesOf(flows, index)), width = place.clientWidth;
@@ -91,7 +92,7 @@ export function drawSankey(place, { flows: all, query: { keys } }, panel, onFilt
       return bar;
     })
   );
-  const titles = svg('g', { class: 'titles' }, ...keys.map((key, index) => label(index, shortKey(key), 8)));
+  const titles = svg('g', { class: 'titles' }, ...keys.map((key, index) => label(index, titleOf(key), 8)));
   render(
     place,
     svg(

@@ -67,7 +67,7 @@ export const unknownShareMin = 0.05;
 const endToEndKey =
   /\b(ip6?(source|destination|protocol|nexthdr|tos|dscp|dscpname)|(tcp|udp|sctp)(source|destination)port|tcpflags|icmp6?(type|code)|ibbt\w+|dns\w+)(\.inner)?(?![\w.])/;
 /** With these, too, a packet counts where it first has a value. */
-const countableKey = /^(tunnel\w+|(vxlan|geneve)vni|bgp\w+)$/;
+const countableKey = /^(tunnel\w+|(or:vxlanvni:)?(vxlan|geneve)vni|bgp\w+)$/;
 
 const tunnelKeys = [
   'or:ipsource.tunnel:ip6source.tunnel',
@@ -100,6 +100,9 @@ export function definitionOf({ keys, filter, unit, dropped, byHost = true, isInn
 /** A function such as `avg:bytes` has a result instead of a rate. @param {FlowQuery} query */
 export const isRate = (query) => !/^(avg|min|max|last|count|p[\d.]+):/.test(unitOf(query.unit).value);
 
+/** Whether its value is a number of distinct values. @param {FlowQuery} query */
+export const isCount = (query) => unitOf(query.unit).value.startsWith('count:');
+
 /** Agents limit the rate of notifications, so it is not that of drops. @param {FlowQuery | undefined} query */
 export const symbolOf = (query) =>
   query?.dropped && query.unit === 'frames' ? 'notifications/s' : unitOf(query?.unit).symbol;
@@ -110,8 +113,8 @@ export const symbolOf = (query) =>
  */
 export function modeOf(query) {
   if (query.mode) return query.mode;
-  // A packet is dropped only once.
-  if (query.dropped) return 'sum';
+  // A packet is dropped only once, and the history counts a value once however many ports sample it.
+  if (query.dropped || isCount(query)) return 'sum';
   const { value, filter = '' } = definitionOf(query);
   const filtered = filter.split(/[&|()]/).map((term) => term.replace(/[=~].*/s, '')).filter((key) => /\w/.test(key));
   // A filter on all headers finds a packet with and without its tunnel.
@@ -194,8 +197,10 @@ async function withFallback(query, signal) {
 async function aggregated(query, mode, signal, fallback) {
   const [path, parameters] = request({ ...query, mode });
   const recorded = await queryHistory(path, { ...parameters, fs: separator }, signal);
-  // Port roles are inferred from the history.
-  if (!recorded && mode === 'dedup') return await aggregated(query, 'max', signal, 'history');
+  // Port roles are inferred from the history, and live counts cannot be added.
+  if (!recorded && (mode === 'dedup' || mode === 'sum' && isCount(query))) {
+    return await aggregated(query, 'max', signal, 'history');
+  }
   const response = recorded ? withSupportedStep(recorded) : await liveFlows(
     { ...definitionOf({ ...query, byHost: false }), fs: separator },
     query.agents ?? 'ALL',

@@ -5,15 +5,28 @@ import { onReturn, read, write } from '../address.js';
 import { complete } from '../completion.js';
 import { showCurl } from '../frame.js';
 import { segment } from '../server.js';
-import { addressText, isIP } from '../data/addresses.js';
+import { isIP } from '../data/addresses.js';
 import { get } from '../data/api.js';
-import { explorerState, keyAt, narrowed, shortKey, shortKeys, splitKeys } from '../data/flow-language.js';
-import { definitionOf, flowsPath, isWholeHostKey, topFlows } from '../data/flows.js';
-import { hostOf } from '../data/hosts.js';
+import { dimensionOf, keyTitled, offerLabels, vniKey } from '../data/dimensions.js';
+import { explorerState } from '../data/explorer-state.js';
+import { allOf, keyAt, shortKey, shortKeys, splitKeys } from '../data/flow-language.js';
+import { definitionOf, flowsPath, isCount, topFlows } from '../data/flows.js';
+import { setBandScope } from '../data/incidents.js';
+import { knownLabels } from '../data/label-values.js';
 import { loadNames } from '../data/names.js';
 import { hasScope } from '../data/scope.js';
+import { loadSelectedHosts, parseSelections, selectionFilter, selectionsText } from '../data/selections.js';
 import { pageURL } from '../data/urls.js';
+import { warningsOf } from '../data/warnings.js';
 import { button, byId, element, formById, notice, render } from '../components/elements.js';
+import {
+  dimensionChips,
+  dimensionOptions,
+  otherFlowsSwitch,
+  selectableRows,
+  selectionChip,
+} from '../components/explorer-controls.js';
+import { showDirections } from '../components/flow-directions.js';
 import { FlowPanel } from '../components/flow-panel.js';
 import { locationLinks } from '../components/mentions.js';
 import { refresh } from '../components/refresh.js';
@@ -25,6 +38,7 @@ const defaults = {
   keys: '',
   unit: 'bits',
   filter: '',
+  rows: '',
   agents: 'ALL',
   mode: '',
   dropped: '',
@@ -34,12 +48,17 @@ const defaults = {
 };
 /** @typedef {typeof defaults} State */
 
+/** A server's replies have its own port as their service, so its clients' ports do not count. */
+const portCount = 'count:hostservice', hostCount = 'count:hostaddress:hostdestination';
+const views = { chart: 'Time series', sankey: 'Sankey', directions: 'In and out' };
+
 /** @type {Record<string, Partial<State>>} */
-const presets = {
+const standardPresets = {
   Talkers: { keys: 'source' },
   Conversations: { keys: 'source,destination,service' },
   Services: { keys: 'transport,service' },
   Workloads: { keys: 'sourceworkload,destinationworkload' },
+  'Fan-out': { keys: 'source', unit: hostCount },
   Drops: { keys: 'reason,agent,source,destination', unit: 'frames', mode: 'sum', dropped: 'true' },
   RoCE: { keys: 'source,destination,ibbtopname', filter: 'udpdestinationport=4791' },
 };
@@ -56,10 +75,17 @@ let knownKeys = [];
 /** @type {import('../data/flows.js').FlowResult | null} */
 let result = null;
 
+/** With those that only some networks have. @returns {Record<string, Partial<State>>} */
+function presets() {
+  const tenant = keyTitled('Source tenant') ?? keyTitled('Source customer');
+  const hasVNIs = knownKeys.some(({ text }) => /^(vxlan|geneve)?vni$/.test(text));
+  return { ...standardPresets, ...tenant && { Tenants: { keys: tenant } }, ...hasVNIs && { VNIs: { keys: vniKey } } };
+}
+
 /** @returns {State} */
 function readState() {
   const given = /** @type {State} */ (read(defaults));
-  return given.keys || given.name ? given : { ...given, ...presets.Conversations };
+  return given.keys || given.name ? given : { ...given, ...standardPresets.Conversations };
 }
 
 /** @param {Partial<State>} changes */
@@ -70,14 +96,13 @@ function go(changes) {
   reload();
 }
 
-/** An address matches at any level. @param {string} key @param {string} value */
-const addFilter = (key, value) =>
-  go({
-    filter: isWholeHostKey(key)
-      ? narrowed(state.filter, shortKey(key), ...hostOf(value).addresses.map(addressText))
-      : narrowed(state.filter, keyAt(key, 'host'), value),
-  });
+const selections = () => parseSelections(state.rows);
+/** @param {import('../data/selections.js').Selection} selection */
+const select = (selection) => go({ rows: selectionsText([...selections(), selection]) });
+/** @param {string[]} keys */
+const groupBy = (keys) => go({ keys: [...new Set(keys)].join(',') });
 
+const isFanOut = () => [hostCount, portCount].includes(state.unit);
 const showsGuests = () => splitKeys(state.keys).some((key) => key.startsWith('guest'));
 
 /** The same keys for guests, or for hosts. @param {string} keys @param {boolean} ofGuests */
@@ -87,8 +112,40 @@ const keysOf = (keys, ofGuests) =>
 /** Retains the user's filter, but not that of another preset. @param {Partial<State>} preset */
 function applyPreset(preset) {
   const filter = preset.filter ??
-    (Object.values(presets).some((other) => other.filter === state.filter) ? '' : state.filter);
-  go({ unit: 'bits', dropped: '', mode: '', ...preset, keys: keysOf(preset.keys ?? '', showsGuests()), filter });
+    (Object.values(standardPresets).some((other) => other.filter === state.filter) ? '' : state.filter);
+  const keys = keysOf(preset.keys ?? '', showsGuests()), view = state.view === 'directions' ? 'chart' : state.view;
+  go({ unit: 'bits', dropped: '', mode: '', ...preset, keys, filter, view });
+}
+
+/** @param {boolean} isShown */
+function showAdvanced(isShown) {
+  byId('advanced').hidden = !isShown;
+  byId('show-advanced').ariaExpanded = String(isShown);
+}
+
+/** Opens the fields that narrow or change the result, so that they are not overlooked. */
+function revealSettings() {
+  if (state.agents !== 'ALL' || state.mode || state.dropped) showAdvanced(true);
+}
+
+/** What depends on the labels, keys and names that are known. Unlike `showForm`, it leaves typed text alone. */
+function showChoices() {
+  const keys = splitKeys(state.keys), all = selections();
+  /** @param {Partial<State>} preset */
+  const isShown = (preset) =>
+    preset.keys === keysOf(state.keys, false) && isCount({ ...preset, keys }) === isCount({ ...state, keys });
+  render(
+    byId('presets'),
+    Object.entries(presets()).map(([title, preset]) =>
+      button(title, () => applyPreset(preset), { 'data-preset': title, 'aria-pressed': String(isShown(preset)) })
+    ),
+  );
+  render(byId('dimensions'), dimensionChips(keys, groupBy));
+  render(fields.dimension, dimensionOptions(keys));
+  render(
+    byId('selections'),
+    all.map((one, index) => selectionChip(one, () => go({ rows: selectionsText(all.toSpliced(index, 1)) }))),
+  );
 }
 
 function showForm() {
@@ -101,28 +158,22 @@ function showForm() {
   }
   fields.endpoint.value = state.endpoint;
   fields.dropped.checked = Boolean(state.dropped);
-  render(
-    byId('presets'),
-    Object.entries(presets).map(([title, preset]) =>
-      button(title, () => applyPreset(preset), {
-        'data-preset': title,
-        'aria-pressed': String(preset.keys === keysOf(state.keys, false)),
-      })
-    ),
-  );
+  showChoices();
+  // 'In and out' has its own keys, so it has levels whatever the dimensions are.
+  const hasLevels = keysOf(state.keys, true) !== keysOf(state.keys, false), keys = hasLevels ? state.keys : 'source';
   render(
     byId('levels'),
     ['Hosts', 'Guests'].map((title, index) =>
-      button(title, () => go({ keys: keysOf(state.keys, index > 0) }), {
+      button(title, () => go({ keys: keysOf(keys, index > 0) }), {
         'data-level': title,
         'aria-pressed': String(showsGuests() === index > 0),
       })
     ),
   );
-  byId('levels').hidden = keysOf(state.keys, true) === keysOf(state.keys, false);
+  byId('levels').hidden = !hasLevels && state.view !== 'directions';
   render(
     byId('views'),
-    Object.entries({ chart: 'Time series', sankey: 'Sankey' }).map(([view, title]) =>
+    Object.entries(views).map(([view, title]) =>
       button(title, () => go({ view, name: state.name }), {
         'data-view': view,
         'aria-pressed': String(view === state.view),
@@ -131,6 +182,8 @@ function showForm() {
   );
   byId('chart').hidden = state.view === 'sankey';
   byId('sankey').hidden = state.view !== 'sankey';
+  byId('directions').hidden = state.view !== 'directions';
+  byId('top').hidden = byId('grouping').hidden = state.view === 'directions';
 }
 
 form.addEventListener('submit', (event) => {
@@ -141,6 +194,13 @@ form.addEventListener('submit', (event) => {
   go({ keys, unit, filter, agents: agents || 'ALL', mode, dropped: fields.dropped.checked ? 'true' : '' });
 });
 for (const name of ['unit', 'mode', 'dropped']) fields[name].addEventListener('change', () => form.requestSubmit());
+fields.dimension.addEventListener('change', () => {
+  const key = fields.dimension.value, needed = dimensionOf(key)?.needs ?? [];
+  fields.dimension.value = '';
+  if (key) groupBy([...splitKeys(state.keys), needed, keyAt(key, showsGuests() ? 'guest' : '')].flat());
+});
+byId('show-advanced').addEventListener('click', () => showAdvanced(byId('advanced').hidden));
+fields.keys.addEventListener('invalid', () => showAdvanced(true));
 fields.endpoint.addEventListener('change', () => go({ endpoint: fields.endpoint.value }));
 fields.endpoint.parentElement?.toggleAttribute('hidden', !hasScope);
 for (const name of ['keys', 'filter']) {
@@ -152,9 +212,9 @@ for (const name of ['keys', 'filter']) {
 
 // The flows
 
-const currentQuery = () => ({
+const typedQuery = () => ({
   keys: splitKeys(state.keys),
-  unit: state.unit,
+  unit: isFanOut() && showsGuests() ? state.unit.replace(/host(?=service|destination)/, 'guest') : state.unit,
   filter: state.filter,
   agents: state.agents,
   mode: state.mode,
@@ -163,7 +223,23 @@ const currentQuery = () => ({
   endpoint: hasScope ? state.endpoint : '',
 });
 
+function currentQuery() {
+  // Packets of other protocols have no port to count.
+  const hasPort = state.unit === portCount ? `${keyAt('service', showsGuests() ? 'guest' : 'host')}!=-` : '';
+  return { ...typedQuery(), filter: allOf(state.filter, selectionFilter(selections()), hasPort) };
+}
+
+/** Of the latest response. @type {string[]} */
+let warnings = [];
+
 function noFlows() {
+  const database = warnings.map((text) => text.match(/^no (\w+) database is loaded/)?.[1]).find(Boolean);
+  if (database) {
+    return notice(
+      `The ${database} database is missing.`,
+      `Start Weir with --geo-${database === 'AS' ? 'asn' : 'country'} and a file in MaxMind format.`,
+    );
+  }
   const keys = splitKeys(state.keys), seen = new Set([...shortKeys.keys(), ...knownKeys.map((key) => key.text)]);
   const absent = knownKeys.length > 0 ? keys.filter((key) => /^\w+$/.test(key) && !seen.has(shortKey(key))) : [];
   if (state.dropped) {
@@ -195,24 +271,20 @@ function noFlows() {
   );
 }
 
-/** A host that shares its address is selected by its VLAN. @param {string} key @param {string} value */
-function filterBy(key, value) {
-  const [, address = value, vlan] = isWholeHostKey(key) && value.match(/^(.+)@vlan(\d+)$/) || [];
-  if (vlan) state = { ...state, filter: narrowed(state.filter, 'or:vlan:vlansource', vlan) };
-  addFilter(key, address);
-}
-
 const panel = new FlowPanel({
   label: 'Top flows',
   chart: byId('chart'),
   table: byId('flows'),
   limit: 20,
-  onFilter: filterBy,
+  explorer: selectableRows(select),
+  omitsOther: otherFlowsSwitch(byId('chart')),
   empty: noFlows,
 });
 
 function showSankey() {
-  if (result && state.view === 'sankey') drawSankey(byId('sankey'), result, panel, filterBy);
+  /** @param {string} key @param {string} value */
+  const keep = (key, value) => select({ values: { [key]: value }, isExcluded: false });
+  if (result && state.view === 'sankey') drawSankey(byId('sankey'), result, panel, keep);
 }
 
 const reload = refresh(byId('results'), async (signal) => {
@@ -220,15 +292,29 @@ const reload = refresh(byId('results'), async (signal) => {
     const defined = explorerState(await get(definitionPath(state.name), {}, signal));
     state = loaded = { ...state, ...defined, mode: state.mode || defined.mode };
     showForm();
+    revealSettings();
   }
+  await Promise.all([loadSelectedHosts(selections()), loadNames(selections().map(({ values }) => values.agent))]);
+  showChoices();
   const query = currentQuery(),
     ifindex = state.filter.match(/\b(?:in|out)putifindex=(\d+)/)?.[1],
     isPort = ifindex && isIP(state.agents);
+  setBandScope({ agent: state.agents.split(';').filter(isIP), ifindex: isPort ? ifindex : undefined });
+  if (state.view === 'directions') {
+    render(byId('what'));
+    return showDirections(typedQuery(), selections(), showsGuests() ? 'guest' : '', signal);
+  }
   [result] = await Promise.all([topFlows(query, signal), loadNames(isPort ? [state.agents] : [])]);
+  warnings = warningsOf(signal);
   // Only the history knows the directions.
   fields.endpoint.parentElement?.toggleAttribute('hidden', !hasScope || !result.isRecorded);
   const shown = panel.show(result).then(showSankey);
-  render(byId('what'), state.name, isPort && [' on ', locationLinks({ agent: state.agents, ifindex })]);
+  render(
+    byId('what'),
+    state.name,
+    isPort && [' on ', locationLinks({ agent: state.agents, ifindex })],
+    isCount(query) && ' distinct values in the samples of the range; the chart counts them in each step',
+  );
   showCurl([
     ['Top flows', flowsPath({ ...query, mode: result.mode })],
     ['Define it, for live queries and thresholds', 'flow/example/json', { method: 'PUT', body: definitionOf(query) }],
@@ -248,11 +334,16 @@ refresh(form, async (signal) => {
     text,
     note: descriptions?.[text.replace(/\.\d+$/, '')]?.replace(/ \(.*/, '') ?? '',
   }));
+  // The other dimensions do not depend on the leader.
+  offerLabels(await knownLabels(signal).catch(() => []));
+  showChoices();
 }, { interval: 30_000, isTimed: false });
 
 onReturn(() => {
   state = readState();
   showForm();
+  revealSettings();
   reload();
 });
 showForm();
+revealSettings();

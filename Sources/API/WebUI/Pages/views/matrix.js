@@ -4,6 +4,7 @@
 import { name } from '../dom.js';
 import { count, natural, percent, scaled } from '../format.js';
 import { showCurl } from '../frame.js';
+import { labelKey, unlabelled } from '../data/dimensions.js';
 import { narrowed } from '../data/flow-language.js';
 import { flowsPath, topFlows } from '../data/flows.js';
 import { knownLabels, locationLabels } from '../data/label-values.js';
@@ -21,22 +22,11 @@ import { refresh } from '../components/refresh.js';
 
 /** The values on each axis, and as many as leave room for rates in the cells. */
 const valuesMax = 40, spaciousMax = 12;
-const unlabelled = '-';
 /** The share of the largest rate up to which each shade applies. */
 const shades = [0.01, 0.1, 0.3, 0.6, 1];
 
 /** @type {import('../data/flows.js').FlowResult} */
 let result;
-
-/**
- * An address behind a transit port has no labels, so it gets those that only ports have from the sampled port.
- * @param {string} end @param {string} label @param {boolean} isOfPorts
- */
-function labelKey(end, label, isOfPorts) {
-  const ofAddress = `label:[or:ip${end}:ip6${end}]:${label}`;
-  const ofPort = `label:${end === 'source' ? 'input' : 'output'}ifindex:${label}`;
-  return `null:[${isOfPorts ? `or:[${ofAddress}]:[${ofPort}]` : ofAddress}]:${unlabelled}`;
-}
 
 const valueText = (/** @type {string} */ value) => value === unlabelled ? 'no label' : value;
 const sumOf = (/** @type {Flow[]} */ flows) => flows.reduce((sum, flow) => sum + (flow.mean ?? 0), 0);

@@ -1,0 +1,137 @@
+// @ts-check
+// The controls of the flow explorer: in its rows, below its chart, and the chips for dimensions and selections.
+
+import { name } from '../dom.js';
+import { percent, scaled } from '../format.js';
+import { dimensionOf, dimensions, titleOf } from '../data/dimensions.js';
+import { shortKey } from '../data/flow-language.js';
+import { symbolOf } from '../data/flows.js';
+import { hostText } from '../data/hosts.js';
+import { hostURL, portURL, switchURL } from '../data/urls.js';
+import { locationColumn, viewColumn, wide } from './columns.js';
+import { button, element, muted, render } from './elements.js';
+import { hostNote, isHostKey, nodeText, portText, valueText } from './mentions.js';
+import { comparedPeriod } from './previous-period.js';
+
+/** @typedef {import('../data/flows.js').Flow} Flow */
+/** @typedef {import('../data/selections.js').Selection} Selection */
+
+/** @param {string[]} keys @param {Flow} flow */
+const valuesOf = (keys, flow) => Object.fromEntries(keys.map((key, index) => [key, flow.values[index]]));
+
+/** The text and the page of one value. @param {Record<string, string>} values of a row @param {string} key */
+function describe(values, key) {
+  const value = values[key], { agent } = values, short = shortKey(key);
+  if (key === 'agent') return { text: nodeText({ agent }), url: switchURL(agent) };
+  if (agent && isInterfaceKey(key)) {
+    return { text: portText({ agent, ifindex: value }) || value, url: portURL(agent, value) };
+  }
+  return { text: valueText(short, value), url: isHostKey(short) && hostURL(value) };
+}
+
+/** @param {string} key */
+const isInterfaceKey = (key) => /^(inputifindex|outputifindex|datasource)$/.test(key);
+
+/** @param {(selection: Selection) => void} select @returns {import('./flow-panel.js').Explorer} */
+export const selectableRows = (select) => ({
+  titleOf,
+  cell(keys, index, flow, otherAddresses) {
+    const key = keys[index], values = valuesOf(keys, flow), { text, url } = describe(values, key);
+    // An ifIndex means another interface at each switch.
+    const kept = { ...values.agent && isInterfaceKey(key) && { agent: values.agent }, [key]: values[key] };
+    return [
+      button(name(text), () => select({ values: kept, isExcluded: false }), {
+        class: 'link',
+        title: 'Keep only this value',
+      }),
+      hostNote(values[key], otherAddresses),
+      url && element('a', { class: 'open', href: url, title: 'Open its page', 'aria-label': `Open ${text}` }, '↗'),
+    ];
+  },
+  columns(keys, hasLocation) {
+    /** @param {Flow} flow */
+    const location = ({ agent, dataSource }) => agent ? { agent, ifindex: dataSource } : undefined;
+    /** @param {Flow} flow */
+    const actions = (flow) =>
+      element(
+        'span',
+        { class: 'row-actions' },
+        ['Keep', 'Exclude'].map((title) =>
+          button(title, () => select({ values: valuesOf(keys, flow), isExcluded: title === 'Exclude' }), {
+            class: 'link',
+          })
+        ),
+      );
+    return [
+      ...hasLocation ? [wide(locationColumn('Peak at', location))] : [],
+      ...keys.length > 0 ? [wide(viewColumn('', undefined, actions))] : [],
+    ];
+  },
+});
+
+/** Rows with less of the total are too thin to read in its chart. */
+const legibleShareMin = 0.25;
+
+/**
+ * Leaves other flows out of a chart where they would dwarf its rows, and states them below it.
+ * @param {HTMLElement} chart @returns {import('./flow-panel.js').Options['omitsOther']}
+ */
+export function otherFlowsSwitch(chart) {
+  const note = element('p', { class: 'muted caveats other-flows' });
+  chart.after(note);
+  let isCharted = false;
+  const sumOf = (/** @type {Flow[]} */ flows) => flows.reduce((sum, flow) => sum + (flow.mean ?? 0), 0);
+  return ({ flows, other, otherMean, query }, charted, redraw) => {
+    const total = sumOf(flows) + otherMean, rest = total - sumOf(charted);
+    // An earlier period is compared by its total.
+    const dwarfs = other !== null && !comparedPeriod() && sumOf(charted) < legibleShareMin * total;
+    const toggle = () => {
+      isCharted = !isCharted;
+      redraw();
+    };
+    render(
+      note,
+      dwarfs && [
+        `Other flows${isCharted ? '' : ', not charted'}: ${scaled(rest, symbolOf(query))}, `,
+        `${percent(100 * rest / total)} of the traffic. `,
+        button(isCharted ? 'Hide them' : 'Chart them', toggle, { class: 'link' }),
+      ],
+    );
+    return dwarfs && !isCharted;
+  };
+}
+
+/** @param {Selection} selection @param {() => void} remove */
+export function selectionChip({ values, isExcluded }, remove) {
+  const terms = Object.keys(values).flatMap((key, index) => [
+    index > 0 && ' · ',
+    muted(name(titleOf(key))),
+    ' ',
+    name(isHostKey(shortKey(key)) ? hostText(values[key]) : describe(values, key).text),
+  ]);
+  return button([isExcluded ? 'Without ' : 'Only ', ...terms, ' ×'], remove, {
+    class: isExcluded ? 'chip excluded' : 'chip',
+    title: 'Remove this condition',
+  });
+}
+
+/** The last dimension cannot be removed. @param {string[]} keys @param {(keys: string[]) => void} change */
+export const dimensionChips = (keys, change) =>
+  keys.map((key, index) =>
+    button([name(titleOf(key)), keys.length > 1 && ' ×'], () => change(keys.toSpliced(index, 1)), {
+      class: 'chip',
+      disabled: keys.length === 1,
+      title: keys.length > 1 && 'Remove this dimension',
+    })
+  );
+
+/** The options for the dimensions that are not in use. @param {string[]} keys */
+export function dimensionOptions(keys) {
+  const used = keys.map(dimensionOf), unused = dimensions.filter((dimension) => !used.includes(dimension));
+  return [
+    element('option', { value: '' }, 'Add…'),
+    ...[...Map.groupBy(unused, (dimension) => dimension.group)].map(([label, members]) =>
+      element('optgroup', { label }, members.map(({ key, title }) => element('option', { value: key }, title)))
+    ),
+  ];
+}
