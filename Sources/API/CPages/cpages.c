@@ -362,6 +362,9 @@ static const unsigned char switch_html[] = {
 static const unsigned char table_js[] = {
 #embed "../WebUI/Pages/table.js"
 };
+static const unsigned char topology_css[] = {
+#embed "../WebUI/Pages/topology.css"
+};
 static const unsigned char topology_html[] = {
 #embed "../WebUI/Pages/topology.html"
 };
@@ -610,6 +613,7 @@ static const struct cpages_file files[] = {
     FILE_OF("style.css", style_css),
     FILE_OF("switch.html", switch_html),
     FILE_OF("table.js", table_js),
+    FILE_OF("topology.css", topology_css),
     FILE_OF("topology.html", topology_html),
     FILE_OF("views/applications.js", views_applications_js),
     FILE_OF("views/audit.js", views_audit_js),
