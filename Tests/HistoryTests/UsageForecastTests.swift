@@ -21,6 +21,21 @@ import Testing
         #expect(forecast { 70 + Double($0) } == 28)
     }
 
+    /// The data may begin on any day of the week.
+    @Test(arguments: 0..<7, [14, 35]) func busyDaysDecide(weekday: Int, days: Int) {
+        func percent(on day: Int, weekendShare: Double) -> Double {
+            let isWeekend = (day + weekday) % 7 >= 5
+            return (50.125 + Double(day) / 4) * (isWeekend ? weekendShare : 1)
+        }
+        #expect(forecast(days: days) { percent(on: $0, weekendShare: 0.6) } == 120)
+        #expect(forecast(days: days) { ($0 + weekday) % 7 >= 5 ? 30 : 50 } == nil)
+        #expect(forecast(days: 28) { percent(on: $0, weekendShare: 1.6) / 1.6 } == 120)
+    }
+
+    @Test func aHolidayIsLeftOut() {
+        #expect(forecast { (17...19).contains($0) ? 5 : 20.5 + Double($0) } == 60)
+    }
+
     @Test func noTrend() {
         #expect(forecast(days: 13) { 20 + Double($0) } == nil)
         #expect(forecast { $0 % 7 < 2 ? 20 : 60 } == nil)

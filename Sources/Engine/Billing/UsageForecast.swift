@@ -1,4 +1,4 @@
-// When a port will need an upgrade, by a straight line through the 95th percentiles of its steps.
+// When a port will need an upgrade, by a straight line through the 95th percentiles of its busy days.
 
 internal import History
 
@@ -11,6 +11,9 @@ extension UsageRow {
     private static let stepCoverageMin = 0.9
     /// A forecast reaches this many times as far as its data.
     private static let reachFactor = 12.0
+    private static let daysPerWeek = 7
+    /// A day below this share of its week's level is quiet. Ordinary days vary by less.
+    private static let busyShareMin = 0.85
 
     /// The time at which the first direction reaches 80 %, or the end of the steps if it has already.
     /// - Returns: nil unless the steps are entire days, and show a clear upward trend.
@@ -22,13 +25,24 @@ extension UsageRow {
             let points = covered.compactMap { index, figures in
                 figures[keyPath: direction].p95.map { (x: Double(index) + 0.5, y: $0) }
             }
-            guard points.count >= Self.stepsMin, let line = RisingLine(points) else { return nil }
+            guard points.count >= Self.stepsMin, let line = RisingLine(Self.busyDays(of: points)) else { return nil }
             guard let latest = covered.last?.element[keyPath: direction], let p95 = latest.p95 else { return nil }
             guard let utilization = latest.utilization, utilization > 0 else { return nil }
             let position = line.x(at: p95 / utilization * Self.upgradeUtilization)
             return position - Double(complete.count) <= Self.reachFactor * Double(points.count) ? position : nil
         }
         return positions.min().map { interval.lowerBound + Int64(max($0, Double(complete.count)) * Double(step)) }
+    }
+
+    /// Leaves out weekends and holidays. The busy days fill a port, and the others would hide their trend as scatter.
+    /// A day is compared with the week that it ends, so that growth does not make it look quiet.
+    private static func busyDays(of days: [(x: Double, y: Double)]) -> [(x: Double, y: Double)] {
+        days.indices.compactMap { index in
+            let week = days.prefix(max(index + 1, daysPerWeek)).suffix(daysPerWeek)
+            // The highest day may be an outlier.
+            let level = week.map(\.y).sorted()[daysPerWeek - 2]
+            return days[index].y >= busyShareMin * level ? days[index] : nil
+        }
     }
 }
 
@@ -39,8 +53,11 @@ private struct RisingLine {
     private static let significance = 4.0
     /// Each half must rise by this share of the slope. A single step, as from a new customer, is no trend.
     private static let steadiness = 0.25
+    /// Each half needs three points for a standard error.
+    private static let pointsMin = 6
 
     init?(_ points: [(x: Double, y: Double)]) {
+        guard points.count >= Self.pointsMin else { return nil }
         let all = Self.fit(points[...])
         let halves = [points.prefix(points.count / 2), points.suffix(points.count / 2)].map(Self.fit)
         guard all.slope > Self.significance * all.error else { return nil }
