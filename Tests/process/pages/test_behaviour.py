@@ -9,6 +9,7 @@ import pytest
 from alerts.mail_server import RECIPIENTS, mail_server
 from alerts.support import QUIET, hooks
 from weirtest import (
+    CAPTURE_START,
     check,
     counters_sample,
     datagram,
@@ -127,8 +128,15 @@ def test_time_range(outage):
     console.wait_text("#verdict", "No problems found", "48 ports")
     outages = [row for row in console.rows("#incidents") if "down" in row[1]]
     check("the outage is listed once", len(outages) == 1 and any(end in outages[0][1] for end in ends), outages)
+    note = console.text("#talkers")
+    check("the default range is fitted to the capture", "Recorded since" in note and "Nothing" not in note, note)
+    console.drag("#chart canvas", 0.1, 0.2)
     check(
-        "the time before the capture is a gap",
+        "and so is its chart", 0 < int(console.parameter("from")) / 1000 - CAPTURE_START < 60, console.parameter("from")
+    )
+    console.open("index.html?from=-15m")
+    check(
+        "in a chosen range, the time before the capture is a gap",
         "Nothing was recorded for 9 min" in console.text("#talkers"),
         console.text("#talkers"),
     )

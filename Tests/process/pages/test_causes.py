@@ -73,7 +73,7 @@ def what_happened(console, down, silent):
 
 
 def what_caused_the_spike(console, spike):
-    console.open()
+    console.open("index.html?from=-15m")
     # The chart has 15 minutes, and its axis takes the first 5 % of the width.
     console.drag("#chart canvas", 0.58, 0.655)
     console.wait_text("#explanation strong", "rose", spike.host, "5201 iperf")

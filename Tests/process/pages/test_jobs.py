@@ -124,7 +124,7 @@ def who_fills_the_link(console, full):
 
 
 def ten_minutes_ago(console, past):
-    console.open()
+    console.open("index.html?from=-15m")
     check("it is not a current problem", f"{past.port} has " not in console.text("#findings"))
     # The chart has 15 minutes, and its axis takes the first 5 % of the width.
     console.drag("#chart canvas", 0.30, 0.45)

@@ -8,7 +8,7 @@ import { count, dateTime, duration } from '../format.js';
 import { isRate } from '../data/flows.js';
 import { bandsWithin, onBands } from '../data/incidents.js';
 import { withAppliedScope } from '../data/scope.js';
-import { range } from '../data/time-range.js';
+import { fittedStart, range } from '../data/time-range.js';
 import { parameter } from '../data/urls.js';
 import { alertURL } from '../data/alert-url.js';
 import { button, element, render } from './elements.js';
@@ -56,12 +56,13 @@ export class RangeChart {
     if (!this.#redraw) onBands(() => this.#redraw?.());
     this.#chart.gap = 3 * step;
     this.#previous.follow({ from, to }, JSON.stringify(subject), loader);
+    const start = from + Math.floor((fittedStart({ from, to, gaps }) - from) / step) * step;
     this.#redraw = () =>
       this.#chart.show({
         times,
         series: [...series, ...this.#previous.series(times)],
         gaps,
-        start: from,
+        start,
         end: to,
         events: bandsWithin(from, to),
       });
@@ -82,9 +83,11 @@ export class RangeChart {
 /** What limits the accuracy of a result; empty if nothing does. @param {Timeline} timeline */
 export function caveats(timeline) {
   const { from, to, gaps, oneIn = 1, truncated, lostShare = 0, agentGaps = [], basedOn, resolution = 0 } = timeline;
-  const past = gaps.map((gap) => ({ ...gap, length: Math.min(gap.to, Date.now()) - gap.from })).filter((gap) =>
-    gap.length >= 1_000
-  );
+  const start = fittedStart(timeline);
+  const past = gaps.filter((gap) => gap.to > start).map((gap) => ({
+    ...gap,
+    length: Math.min(gap.to, Date.now()) - gap.from,
+  })).filter((gap) => gap.length >= 1_000);
   /** @param {boolean} isPartial */
   const total = (isPartial) =>
     past.filter((gap) => !gap.reason && gap.missingShards < gap.shards === isPartial).reduce(
@@ -95,6 +98,7 @@ export function caveats(timeline) {
   const unread = gaps.find((gap) => gap.reason);
   const stopped = [...new Set(agentGaps.map((gap) => gap.agent))];
   return [
+    start > from && `Recorded since ${dateTime(start)}.`,
     missing > 0 &&
     (missing >= to - from
       ? 'Nothing was recorded in this range.'

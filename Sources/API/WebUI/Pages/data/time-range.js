@@ -126,6 +126,17 @@ export const range = {
 };
 
 /**
+ * Where the chart of a timeline begins. The default range is fitted to the recorded time, which is shorter on a young
+ * server; a range that the reader chose is not.
+ * @param {Interval & Pick<import('./history.js').Timeline, 'gaps'>} timeline
+ */
+export function fittedStart({ from, to, gaps }) {
+  const isDefault = !/[?&](from|to|window)=/.test(location.search);
+  const before = gaps.find((gap) => gap.from <= from && gap.to < to && gap.missingShards === gap.shards && !gap.reason);
+  return isDefault && before ? before.to : from;
+}
+
+/**
  * The range that shows a moment, or an episode with enough of its context.
  * @param {number} start
  * @param {number} [end]
