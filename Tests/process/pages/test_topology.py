@@ -93,6 +93,21 @@ def draw(server: Server, page: Page, pairs: list[Link]) -> None:
     )
 
 
+def pods_are_apart(page: Page) -> None:
+    """Discovery may miss some links, so the leaves of a pod need not have the same neighbours."""
+    all_links = LARGE["twelve pods below sixteen superspines"]
+    for pods, width in itertools.product([4, 12], [390, 1280]):
+        names = tuple(f"p{pod}-" for pod in range(1, pods + 1))
+        pairs = [pair for index, pair in enumerate(all_links) if pair[0].startswith(names) and index % 7]
+        nodes = sorted({node for pair in pairs for node in pair})
+        links = list(document(pairs)["links"].items())
+        boxes = page.value(f"""import('./fabric-layout.js').then(({{layout}}) =>
+            layout({json.dumps(nodes)}, {json.dumps(links)}, {width}).boxes.map(box => box.nodes))""")
+        mixed = [box for box in boxes if len({node.rpartition("-")[0] for node in box}) > 1]
+        equal(f"{pods} pods at {width} pixels: no stack has two pods", mixed, [])
+        equal("and each node is in one stack", sorted(node for box in boxes for node in box), nodes)
+
+
 def test_topology() -> None:
     if not CHROMIUM:
         return skip("drawings of topologies", MISSING)
@@ -104,6 +119,7 @@ def test_topology() -> None:
                 const links = {json.dumps([{"node1": a, "node2": b} for a, b in pairs])};
                 return rowsOf(neighboursOf([...new Set(links.flatMap(link => [link.node1, link.node2]))], links), 8); }})""")
             equal(f"{name}: rows", seen, rows)
+        pods_are_apart(page)
         for name, pairs in [(name, pairs) for name, (pairs, _) in ROWS.items()] + list(LARGE.items()):
             draw(server, page, pairs)
             for width in (1280, 390):

@@ -1,6 +1,6 @@
 // Where a topology's nodes and links are drawn. Pure: names and links in, boxes and lines out.
 
-import {neighboursOf, rowsOf} from './components/fabric-tiers.js';
+import {neighboursOf, rowsByPod, rowsOf} from './components/fabric-tiers.js';
 
 const gap = 14, boxWidthMin = 62, boxWidthMax = 170, characterWidth = 7.2;
 const nodeHeight = 30, blockNodeHeight = 21, rowGap = 100;
@@ -10,7 +10,7 @@ const parallelGap = 10;
 
 /**
  * A drawing about `width` wide: `{boxes, lines}`. A box is `{nodes, x, y, width, height, row, place}` with its
- * centre; where a row has no room for all of its nodes, nodes that have the same neighbours share a box. A line is
+ * centre; where a row has no room for all of its nodes, nodes of one pod that have the same neighbours share a box. A line is
  * `{a, b, path, links}`, the links being `[name, link]`: one, or all between two boxes.
  */
 export function layout(nodes, links, width) {
@@ -21,8 +21,9 @@ export function layout(nodes, links, width) {
   const rows = rowsOf(neighbours, lineMax);
   const boxes = [];
   let top = 0;
-  rows.forEach((row, index) => {
-    const shared = row.length <= lineMax ? row.map(node => [node]) : blocks(row, neighbours, new Set(rows[index + 1] ?? rows[index - 1]), lineMax);
+  rowsByPod(rows, neighbours).forEach((pods, index) => {
+    const beside = new Set(rows[index + 1] ?? rows[index - 1]), podBoxesMax = Math.max(1, Math.floor(lineMax / pods.length));
+    const shared = rows[index].length <= lineMax ? pods.flat().map(node => [node]) : pods.flatMap(pod => blocks(pod, neighbours, beside, podBoxesMax));
     const step = Math.max(boxWidth + gap, Math.min(2.2 * boxWidth, width / shared.length));
     const height = Math.max(...shared.map(boxHeight));
     shared.forEach((nodes, place) => boxes.push({

@@ -17,6 +17,8 @@ import { locationText } from './mentions.js';
 const nodesMax = 2_000, thickLinesMax = 60, margin = 6;
 /** A small fabric is enlarged, as far as there is room. */
 const magnificationMax = 1.3;
+/** Names would be illegible below this, so a wider drawing scrolls. */
+const magnificationMin = 0.8;
 
 export class FabricDrawing {
   #place;
@@ -30,6 +32,7 @@ export class FabricDrawing {
   /** @param {HTMLElement} place */
   constructor(place) {
     this.#place = place;
+    place.classList.add('scroll');
     addEventListener('resize', () => this.#redraw());
   }
 
@@ -102,10 +105,10 @@ export class FabricDrawing {
 
   #size() {
     if (!this.#bounds) return {};
-    const { x, y, width, height } = this.#bounds;
+    const { x, y, width, height } = this.#bounds, outer = width + 2 * margin;
     return {
-      viewBox: [x - margin, y - margin, width + 2 * margin, height + 2 * margin].join(' '),
-      width: magnificationMax * (width + 2 * margin),
+      viewBox: [x - margin, y - margin, outer, height + 2 * margin].join(' '),
+      width: Math.max(magnificationMin * outer, Math.min(magnificationMax * outer, this.#place.clientWidth)),
     };
   }
 }

@@ -8,6 +8,9 @@ import { natural } from '../format.js';
 /** @param {Neighbours} neighbours @param {string} node */
 const adjacent = (neighbours, node) => neighbours.get(node) ?? new Set();
 
+/** Each pod needs a column, and more would be too wide to scroll through. */
+const podsMax = 40;
+
 /** What operators call the tiers of a fabric, from the top down; the first word that a name has counts. */
 const roles = [
   /super-?_?spine|core|backbone/i,
@@ -49,9 +52,23 @@ export function rowsOf(neighbours, lineMax) {
   );
 }
 
-/** @param {string[]} nodes @param {Neighbours} neighbours */
-function components(nodes, neighbours) {
-  const seen = new Set(), found = [];
+/**
+ * Each row divided by pod, in the same order in all rows. A pod is what stays connected without the top row, if it has
+ * several nodes in the second; the other nodes come first.
+ * @param {string[][]} rows @param {Neighbours} neighbours @returns {string[][][]}
+ */
+export function rowsByPod(rows, neighbours) {
+  const [top = [], second = [], ...lower] = rows, spines = new Set(second);
+  const pods = components(lower.flat(), neighbours, new Set(top))
+    .filter((part) => part.filter((node) => spines.has(node)).length > 1);
+  const podOf = new Map(pods.length <= podsMax ? pods.flatMap((pod, index) => pod.map((node) => [node, index])) : []);
+  const pod = (/** @type {string} */ node) => podOf.get(node) ?? -1;
+  return rows.map((row) => [...Map.groupBy(row.toSorted((a, b) => pod(a) - pod(b)), pod).values()]);
+}
+
+/** @param {string[]} nodes @param {Neighbours} neighbours @param {Set<string>} seen nodes to leave out */
+function components(nodes, neighbours, seen = new Set()) {
+  const found = [];
   for (const start of nodes) {
     if (seen.has(start)) continue;
     const component = reached([start], neighbours, seen).flat();

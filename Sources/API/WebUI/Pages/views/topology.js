@@ -24,6 +24,8 @@ import { topologyEditor } from '../components/topology-editor.js';
 /** @typedef {Link & {problem?: Problem, look: import('../components/fabric-drawing.js').Look}} Row */
 
 const pageSize = 50;
+/** Of a page of links, so that their switches fit side by side. */
+const faultsDrawnMax = 8;
 /** What a link adds to the responses, and what they may total. */
 const bytes = { monitored: 450, configured: 200, max: 800_000 };
 
@@ -73,6 +75,7 @@ function lookOf(link, problem) {
   };
 }
 
+const isFaulty = (/** @type {Row} */ row) => ['down', 'critical', 'warning'].includes(row.look.classes);
 const isFiltered = () => hasScope || parameter('find') !== '';
 const urlOf = (/** @type {Row} */ row) =>
   row.ends.flatMap(({ agent, ifindex }) => agent ? portURL(agent, ifindex) : [])[0];
@@ -138,7 +141,7 @@ const reload = refresh(byId('topology'), async (signal) => {
     selectedLinks(isLarge, signal),
     isLarge ? null : get('topology/json', {}, signal),
   ]);
-  const isPaged = links.length < total, shown = isFiltered() ? {} : configured ?? {};
+  const isPaged = links.length < total, shown = isPaged || isFiltered() ? {} : configured ?? {};
   const all = withUnmonitored(await linksInRange(links, isLarge, signal), shown.links ?? {});
   pages.show(isPaged ? pageSize : total, total);
   // Links of version 0.1 select a link by name.
@@ -157,8 +160,10 @@ const reload = refresh(byId('topology'), async (signal) => {
   const agents = new Map(
     Object.keys(shown.nodes ?? {}).map((node) => [node, /** @type {string | undefined} */ (undefined)]),
   );
-  for (const { node = '', agent } of all.flatMap((link) => link.ends)) agents.set(node, agent ?? agents.get(node));
-  drawing.show(agents, all, (link) => /** @type {Row} */ (rows.get(link.name)).look, (node) => {
+  // A page has links from all over the fabric, whose drawing would join switches that have nothing in common.
+  const drawn = isPaged ? [...rows.values()].filter(isFaulty).slice(0, faultsDrawnMax) : all;
+  for (const { node = '', agent } of drawn.flatMap((link) => link.ends)) agents.set(node, agent ?? agents.get(node));
+  drawing.show(agents, drawn, (link) => /** @type {Row} */ (rows.get(link.name)).look, (node) => {
     const problem = atNode.get(node);
     return problem
       ? { classes: problem.severity === 'critical' ? 'bad' : 'warn', text: problem.summary.slice(0, 300), rank: 0 }
@@ -168,7 +173,11 @@ const reload = refresh(byId('topology'), async (signal) => {
   const counts = Map.groupBy(all, conditionOf), source = report.coverage.topology;
   render(
     byId('summary'),
-    isPaged && `${counted(total, `${source} link`)}. The drawing has those of this page, the failed and busiest first`,
+    isPaged && [
+      `${counted(total, `${source} link`)} are too many to draw`,
+      drawn.length > 0 && ', so only the worst of this page are shown',
+      `. To see all, ${range.isLive ? '' : 'go live, and '}open a pod in the map or use the filter`,
+    ],
     isPaged && !range.isLive && '. Pages are in the order of the current state',
     !isPaged && all.length > 0 && [
       `${counted(agents.size, 'node')}, ${counted(all.length, `${source} link`)}: `,
