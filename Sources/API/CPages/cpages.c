@@ -176,6 +176,9 @@ static const unsigned char components_time_control_js[] = {
 static const unsigned char components_topology_editor_js[] = {
 #embed "../WebUI/Pages/components/topology-editor.js"
 };
+static const unsigned char components_usage_details_js[] = {
+#embed "../WebUI/Pages/components/usage-details.js"
+};
 static const unsigned char data_addresses_js[] = {
 #embed "../WebUI/Pages/data/addresses.js"
 };
@@ -353,6 +356,12 @@ static const unsigned char settings_html[] = {
 static const unsigned char shard_map_js[] = {
 #embed "../WebUI/Pages/shard-map.js"
 };
+static const unsigned char statement_css[] = {
+#embed "../WebUI/Pages/statement.css"
+};
+static const unsigned char statement_html[] = {
+#embed "../WebUI/Pages/statement.html"
+};
 static const unsigned char style_css[] = {
 #embed "../WebUI/Pages/style.css"
 };
@@ -430,6 +439,9 @@ static const unsigned char views_routing_js[] = {
 };
 static const unsigned char views_settings_js[] = {
 #embed "../WebUI/Pages/views/settings.js"
+};
+static const unsigned char views_statement_js[] = {
+#embed "../WebUI/Pages/views/statement.js"
 };
 static const unsigned char views_switch_js[] = {
 #embed "../WebUI/Pages/views/switch.js"
@@ -551,6 +563,7 @@ static const struct cpages_file files[] = {
     FILE_OF("components/text-filter.js", components_text_filter_js),
     FILE_OF("components/time-control.js", components_time_control_js),
     FILE_OF("components/topology-editor.js", components_topology_editor_js),
+    FILE_OF("components/usage-details.js", components_usage_details_js),
     FILE_OF("data/addresses.js", data_addresses_js),
     FILE_OF("data/agents.js", data_agents_js),
     FILE_OF("data/api.js", data_api_js),
@@ -610,6 +623,8 @@ static const struct cpages_file files[] = {
     FILE_OF("server.js", server_js),
     FILE_OF("settings.html", settings_html),
     FILE_OF("shard-map.js", shard_map_js),
+    FILE_OF("statement.css", statement_css),
+    FILE_OF("statement.html", statement_html),
     FILE_OF("style.css", style_css),
     FILE_OF("switch.html", switch_html),
     FILE_OF("table.js", table_js),
@@ -636,6 +651,7 @@ static const struct cpages_file files[] = {
     FILE_OF("views/protection.js", views_protection_js),
     FILE_OF("views/routing.js", views_routing_js),
     FILE_OF("views/settings.js", views_settings_js),
+    FILE_OF("views/statement.js", views_statement_js),
     FILE_OF("views/switch.js", views_switch_js),
     FILE_OF("views/topology.js", views_topology_js),
     FILE_OF("libraries.txt", libraries_txt),

@@ -34,6 +34,8 @@ def simulate(path):
 def where_is_the_trouble(console, truth):
     console.open()
     console.click("nav a", "Fabric", leads_to="topology.html")
+    console.wait_text("#summary", "too many to draw")
+    equal("only the failed link is drawn", len(console.text("#fabric .node text").split()), 2)
     console.click("#map .card:is(.bad, .warn) h4 a", leads_to="topology.html")
     console.click("#map .cells :is(a.critical, a.warning)", "leaf", leads_to="switch.html")
     equal("the switch", console.parameter("agent"), truth["link"]["agent"])
@@ -51,7 +53,7 @@ def what_do_we_owe(console, truth):
     console.open()
     console.click("nav a", "Fabric", leads_to="topology.html")
     console.click("nav a", "Capacity", leads_to="capacity.html")
-    equal("the provider", console.rows("#label-usage")[0][:2], ["acme", "1"])
+    equal("the provider", console.rows("#label-usage")[0][:3], ["acme", "provider", "1"])
     near("its 95th percentile", number(console.text("#figures")), 8 * int(truth["port"]["ifinoctets"]))
     equal("the link to upgrade", console.rows("#link-usage")[0][0], "pod1-leaf1 swp2")
 

@@ -5,6 +5,7 @@ import json
 import re
 import struct
 import subprocess
+import urllib.parse
 
 import pytest
 from weirtest import check, equal, framed, wait_until, weir
@@ -17,6 +18,7 @@ pytestmark = pytest.mark.timeout(400)
 SECONDS = 640
 HOST_SPEED = 25e9
 PREFIXES = {"": 1, "k": 1e3, "M": 1e6, "G": 1e9, "T": 1e12}
+CUSTOMER = 'Müller "&" Söhne'
 RULES = {
     "amsterdam": {"switches": ["pod1-*", "pod2-*", "core*"], "labels": {"site": "ams1"}},
     "frankfurt": {"switches": ["pod3-*"], "labels": {"site": "fra1"}},
@@ -26,6 +28,7 @@ RULES = {
     "pods": {"name": "^(pod[0-9]+)-", "labels": {"pod": "$1"}},
     # The two busiest ports. The value must survive HTML, URLs and filters.
     "transit": {"ports": ["pod1-leaf1:swp2", "pod1-leaf2:swp2"], "labels": {"provider": "<b>AT&T, Inc."}},
+    "customer": {"ports": ["pod1-leaf1:swp2", "pod2-leaf1:swp1"], "labels": {"customer": CUSTOMER}},
 }
 
 
@@ -119,7 +122,7 @@ def what_do_we_owe(console, truth, directory):
     console.click("nav a", "Capacity", leads_to="capacity.html")
     equal("the month of the capture", console.text("#period option:checked"), "November 2023")
     equal("the link to upgrade", console.rows("#link-usage")[0][0], "pod1-leaf1 swp2")
-    [bill] = console.download("#label-usage", directory)
+    bill, _ = console.download("#label-usage", directory)
     equal("the provider", (bill["Name"], bill["Ports"]), (RULES["transit"]["labels"]["provider"], "2"))
     rate = truth.first + truth.second
     near("its 95th percentile", float(bill["95th in (bit/s)"]), rate)
@@ -132,6 +135,42 @@ def what_do_we_owe(console, truth, directory):
     console.wait_text("#billed-ports", "pod1-leaf1 swp2")
     volumes = [float(port["Volume in (bytes)"]) for port in console.download("#billed-ports", directory)]
     near("its ports add up", sum(volumes), float(bill["Volume in (bytes)"]), 1e-6)
+
+
+def print_a_statement(console, server):
+    [bill] = server.json("/history/usage/ALL/json?groupBy=label.customer&from=-1h")["rows"]
+    console.open()
+    console.click("nav a", "Fabric", leads_to="topology.html")
+    console.click("nav a", "Capacity", leads_to="capacity.html")
+    console.click("#label-usage a", "Statement", row=CUSTOMER, leads_to="statement.html")
+    console.page.value("addEventListener('beforeprint', () => window.printed = document.title)")
+    console.click("#print:enabled")
+    equal(
+        "the name of the PDF file", console.page.wait("it prints", "window.printed"), f"{CUSTOMER} usage 2023-11 – Weir"
+    )
+    equal("four clicks, and no errors", (console.clicks, console.page.console), (4, []))
+
+    [[_, p95, _, _, volume], _] = console.rows("#totals")
+    near("the percentile is that of the API", number(p95.replace(",", "")), bill["in"]["p95"], 1e-3)
+    near("and so is the volume", number(volume, "B"), bill["in"]["bytes"], 1e-3)
+    equal("its ports", sorted(row[0] for row in console.rows("#billed-ports")), ["pod1-leaf1 swp2", "pod2-leaf1 swp1"])
+    equal("its days", [(row[0], row[3]) for row in console.rows("#days")], [("2023-11-14", volume)])
+    console.wait_text("#summary", "November 2023", "provisional")
+    for url in console.page.value("[...document.querySelectorAll('#downloads a')].map(a => a.pathname + a.search)"):
+        header = server.get(url).headers["content-disposition"]
+        check("a file names the customer", "-M%C3%BCller-S%C3%B6hne-2023-11-01-to-2023-11-14.csv" in header, header)
+        check("also in ASCII", re.match(r'attachment; filename="usage-\w+-M_ller-S_hne-[\w.-]+";', header), header)
+
+    console.page.command("Emulation.setEmulatedMedia", {"media": "print"})
+    printed = console.page.text()
+    check("no controls on paper", not re.search("Overview|Print|CSV|curl", printed) and CUSTOMER in printed, printed)
+    console.page.look(1280)
+    console.open("statement.html?by=customer&value=nobody")
+    console.wait_text("#statement", "No usage in this period")
+
+    console.open(f"capacity.html?{urllib.parse.urlencode({'label.customer': CUSTOMER})}")
+    check("a customer's scope headlines the bill", CUSTOMER in console.text("#subject"), console.text("#subject"))
+    near("with both ports", number(console.text("#figures")), max(bill["in"]["p95"], bill["out"]["p95"]))
 
 
 def pages_agree(console, truth):
@@ -203,6 +242,7 @@ def test_sites(browser, directory):
         scope_applies_everywhere(console)
         who_talks_to_whom(console, truth)
         what_do_we_owe(console, truth, directory)
+        print_a_statement(console, server)
         pages_agree(console, truth)
         lists_are_bounded(server)
 

@@ -100,11 +100,8 @@ struct UsageReport {
         return listsPeriods ? columns + ["periods"] : columns
     }
 
-    var fileName: String {
-        let days = [query.interval.lowerBound, query.interval.upperBound - 1].map {
-            Timestamp.text($0).prefix { $0 != "T" }
-        }
-        return "usage-\(label ?? (query.isSum ? "sum" : "ports"))-\(days[0])-to-\(days[1]).csv"
+    func fileName(selector: [(name: String, value: String)]) -> UsageFileName {
+        UsageFileName(rows: label ?? (query.isSum ? "sum" : "ports"), selector: selector, interval: query.interval)
     }
 
     func table(as format: TableFormat, isByTime: Bool) -> TableWriter {

@@ -59,7 +59,8 @@ enum UsageRoutes {
         ) { request in
             let report = try await readingHistory { try await self.report(request, context) }
             var response = try table(report, as: .csv, request)
-            response.headers["content-disposition"] = "attachment; filename=\"\(report.fileName)\""
+            let fileName = report.fileName(selector: request.labelParameters)
+            response.headers["content-disposition"] = fileName.contentDisposition
             return response
         }
         return [json, csv]

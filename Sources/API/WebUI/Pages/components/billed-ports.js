@@ -20,13 +20,13 @@ const periodsText = ({ periods = [] }) =>
 const volumeColumn = (way) =>
   numberColumn(`Volume ${way}`, (/** @type {Row} */ row) => row[way].bytes, (bytes) => scaled(bytes, 'B'), 'bytes');
 
-/** @param {HTMLElement} place @param {HTMLElement} downloads */
-export function billedPorts(place, downloads) {
+/** @param {HTMLElement} place @param {HTMLElement} downloads @param {number} limit of the rows shown at first */
+export function billedPorts(place, downloads, limit) {
   /** @type {import('./columns.js').Table<Row>} */
   const list = table(place, {
     label: 'Ports of the sum',
     key: (row) => `${row.agent}/${row.dataSource}`,
-    limit: 5,
+    limit,
     columns: [
       nameColumn('Port', (row) => `${row.switch ?? row.agent} ${row.ifname ?? row.dataSource}`),
       sentenceColumn('Counted (UTC)', periodsText),

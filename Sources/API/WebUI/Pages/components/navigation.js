@@ -21,7 +21,7 @@ const tasks = [
   {
     title: 'Fabric',
     pages: { topology: 'Topology', agents: 'Devices', ecmp: 'ECMP', drops: 'Drops', capacity: 'Capacity' },
-    details: ['switch', 'port'],
+    details: ['switch', 'port', 'statement'],
   },
   { title: 'Jobs', pages: { jobs: 'Jobs' }, details: ['job'] },
   { title: 'DDoS', pages: { protection: 'Protection', routing: 'Routing' } },

@@ -3,7 +3,8 @@
 
 import { base, ServerError } from '../server.js';
 import { get, withQuery } from './api.js';
-import { scopedRequest } from './scope.js';
+import { knownLabels } from './label-values.js';
+import { isScopedPage, labelPrefix, scope, scopedRequest } from './scope.js';
 import { serverTime } from './time-range.js';
 
 /** @typedef {import('./time-range.js').Interval} Interval */
@@ -19,6 +20,7 @@ import { serverTime } from './time-range.js';
 
 /** The percentile is that of rates over this time. Unit: milliseconds. */
 export const slot = 300_000;
+export const directions = /** @type {const} */ (['in', 'out']);
 const day = 86_400_000, monthsListed = 13, trendDays = 56;
 const steps = [1, 2, 3, 6, 12, 24, 48, 72, 144, 288, 576].map((slots) => slots * slot), pointsMax = 200;
 
@@ -63,6 +65,20 @@ export const usage = (interval, parameters, signal) => get(usagePath(interval, p
 /** @param {Interval} interval @param {import('./api.js').Parameters} parameters */
 export const csvURL = (interval, parameters) =>
   new URL(scopedRequest(usagePath(interval, parameters, 'csv')), base).href;
+
+/**
+ * The parameters that request a sum for each value of a label. All ports inherit the label of a switch, and their sum
+ * would count a packet at each hop, so it has only the edge ports.
+ * @param {string} label @param {AbortSignal} signal
+ */
+export async function sumsQuery(label, signal) {
+  const isOfSwitches = (await knownLabels(signal)).some(({ name, switches }) => name === label && switches > 0);
+  const isKindSelected = isScopedPage && 'label.kind' in scope;
+  return { groupBy: labelPrefix + label, ...isOfSwitches && !isKindSelected && { 'label.kind': ['host', 'external'] } };
+}
+
+/** A value that contains a wildcard also selects other rows. @param {Usage} result @param {Row['labels']} labels */
+export const rowOf = ({ rows }, labels) => rows.find((row) => JSON.stringify(row.labels) === JSON.stringify(labels));
 
 export const utcText = (/** @type {number} */ time) => new Date(time).toISOString().slice(0, 16).replace('T', ' ');
 

@@ -2,9 +2,8 @@
 // Which links need upgrading, and what each provider or customer has used in a billing period.
 
 import { write } from '../address.js';
-import { TimeChart } from '../chart.js';
 import { name } from '../dom.js';
-import { count, dateTime, duration, nothing, percent, scaled } from '../format.js';
+import { count, nothing, percent } from '../format.js';
 import { showCurl } from '../frame.js';
 import { keyOf, linksAt, peersOf } from '../data/fabric.js';
 import { loadServerTime } from '../data/incidents.js';
@@ -12,25 +11,25 @@ import { knownLabels } from '../data/label-values.js';
 import { loadHostNames } from '../data/names.js';
 import { labelPrefix, scope } from '../data/scope.js';
 import { serverTime } from '../data/time-range.js';
-import { parameter } from '../data/urls.js';
+import { pageURL, parameter } from '../data/urls.js';
 import {
   csvURL,
+  directions,
   forecasts,
   larger,
   periodChoices,
   periodOf,
   recordedPart,
-  slot,
-  stepFor,
+  sumsQuery,
   usage,
   usagePath,
   utcText,
 } from '../data/usage.js';
-import { billedPorts } from '../components/billed-ports.js';
 import { choice } from '../components/choice.js';
 import {
   exported,
   locationColumn,
+  nameColumn,
   numberColumn,
   sentenceColumn,
   table,
@@ -39,47 +38,28 @@ import {
   viewColumn,
   wide,
 } from '../components/columns.js';
-import {
-  badge,
-  button,
-  byId,
-  element,
-  figure,
-  link,
-  notice,
-  render,
-  sentence,
-  verdict,
-} from '../components/elements.js';
-import { legendEntry } from '../components/heat-map.js';
+import { badge, button, byId, element, link, notice, render } from '../components/elements.js';
 import { locationLinks, locationText } from '../components/mentions.js';
 import { refresh } from '../components/refresh.js';
+import { rateText, signed, usageDetails, volumeText } from '../components/usage-details.js';
 
 /** @typedef {import('../data/usage.js').Usage} Usage */
 /** @typedef {import('../data/usage.js').Period} Period */
 /**
  * `selection` has the parameters that request only this row.
  * @typedef {import('../data/usage.js').Row & import('../data/time-range.js').Interval & {id: string, title: string,
- *   selection: import('../data/api.js').Parameters, port?: import('../data/fabric.js').End, peer?:
+ *   selection: import('../data/api.js').Parameters, label?: string, port?: import('../data/fabric.js').End, peer?:
  *   import('../data/fabric.js').End}} Row
  */
 /** @typedef {import('../components/columns.js').Column<Row>} Column */
 
-const portsMax = 100, groupsMax = 500, exportedMax = 10_000;
-/** The polls of the last seconds are always missing. */
-const completeCoverage = 0.98;
+const portsMax = 100, groupsMax = 500, labelsMax = 4, exportedMax = 10_000;
 const billedLabels = ['provider', 'customer', 'tenant'], noLabel = '-';
 const rankings = [['utilization'], ['p95', '95th percentile'], ['growth'], ['bytes', 'volume']];
-const directions = /** @type {const} */ (['in', 'out']);
 /** The figures change with each five-minute rate. */
 const polling = { interval: 300_000, isTimed: false };
 /** For the parts that are loaded again after the links. */
 const dependent = { ...polling, interval: 10 * polling.interval };
-
-const rateText = (/** @type {number | null} */ rate) => scaled(rate, 'bit/s');
-const volumeText = (/** @type {number | null} */ bytes) => scaled(bytes, 'B');
-/** @param {number | null} change @param {(size: number) => string} format */
-const signed = (change, format) => change === null ? nothing : `${change < 0 ? '−' : '+'}${format(Math.abs(change))}`;
 
 /** @param {Row} row */
 function forecastText({ reaches80 }) {
@@ -105,6 +85,14 @@ const titleColumn = (title) =>
       reloadTrend();
       byId('trend').scrollIntoView({ block: 'nearest' });
     }, { class: 'link', title: 'Show its chart and its details' }));
+
+/** @param {Row} row */
+const statementLink = ({ label, title }) =>
+  label && element('a', {
+    class: 'statement',
+    href: pageURL('statement', { by: label, value: title, period: parameter('period') }),
+    title: 'Its usage in this period, for printing',
+  }, 'Statement');
 
 /** @type {Column[]} */
 const figureColumns = [
@@ -134,9 +122,14 @@ const groupTable = table(byId('label-usage'), {
   limit: 10,
   columns: [
     titleColumn('Name'),
+    wide(nameColumn('Label', (row) => row.label ?? '')),
     wide(numberColumn('Ports', (row) => row.ports, count)),
     ...figureColumns,
-    viewColumn('', undefined, (row) => row.warnings?.length ? badge('check', 'warn') : ''),
+    viewColumn(
+      '',
+      undefined,
+      (row) => [statementLink(row), ' ', Boolean(row.warnings?.length) && badge('check', 'warn')],
+    ),
   ],
   empty: () =>
     notice('No usage by label in this period.', 'Choose a label, or label ports with their provider in Settings.'),
@@ -203,109 +196,69 @@ const reload = refresh(byId('main'), async (signal) => {
   linkTable.show(shown.links);
 }, polling);
 
-/** @param {import('../data/time-range.js').Interval} interval @param {AbortSignal} signal @returns {Promise<Row[]>} */
-async function groupRows(interval, signal) {
+/**
+ * A scope of one customer asks for that bill, whatever other labels there are.
+ * @param {import('../data/label-values.js').Label[]} labels
+ */
+function standardLabels(labels) {
+  const ofPorts = labels.filter((label) => label.switches === 0 && label.name !== 'kind').map((label) => label.name);
+  const inScope = labels.map((label) => label.name)
+    .filter((label) => labelPrefix + label in scope && [...billedLabels, ...ofPorts].includes(label));
+  return inScope.length > 0 ? inScope : billedLabels.filter((label) => ofPorts.includes(label));
+}
+
+/**
+ * @param {string} label @param {Period} period @param {AbortSignal} signal
+ * @returns {Promise<{rows: Row[], isLimitedToEdge: boolean}>}
+ */
+async function groupRows(label, period, signal) {
+  const query = await sumsQuery(label, signal), { from, to } = period;
+  const rows = (await usage(period, { ...query, n: groupsMax }, signal)).rows.map((row) => {
+    const title = row.labels?.[label] ?? '', selection = { ...query, [labelPrefix + label]: title };
+    return { ...row, from, to, id: `${label}=${title}`, label, title, selection };
+  });
+  return { rows, isLimitedToEdge: 'label.kind' in query };
+}
+
+/** @param {Period} period @param {AbortSignal} signal */
+async function loadGroups(period, signal) {
   const labels = (await knownLabels(signal)).filter((label) => label.ports > 0);
-  const ofPorts = labels.filter((label) => label.switches === 0).map((label) => label.name);
-  const standard = billedLabels.find((label) => ofPorts.includes(label)) ?? noLabel;
-  const label = labelChoice([[noLabel, 'none'], ...labels.map((one) => one.name)], standard);
-  render(byId('label-note'));
-  if (label === noLabel) return [];
-  // All ports inherit the label of a switch, and their sum would count a packet at each hop.
-  const isLimitedToEdge = !ofPorts.includes(label) && !('label.kind' in scope), groupBy = labelPrefix + label;
-  const query = { groupBy, ...isLimitedToEdge && { 'label.kind': ['host', 'external'] } };
-  const { rows } = await usage(interval, { ...query, n: groupsMax }, signal);
+  const standard = standardLabels(labels).join() || noLabel;
+  const options = [...new Set([standard, ...labels.map((label) => label.name), noLabel])]
+    .map((value) => [value, value === noLabel ? 'none' : value.replaceAll(',', ' and ')]);
+  const chosen = labelChoice(options, standard).split(',').filter((label) => label !== noLabel).slice(0, labelsMax);
+  const groups = [];
+  for (const label of chosen) groups.push(await groupRows(label, period, signal));
+  const rows = groups.flatMap((group) => group.rows), isLimitedToEdge = groups.some((group) => group.isLimitedToEdge);
   render(
     byId('label-note'),
-    `${isLimitedToEdge ? 'host and external ports' : 'ports'} are added before the percentile is taken`,
+    chosen.length > 0 &&
+      `${isLimitedToEdge ? 'host and external ports' : 'ports'} are added before the percentile is taken`,
     isLimitedToEdge && '; ports of unknown kind are left out',
     rows.some((row) => row.in.p95 === null) && '; some have too few five-minute rates for a percentile',
-    rows.length === groupsMax && `; the largest ${groupsMax} values`,
+    groups.some((group) => group.rows.length === groupsMax) && `; the largest ${groupsMax} values`,
   );
-  return rows.map((row) => {
-    const title = row.labels?.[label] ?? '';
-    return {
-      ...row,
-      from: interval.from,
-      to: interval.to,
-      id: `${label}=${title}`,
-      title,
-      selection: { ...query, [groupBy]: title },
-    };
-  });
+  return rows;
 }
 
 const reloadGroups = refresh(byId('by-label'), async (signal) => {
   if (!shown) return;
   try {
-    shown.groups = await groupRows(shown.period, signal);
+    shown.groups = await loadGroups(shown.period, signal);
     groupTable.show(shown.groups);
   } finally {
     reloadTrend();
   }
 }, dependent);
 
-// The chart of one row
+// The details of one row
 
-const chart = new TimeChart(byId('chart'), { label: 'Usage', format: rateText, time: dateTime });
-const showPorts = billedPorts(byId('billed-ports'), byId('downloads'));
-
-/** @param {Row} row @param {import('../data/usage.js').Row | undefined} previous */
-function showFigures(row, previous) {
-  const p95 = larger(row, 'p95'), earlier = larger(previous, 'p95');
-  const coverage = previous && element('small', {}, ` ${Math.round(100 * previous.coverage)} % covered`);
-  render(
-    byId('figures'),
-    figure('95th percentile', rateText(p95)),
-    figure('Coverage of the period', percent(100 * row.coverage), row.coverage < completeCoverage ? 'warn' : ''),
-    figure('Previous period', [rateText(earlier), coverage]),
-    figure('Change', signed(p95 !== null && earlier ? 100 * (p95 / earlier - 1) : null, percent)),
-    directions.map((way) => figure(`Volume ${way}`, volumeText(row[way].bytes))),
-  );
-}
-
-/**
- * Each step at its start and end, so that it is drawn level. As in the percentile, a brief part of five minutes does
- * not count.
- * @param {import('../data/usage.js').Row | undefined} row
- */
-const drawnSteps = (row) =>
-  (row?.steps ?? []).filter(({ from, to, coverage }) => coverage * (to - from) > slot / 2)
-    .flatMap((step) => [{ ...step, time: step.from }, { ...step, time: step.to - 1 }]);
+const showDetails = usageDetails({ portsShown: 5 });
 
 const reloadTrend = refresh(byId('trend'), async (signal) => {
   const row = selectedRow();
   byId('trend').hidden = !row;
   if (!shown || !row) return;
-  const { period, recorded } = shown, step = stepFor(recorded);
-  /** A label's value may contain a wildcard. @param {Usage} result */
-  const own = ({ rows }) => rows.find(({ labels }) => JSON.stringify(labels) === JSON.stringify(row.labels));
-  const current = await usage(recorded, { ...row.selection, step }, signal);
-  const steps = drawnSteps(own(current));
-  const previousStep = Math.max(step, stepFor(period.previous));
-  const previous = own(await usage(period.previous, { ...row.selection, step: previousStep }, signal));
-
-  const times = steps.map(({ time }) => time);
-  const billed = (row.in.p95 ?? 0) >= (row.out.p95 ?? 0) ? 'in' : 'out';
-  const earlier = times.map((time) =>
-    previous?.steps?.[Math.floor((time - period.from) / previousStep)]?.[billed].mean ?? null
-  );
-  const series = [
-    { label: 'in', kind: 'area', colour: '--band', values: steps.map((one) => one.in.mean) },
-    { label: 'out', kind: 'line', colour: '--c2', values: steps.map((one) => one.out.mean) },
-    { label: `previous period, ${billed}`, kind: 'line', colour: '--other', values: earlier },
-    { label: '95th percentile', kind: 'line', colour: '--c1', isRule: true, values: times.map(() => row[billed].p95) },
-  ].filter(({ values }) => values.some((value) => value !== null));
-  chart.gap = step;
-  chart.show({ times, series, gaps: current.gaps, start: times[0] ?? recorded.from, end: times.at(-1) ?? recorded.to });
-  render(byId('legend'), series.map(({ colour, label }) => legendEntry(colour.slice('--'.length), label)));
-  render(
-    byId('subject'),
-    locationLinks(row.port) ?? name(row.id.replace('=', ' ')),
-    element('small', {}, `means of ${duration(step)}; the percentile is that of five-minute rates`),
-  );
-  showFigures(row, previous);
-  const warnings = (row.warnings ?? []).map((text) => element('div', {}, sentence(text)));
-  render(byId('bill-warnings'), warnings.length > 0 && verdict('warn', 'Check before billing', warnings));
-  await showPorts(period, row.selection, signal);
+  render(byId('subject'), locationLinks(row.port) ?? name(row.id.replace('=', ' ')), statementLink(row));
+  await showDetails(row, shown.period, shown.recorded, signal);
 }, dependent);
