@@ -41,6 +41,7 @@ TYPED = [
     "Tests/changes.py",
     "Tests/process_tests.py",
     "Tests/references.py",
+    "Tests/screenshots.py",
     "Tests/skips.py",
     "cluster/measure.py",
     "cluster/day.py",

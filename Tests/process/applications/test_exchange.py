@@ -316,9 +316,6 @@ def page(server):
             30,
         )
         check("the page shows charts, the matrix and a member's partners", True)
-        if pictures := os.environ.get("SCREENSHOTS"):
-            tab.pump(60)
-            tab.screenshot(pathlib.Path(pictures, "exchange-light.png"))
         equal("the console is silent", tab.console, [])
 
 
