@@ -662,7 +662,7 @@ def main() -> None:
         benchmark = Benchmark(pathlib.Path(work), arguments.captures, 0.02 if arguments.smoke else 1)
         for name, measure in {
             "stored": lambda: benchmark.stored(arguments.beside),
-            "hour": lambda: benchmark.pages(LARGE_CLOS, 3_900, ["15m", "1h"]),
+            "hour": lambda: benchmark.pages(LARGE_CLOS, 3_900, ["15m"]),
             "day": lambda: benchmark.pages(SMALL_CLOS, 90_000, ["24h"]),
             "fabric": lambda: benchmark.fabric(arguments.beside),
             "live": benchmark.live,
