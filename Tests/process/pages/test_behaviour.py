@@ -134,6 +134,9 @@ def test_time_range(outage):
     check(
         "and so is its chart", 0 < int(console.parameter("from")) / 1000 - CAPTURE_START < 60, console.parameter("from")
     )
+    console.open("incidents.html")
+    step = console.page.value("import('./data/flows.js').then(flows => flows.topFlows({keys: []})).then(r => r.step)")
+    check("the default of a day gets shorter steps", step < 60_000, step)
     console.open("index.html?from=-15m")
     check(
         "in a chosen range, the time before the capture is a gap",

@@ -3,7 +3,7 @@
 
 import { segment } from '../server.js';
 import { get, unlessMissing, withQuery } from './api.js';
-import { range, setServerTime } from './time-range.js';
+import { fittedSteps, range, setServerTime } from './time-range.js';
 
 /** @typedef {import('./api.js').Parameters} Parameters */
 /** @typedef {(number | null)[]} Points */
@@ -45,6 +45,8 @@ export async function queryHistory(path, { isUnscoped, ...parameters }, signal) 
     : await unlessMissing(get(historyPath(path, parameters), {}, signal, Boolean(isUnscoped)));
   isDisabled = response === null;
   if (!response) return null;
+  const finer = isLive && !parameters.step && !parameters.from && response.gaps && fittedSteps(response);
+  if (finer) return queryHistory(path, { ...parameters, ...finer, isUnscoped }, signal);
   const { from, to, step } = response;
   if (isLive) setServerTime(to);
   // A step that has barely begun has too few samples for a rate.

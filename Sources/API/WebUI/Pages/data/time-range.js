@@ -11,7 +11,9 @@ const lengthMin = 10 * units.s, lengthMax = 400 * units.d;
 const steps = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21_600, 43_200, 86_400, 345_600].map(
   (step) => step * 1e3,
 );
-const pointsMax = 120;
+const pointsMax = 120, fittedPointsMin = 24;
+/** Shorter steps would have too few samples. */
+const fittedStepMin = 10 * units.s;
 /** Half the range that shows one moment. */
 const margin = 5 * units.m;
 /** How long the server's time is extrapolated from a response. */
@@ -71,6 +73,9 @@ function write(query) {
 }
 
 /** @param {number} length */
+const stepOf = (length) => steps.find((step) => length / step <= pointsMax) ?? steps[steps.length - 1];
+
+/** @param {number} length */
 const liveQuery = (length) => length === defaultLength ? {} : { from: relativeText(length) };
 
 export const range = {
@@ -85,7 +90,7 @@ export const range = {
     return (read().to ?? Infinity) > Date.now() - units.m;
   },
   get step() {
-    return steps.find((step) => this.length / step <= pointsMax) ?? steps[steps.length - 1];
+    return stepOf(this.length);
   },
 
   /** @returns {Interval} */
@@ -132,8 +137,18 @@ export const range = {
  */
 export function fittedStart({ from, to, gaps }) {
   const isDefault = !/[?&](from|to|window)=/.test(location.search);
-  const before = gaps.find((gap) => gap.from <= from && gap.to < to && gap.missingShards === gap.shards && !gap.reason);
-  return isDefault && before ? before.to : from;
+  const before = gaps.find((gap) => gap.from <= from && from < gap.to && gap.missingShards === gap.shards);
+  return isDefault && before && before.to < to && !before.reason ? before.to : from;
+}
+
+/**
+ * The parameters for shorter steps, if a fitted chart would have too few points; otherwise null.
+ * @param {import('./history.js').Timeline} timeline
+ */
+export function fittedSteps(timeline) {
+  const start = fittedStart(timeline), length = timeline.to - start, step = Math.max(stepOf(length), fittedStepMin);
+  const isCoarse = start > timeline.from && length < fittedPointsMin * timeline.step && step < timeline.step;
+  return isCoarse ? { from: Math.floor((start - 1) / step) * step, step } : null;
 }
 
 /**
