@@ -62,6 +62,7 @@ def demo(camera: Camera) -> None:
         wait_until("the demo has its past", lambda: server.analyzer()["jobs"].get("demo-history", {}).get("runs"), 300)
         console = camera.console(server)
         console.open()
+        console.click("main button", "Dismiss")
         console.wait_text("#talkers", "bit/s")
         camera.take("overview-light", 1150)
         camera.take("overview-narrow", 700)
@@ -94,7 +95,7 @@ def faults(camera: Camera) -> None:
         camera.take("incidents-light")
         console.search(f"{full['node']} {full['port']}", leads_to="port.html")
         console.wait_text("#out-flows", "bit/s")
-        camera.take("port-dark", 1100)
+        camera.take("port-dark", 1250)
         console.open("ecmp.html?from=-5m")
         camera.take("ecmp-dark", 560)
 
@@ -106,7 +107,7 @@ def pods(camera: Camera) -> None:
         console = camera.console(server)
         console.open("topology.html")
         console.wait_text("#map-incidents", "down")
-        camera.take("topology-light")
+        camera.take("topology-light", 1080)
 
 
 def job(camera: Camera) -> None:
@@ -117,13 +118,28 @@ def job(camera: Camera) -> None:
         console.open("jobs.html")
         console.click("#jobs a", row="slowed", leads_to="job.html")
         console.wait_text("#verdict", "Slowed", fault["node"])
-        camera.take("job-light", 1400)
+        camera.take("job-light", 1310)
+
+
+def simulated_links() -> dict[str, dict[str, str]]:
+    """The cabling of `weir simulate`, without which the page warns that it may miss attacks."""
+    return {
+        f"{leaf}-{spine}": {
+            "node1": f"leaf{leaf}",
+            "port1": f"swp{48 + spine}",
+            "node2": f"spine{spine}",
+            "port2": f"swp{leaf}",
+        }
+        for leaf in range(1, 5)
+        for spine in (1, 2)
+    }
 
 
 def protection(camera: Camera) -> None:
     bgp = ["--bgp-start", "--bgp-address", "127.0.0.1", "--bgp-port", 0]
     with serving("--sflow-port", 0, *LOOPBACK, *bgp) as server:
         put(server, "/bgp/neighbor/edge1/json", {"address": "127.0.0.9", "as": 65000})
+        put(server, "/topology/json", {"links": simulated_links()})
         put(server, "/protection/json", {"groups": {"web": {"prefixes": ["10.1.4.0/24"]}}, "mode": "ask"})
         with running("simulate", "--target", f"127.0.0.1:{server.sflow}", "--attack", "ntp"):
             console = camera.console(server)
@@ -154,7 +170,7 @@ def exchange(camera: Camera) -> None:
             console.click("#members button", "Network 64503")
             console.wait_text("#partners", "64501")
             console.wait_text("#kinds", "IPv6")
-            camera.take("exchange-light", 1330)
+            camera.take("exchange-light", 930)
 
 
 SCENES: dict[str, Callable[[Camera], None]] = {
