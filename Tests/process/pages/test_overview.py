@@ -12,7 +12,7 @@ from weirtest.console import Console
 pytestmark = pytest.mark.timeout(280 + 2 * int(os.environ.get("PAGE_SECONDS", "0")))
 
 PAGES = [f"html/{page}" for page in [
-    "matrix.html", "capacity.html",
+    "matrix.html", "capacity.html", "statement.html?by=tenant&value=web",
     "index.html", "flows.html", "metrics.html", "host.html?address=10.1.1.1", "path.html?source=10.1.1.1&destination=10.1.2.1", "topology.html",
     "agents.html", "switch.html?agent=leaf1", "port.html?agent=10.0.1.1&ifindex=1", "ecmp.html", "drops.html", "settings.html", "incidents.html?changes=true&events=true",
     "routing.html", "protection.html", "health.html", "applications.html", "cluster.html", "audit.html",

@@ -152,7 +152,7 @@ def print_a_statement(console, server):
 
     [[_, p95, _, _, volume], _] = console.rows("#totals")
     near("the percentile is that of the API", number(p95.replace(",", "")), bill["in"]["p95"], 1e-3)
-    near("and so is the volume", number(volume, "B"), bill["in"]["bytes"], 1e-3)
+    near("and so is the volume", number(volume.replace(",", ""), "B"), bill["in"]["bytes"], 1e-3)
     equal("its ports", sorted(row[0] for row in console.rows("#billed-ports")), ["pod1-leaf1 swp2", "pod2-leaf1 swp1"])
     equal("its days", [(row[0], row[3]) for row in console.rows("#days")], [("2023-11-14", volume)])
     console.wait_text("#summary", "November 2023", "provisional")

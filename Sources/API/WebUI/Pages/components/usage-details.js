@@ -18,6 +18,8 @@ import { legendEntry } from './heat-map.js';
 
 /** The polls of the last seconds are always missing. */
 const completeCoverage = 0.98;
+/** A few days of the previous period say little about its percentile. */
+const comparableCoverage = 0.5;
 
 export const rateText = (/** @type {number | null} */ rate) => scaled(rate, 'bit/s');
 export const volumeText = (/** @type {number | null} */ bytes) => scaled(bytes, 'B');
@@ -28,13 +30,14 @@ export const signed = (change, format) =>
 /** @param {Row} row @param {Row | undefined} previous */
 function showFigures(row, previous) {
   const p95 = larger(row, 'p95'), earlier = larger(previous, 'p95');
-  const coverage = previous && element('small', {}, ` ${Math.round(100 * previous.coverage)} % covered`);
+  const coverage = previous?.coverage ?? 0, isPartial = earlier !== null && coverage < completeCoverage;
+  const change = p95 !== null && earlier && coverage >= comparableCoverage ? 100 * (p95 / earlier - 1) : null;
   render(
     byId('figures'),
     figure('95th percentile', rateText(p95)),
     figure('Coverage of the period', percent(100 * row.coverage), row.coverage < completeCoverage ? 'warn' : ''),
-    figure('Previous period', [rateText(earlier), coverage]),
-    figure('Change', signed(p95 !== null && earlier ? 100 * (p95 / earlier - 1) : null, percent)),
+    figure(isPartial ? `Previous, ${Math.round(100 * coverage)} % covered` : 'Previous period', rateText(earlier)),
+    figure('Change', signed(change, percent)),
     directions.map((way) => figure(`Volume ${way}`, volumeText(row[way].bytes))),
   );
 }

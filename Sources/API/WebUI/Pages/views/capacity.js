@@ -225,7 +225,7 @@ async function loadGroups(period, signal) {
   const labels = (await knownLabels(signal)).filter((label) => label.ports > 0);
   const standard = standardLabels(labels).join() || noLabel;
   const options = [...new Set([standard, ...labels.map((label) => label.name), noLabel])]
-    .map((value) => [value, value === noLabel ? 'none' : value.replaceAll(',', ' and ')]);
+    .map((value) => [value, value === noLabel ? 'none' : new Intl.ListFormat('en-GB').format(value.split(','))]);
   const chosen = labelChoice(options, standard).split(',').filter((label) => label !== noLabel).slice(0, labelsMax);
   const groups = [];
   for (const label of chosen) groups.push(await groupRows(label, period, signal));
