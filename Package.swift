@@ -441,7 +441,7 @@ let package = Package(
                 "ActiveDefinitions", "AgentRecords", "Alerts", "AlertService", "Bytes", "Clocks", "DatagramBuilding", "Definitions",
                 "EventLogs", "FabricHealth", "FairWaiting", "History", "Ingest", "JSON", "MetricCatalogue", "Monitors", "Notifications",
                 "QueryDistribution", "RecordStorage", "SFlow", "ShardEngine", "SimulatedTime", "Supervision", "TrafficQueries", "Wire",
-                "Worker", logging,
+                "Worker", "FlowLanguage", "NetworkTopology", "PacketBuilding", "Queries", "QueryScope", "SeededRandom", logging,
             ], swiftSettings: common),
         .testTarget(
             name: "SupervisionTests", dependencies: ["Clocks", "FairWaiting", "SimulatedTime", "Supervision", logging, memoryLog],

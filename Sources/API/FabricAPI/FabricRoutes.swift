@@ -107,7 +107,11 @@ package struct FabricRoutes: Sendable {
             queryParameters: [
                 Route.Parameter(
                     "severity", "Minimum severity: info (default), warning or critical.", example: "warning"),
-                Route.Parameter("kind", "Only problems of these kinds, separated by `,`.", example: "link_down,errors"),
+                Route.Parameter(
+                    "kind",
+                    "Only problems of these kinds, separated by `,`: "
+                        + FabricProblem.Kind.allCases.map { "`\($0.rawValue)`" }.joined(separator: ", ") + ".",
+                    example: "link_down,errors"),
                 Route.Parameter(
                     "maxProblems", "Maximum number of problems (default 1000); `count` includes the others.",
                     example: "10"),

@@ -111,6 +111,8 @@ struct AlertDetails: Sendable {
 
     /// The traffic behind an alert: that of its port, or that which its threshold adds up.
     private func selection(of alert: Incident, in set: DefinitionSet) -> (agents: AgentSelector, filter: String?)? {
+        // The summary names the flooded frames, and the largest flows of the port are only their victims.
+        if ["bridging_loop", "broadcast_storm"].contains(alert.rule.kind) { return nil }
         if let agent = alert.symptoms[0].condition.labels["agent"] {
             return alert.portFilter.map { (AgentSelector(listing: [agent]), $0) }
         }

@@ -125,7 +125,12 @@ package struct AlertSources: Sendable {
                 for symptom in symptoms {
                     found[symptom.key] = Dependency.recovery(of: symptom, among: current, at: now)
                 }
-            case .problem: for symptom in symptoms { found[symptom.key] = report.recovery(of: symptom) }
+            case .problem:
+                for symptom in symptoms {
+                    found[symptom.key] = report.recovery(of: symptom)
+                    guard let (kind, site) = symptom.forwardingFault else { continue }
+                    await fabricMonitor.recheck(kind, at: site, start: symptom.condition.since ?? now)
+                }
             case .attack, .test:
                 for symptom in symptoms where rule.isComplete {
                     let retirement = observation.retirement(of: symptom, at: now)

@@ -136,6 +136,16 @@ extension FabricProblem {
     }
 }
 
+extension Symptom {
+    /// For the kinds whose recovery takes a scan of the samples.
+    var forwardingFault: (kind: FabricProblem.Kind, site: FaultSite)? {
+        guard let kind = FabricProblem.Kind(rawValue: rule.name), kind.isOfForwarding else { return nil }
+        guard let agent = condition.location.agent.flatMap({ IPAddress($0) }) else { return nil }
+        guard let ifIndex = condition.location.ifIndex.flatMap({ UInt32($0) }) else { return nil }
+        return (kind, FaultSite(SwitchPort(agent, ifIndex), magnitude: condition.magnitude))
+    }
+}
+
 extension AlertLocation {
     init(_ location: FabricProblem.Location) {
         self.init(

@@ -7,6 +7,7 @@ struct CheckFailures {
     private var messages: [String] = []
 
     /// nil if the check has failed.
+    @discardableResult
     nonisolated(nonsending) mutating func attempt<Result>(_ check: String, _ read: () async throws -> Result) async
         -> Result?
     {

@@ -28,6 +28,7 @@ extension FabricMonitor {
     /// Without the history, the counters alone decide.
     private func checkTraffic() async throws {
         var failures = CheckFailures()
+        await checkForwarding(&failures)
         // After a failed query they remain unread.
         let overloads = await failures.attempt("the causes of overloads") {
             try await dominantTraffic(at: report.unreadOverloads)

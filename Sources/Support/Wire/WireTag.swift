@@ -79,4 +79,5 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case hostVLANs = 231
     case sharedAddresses = 232
     case datedSegmentLabels = 233
+    case forwardingSigns = 250
 }

@@ -21,6 +21,8 @@ CASES = {
     "verdicts/lacp-off": ("bonded", [("critical", "link_down", "LACP partner")]),
     "verdicts/lag-cut": ("bonded", [("critical", "link_down", "leaf3 has 0 of 2")]),
     "verdicts/root-moved": ("clos", []),
+    "verdicts/loop": ("bonded", [("critical", "bridging_loop", "VLAN 10 through leaf1 swp3 and leaf2 swp3")]),
+    "verdicts/trunk": ("clos", [("critical", "black_hole", "spine1 swp3 discards all")]),
     "verdicts/error-bursts": (None, [("critical", "errors", "leaf1 swp51")]),
     "verdicts/servers-off": (None, [("warning", "link_down", "4 occurrences on leaf1")]),
     "verdicts/failing-optic": (None, [("critical", "optical_power", "is down; leaf1 has 1 of 2 uplinks left")]),

@@ -236,6 +236,7 @@ extension DeviceState: WireCodable {
         writer.write(series)
         writer.write(revision, tag: .deviceRevision)
         writer.write(facts, tag: .deviceFacts)
+        writer.write(signs, tag: .forwardingSigns)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -251,6 +252,7 @@ extension DeviceState: WireCodable {
         series = try reader.value()
         revision = try reader.value(DeviceRevision.self, tag: .deviceRevision)
         facts = try reader.value(DeviceFacts.self, tag: .deviceFacts)
+        signs = try reader.value(ForwardingSigns.self, tag: .forwardingSigns)
         guard pollingInterval <= Expiry.slowRhythms.upperBound, series.isEmpty || series.count == ports.count else {
             throw reader.fault(.badValue)
         }

@@ -23,6 +23,8 @@ package struct DeviceState: Sendable {
     package var revision: DeviceRevision?
     /// Only with all ports, and not from those workers.
     package var facts: DeviceFacts?
+    /// nil if it has none, and from workers of release 0.5 and earlier.
+    package var signs: ForwardingSigns?
 
     package init(
         agent: IPAddress, firstArrival: Int64, lastArrival: Int64, pollingInterval: Int64, hostName: String? = nil,

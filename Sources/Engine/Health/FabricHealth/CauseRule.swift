@@ -80,6 +80,21 @@ extension CauseRule {
     /// Pauses explain the pauses upstream. Until a switch has reported all its ports, they may come from beyond it.
     static let backpressure: CauseRule = CauseRule(causes: [.pfcPause], effects: [.pfcPause], wait: Span(periods: 1.5))
 
+    /// A loop or a storm explains congestion at every switch that it floods. Samples show it later than it began, and
+    /// counters show its effects for some polls after its end.
+    static let storm: CauseRule = CauseRule(
+        causes: [.bridgingLoop, .broadcastStorm], effects: congestion.union([.blackHole]),
+        lead: Span(periods: 2, seconds: 10), lag: Span(periods: 2), aftermath: Span(periods: 6), wait: Span(seconds: 6))
+
+    /// A routing loop explains congestion on its links.
+    static let routingLoop: CauseRule = CauseRule(
+        causes: [.routingLoop], effects: congestion, lead: storm.lead, lag: storm.lag, aftermath: storm.aftermath)
+
+    /// A black hole explains what other checks see of the traffic that its link loses.
+    static let blackHole: CauseRule = CauseRule(
+        causes: [.blackHole], effects: [.discards, .silentLoss], lead: storm.lead, lag: storm.lag,
+        aftermath: storm.aftermath)
+
     /// A fault on the paths of a job explains its problem. A hash collision takes a minute to show, and a recovered
     /// step takes 15 steps.
     package static let jobPath: CauseRule = CauseRule(
@@ -92,6 +107,7 @@ extension CauseRule {
 
     /// The faults that explain harm to the traffic of a verdict, while they last. That harm is no problem of its own.
     static let trafficPath: CauseRule = CauseRule(
-        causes: outages.union([.silentLoss, .opticalPower, .errors, .discards, .pfcPause, .saturation, .hashCollision]),
+        causes: outages.union([.silentLoss, .opticalPower, .errors, .discards, .pfcPause, .saturation, .hashCollision])
+            .union(all.filter(\.isOfForwarding)),
         effects: [])
 }

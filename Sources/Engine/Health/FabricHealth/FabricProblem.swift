@@ -35,7 +35,10 @@ package struct FabricProblem: Hashable, Sendable {
         /// Whether it tends to come and go. The evidence of recovery from the other kinds takes minutes anyway.
         package var mayRecur: Bool {
             [.switchSilent, .linkDown, .opticalPower, .errors, .discards, .pfcPause, .saturation].contains(self)
+                || isOfForwarding
         }
+        /// Every link stays up during such a fault. The `magnitude` of a black hole is its VLAN.
+        package var isOfForwarding: Bool { [.bridgingLoop, .broadcastStorm, .routingLoop, .blackHole].contains(self) }
         package var isCongestion: Bool {
             [.discards, .pfcPause, .saturation, .ecmpImbalance, .lagImbalance, .hashCollision].contains(self)
         }
@@ -127,6 +130,7 @@ package struct FabricProblem: Hashable, Sendable {
     /// What a later `Check` needs to know about its size, and by which a recurrence is compared with it.
     package var magnitude: Double? {
         if kind == .errors || kind == .discards { return episode?.share }
+        if kind == .blackHole { return evidence.first { $0.name == "vlan" }?.value }
         if kind == .pfcPause { return evidence.first { $0.name == "framesPerSecond" }?.value }
         return evidence.first {
             ["lossPercent", "utilization", "baselineSeconds", "expectedWorkers", "subAgent"].contains($0.name)

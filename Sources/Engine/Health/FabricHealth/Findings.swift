@@ -56,7 +56,7 @@ package struct Findings: Sendable {
 }
 
 extension FabricProblem.Kind {
-    fileprivate var affectsBothEnds: Bool { [.linkDown, .linkFlapping, .opticalPower, .pfcPause].contains(self) }
+    fileprivate var affectsBothEnds: Bool { [.linkDown, .linkFlapping, .opticalPower, .pfcPause, .blackHole].contains(self) }
 }
 
 extension FabricProblem {

@@ -13,6 +13,7 @@ extension AgentView {
             agent: agent.address, firstArrival: agent.firstArrival, lastArrival: agent.lastArrival,
             pollingInterval: agent.fabric.pollingInterval)
         state.revision = revision
+        state.signs = agent.fabric.signs.signs(at: instant.nanoseconds)
         guard allPorts || !agent.fabric.faults.isEmpty else { return state }
         (state.hostName, state.node) = (hostName, nodeName)
         state.isHost = isServer

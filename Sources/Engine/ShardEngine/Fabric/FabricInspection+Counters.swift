@@ -93,9 +93,12 @@ extension FabricInspection {
             }
             check(errors, errorRate, CounterLimits.errors)
             check(discards, discardRate, CounterLimits.discards)
+            if discards == .inputDiscards { agent.fabric.signs.note(inputDiscards: discardRate, of: all, at: arrival) }
         }
         check(columns.input, errors: .inputErrors, discards: .inputDiscards)
         check(columns.output, errors: .outputErrors, discards: .outputDiscards)
+        let floodRate = Double.maximum(0, number(columns.broadcasts)) + Double.maximum(0, number(columns.multicasts))
+        if last > 0 { noteSigns(floodedPackets: floodRate * Double(arrival - last) / 1e9, source: source) }
         let load = status == .up ? Double.maximum(input, output) / speed : .nan
         let correction = agent.fabric.counters[source].correction(forLoad: load)
         if CounterLimits.saturation.contains(correction * input / speed) {
@@ -105,6 +108,15 @@ extension FabricInspection {
             note(.outputSaturation, correction * output, of: speed, source: source)
         }
         if agent.fabric.counters[source].hasFaults { expireFaults(source: source, isDown: status == .down) }
+    }
+
+    private func noteSigns(floodedPackets: Double, source: Int) {
+        agent.fabric.signs.note(floodedPackets: floodedPackets, at: arrival)
+        guard source < agent.fabric.frames.count, agent.fabric.frames[source].receivesRoutedPackets else { return }
+        // The collectives of GPU jobs surge in both directions all the time.
+        guard !agent.fabric.frames[source].traits.contains(.rdma) else { return }
+        let poll = agent.fabric.counters[source].last
+        agent.fabric.signs.note(routedPort: poll, at: arrival)
     }
 
     private func expireFaults(source: Int, isDown: Bool) {
@@ -223,6 +235,7 @@ private struct InterfaceColumns {
 
     let table = MetricName("ifspeed").columns[0].table
     let speed = column("ifspeed"), input = Direction("ifin"), output = Direction("ifout")
+    let broadcasts = column("ifinbroadcastpkts"), multicasts = column("ifinmulticastpkts")
 
     static let standard = InterfaceColumns()
 }

@@ -126,10 +126,9 @@ extension FabricInspection {
         if !destination.isMulticast {
             guard !source.isMulticast, source.bits != 0, destination.bits != 0 else { return }
             var traits = traits
-            if type == 0x0800 || type == 0x86DD, let ttl = try? frame.uint8(at: offset + (type == 0x0800 ? 8 : 7)),
-                InitialTTL.isDecremented(ttl)
-            {
-                traits.insert(isIngress ? .decrementedTTL : .sentDecrementedTTL)
+            if type == 0x0800 || type == 0x86DD, let ttl = try? frame.uint8(at: offset + (type == 0x0800 ? 8 : 7)) {
+                if InitialTTL.isDecremented(ttl) { traits.insert(isIngress ? .decrementedTTL : .sentDecrementedTTL) }
+                agent.fabric.signs.note(inspectedTTL: ttl, at: arrival)
             }
             if isIngress, !traits.contains(.decrementedTTL), LayerStack.isTunneled(frame) { traits.insert(.tunneled) }
             if RDMAPacket.isCarried(by: frame) { traits.insert(.rdma) }
@@ -146,6 +145,9 @@ extension FabricInspection {
             guard agent.fabric.forwarding == .absent else { return }
             let isOriginated = !isIngress && !traits.contains(.sentDecrementedTTL)
             try findTransit(frame, type: type, at: offset, port: port, isIngress: isIngress, isOriginated: isOriginated)
+        } else if isIngress, destination.isBroadcast, port < agent.fabric.counters.count {
+            let poll = agent.fabric.counters[port].last
+            agent.fabric.signs.noteInspectedBroadcast(at: poll, now: arrival)
         } else if isIngress, type == 0x88CC, destination.bits == 0x0180_C200_000E {
             // Only this destination address is never forwarded by bridges.
             if let neighbor = LLDPNeighbor(frame, at: offset, seen: arrival) { agent.fabric.lldp[port] = neighbor }

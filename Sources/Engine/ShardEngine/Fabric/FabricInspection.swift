@@ -17,7 +17,12 @@ extension Shard {
             let isExpanded = format == 3
             var isSelected = format == 2 || format == 4
             if format == 1 || isExpanded {
-                let (source, input, output) = bytes.interfaces(ofFlowSampleAt: offset, isExpanded: isExpanded)
+                let (source, input, output, outputFormat, samplingRate) = bytes.fields(
+                    ofFlowSampleAt: offset, isExpanded: isExpanded)
+                if outputFormat != 0 {
+                    agent.fabric.signs.note(
+                        outputFormat: outputFormat, value: output & 0x3FFF_FFFF, samplingRate: samplingRate, at: arrival)
+                }
                 isSelected = agent.inspectionSchedule.selects(source: source, input: input, output: output)
                 if !isSelected, agent.inspectionSchedule.prefers(source: source, input: input) {
                     inspectOutOfTurn(bytes, at: offset, of: agent, arrival: arrival)
@@ -57,11 +62,12 @@ extension Agent {
 
 extension RawSpan {
     @inline(__always)
-    fileprivate func interfaces(ofFlowSampleAt offset: Int, isExpanded: Bool) -> (
-        source: UInt32, input: UInt32, output: UInt32
+    fileprivate func fields(ofFlowSampleAt offset: Int, isExpanded: Bool) -> (
+        source: UInt32, input: UInt32, output: UInt32, outputFormat: UInt32, samplingRate: UInt32
     ) {
-        guard let words = try? eightWords(at: offset &+ (isExpanded ? 16 : 4)) else { return (0, 0, 0) }
-        return isExpanded ? (words.0, words.5, words.7) : (words.2, words.6, words.7)
+        guard let words = try? eightWords(at: offset &+ (isExpanded ? 16 : 4)) else { return (0, 0, 0, 0, 0) }
+        if isExpanded { return (words.0, words.5, words.7, words.6, words.1) }
+        return (words.2, words.6, words.7, words.7 >> 30, words.3)
     }
 }
 

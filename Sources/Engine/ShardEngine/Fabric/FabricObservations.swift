@@ -39,6 +39,8 @@ struct FabricObservations {
     var interfacesInSample: UInt16 = 0
     /// Cached for the polls of the leader; nil after a change. Not part of snapshots.
     var portsRevision: PortsRevision?
+    /// Not part of snapshots: a fault renews its signs within a poll.
+    var signs = SignCounter()
 
     static let adaptersMax = 1_024
 }

@@ -71,6 +71,10 @@ function problemFinding({ id, kind, location, evidence, summary }) {
       `Packets to ${port} are lost, and no error counter shows it.`,
       'Drain the link, then test both ports and any equipment between them.',
     ],
+    bridging_loop: [summary, 'Shut down one of these ports, then check the spanning tree.'],
+    broadcast_storm: [summary, 'Shut down the port, or enable storm control on it.'],
+    routing_loop: [summary, 'Compare the routes to that address on these switches.'],
+    black_hole: [summary, 'Compare the VLANs of both ends, and check the filters of this port.'],
     discards: [`${port} discards packets.`, 'See the flows and the discards by reason below.'],
     saturation: [`The link at ${port} is full.`, 'The flows below show what fills it.'],
   };

@@ -62,6 +62,7 @@ extension FabricReport {
             return .healthy(since: time, reason: "the port is down")
         case _ where ends == [end] && isRemoved(end, since: check.since):
             return .healthy(since: time, reason: "the port is no longer reported")
+        case _ where check.kind.isOfForwarding: return forwarding.check(check, at: port)
         case .linkDown, .linkFlapping: return checkCable(check, at: ends)
         default: return checkPolls(check, at: ends) { result(of: check, at: end, polledSince: $0) }
         }

@@ -34,6 +34,7 @@ package struct FabricReport: Sendable {
     package fileprivate(set) var silentLoss = SilentLoss()
     package fileprivate(set) var bursts = BurstFindings()
     fileprivate(set) var overloads = Overloads()
+    package fileprivate(set) var forwarding = ForwardingFaults()
     /// The agents with faults, with only those ports. They are newer than the survey's.
     fileprivate(set) var faulty = Inventory([])
     /// When ports, or the other ends of their links, were last seen shut down.
@@ -137,6 +138,7 @@ package struct FabricTracker: Sendable {
             lastListening = report.liveness.newestArrival
         }
         notePorts(of: devices, at: now)
+        changeForwarding { $0.note(devices, in: $1.survey, at: now) }
 
         // The findings are not renewed while the history cannot be read.
         if let observed = report.jobs.observed, abs(now - observed.upperBound) > 90 * second {
@@ -152,7 +154,7 @@ package struct FabricTracker: Sendable {
         let attributed = report.overloads.traced(faults + uncounted, in: report).map(links.attributed)
         let own = [collector.check(report.liveness, at: now), report.workers.check(at: now)].compactMap(\.problem)
         let silent = Impact(report).withCommonCauses(silent: silentSwitches(links))
-        let problems = own + silent + links.problems + attributed
+        let problems = own + silent + report.forwarding.adding(to: links.problems + attributed, in: report)
         report.problems =
             (problems + report.sampling.problems(in: report) + report.coverage.problems(in: report)).ranked
         report.symptoms = links.symptoms
@@ -189,6 +191,15 @@ package struct FabricTracker: Sendable {
 
     package mutating func note(overloads: [Overloads.Port: [String]]) {
         report.overloads.note(overloads, current: report.overloadedPorts)
+    }
+
+    /// Its problems change with the next `update`.
+    package mutating func changeForwarding<Result>(_ change: (inout ForwardingFaults, FabricReport) -> Result) -> Result {
+        var faults: ForwardingFaults = report.forwarding
+        report.forwarding = ForwardingFaults()
+        let result: Result = change(&faults, report)
+        report.forwarding = faults
+        return result
     }
 
     package mutating func note(_ findings: JobFindings) { report.jobs = findings }

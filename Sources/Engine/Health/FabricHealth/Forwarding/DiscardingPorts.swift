@@ -1,0 +1,225 @@
+// The rule for a black hole at a port: a link that carried traffic discards all that it receives, in one VLAN or in
+// all, and that traffic has not moved elsewhere. A standby port has carried none, an access list lets the rest pass,
+// and after a change of the spanning tree the same hosts communicate over other ports.
+
+package import AgentRecords
+package import Bytes
+
+package struct DiscardingPorts: Sendable {
+    /// A port that discards, and has stopped forwarding. Its site has no VLAN if only the counters show that.
+    package struct Stop: Sendable {
+        package let site: FaultSite
+        package let start: Int64
+        /// The switches at which its traffic would show if it had moved.
+        package let nearby: [IPAddress]
+        /// Unit: packets per second.
+        let countedRate: Double?
+    }
+
+    /// Some sampled traffic in one interval.
+    package struct Amount: Sendable {
+        package var samples: Int = 0
+        /// Unit: packets per second.
+        package var rate: Double = 0
+
+        package init() {}
+    }
+
+    package struct Evidence: Sendable {
+        /// The unicasts that the port forwarded before the stop.
+        package var former = Amount()
+        /// All that it has discarded since.
+        package var discarded = Amount()
+        /// In the `comparedInterval`: the unicasts that it discards, and those of the former hosts that other ports
+        /// receive and forward.
+        package var discardedUnicasts = Amount(), elsewhere: [SwitchPort: Amount] = [:]
+        /// The former rate of the hosts that `elsewhere` covers; nil without such an interval.
+        package var followedRate: Double?
+
+        package init() {}
+    }
+
+    var investigation = Investigation()
+    /// When each stop was last judged.
+    private var judged: [FaultSite: Int64] = [:]
+
+    /// Hosts soon stop sending to a peer that does not answer, so few samples follow.
+    private static let discardedSamplesMin: Int = 5
+    /// Where so many samples are expected, none at all occur three times in 10,000.
+    private static let expectedSamplesMin: Double = 8
+    /// So many samples elsewhere prevent a page, if their rate exceeds that of the discards by this factor.
+    private static let movedSamplesMin: Int = 3, movedFactor: Double = 3
+    /// An older stop is not judged: its hosts may have ended their traffic since it moved.
+    private static let comparedWindows: Int64 = 6
+    private static let stopsPerScan: Int = 8, nearbyMax: Int = 64
+    /// Without any discards for so long, the state of a black hole is unknown.
+    private static let lifetime: Int64 = 600 * second
+
+    package mutating func nextScan(in report: FabricReport) -> ForwardingScan? { investigation.nextScan(in: report) }
+
+    /// The starts of the black holes that are confirmed, or have an open incident.
+    private var known: [FaultSite: Int64] {
+        let confirmed = Dictionary(investigation.current.map { ($0.site, $0.start) }, uniquingKeysWith: min)
+        return confirmed.merging(investigation.undecided) { first, _ in first }
+    }
+
+    /// The sites whose forwarded traffic has to be read.
+    /// - Parameter sampled: those with samples of discarded packets.
+    package func sites(sampled: [FaultSite], _ scan: ForwardingScan, in report: FabricReport) -> [FaultSite] {
+        let scanned = Set(scan.agents)
+        let known: [FaultSite] = known.keys.filter { scanned.contains($0.port.agent) }
+        // One kind of evidence for each port, so that it has one problem.
+        let (knownPorts, sampledPorts) = (Set(known.filter { $0.vlan == nil }.map(\.port)), Set(sampled.map(\.port)))
+        let counted: [SwitchPort] = report.inputDiscards.keys.filter { port in
+            guard scanned.contains(port.agent), report.totalDiscards(at: port) != nil else { return false }
+            return !sampledPorts.contains(port) && !known.contains { $0.port == port }
+        }
+        let new: [FaultSite] = sampled.filter { !knownPorts.contains($0.port) } + counted.map { FaultSite($0) }
+        return Set(known + new.filter { report.switchBeyond($0.port) != nil }).ordered()
+    }
+
+    /// Ends the black holes that forward again.
+    /// - Parameter forwarded: the time of each site's latest forwarded sample.
+    /// - Returns: the stops to judge now.
+    package mutating func note(
+        _ sites: [FaultSite], forwarded: [FaultSite: Int64], _ scan: ForwardingScan, in report: FabricReport
+    ) -> [Stop] {
+        let known: [FaultSite: Int64] = known
+        var stops: [Stop] = []
+        for site in sites {
+            let counted: PortFault? = site.vlan == nil ? report.totalDiscards(at: site.port) : nil
+            let polling: Int64 = report.liveness.pollingInterval(site.port.agent)
+            guard let start = known[site] ?? counted.map({ $0.start - polling }) ?? forwarded[site] else { continue }
+            let resumed: Int64 = start + scan.step
+            let isForwarding: Bool =
+                site.vlan == nil ? report.receivesWithoutDiscards(at: site.port) : forwarded[site] ?? .min > resumed
+            let status: PortPoll.Status? = report.state(of: site.port)?.counters.status
+            if isForwarding || status == .down || status == .disabled {
+                clear(site, by: scan, in: report)
+            } else if known[site] != nil || Self.isNew(site.port, start: start, scan, in: report) {
+                let nearby: [IPAddress] = Array(report.switches(around: site.port).prefix(Self.nearbyMax))
+                stops.append(Stop(site: site, start: start, nearby: nearby, countedRate: counted?.value))
+            }
+        }
+        let recent: [Stop] = stops.filter { scan.time - $0.start < 2 * scan.window }
+        investigation.note(scan, emergingAt: Set(recent.map(\.site.port.agent)))
+        investigation.end { abs(scan.time - $0.seen) > Self.lifetime }
+        judged = judged.filter { abs(scan.time - $1) < Self.lifetime }
+        func turn(_ stop: Stop) -> (Int, Int64, FaultSite) {
+            (known[stop.site] == nil ? 0 : 1, judged[stop.site] ?? 0, stop.site)
+        }
+        // Convergence takes less than a window. The stops that wait for their turn remain under suspicion.
+        let due: [Stop] = stops.filter { scan.time - $0.start >= scan.window }.ordered { turn($0) < turn($1) }
+        let waiting: [Stop] = due.dropFirst(Self.stopsPerScan).filter { judged[$0.site] == nil }
+        investigation.suspects.implicate(waiting.map(\.site.port.agent), at: scan.time)
+        return Array(due.prefix(Self.stopsPerScan))
+    }
+
+    private static func isNew(_ port: SwitchPort, start: Int64, _ scan: ForwardingScan, in report: FabricReport) -> Bool {
+        (scan.step...comparedWindows * scan.window).contains(scan.time - start) && !report.hasLostPath(port, at: start)
+    }
+
+    /// The time since the network would have converged; nil if that is too short to show the former traffic.
+    package static func comparedInterval(of stop: Stop, formerSamplesPerSecond rate: Double, _ scan: ForwardingScan)
+        -> Range<Int64>?
+    {
+        let start: Int64 = max(stop.start + scan.window / 2, scan.time - comparedWindows * scan.window)
+        let expected: Double = rate * Double(scan.time - start) / Double(second)
+        return expected >= expectedSamplesMin ? start..<scan.time : nil
+    }
+
+    package mutating func judge(_ stop: Stop, by evidence: Evidence, _ scan: ForwardingScan, in report: FabricReport) {
+        judged[stop.site] = scan.time
+        let port: SwitchPort = stop.site.port
+        let arriving: Double = stop.countedRate ?? evidence.discardedUnicasts.rate
+        let moved: Int = movedSamples(from: port, arriving: arriving, evidence)
+        if moved >= LossLimits.samplesMin { return clear(stop.site, by: scan, in: report) }
+        let isConfirmed: Bool = investigation.current.contains { $0.site == stop.site }
+        let samplesMin: Int = known[stop.site] == nil ? Self.discardedSamplesMin : 1
+        guard stop.countedRate != nil || evidence.discarded.samples >= samplesMin else { return }
+        if !isConfirmed {
+            guard evidence.followedRate != nil, moved < Self.movedSamplesMin else { return }
+            guard stop.nearby.prefix(2).allSatisfy({ report.wouldHaveSampled($0, in: scan) })
+            else { return }
+            // Routers have other MAC addresses on each link, so only its absence shows that traffic was rerouted.
+            let frames: PortFrames = report.state(of: port)?.frames ?? PortFrames()
+            let isRouted: Bool = frames.isPointToPoint && frames.receivesRoutedPackets
+            guard !isRouted || arriving >= evidence.former.rate / 4 else { return }
+        }
+        let peer: SwitchPort? = report.survey.link(at: port)?.peer
+        let vlan: String = stop.site.vlan.flatMap { $0 == 0 ? nil : " in VLAN \($0)" } ?? ""
+        let sender: String = peer.map { " from \(report.location(of: $0))" } ?? ""
+        investigation.confirm(
+            ForwardingFault(
+                kind: .blackHole, site: stop.site, peer: peer, start: stop.start,
+                description: "Black hole: \(report.location(of: port)) discards all that it receives\(vlan)\(sender)",
+                rate: max(evidence.former.rate, arriving), ports: [port], agents: [port.agent], seen: scan.time))
+    }
+
+    /// The switches before a black hole still forward its traffic, but no more than it discards.
+    private func movedSamples(from port: SwitchPort, arriving: Double, _ evidence: Evidence) -> Int {
+        guard let followed = evidence.followedRate, followed > 0 else { return 0 }
+        // Only the largest conversations are followed.
+        let explainedRate: Double = Self.movedFactor * arriving * followed / evidence.former.rate
+        let byAgent = Dictionary(grouping: evidence.elsewhere.filter { $0.key != port }, by: \.key.agent)
+        let others = byAgent.filter { agent, inputs in
+            agent == port.agent || inputs.reduce(0) { $0 + $1.value.rate } > explainedRate
+        }
+        return others.values.map { $0.reduce(0) { $0 + $1.value.samples } }.max() ?? 0
+    }
+
+    private mutating func clear(_ site: FaultSite, by scan: ForwardingScan, in report: FabricReport) {
+        investigation.end { $0.site == site }
+        investigation.clear(site, by: scan, in: report)
+    }
+}
+
+extension FabricReport {
+    /// The input discards of a port, if its counters have hardly anything else.
+    func totalDiscards(at port: SwitchPort) -> PortFault? {
+        state(of: port)?.faults?.active.first { fault in
+            guard fault.kind == .inputDiscards, !fault.isFading, !memory.accessLists.isFiltering(port) else {
+                return false
+            }
+            return CounterLimits.blackHole.isReached(by: fault.value, of: fault.reference)
+        }
+    }
+
+    /// Whether a link discards only the few frames that are flooded to it, and is not used in the other direction.
+    func isStandby(_ port: SwitchPort) -> Bool {
+        guard let discards = totalDiscards(at: port), discards.value < Flood.rateMin else { return false }
+        return switchBeyond(port) != nil && state(of: port)?.counters.outputRate ?? .nan < Inventory.controlRate
+    }
+
+    fileprivate func receivesWithoutDiscards(at port: SwitchPort) -> Bool {
+        guard let state = state(of: port), state.counters.inputRate >= Inventory.controlRate else { return false }
+        let discards: PortFault? = state.faults?.active.first { $0.kind == .inputDiscards && !$0.isFading }
+        return discards.map { $0.value < $0.reference / 2 } ?? true
+    }
+
+    /// Whether a failure that is reported by itself explains the discards: the switch has lost the port to which it
+    /// forwarded, or LACP has taken the link out of service.
+    fileprivate func hasLostPath(_ port: SwitchPort, at start: Int64) -> Bool {
+        let inventory: Inventory = survey.inventory
+        let ends: [SwitchPort] = [port] + [survey.link(at: port)?.peer].compactMap(\.self)
+        let lacksPartner: Bool = ends.contains { end in
+            let facts: DeviceFacts? = inventory.indexOfAgent[end.agent].flatMap { inventory.devices[$0].facts }
+            return facts?.portsWithoutPartner.contains(end.ifIndex) == true
+        }
+        guard !lacksPartner else { return true }
+        guard let device = faulty.indexOfAgent[port.agent] else { return false }
+        let cycle: Int64 = liveness.pollingCycle(port.agent)
+        let onset: ClosedRange<Int64> = start - cycle...start + 2 * cycle
+        return faulty.devices[device].ports.contains { other in
+            other.counters.status != .up && other.counters.hasChanged && onset.contains(other.counters.statusSince)
+        }
+    }
+
+    /// The switches at both ends of a link, followed by their neighbors.
+    fileprivate func switches(around port: SwitchPort) -> [IPAddress] {
+        let ends: [IPAddress] = [port.agent] + [switchBeyond(port)].compactMap(\.self)
+        let devices: [Int] = ends.compactMap { survey.inventory.indexOfAgent[$0] }
+        let neighbors: [Int] = devices.flatMap { survey.links.ends(of: $0) }.compactMap(\.far?.device)
+        return ends + Set(neighbors).subtracting(devices).map { survey.inventory.devices[$0].agent }.ordered()
+    }
+}

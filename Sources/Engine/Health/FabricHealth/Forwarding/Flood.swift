@@ -1,0 +1,120 @@
+// The flooded frames of one source at all scanned ports, and whether they circulate or have an origin.
+
+package import AgentRecords
+package import Bytes
+
+/// The frames of one kind and source that a port has received and not discarded.
+package struct FloodedFrames: Sendable {
+    let port: SwitchPort
+    /// 0 if they are untagged.
+    let vlan: Int
+    let source: MACAddress, destination: MACAddress
+    let etherType: Int, group: IPAddress?
+    let rate: SampledRate
+
+    /// - Parameter group: the IP destination, if there is one.
+    package init(
+        port: SwitchPort, vlan: Int, source: MACAddress, destination: MACAddress, etherType: Int, group: IPAddress?,
+        rate: SampledRate
+    ) {
+        (self.port, self.vlan, self.rate) = (port, vlan, rate)
+        (self.source, self.destination) = (source, destination)
+        (self.etherType, self.group) = (etherType, group)
+    }
+
+    /// Bridges do not forward these, which include pause frames (IEEE 802.1Q, table 8-1).
+    var isReserved: Bool { destination.bits >> 4 == 0x0180_C200_000 }
+
+    /// Whether every host must process them. Other multicasts and unknown unicasts can have any rate in a healthy
+    /// network.
+    var reachesAllHosts: Bool {
+        if destination.isBroadcast { return true }
+        guard destination.isMulticast, let group else { return false }
+        // The link-local groups ff02::/16 and 224.0.0.0/24.
+        return group.isIPv6 ? group.high >> 48 == 0xFF02 : group.low >> 8 == 0xE0_0000
+    }
+
+    var name: String {
+        guard destination.isMulticast else { return "unknown unicasts" }
+        guard destination.isBroadcast else { return "multicasts to \(group?.description ?? destination.description)" }
+        return [0x0806: "ARP broadcasts", 0x0800: "IPv4 broadcasts"][etherType] ?? "broadcasts"
+    }
+}
+
+struct Flood {
+    private struct Key: Hashable {
+        let source: MACAddress
+        /// nil for all frames that reach all hosts. Others are distinguished, because groups can take different paths.
+        let destination: MACAddress?
+    }
+
+    /// Its largest part.
+    let frames: FloodedFrames
+    let rates: [SwitchPort: SampledRate]
+    /// The ports at which it lasts at a high rate, in order.
+    let ports: [SwitchPort]
+
+    /// Far more than a host needs for ARP, DHCP and discovery while it boots. Unit: packets per second.
+    static let rateMin: Double = 100
+
+    /// The largest first.
+    static func all(in frames: [FloodedFrames]) -> [Flood] {
+        let groups = Dictionary(grouping: frames.filter { !$0.isReserved }) {
+            Key(source: $0.source, destination: $0.reachesAllHosts ? nil : $0.destination)
+        }
+        return groups.values.compactMap(Flood.init).ordered { ($1.rate, $0.frames.source) < ($0.rate, $1.frames.source) }
+    }
+
+    private init?(_ parts: [FloodedFrames]) {
+        // An access port may not report the VLAN that a trunk shows.
+        let tagged: [FloodedFrames] = parts.filter { $0.vlan != 0 }
+        guard let largest = (tagged.isEmpty ? parts : tagged).max(by: { $0.rate.mean < $1.rate.mean }) else { return nil }
+        frames = largest
+        rates = parts.reduce(into: [:]) { $0[$1.port, default: SampledRate()].add($1.rate) }
+        ports = rates.filter { $1.isSustained(atLeast: Self.rateMin) }.keys.ordered()
+    }
+
+    /// At the busiest port.
+    var rate: Double { rates.values.map(\.mean).max() ?? 0 }
+
+    /// The ports without a link at which much of it enters the fabric.
+    func entries(in report: FabricReport) -> [SwitchPort] {
+        let rateMin: Double = rate / 4
+        return rates.filter { $1.mean >= rateMin && report.switchBeyond($0) == nil }.keys.ordered()
+    }
+
+    /// A storm can also arrive from two neighbors, at an MLAG or a blocked port. But then one host sends as much.
+    func circulates(in report: FabricReport) -> Bool {
+        let entries: [SwitchPort] = entries(in: report)
+        let isOneAttachment: Bool =
+            entries.count == 1 || entries.allSatisfy { report.lag(of: report.location(of: $0)) != nil }
+        let entering: Double = entries.reduce(0) { $0 + (rates[$1]?.mean ?? 0) }
+        if isOneAttachment, entering >= rate / 2 { return false }
+        let hops: [Hop<IPAddress>] = ports.compactMap { port in
+            report.switchBeyond(port).map { Hop(from: $0, to: port.agent) }
+        }
+        guard Hop.cycles(among: Set(hops)).isEmpty else { return true }
+        return Dictionary(grouping: ports, by: \.agent).values.contains { inputs in
+            Set(inputs.map { report.neighborName(at: $0) }).count > 1
+        }
+    }
+
+    /// The port of its host, or else the first port that samples it. nil while the switch before that may show more.
+    func origin(in report: FabricReport) -> SwitchPort? {
+        let receivers = Set(rates.keys.map(\.agent))
+        let entries: [SwitchPort] = entries(in: report).filter(ports.contains)
+        // Without known links, every trunk is an entry too.
+        let hostPort: SwitchPort? = entries.first { port in
+            report.survey.inventory.endpoint(port.agent, port.ifIndex).map(report.survey.graph.kind) == .host
+        }
+        return hostPort ?? entries.first ?? ports.first { report.switchBeyond($0).map(receivers.contains) == false }
+    }
+}
+
+extension FabricReport {
+    /// The same for parallel links and for the members of a LAG.
+    fileprivate func neighborName(at port: SwitchPort) -> String {
+        if let neighbor = switchBeyond(port) { return neighbor.description }
+        return "port \(lag(of: location(of: port))?.ifIndex ?? port.ifIndex)"
+    }
+}

@@ -1,0 +1,292 @@
+// Three switches whose samples and counters follow from a list of streams, and the incidents that they cause. Shards,
+// the history, the monitor and the alerts are real. Times are seconds of simulated time.
+
+import AgentRecords
+import Alerts
+import AlertService
+import Bytes
+import Clocks
+import DatagramBuilding
+import Definitions
+import EventLogs
+import FabricHealth
+import FlowLanguage
+import History
+import JSON
+import Logging
+import MetricCatalogue
+import Monitors
+import NetworkTopology
+import Notifications
+import PacketBuilding
+import Queries
+import QueryDistribution
+import QueryScope
+import SeededRandom
+import SFlow
+import ShardEngine
+import SimulatedTime
+import Supervision
+import TrafficQueries
+import Wire
+
+/// Packets that arrive at one port.
+struct Stream {
+    enum Fate {
+        case forwarded(UInt32), flooded, discarded
+        /// Only the port's counter shows the discards.
+        case counted
+    }
+
+    let device: String, input: UInt32, fate: Fate
+    let perSecond: Double
+    let times: Range<Int>
+    /// Each sample is one of these.
+    let frames: [Octets]
+
+    init(_ device: String, _ input: UInt32, _ fate: Fate, _ perSecond: Double, _ times: Range<Int>, _ frames: [Octets]) {
+        (self.device, self.input, self.fate) = (device, input, fate)
+        (self.perSecond, self.times, self.frames) = (perSecond, times, frames)
+    }
+}
+
+/// A triangle: port 1 of each switch leads to port 2 of the next. Ports 3 and 4 have no known link.
+struct SampledFabric {
+    var streams: [Stream] = []
+    /// When ports are up, such as "a 4", if not always.
+    var upTimes: [String: Range<Int>] = [:]
+    /// When the leader is replaced by one that has only the stored records.
+    var failover: Int?
+    /// When the worker of switch b does not respond.
+    var workerOutage: Range<Int> = 0..<0
+
+    static let polling: Int = 5, samplingRate: UInt32 = 32
+    private static let devices: [String] = ["a", "b", "c"]
+    private static let links: String = """
+        {links:{ab:{node1:'a',port1:'swp1',node2:'b',port2:'swp2'},bc:{node1:'b',port1:'swp1',node2:'c',port2:'swp2'},
+        ca:{node1:'c',port1:'swp1',node2:'a',port2:'swp2'}}}
+        """
+
+    struct Page {
+        let incident: Incident
+        /// When it was opened, and when it was last failing.
+        let opened: Int
+        var lastFailing: Int
+
+        var kind: String { incident.rule.name }
+        var symptomKinds: Set<String> { Set(incident.symptoms.map(\.rule.name)) }
+    }
+
+    /// The incidents above `info`, as they are at the end.
+    func pages(until end: Int) async throws -> [Page] {
+        let environment = Environment()
+        let json: JSONValue = try RelaxedJSON.parse(Array(Self.links.utf8), sizeMax: 1 << 10)
+        var warnings: [DefinitionWarning] = []
+        let topology = try Topology(json: json, &warnings)
+        let workers: [RecordingWorker] = (0..<2).map { RecordingWorker($0, topology) }
+        let definitions = try DefinitionSet.empty.applying(.put(name: "", Definition(.topology, json: json)), reservedMetricNames: [])
+        var leader = Leader(environment, workers, definitions)
+        var agents: [Agent] = Self.devices.enumerated().map { Agent(name: $1, number: $0) }
+        var pages: [Page] = []
+        for time in 1...end {
+            environment.time.advance(seconds: 1)
+            let now: Int64 = environment.time.now
+            for index in agents.indices {
+                let datagram: Datagram = agents[index].datagram(at: time, in: self)
+                workers[index % 2].ingest(datagram.bytes, from: datagram.agent, at: now - 1_000_000)
+            }
+            for worker in workers { worker.advance(to: now) }
+            workers[1].isResponding = !workerOutage.contains(time)
+            if time == failover {
+                await leader.supervisor.stop()
+                leader = Leader(environment, workers, definitions)
+            }
+            leader.dataClock.advance(to: now)
+            await leader.supervisor.step(to: now)
+            for incident in await leader.alerts.incidents(in: 0..<Int64.max).incidents where incident.severity > .info {
+                guard incident.rule.name != "collector_down" else { continue }
+                let known: Page? = pages.first { $0.incident.id == incident.id }
+                let lastFailing: Int = incident.state == .failing ? time : known?.lastFailing ?? time
+                pages.removeAll { $0.incident.id == incident.id }
+                pages.append(Page(incident: incident, opened: known?.opened ?? time, lastFailing: lastFailing))
+            }
+        }
+        await leader.supervisor.stop()
+        return pages.sorted { $0.opened < $1.opened }
+    }
+}
+
+private struct Agent {
+    let name: String, number: Int
+    private var random: SeededGenerator
+    private var sequences: [UInt32] = Array(repeating: 0, count: 5)
+    private var received: [Double] = Array(repeating: 0, count: 5), sent: [Double] = Array(repeating: 0, count: 5)
+    private var discards: [Double] = Array(repeating: 0, count: 5)
+
+    /// Ports have 10 Mbit/s, and frames 500 bytes.
+    private static let packetsPerSecondMax: Double = 2_500, frameBytes: Double = 500
+
+    init(name: String, number: Int) {
+        (self.name, self.number) = (name, number)
+        random = SeededGenerator(seed: number + 1)
+    }
+
+    mutating func datagram(at time: Int, in fabric: SampledFabric) -> Datagram {
+        var samples: [Framed] = []
+        for stream in fabric.streams where stream.times.contains(time) {
+            count(stream)
+            guard stream.device == name else { continue }
+            let expected: Double = stream.perSecond / Double(SampledFabric.samplingRate)
+            for _ in 0..<Int(expected + Double.random(in: 0..<1, using: &random)) { samples += sample(of: stream) }
+        }
+        if time % SampledFabric.polling == 1 {
+            let poll = UInt32(time / SampledFabric.polling + 1)
+            samples.append(.counters(poll, DataSource(classNumber: 2, index: 1), [.hostDescription(name)]))
+            for port in 1...4 {
+                let isUp: Bool = fabric.upTimes["\(name) \(port)"]?.contains(time) ?? true
+                samples.append(.counters(poll, DataSource(classNumber: 0, index: UInt32(port)), records(port, isUp)))
+            }
+        }
+        let address = IPAddress(v4: 0x0A09_0001 + UInt32(number))
+        return Datagram(agent: address, sequence: UInt32(time), uptime: UInt32(1_000 + time) * 1_000, samples)
+    }
+
+    /// A link's sender counts what arrives at its other end.
+    private mutating func count(_ stream: Stream) {
+        let port = Int(stream.input)
+        let receiver: Int = ["a", "b", "c"].firstIndex(of: stream.device) ?? 0
+        if port == 2, receiver == (number + 1) % 3 { sent[1] += stream.perSecond }
+        if port == 1, receiver == (number + 2) % 3 { sent[2] += stream.perSecond }
+        guard stream.device == name else { return }
+        switch stream.fate {
+        case .counted: discards[port] += stream.perSecond
+        case .forwarded(let output) where output > 2:
+            sent[Int(output)] += stream.perSecond
+            fallthrough
+        default: received[port] += stream.perSecond
+        }
+    }
+
+    /// Like Open vSwitch, it has no counters of broadcasts.
+    private func records(_ port: Int, _ isUp: Bool) -> [Framed] {
+        let unknown = UInt64(UInt32.max)
+        let interface = Framed.record(
+            "if_counters",
+            [
+                "ifIndex": UInt64(port), "ifType": 6, "ifDirection": 1, "ifStatus": isUp ? 3 : 1,
+                "ifSpeed": UInt64(8 * Self.frameBytes * Self.packetsPerSecondMax),
+                "ifInOctets": UInt64(Self.frameBytes * received[port]), "ifInUcastPkts": UInt64(received[port]),
+                "ifInBroadcastPkts": unknown, "ifInDiscards": UInt64(discards[port]),
+                "ifOutOctets": UInt64(Self.frameBytes * sent[port]), "ifOutUcastPkts": UInt64(sent[port]),
+            ])
+        return [interface, .portName("swp\(port)")]
+    }
+
+    private mutating func sample(of stream: Stream) -> [Framed] {
+        let output: UInt32
+        switch stream.fate {
+        case .forwarded(let port): output = port
+        case .flooded: output = 0x8000_0003
+        case .discarded: output = 0x4000_0100
+        case .counted: return []
+        }
+        guard let frame = stream.frames.randomElement(using: &random) else { return [] }
+        let header = Framed(1) { header in
+            for word in [1, UInt32(Self.frameBytes), 4, UInt32(frame.count)] { header.u32(word) }
+            header.fixed(frame)
+        }
+        sequences[Int(stream.input)] += 1
+        let (sequence, rate) = (sequences[Int(stream.input)], SampledFabric.samplingRate)
+        return [
+            Framed(1) { sample in
+                for word in [sequence, stream.input, rate, sequence * rate, 0, stream.input, output, 1] { sample.u32(word) }
+                sample.framed(header.tag, header.body)
+            }
+        ]
+    }
+}
+
+private struct Leader {
+    let supervisor: Supervisor
+    let alerts: AlertService
+    let dataClock = StateClock(.capture)
+
+    init(_ environment: Environment, _ workers: [RecordingWorker], _ definitions: DefinitionSet) {
+        let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        let events = EventLog(eventsMax: 100, flowsMax: 1)
+        dataClock.advance(to: environment.time.now)
+        let clock = environment.time.clock.following(dataClock)
+        let leader = LeaderStatus { 1 }
+        var queries = QueryCoordinator(
+            hosts: { HostSet(hosts: workers, shardCount: workers.count) }, clock: dataClock, catalogue: .standard)
+        queries.definitions = { definitions }
+        queries.history = HistoryCoordinator(hosts: { workers }, now: { environment.time.now })
+        let monitor = FabricMonitor(
+            queries: queries, records: environment.records, leader: leader, collector: { CollectorStatus() },
+            logger: logger)
+        let thresholds = FabricThresholds(traffic: TrafficService(queries), events: events, leader: leader) { _ in }
+        let sources = AlertSources(queries: queries, events: events, fabricThresholds: thresholds, fabricMonitor: monitor) {
+            ([], true)
+        }
+        alerts = AlertService(
+            sources, records: environment.records, notifier: Notifier(environment.receive, clock: clock, logger: logger),
+            leader: leader, clock: clock, logger: logger)
+        supervisor = Supervisor(clock: clock, leader: leader, isStepping: true, logger: logger)
+        supervisor.start([monitor.job, monitor.trafficJob, alerts.job])
+    }
+}
+
+/// One shard and its history, whose responses pass through the encoding of the node protocol. Sendable because the
+/// steps of a test do not overlap.
+private final class RecordingWorker: ShardHost, HistoryHost, @unchecked Sendable {
+    private struct Nothing: RowSource, TextSource {
+        func next() async throws -> [Row]? { nil }
+        func next() async throws -> TextPage? { nil }
+    }
+
+    let shardCount: Int = 1
+    var isResponding: Bool = true
+    private let topology: Topology
+    private let store = HistoryStore(bytesMax: 64 << 20, writers: 1)
+    private let recorder: Recorder
+    private let shard: Shard
+
+    private static let unavailable = HostUnavailable(host: "worker", why: "no response")
+
+    init(_ index: Int, _ topology: Topology) {
+        self.topology = topology
+        store.setShardCount(2)
+        store.beginOwnership([index], .original)
+        recorder = Recorder(store)
+        shard = Shard(memory: IngestMemory(recorder: recorder))
+        shard.setTopology(topology)
+    }
+
+    func ingest(_ bytes: [UInt8], from agent: IPAddress, at arrival: Int64) {
+        recorder.clock.note(arrival: arrival)
+        shard.ingest(bytes.span.bytes, udpSource: agent, arrival: arrival)
+    }
+
+    func advance(to now: Int64) {
+        recorder.clock.note(announced: now)
+        recorder.clock.note(processed: now)
+    }
+
+    func answer<Query: GatheredQuery>(_ query: Query, at instant: Instant) async throws -> Query.Answer {
+        guard isResponding else { throw Self.unavailable }
+        return try Query.Answer(wireBytes: query.answer(of: [shard], at: instant).encoded(.tagged), .tagged)
+    }
+
+    func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
+        guard isResponding else { throw Self.unavailable }
+        let context = ScanContext(store: store, environment: FlowEnvironment(seed: 1), topology: topology, routes: nil) {
+            false
+        }
+        return try Request.Response(wireBytes: request.respond(context).encoded(.tagged), .tagged)
+    }
+
+    func rows(_: RowQuery, at _: Instant) -> any RowSource { Nothing() }
+    func text(_: TextQuery, at _: Instant) -> any TextSource { Nothing() }
+    func measure(_: MetricQuery, at _: Instant) async throws -> any Measurement { throw Self.unavailable }
+    func flows(_: ActiveFlowsQuery, at _: Instant) async throws -> (any FlowMeasurement)? { throw Self.unavailable }
+}
