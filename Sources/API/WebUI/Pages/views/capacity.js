@@ -28,7 +28,6 @@ import {
 import { choice } from '../components/choice.js';
 import {
   exported,
-  locationColumn,
   nameColumn,
   numberColumn,
   sentenceColumn,
