@@ -44,7 +44,7 @@ def check_incidents(server: Server, launch: float) -> None:
     report = server.json("/protection/attacks/json")
     equal("no ongoing attack", report["attacks"], [])
     equal("one has ended", [(one["target"], one["kind"]) for one in report["past"]], [("203.0.113.10", "ntp")])
-    equal("no rules for routers", server.json("/bgp/rule/json"), {})
+    equal("it was not mitigated", [one["actions"] for one in report["past"]], [[]])
     # The next fault begins three minutes after the launch.
     limit = (launch + 150) * 1000
     incidents = server.json("/incidents/json?from=-36d&severity=warning")["incidents"]
