@@ -5,7 +5,6 @@ import json
 import os
 import pathlib
 import struct
-from typing import Any
 
 import pytest
 from history.test_dedup import packet
@@ -181,10 +180,27 @@ def dimensions_and_rows(console: Console) -> None:
     equal("an excluded VNI does not count before its tunnel", column(console, "#flows", "Source"), [RED_WEB])
 
 
-def every_dimension_is_valid(console: Console, server: Any) -> None:
-    keys = console.page.value("import('./data/dimensions.js').then(m => m.dimensions.map(one => one.key))")
-    refused = [key for key in keys if server.ask(f"/history/flows/ALL/json?from=-10s&keys={key}").status != 200]
-    equal("the server knows every dimension", refused, [])
+# For each dimension with traffic: whether keeping its first row leaves only that, and whether excluding it removes it.
+SELECT_EACH_DIMENSION = """(async () => {
+    const modules = ['dimensions', 'flows', 'selections'].map(name => import(`./data/${name}.js`));
+    const [{dimensions}, {topFlows}, {selectionFilter}] = await Promise.all(modules);
+    const outcomes = {};
+    for (const {key, title} of dimensions) {
+        const values = async filter => (await topFlows({keys: [key], filter, hasOneStep: true}, AbortSignal.any([])))
+            .flows.map(flow => flow.key);
+        const [first] = await values('');
+        if (first === undefined) continue;
+        const selected = isExcluded => values(selectionFilter([{values: {[key]: first}, isExcluded}]));
+        outcomes[title] = String(await selected(false)) === first && !(await selected(true)).includes(first);
+    }
+    return outcomes;
+})()"""
+
+
+def every_dimension(console: Console) -> None:
+    outcomes = console.page.value(SELECT_EACH_DIMENSION, 120)
+    check("most dimensions have traffic", len(outcomes) >= 18, outcomes)
+    equal("their rows can be kept and excluded", [title for title, works in outcomes.items() if not works], [])
     console.open("flows.html?rows=[1,null")
     console.choose("[name=dimension]", "Source country")
     console.wait_text("#flows .empty", "The country database is missing", "--geo-country")
@@ -244,7 +260,7 @@ def test_explorer(browser: Browser, directory: pathlib.Path) -> None:
         an_earlier_hour(console, "last week", 1)
         the_most_contacts(console)
         dimensions_and_rows(console)
-        every_dimension_is_valid(console, server)
+        every_dimension(console)
         other_flows(console)
         ranking(console)
         hosts_and_incidents(console)
