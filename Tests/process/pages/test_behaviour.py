@@ -107,11 +107,13 @@ def test_filters_and_search(outage):
         ("fd00:1:1::1", "host.html", "#locations", "leaf1 swp1"),
         ("10.1.1.0/24", "flows.html", "#flows", "10.1.1.1"),
         ("10.1.1.1 -> 10.1.0.0/16", "path.html", "#hops", "leaf1 swp1"),
-        ("https", "flows.html", "#flows tbody tr:first-child", "443 https"),
         ("vlan 101", "flows.html", "#flows tbody tr:first-child", "host"),
     ]:
         console.search(text, leads_to=page)
         check(f"search for {text}", expected in console.text(selector), console.text(selector))
+    console.search("https", leads_to="flows.html")
+    # The largest flow is a host's tunnel that carries HTTPS.
+    equal("search for https", {row[2] for row in console.rows("#flows")}, {"443 https", "4789 vxlan"})
     console.open("flows.html")
     console.click("[data-preset=RoCE]", leads_to="")
     check("the preset RoCE has operations", "write" in console.text("#flows").lower(), console.text("#flows"))

@@ -44,7 +44,7 @@ export const selectableRows = (select) => ({
         class: 'link',
         title: 'Keep only this value',
       }),
-      hostNote(values[key], otherAddresses),
+      key !== 'agent' && hostNote(values[key], otherAddresses),
       url && element('a', { class: 'open', href: url, title: 'Open its page', 'aria-label': `Open ${text}` }, '↗'),
     ];
   },

@@ -198,9 +198,9 @@ export class FlowPanel {
    * The table is built again when its columns change.
    * @param {string[]} keys @param {FlowResult} result @param {Rate[]} rates
    */
-  #table(keys, { query, mode }, rates) {
-    // A sum over all edge ports has no location.
-    const hasLocation = mode !== 'dedup' && !isCount(query);
+  #table(keys, { query, flows }, rates) {
+    // A sum over ports has no location.
+    const hasLocation = flows.some((flow) => flow.agent);
     const { label, limit = 10, empty, explorer } = this.#options,
       titles = query.keys.map((key) => explorer?.titleOf(key));
     const signature = JSON.stringify([query.keys, titles, query.unit, query.dropped, rates, hasLocation]);
