@@ -317,6 +317,9 @@ static const unsigned char explorer_js[] = {
 static const unsigned char fabric_layout_js[] = {
 #embed "../WebUI/Pages/fabric-layout.js"
 };
+static const unsigned char fabric_css[] = {
+#embed "../WebUI/Pages/fabric.css"
+};
 static const unsigned char flows_html[] = {
 #embed "../WebUI/Pages/flows.html"
 };
@@ -379,6 +382,9 @@ static const unsigned char scale_js[] = {
 };
 static const unsigned char server_js[] = {
 #embed "../WebUI/Pages/server.js"
+};
+static const unsigned char settings_css[] = {
+#embed "../WebUI/Pages/settings.css"
 };
 static const unsigned char settings_html[] = {
 #embed "../WebUI/Pages/settings.html"
@@ -643,6 +649,7 @@ static const struct cpages_file files[] = {
     FILE_OF("ecmp.html", ecmp_html),
     FILE_OF("explorer.js", explorer_js),
     FILE_OF("fabric-layout.js", fabric_layout_js),
+    FILE_OF("fabric.css", fabric_css),
     FILE_OF("flows.html", flows_html),
     FILE_OF("format.js", format_js),
     FILE_OF("frame.js", frame_js),
@@ -664,6 +671,7 @@ static const struct cpages_file files[] = {
     FILE_OF("routing.html", routing_html),
     FILE_OF("scale.js", scale_js),
     FILE_OF("server.js", server_js),
+    FILE_OF("settings.css", settings_css),
     FILE_OF("settings.html", settings_html),
     FILE_OF("shard-map.js", shard_map_js),
     FILE_OF("statement.css", statement_css),
