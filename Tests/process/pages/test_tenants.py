@@ -3,7 +3,7 @@
 import json
 
 from fabric.test_shared_addresses import DESTINATION, PRIVATE, SOURCE, two_tenants
-from weirtest import check, wait_until
+from weirtest import check, equal, wait_until
 from weirtest.console import Console
 from weirtest.switches import replayed
 
@@ -26,6 +26,13 @@ def test_tenants(browser, directory):
         console.click("#flows button", f"{SOURCE}@vlan10")
         wait_until("only the selected host", lambda: "@vlan30" not in console.text("#flows"))
         console.wait_text("#flows", f"{SOURCE}@vlan10")
+        console.click("#selections button", leads_to="")
+        console.click("#flows button", "Exclude", row=f"{SOURCE}@vlan10", leads_to="")
+        equal(
+            "the other host remains",
+            [row[0] for row in console.rows("#flows") if SOURCE in row[0]],
+            [f"{SOURCE}@vlan30↗"],
+        )
         console.open("flows.html?label.tenant=blue")
 
         console.search(SOURCE, leads_to="host.html")

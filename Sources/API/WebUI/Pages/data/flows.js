@@ -100,7 +100,7 @@ export function definitionOf({ keys, filter, unit, dropped, byHost = true, isInn
 /** A function such as `avg:bytes` has a result instead of a rate. @param {FlowQuery} query */
 export const isRate = (query) => !/^(avg|min|max|last|count|p[\d.]+):/.test(unitOf(query.unit).value);
 
-/** Whether its value is a number of distinct values. @param {FlowQuery} query */
+/** Whether its value is a number of distinct values. @param {{unit?: string}} query */
 export const isCount = (query) => unitOf(query.unit).value.startsWith('count:');
 
 /** Agents limit the rate of notifications, so it is not that of drops. @param {FlowQuery | undefined} query */

@@ -43,11 +43,9 @@ function addressAndVLAN(value) {
 function condition([key, value]) {
   if (!isWholeHostKey(key)) return narrowed('', keyAt(key, 'host'), value);
   const { address, vlan } = addressAndVLAN(value);
-  return narrowed(
-    vlan ? narrowed('', vlanKey, vlan) : '',
-    shortKey(key),
-    ...hostOf(address).addresses.map(addressText),
-  );
+  // Samples show only the VLAN of the sender.
+  if (vlan && shortKey(key) === 'source') return `src ${value}`;
+  return narrowed(vlan ? `${vlanKey}=${vlan}` : '', shortKey(key), ...hostOf(address).addresses.map(addressText));
 }
 
 /** @param {Selection} selection */

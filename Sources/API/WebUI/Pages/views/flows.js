@@ -132,8 +132,7 @@ function revealSettings() {
 function showChoices() {
   const keys = splitKeys(state.keys), all = selections();
   /** @param {Partial<State>} preset */
-  const isShown = (preset) =>
-    preset.keys === keysOf(state.keys, false) && isCount({ ...preset, keys }) === isCount({ ...state, keys });
+  const isShown = (preset) => preset.keys === keysOf(state.keys, false) && isCount(preset) === isCount(state);
   render(
     byId('presets'),
     Object.entries(presets()).map(([title, preset]) =>
@@ -199,7 +198,7 @@ fields.dimension.addEventListener('change', () => {
   fields.dimension.value = '';
   if (key) groupBy([...splitKeys(state.keys), needed, keyAt(key, showsGuests() ? 'guest' : '')].flat());
 });
-byId('show-advanced').addEventListener('click', () => showAdvanced(byId('advanced').hidden));
+byId('show-advanced').addEventListener('click', () => showAdvanced(Boolean(byId('advanced').hidden)));
 fields.keys.addEventListener('invalid', () => showAdvanced(true));
 fields.endpoint.addEventListener('change', () => go({ endpoint: fields.endpoint.value }));
 fields.endpoint.parentElement?.toggleAttribute('hidden', !hasScope);
