@@ -221,7 +221,7 @@ def test_traffic_that_vanishes_is_not_healthy(directory):
 
 
 def test_a_filter_is_dated_and_explained():
-    with replayed(input_file("outages/filter.pcap")) as server:
+    with replayed(input_file("verdicts/filter.pcap")) as server:
         verdict = server.json("/fabric/verdict/json?source=10.1.0.11&destination=10.1.0.22&from=-90s")
     [finding] = verdict["forward"]["findings"]
     equal("its duration", (finding["to"] - finding["from"]) / 1000, pytest.approx(70, abs=4))
