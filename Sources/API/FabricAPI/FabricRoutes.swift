@@ -110,7 +110,7 @@ package struct FabricRoutes: Sendable {
                 Route.Parameter(
                     "kind",
                     "Only problems of these kinds, separated by `,`: "
-                        + FabricProblem.Kind.allCases.map { "`\($0.rawValue)`" }.joined(separator: ", ") + ".",
+                        + FabricProblem.Kind.monitored.map { "`\($0.rawValue)`" }.joined(separator: ", ") + ".",
                     example: "link_down,errors"),
                 Route.Parameter(
                     "maxProblems", "Maximum number of problems (default 1000); `count` includes the others.",
