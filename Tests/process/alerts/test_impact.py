@@ -34,6 +34,11 @@ CASES = {
     "sites/reboot": (None, [("warning", "link_down", "leaf1 swp2")]),
     "sites/pods": (None, []),
 }
+# The paths whose verdict must begin with the incident's cause.
+PATHS = {
+    "verdicts/loop": "source=10.1.0.31&destination=10.1.0.11",
+    "verdicts/trunk": "source=10.1.0.11&destination=10.1.0.31",
+}
 
 
 def last_updates(messages):
@@ -47,6 +52,10 @@ def test_pages(directory, name):
     with notifying(input_file(f"{name}.pcap"), directory, definitions) as (server, messages):
         sent = last_updates(messages)
         found = server.json("/incidents/json?severity=warning")["incidents"]
+        if name in PATHS:
+            findings = server.json(f"/fabric/verdict/json?{PATHS[name]}&from=-90s")["forward"]["findings"]
+            first = [(one["kind"], one.get("incident")) for one in findings[:1]]
+            equal("the verdict", first, [(one["kind"], one["id"]) for one in found])
     equal("the incidents", [(one["severity"], one["kind"]) for one in found], [one[:2] for one in expected])
     equal("the pages", len(sent), len(expected))
     for message, (_, _, text) in zip(sent, expected):
