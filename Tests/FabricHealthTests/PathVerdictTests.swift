@@ -150,6 +150,36 @@ extension PortTimeline {
         #expect(concluded(verdict).first?.kind == first)
     }
 
+    /// Its share of the port suggests 125,000 of the discards, and of the loss 50,000.
+    @Test(arguments: [(0.0, FabricProblem.Kind.drops), (1, .silentLoss)])
+    func samplesMeasureThePartInThePortsDiscards(sampled: Double, first: FabricProblem.Kind) {
+        var verdict = verdict(atLastPort: PortTimeline(discards: 1e5, at: [50]))
+        var own = drops("no_buffer_space", perSecond: 1, at: b, output: 2)
+        own[0].packetsPerSecond = sampled
+        verdict.add(own, during: 0..<hour)
+        var loss = past(.silentLoss, seconds: 100..<200)
+        loss.harm = Harm(lostPerSecond: 4_000)
+        verdict.add([loss], during: 0..<hour)
+        #expect(concluded(verdict).first?.kind == first)
+    }
+
+    @Test(arguments: [([2], FabricProblem.Kind.linkDown), ([2, 3], .errors)] as [([UInt32], FabricProblem.Kind)])
+    func anOutageWithADetourCostsLittle(outputs: [UInt32], first: FabricProblem.Kind) throws {
+        var network = Network()
+        for time in [0.0, 10, 20] { network.switches("ab", at: time) }
+        let links = try Topology(links: ["one": "a:swp2 b:swp1", "two": "a:swp3 b:swp3"])
+        let survey = network.report(topology: links).survey
+        let hops = outputs.map {
+            PathSamples(agent: a, input: 1, output: $0, isIngress: true, ttl: 64, bitsPerSecond: 1e9, samples: 10)
+        }
+        var verdict = PathVerdict(FlowPath(hops, drops: [], survey), source: [], destination: [], during: 0..<hour)
+        verdict.checkCounters { $0.agent == a && !$0.isOutput ? PortTimeline(errors: 1e5, at: [90]) : healthy }
+        var outage = past(.linkDown, seconds: 10..<20)
+        outage.peer = survey.inventory.location(agent: b, ifIndex: 1)
+        verdict.add([outage], during: 0..<hour)
+        #expect(concluded(verdict).first?.kind == first)
+    }
+
     @Test func aStormPrecedesTheDiscardsThatItCauses() {
         var verdict = verdict(atLastPort: PortTimeline(discards: 1e5, at: [11, 12]))
         var loop = FabricProblem(

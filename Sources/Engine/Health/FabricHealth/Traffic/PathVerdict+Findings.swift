@@ -39,7 +39,8 @@ extension PathVerdict {
         var finding = FabricProblem(
             .drops, drops.estimate >= 1 ? .critical : .warning, at: location,
             variant: "\(drop.reason):\(drop.isEgress ? "out" : "in")", start: interval.lowerBound,
-            "Drops at \(location): \(Drop.cause(drop.reason))", evidence: ["packetsPerSecond": drops.estimate])
+            "Drops at \(location): \(Drop.cause(drop.reason))",
+            evidence: ["packetsPerSecond": drops.estimate, "sampled": drops.reduce(0) { $0 + $1.packetsPerSecond }])
         finding.end = interval.upperBound
         finding.reason = drop.reason
         finding.harm = Harm(lostPerSecond: drops.estimate)

@@ -7,6 +7,9 @@ extension PathVerdict {
     /// The lowest is the most likely cause of harm to the traffic.
     private typealias Rank = (isEffect: Int, ownCost: Double, cost: Double, isMild: Int, isOfOthers: Int)
 
+    /// The share of an outage's packets that is taken to be lost while routing or a LAG moves them to another link.
+    private static let reroutingLoss: Double = 0.01
+
     /// Ranks the single occurrences, so that the worst ones can be examined further.
     package mutating func rank() {
         let causes: [FabricProblem] = Array(findings.filter { Self.rule(ofCause: $0) != nil }.prefix(Self.findingsMax))
@@ -52,8 +55,12 @@ extension PathVerdict {
     }
 
     private var ranks: [Rank] {
+        let sampled: [FabricProblem] = findings.filter { $0.isSampled && !$0.isSymptom }
+        let sampledCosts = Dictionary(sampled.map { ($0.port, $0.cost(in: $0.seconds)) }, uniquingKeysWith: +)
         let costs: [(own: Double, all: Double)] = findings.map { finding in
             let cost: Double = finding.cost(in: finding.seconds)
+            // Samples measure the traffic's part in a port's discards.
+            if finding.kind == .discards, let own = sampledCosts[finding.port] { return (own, cost) }
             return (cost.isFinite ? cost * ownShare(of: finding) : cost, cost)
         }
         let counted = zip(findings, costs).filter { $0.0.kind == .discards }.map { ($0.0.port, $0.1) }
@@ -73,7 +80,21 @@ extension PathVerdict {
     private func ownShare(of finding: FabricProblem) -> Double {
         guard let bitsPerSecond, finding.kind != .drops else { return 1 }
         let all: Double = 8 * timelines(at: finding).compactMap { $0.mean(.octets) }.reduce(0, +)
-        return all > bitsPerSecond ? bitsPerSecond / all : 1
+        let share: Double = all > bitsPerSecond ? bitsPerSecond / all : 1
+        return finding.isOutage && hasDetour(around: finding) ? Self.reroutingLoss * share : share
+    }
+
+    /// Whether the traffic also leaves or enters a switch of a failed link by another link.
+    private func hasDetour(around outage: FabricProblem) -> Bool {
+        guard let peer = outage.peer else { return false }
+        return [outage.location, peer].contains { end in
+            let atSwitch: [Port] = ports.filter { $0.agent == end.agent }
+            guard let failed = atSwitch.first(where: { $0.ifIndex == end.ifIndex }) else { return false }
+            return atSwitch.contains { other in
+                let isLinked: Bool = survey.neighbor(of: other.agent, other.ifIndex) != nil
+                return isLinked && other != failed && other.isOutput == failed.isOutput
+            }
+        }
     }
 
     /// A few drops are rarely the cause, and bridges drop flooded copies without a reason.
@@ -102,6 +123,9 @@ extension PathVerdict {
 }
 
 extension FabricProblem {
+    /// Whether packet samples show these drops. Notifications give only a lower bound.
+    fileprivate var isSampled: Bool { kind == .drops && evidence.contains { $0.name == "sampled" && $0.value > 0 } }
+
     /// One finding for the repeats of a fault. It has the summary and the flows of the worst one.
     /// - Parameter repeats: the worst first; at least one.
     fileprivate init(merging repeats: [FabricProblem]) {
