@@ -180,6 +180,14 @@ extension PortTimeline {
         #expect(concluded(verdict).first?.kind == first)
     }
 
+    @Test func aLossWithoutPacketCountsHasNoShare() {
+        var counters = PortTimeline(discards: 20)
+        counters.maxima[.pkts] = nil
+        let findings = verdict(atLastPort: counters).findings
+        #expect(findings.map(\.summary) == ["b swp2 had up to 20 output discards per second"])
+        #expect(findings.map(\.severity) == [.warning])
+    }
+
     @Test func aStormPrecedesTheDiscardsThatItCauses() {
         var verdict = verdict(atLastPort: PortTimeline(discards: 1e5, at: [11, 12]))
         var loop = FabricProblem(
@@ -189,6 +197,7 @@ extension PortTimeline {
         verdict.add([loop], during: 0..<hour)
         #expect(concluded(verdict).map(\.kind) == [.discards], "its port is not on the path")
         loop.restoreInvolved(from: ["flooding \(a) 4"], in: survey)
+        verdict.add(drops("unknown", perSecond: 5, at: b), during: 0..<hour)
         verdict.add([loop], during: 0..<hour)
         #expect(concluded(verdict).map(\.kind) == [.bridgingLoop, .discards])
     }

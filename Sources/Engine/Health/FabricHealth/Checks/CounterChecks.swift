@@ -65,7 +65,7 @@ extension FabricSurvey {
         }
         return periods.map { period in
             let peak: Double = timeline.peak(kind.metric, during: period) ?? highest
-            let all: Double = peak + (timeline.peak(.pkts, during: period) ?? 0)
+            let all: Double = peak + (timeline.peak(.pkts, during: period) ?? .nan)
             let harm: Harm = timeline.harm(of: kind, during: period)
             // A burst fills at most two polls, however long the steps are.
             let isSustained: Bool = (harm.lostPerSecond ?? 0) * Double(period.count) > peak * Double(2 * polling)

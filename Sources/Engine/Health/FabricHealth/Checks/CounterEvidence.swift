@@ -6,6 +6,7 @@ struct CounterEvidence {
     let kind: FabricProblem.Kind
     let isOutput: Bool
     /// The lost and all packets per second; or the load and the speed, which a peak states in percent.
+    /// The reference is NaN if it is unknown.
     let value: Double, reference: Double
     /// Whether the value is the highest of a past period.
     var isPeak: Bool = false
@@ -30,12 +31,10 @@ struct CounterEvidence {
                     ? ["utilization": value] : ["utilization": 100 * share, "bitsPerSecond": value, "speed": reference])
         }
         let isCritical: Bool = isSustained && share >= criticalShare && value >= Self.criticalRate
+        let part: String = share.isFinite ? ", \(share.percent) of its packets" : ""
         var problem = FabricProblem(
             kind, isCritical ? .critical : .warning, at: location, variant: variant, start: start,
-            """
-            \(location) \(verb) \(upTo)\(value.brief) \(direction) \(kind.rawValue) per second, \(share.percent) of \
-            its packets
-            """,
+            "\(location) \(verb) \(upTo)\(value.brief) \(direction) \(kind.rawValue) per second\(part)",
             evidence: ["packetsPerSecond": value, "percent": 100 * share])
         problem.harm = Harm(lostPerSecond: value)
         return problem

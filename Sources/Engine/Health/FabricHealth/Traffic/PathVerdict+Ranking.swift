@@ -28,6 +28,10 @@ extension PathVerdict {
             return others[burst.congestedPort, default: []].contains { $0.period.overlaps(burst.period) }
         }
         rank()
+        // Loops and black holes make bridges flood, and the copies that others discard say nothing new.
+        if findings.contains(where: \.kind.isOfForwarding) {
+            findings.removeAll { $0.kind == .drops && $0.isSymptom && $0.reason == Drop.unknownReason }
+        }
         var repeats = Dictionary(grouping: findings, by: \.fault)
         findings = findings.compactMap { repeats.removeValue(forKey: $0.fault).map(FabricProblem.init(merging:)) }
         // The traffic's own drops are a part of their queue's discards.
