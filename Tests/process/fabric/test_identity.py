@@ -35,7 +35,7 @@ def test_a_new_address():
 
 
 def test_a_namesake_at_another_site():
-    with replayed(input_file("outages/namesake.pcap")) as server:
+    with replayed(input_file("sites/namesake.pcap")) as server:
         equal("the switch is still missing", incidents(server), [("switch_silent", "failing")])
 
 

@@ -2,6 +2,7 @@
 
 import json
 import random
+import re
 import socket
 import struct
 import threading
@@ -66,12 +67,13 @@ def check_verdict(server, fault):
     back = server.json(
         f"/fabric/verdict/json?destination={source}&source={fault['peer']}&filter=tcpsourceport=5201&{during(fault)}"
     )
-    cause = f" at {fault['node']} {fault['port']}: queue full"
-    check("from the other side", back["summary"].endswith(f"{cause} (return path)") and back["reverse"]["hops"], back)
+    cause = rf"{fault['node']} {fault['port']} had up to \d+ output discards per second, .*: queue full"
+    is_named = re.fullmatch(rf"{cause} \(return path\)", back["summary"])
+    check("from the other side", is_named and back["reverse"]["hops"], back)
     unsampled = server.json(f"{path}&filter=tcpdestinationport=1&{during(fault)}")
     check(
         "a flow without samples passes the host's port too",
-        unsampled["summary"].endswith(cause) and not unsampled["forward"]["hops"],
+        re.fullmatch(cause, unsampled["summary"]) and not unsampled["forward"]["hops"],
         unsampled,
     )
     healthy = server.json(
@@ -221,7 +223,7 @@ def test_traffic_that_vanishes_is_not_healthy(directory):
 
 
 def test_a_filter_is_dated_and_explained():
-    with replayed(input_file("outages/filter.pcap")) as server:
+    with replayed(input_file("verdicts/filter.pcap")) as server:
         verdict = server.json("/fabric/verdict/json?source=10.1.0.11&destination=10.1.0.22&from=-90s")
     [finding] = verdict["forward"]["findings"]
     equal("its duration", (finding["to"] - finding["from"]) / 1000, pytest.approx(70, abs=4))
