@@ -59,7 +59,7 @@ def http2_requests(target):
 
 
 def test_dumps_that_are_given_up():
-    with serving("--demo") as server:
+    with serving(*FABRIC_DEMO) as server:
         wait_until("the fabric is there", lambda: len(server.get("/dump/ALL/ALL/json").body) > 100_000)
         # The first scans of the demo's history take memory too.
         wait_until(

@@ -3,7 +3,7 @@
 
 import { base } from '../server.js';
 import { pageURL } from '../data/urls.js';
-import { button, element, link, render } from './elements.js';
+import { button, element, render } from './elements.js';
 
 const storageKey = `${base} dismissed the demo tips`;
 
@@ -39,6 +39,10 @@ export function showDemoTips(section, analyzer) {
   render(
     section,
     element('h2', {}, 'Five things to try', element('small', {}, state), button('Dismiss', dismiss, { class: 'link' })),
-    element('ol', {}, tips().map(([title, rest, url]) => element('li', {}, link(title, url), `, ${rest}.`))),
+    element(
+      'ol',
+      {},
+      tips().map(([title, rest, url]) => element('li', {}, element('a', { href: url }, title), `, ${rest}.`)),
+    ),
   );
 }
