@@ -70,6 +70,16 @@ def test_healthy_or_repaired_fabric(options, directory):
         equal(f"seed {seed}: no problems", [p for p in report["problems"] if p["kind"] not in CONGESTION], [])
 
 
+def test_simulated_loop_is_found_beside_a_harmless_event(directory):
+    """The incident bench judges all events of the campus network."""
+    path = pathlib.Path(directory, "loop.pcap")
+    [truth] = simulate_faults(path, "--fault", "bridging-loop:percent=2,mlag", "--polling", 5, "--duration", 100)
+    with replayed(path) as server:
+        loops = [p for p in problems(server) if p["kind"] == "bridging_loop"]
+    cable = [(truth["node"], truth["port"]), (truth["peer"], truth["peerPort"])]
+    equal("one loop, at its cable", [ends(loop)[0] in cable for loop in loops], [True])
+
+
 def test_real_counters(directory):
     """Bursts at line rate, read from a cache, at several ends of the capture."""
     if not HAS_CAPTURES:
