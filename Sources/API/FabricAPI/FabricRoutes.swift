@@ -102,12 +102,16 @@ package struct FabricRoutes: Sendable {
             .get, "/fabric/problems/json", needs: .read, group: FabricRoutes.group,
             summary: "List the current problems",
             details:
-                "Weir extension. `problems` is ranked by severity. `coverage` shows how many links could be "
+                "Weir extension. `problems` is ranked by severity and `harm`. `coverage` shows how many links could be "
                 + "checked, and `complete` is false while shards or ingest nodes are missing.",
             queryParameters: [
                 Route.Parameter(
                     "severity", "Minimum severity: info (default), warning or critical.", example: "warning"),
-                Route.Parameter("kind", "Only problems of these kinds, separated by `,`.", example: "link_down,errors"),
+                Route.Parameter(
+                    "kind",
+                    "Only problems of these kinds, separated by `,`: "
+                        + FabricProblem.Kind.allCases.map { "`\($0.rawValue)`" }.joined(separator: ", ") + ".",
+                    example: "link_down,errors"),
                 Route.Parameter(
                     "maxProblems", "Maximum number of problems (default 1000); `count` includes the others.",
                     example: "10"),
@@ -131,7 +135,7 @@ package struct FabricRoutes: Sendable {
                 let ends = [problem.location.agent, problem.peer?.agent].compactMap(\.self)
                 return (agents.isEmpty || ends.contains(where: agents.contains)) && page.matches([problem.summary])
             }
-            let listed = await backdated(Array(page.part(of: problems)))
+            let listed = await backdated(Array(page.part(of: problems.rankedByHarm(at: report.time))))
             return response(
                 .members([
                     "time": .time(report.time), "complete": .bool(report.isComplete),
@@ -198,7 +202,7 @@ extension RouteRequest {
     }
 
     /// The values of the parameter `port`.
-    fileprivate func switchPorts() throws -> Set<SwitchPort> {
+    func switchPorts() throws -> Set<SwitchPort> {
         let ports = try values("port").map { text in
             let parts = text.split(separator: ">")
             guard parts.count == 2, let agent = IPAddress(String(parts[0])), let ifIndex = UInt32(parts[1]) else {

@@ -111,6 +111,8 @@ struct AlertDetails: Sendable {
 
     /// The traffic behind an alert: that of its port, or that which its threshold adds up.
     private func selection(of alert: Incident, in set: DefinitionSet) -> (agents: AgentSelector, filter: String?)? {
+        // The summary names the flooded frames, and the largest flows of the port are only their victims.
+        if ["bridging_loop", "broadcast_storm"].contains(alert.rule.kind) { return nil }
         if let agent = alert.symptoms[0].condition.labels["agent"] {
             return alert.portFilter.map { (AgentSelector(listing: [agent]), $0) }
         }
@@ -126,7 +128,8 @@ struct AlertDetails: Sendable {
         let end = instant.nanoseconds + 1
         let start = max(end - 2 * AlertDetails.flowWindow, min(end, alert.start) - AlertDetails.flowWindow)
         let definition = FlowDefinition(
-            keys: FlowTuple.keys(readsTunnels: await queries.history.readsTunnels), value: "bytes", filter: filter,
+            keys: FlowTuple.keysWithFrames(readsTunnels: await queries.history.readsTunnels), value: "bytes",
+            filter: filter,
             dropped: false)
         var query = HistoryFlowsQuery(definition, agents: agents, interval: start..<end)
         query.count = Self.topFlowsMax * Self.rowsPerFlow

@@ -14,7 +14,7 @@ extension FabricReport {
     func rules(for destinations: [String: AlertSeverity]) -> [AlertRule] {
         let byKind = Dictionary(grouping: problems + symptoms + formerProblems, by: \.kind)
         let former = Set(formerProblems.map(\.id))
-        return FabricProblem.Kind.allCases.map { kind in
+        return FabricProblem.Kind.monitored.map { kind in
             var rule = AlertRule(.problem, name: kind.rawValue, destinations: destinations)
             rule.conditions = (byKind[kind] ?? []).map { problem in
                 var condition = problem.condition
@@ -133,6 +133,16 @@ extension FabricProblem {
         condition.isSecondary = isSymptom
         condition.isDormant = kind == .linkFlapping && evidence.contains { $0.name == "endsDown" && $0.value == 0 }
         return condition
+    }
+}
+
+extension Symptom {
+    /// For the kinds whose recovery takes a scan of the samples.
+    var forwardingFault: (kind: FabricProblem.Kind, site: FaultSite)? {
+        guard let kind = FabricProblem.Kind(rawValue: rule.name), kind.isOfForwarding else { return nil }
+        guard let agent = condition.location.agent.flatMap({ IPAddress($0) }) else { return nil }
+        guard let ifIndex = condition.location.ifIndex.flatMap({ UInt32($0) }) else { return nil }
+        return (kind, FaultSite(SwitchPort(agent, ifIndex), magnitude: condition.magnitude))
     }
 }
 

@@ -21,6 +21,8 @@ CASES = {
     "verdicts/lacp-off": ("bonded", [("critical", "link_down", "LACP partner")]),
     "verdicts/lag-cut": ("bonded", [("critical", "link_down", "leaf3 has 0 of 2")]),
     "verdicts/root-moved": ("clos", []),
+    "verdicts/loop": ("bonded", [("critical", "bridging_loop", "VLAN 10 through leaf1 swp3 and leaf2 swp3")]),
+    "verdicts/trunk": ("clos", [("critical", "black_hole", "spine1 swp3 discards all")]),
     "verdicts/error-bursts": (None, [("critical", "errors", "leaf1 swp51")]),
     "verdicts/servers-off": (None, [("warning", "link_down", "4 occurrences on leaf1")]),
     "verdicts/failing-optic": (None, [("critical", "optical_power", "is down; leaf1 has 1 of 2 uplinks left")]),
@@ -276,7 +278,8 @@ def test_recorded_ecmp_collision():
         link = server.json(f"/fabric/link/json?{port}&from=1426272725000&to=1426272743000")
         longer = server.json("/fabric/verdict/json?source=10.4.1.2&destination=10.4.2.2&from=-1h")
     equal("the port agrees", link["findings"], verdict["forward"]["findings"])
-    starts = [one["from"] for one in longer["forward"]["findings"] if one["kind"] == "hash_collision"]
+    collisions = [one for one in longer["forward"]["findings"] if one["kind"] == "hash_collision"]
+    starts = [one["from"] for finding in collisions for one in finding.get("occurrences", [finding])]
     check("a longer range has it among others", len(starts) > 1 and 1426272724000 in starts, starts)
     check("the collision", verdict["summary"].startswith("ECMP collision at spine2 swp50"), verdict["summary"])
     flows = verdict["forward"]["findings"][0]["flows"]

@@ -7,6 +7,7 @@ import { showCurl } from '../frame.js';
 import { segment } from '../server.js';
 import { faultsText, lossPercent, silentAgents } from '../data/agents.js';
 import { get, send, unlessMissing } from '../data/api.js';
+import { cachedPorts } from '../data/cached-counters.js';
 import { isSilent, linksOf, loadSharingGroups, peersOf } from '../data/fabric.js';
 import { flowsThrough } from '../data/flows.js';
 import { portKey, portMeans } from '../data/history.js';
@@ -16,7 +17,6 @@ import { hostURL, isPort, metricURL, parameter, portURL } from '../data/urls.js'
 import { change, confirmed } from '../components/actions.js';
 import {
   exported,
-  locationColumn,
   nameColumn,
   numberColumn,
   table,
@@ -29,6 +29,7 @@ import { FlowPanel } from '../components/flow-panel.js';
 import { heatMap } from '../components/heat-map.js';
 import { showIncidentsAt } from '../components/incident-table.js';
 import { statusBadge } from '../components/mentions.js';
+import { loadAttachedHosts, otherEndColumn } from '../components/other-end.js';
 import { refresh } from '../components/refresh.js';
 
 /** A data source, with its metrics by name and its sampling statistics. @typedef {Record<string, any>} Source */
@@ -104,10 +105,11 @@ function showTraffic(address) {
  * @returns {Promise<Source[]>}
  */
 async function dataSources(address, metrics, signal) {
-  const [sampling, peers, recorded] = await Promise.all([
+  const [sampling, peers, recorded, cached] = await Promise.all([
     get(`datasources/${segment(address)}/json`, {}, signal),
     linksOf(address, signal).then(peersOf),
     range.isLive ? null : portMeans(address, recordedMetrics, signal),
+    cachedPorts(range.isLive ? [address] : [], signal),
   ]);
   /** @type {Map<string, Source>} */
   const sources = new Map(sampling.map((/** @type {Source} */ source) => [source.dataSource, source]));
@@ -119,6 +121,10 @@ async function dataSources(address, metrics, signal) {
   for (const source of sources.values()) {
     source.peer = peers.get(portKey(address, source.dataSource)) ??
       peers.get(portKey(address, String(metrics[`${source.dataSource}.agg_attachedaggid`])));
+    const corrected = cached.get(portKey(address, source.dataSource));
+    if (corrected) {
+      [source.ifinutilization, source.ifoututilization] = [corrected.inUtilization, corrected.outUtilization];
+    }
     if (!recorded) continue;
     const means = recorded.get(portKey(address, source.dataSource))?.means ?? {};
     for (const metric of recordedMetrics) source[metric] = means[metric];
@@ -126,6 +132,8 @@ async function dataSources(address, metrics, signal) {
       ? { 0: 'down', 1: 'up' }[Number(means.ifoperstatus)] ?? 'partly down'
       : undefined;
   }
+  const unlinked = [...sources.values()].filter((source) => !source.peer);
+  await loadAttachedHosts(unlinked.map(({ dataSource }) => ({ agent: address, ifindex: dataSource })), signal);
   // Unused ports last; a link that is down stays in its place.
   const isUnused = (/** @type {Source} */ source) => Number(source.ifoperstatus === 'down' && !source.peer);
   return [...sources.values()].filter((source) => isPort(source.dataSource) || source.flowSamples > 0)
@@ -164,7 +172,9 @@ function showSources(address, isOverdue) {
       viewColumn('Status', status, (row) => statusBadge(status(row))),
       utilizationColumn('In', (row) => row.ifinutilization),
       utilizationColumn('Out', (row) => row.ifoututilization),
-      wide(locationColumn('Neighbor', (row) => row.peer)),
+      wide(
+        otherEndColumn('Neighbor', ({ dataSource, peer }) => ({ port: { agent: address, ifindex: dataSource }, peer })),
+      ),
       wide(numberColumn('Speed', (row) => row.ifspeed || null, (speed) => scaled(speed, 'bit/s'), 'bit/s')),
       bothDirections('Errors/s', 'errors'),
       bothDirections('Discards/s', 'discards'),
