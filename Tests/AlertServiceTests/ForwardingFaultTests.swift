@@ -166,18 +166,20 @@ struct BlackHoleTests {
         #expect(page.incident.summary.hasPrefix("Black hole: b swp2 discards all that it receives in VLAN 10 from a swp1"))
     }
 
-    @Test func countersSuffice() async throws {
-        let page = try await onlyPage("black_hole", of: SampledFabric(streams: removedVLAN(.counted)))
+    @Test(arguments: [Stream.Fate.counted, .countedTwice]) func countersSuffice(fate: Stream.Fate) async throws {
+        let page = try await onlyPage("black_hole", of: SampledFabric(streams: removedVLAN(fate)))
         #expect(page.symptomKinds.contains("discards"))
     }
 
-    @Test(arguments: [true, false]) func aStandbyPortDoesNotPage(isCounted: Bool) async throws {
-        let floods = Stream("c", 2, isCounted ? .counted : .discarded, 40, always, request(from: 2))
+    @Test(arguments: [Stream.Fate.discarded, .counted, .countedTwice])
+    func aStandbyPortDoesNotPage(fate: Stream.Fate) async throws {
+        let floods = Stream("c", 2, fate, 40, 0..<60, request(from: 2))
         try await expectNoPage(conversation(always) + [floods])
     }
 
-    @Test(arguments: [true, false]) func aChangeOfTheSpanningTreeDoesNotPage(isCounted: Bool) async throws {
-        try await expectNoPage(blocked(isCounted ? .counted : .discarded))
+    @Test(arguments: [Stream.Fate.discarded, .counted, .countedTwice])
+    func aChangeOfTheSpanningTreeDoesNotPage(fate: Stream.Fate) async throws {
+        try await expectNoPage(blocked(fate))
     }
 
     @Test func anAccessListDoesNotPage() async throws {

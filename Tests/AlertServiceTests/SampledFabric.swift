@@ -32,10 +32,12 @@ import Wire
 
 /// Packets that arrive at one port.
 struct Stream {
-    enum Fate {
+    enum Fate: Sendable {
         case forwarded(UInt32), flooded, discarded
         /// Only the port's counter shows the discards.
         case counted
+        /// The packet counter includes them, and their samples name no output.
+        case countedTwice
     }
 
     let device: String, input: UInt32, fate: Fate
@@ -160,6 +162,9 @@ private struct Agent {
         guard stream.device == name else { return }
         switch stream.fate {
         case .counted: discards[port] += stream.perSecond
+        case .countedTwice:
+            discards[port] += stream.perSecond
+            received[port] += stream.perSecond
         case .forwarded(let output) where output > 2:
             sent[Int(output)] += stream.perSecond
             fallthrough
@@ -188,6 +193,7 @@ private struct Agent {
         case .forwarded(let port): output = port
         case .flooded: output = 0x8000_0003
         case .discarded: output = 0x4000_0100
+        case .countedTwice: output = 0
         case .counted: return []
         }
         guard let frame = stream.frames.randomElement(using: &random) else { return [] }

@@ -13,7 +13,8 @@ package enum CounterLimits {
 
     package static let errors = Loss(perSecond: 0.1, share: 1e-6)
     package static let discards = Loss(perSecond: 1, share: 1e-4)
-    package static let blackHole = Loss(perSecond: 1, share: 0.9)
+    /// Many agents count a discarded packet as received too, so a port that discards all has a share of one half.
+    package static let blackHole = Loss(perSecond: 1, share: 0.44)
     /// A share of the speed. Far above 1, the reported speed is wrong, as with virtual interfaces.
     package static let saturation = 0.9...1.25
 }

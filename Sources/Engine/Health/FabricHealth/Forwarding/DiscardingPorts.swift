@@ -175,26 +175,25 @@ package struct DiscardingPorts: Sendable {
 }
 
 extension FabricReport {
-    /// The input discards of a port, if its counters have hardly anything else.
-    func totalDiscards(at port: SwitchPort) -> PortFault? {
-        state(of: port)?.faults?.active.first { fault in
-            guard fault.kind == .inputDiscards, !fault.isFading, !memory.accessLists.isFiltering(port) else {
-                return false
-            }
-            return CounterLimits.blackHole.isReached(by: fault.value, of: fault.reference)
-        }
-    }
+    /// The share of discards from which a port discards all, and up to which it may do so while it also counts them.
+    private static let totalShare: Double = 0.9, countedTwiceShare: Double = 0.51
 
-    /// Whether a link discards only the few frames that are flooded to it, and is not used in the other direction.
-    func isStandby(_ port: SwitchPort) -> Bool {
-        guard let discards = totalDiscards(at: port), discards.value < Flood.rateMin else { return false }
-        return switchBeyond(port) != nil && state(of: port)?.counters.outputRate ?? .nan < Inventory.controlRate
+    /// The input discards of a port, if they are all that it receives.
+    func totalDiscards(at port: SwitchPort) -> PortFault? {
+        guard let state = state(of: port), !memory.accessLists.isFiltering(port) else { return nil }
+        guard let fault = state.faults?.active.first(where: { $0.kind == .inputDiscards && !$0.isFading }),
+            CounterLimits.blackHole.isReached(by: fault.value, of: fault.reference)
+        else { return nil }
+        let share: Double = fault.value / fault.reference
+        // A link that really loses half of its packets remains in use.
+        let isCountedTwice: Bool = share <= Self.countedTwiceShare && state.counters.isUnusedForOutput
+        return share >= Self.totalShare || isCountedTwice ? fault : nil
     }
 
     fileprivate func receivesWithoutDiscards(at port: SwitchPort) -> Bool {
         guard let state = state(of: port), state.counters.inputRate >= Inventory.controlRate else { return false }
         let discards: PortFault? = state.faults?.active.first { $0.kind == .inputDiscards && !$0.isFading }
-        return discards.map { $0.value < $0.reference / 2 } ?? true
+        return discards.map { $0.value < $0.reference / 4 } ?? true
     }
 
     /// Whether a failure that is reported by itself explains the discards: the switch has lost the port to which it
@@ -222,4 +221,9 @@ extension FabricReport {
         let neighbors: [Int] = devices.flatMap { survey.links.ends(of: $0) }.compactMap(\.far?.device)
         return ends + Set(neighbors).subtracting(devices).map { survey.inventory.devices[$0].agent }.ordered()
     }
+}
+
+extension PortPoll {
+    /// Whether it sends only control traffic, or far less than it receives.
+    var isUnusedForOutput: Bool { outputRate < max(Impact.forwardingRateMin, inputRate / 10) }
 }

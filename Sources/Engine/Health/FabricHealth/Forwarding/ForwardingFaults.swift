@@ -7,6 +7,7 @@ package struct ForwardingFaults: Sendable {
     package var floods = Floods()
     package var routingLoops = RoutingLoops()
     package var discardingPorts = DiscardingPorts()
+    private var standby = StandbyPorts()
 
     /// Incidents store their subjects, and a large loop has hundreds of ports.
     private static let portsMax: Int = 64
@@ -15,13 +16,15 @@ package struct ForwardingFaults: Sendable {
         [floods.investigation, routingLoops.investigation, discardingPorts.investigation]
     }
 
-    mutating func note(_ devices: [DeviceState], in survey: FabricSurvey, at now: Int64) {
+    mutating func note(_ devices: [DeviceState], in report: FabricReport) {
+        let now: Int64 = report.time
         for index in devices.indices {
-            guard let signs = devices[index].signs, !survey.isServer(devices[index].agent) else { continue }
+            guard let signs = devices[index].signs, !report.survey.isServer(devices[index].agent) else { continue }
             floods.investigation.suspects.note(signs.floods, of: devices[index].agent, at: now)
             routingLoops.investigation.suspects.note(signs.circulation, of: devices[index].agent, at: now)
             discardingPorts.investigation.suspects.note(signs.discards, of: devices[index].agent, at: now)
         }
+        standby.update(in: report, floods: floods.investigation.suspects)
     }
 
     // MARK: Recovery
@@ -132,7 +135,7 @@ package struct ForwardingFaults: Sendable {
             return problem.harmless("it closed a bridging loop")
         }
         if problem.kind == .discards, problem.affectsOutput == false, let ifIndex = problem.location.ifIndex,
-            report.isStandby(SwitchPort(agent, ifIndex))
+            standby.contains(SwitchPort(agent, ifIndex))
         {
             return problem.harmless("it is a standby port")
         }

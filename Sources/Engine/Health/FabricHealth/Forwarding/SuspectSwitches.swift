@@ -57,6 +57,8 @@ struct SuspectSwitches: Sendable {
     /// Whether its signs have risen since a time, and remain.
     func hasRisen(_ agent: IPAddress, since start: Int64) -> Bool { entries[agent]?.risen ?? .min >= start }
 
+    func level(of agent: IPAddress) -> UInt32 { entries[agent]?.level ?? 0 }
+
     func awaitsScan(_ agent: IPAddress) -> Bool { entries[agent].map { $0.scanned < $0.risen } ?? false }
 
     /// nil if no scan is due.

@@ -138,7 +138,7 @@ package struct FabricTracker: Sendable {
             lastListening = report.liveness.newestArrival
         }
         notePorts(of: devices, at: now)
-        changeForwarding { $0.note(devices, in: $1.survey, at: now) }
+        changeForwarding { $0.note(devices, in: $1) }
 
         // The findings are not renewed while the history cannot be read.
         if let observed = report.jobs.observed, abs(now - observed.upperBound) > 90 * second {
