@@ -73,7 +73,7 @@ def what_happened(console, down, silent):
 
 
 def what_caused_the_spike(console, spike):
-    console.open()
+    console.open("index.html?from=-15m")
     # The chart has 15 minutes, and its axis takes the first 5 % of the width.
     console.drag("#chart canvas", 0.58, 0.655)
     console.wait_text("#explanation strong", "rose", spike.host, "5201 iperf")
@@ -131,6 +131,9 @@ def is_it_the_network(console, spike):
         f"path.html?source=host1&destination=10.1.0.0/16&from={spike.begin - 50_000}&to={spike.begin - 20_000}"
     )
     console.wait_text("#forward .good", "No loss or congestion found")
+    equal(
+        "its limits are one line", console.page.value("document.querySelectorAll('#verdict details[open]').length"), 0
+    )
 
 
 def is_this_cable_bad(console, dark, lane):
@@ -165,7 +168,8 @@ def names_and_filters(console, directory):
     check("IPv6 is in lower case", "fd00:" in console.text("#flows") and "FD00" not in console.text("main"))
     check(
         "a phone shows the rates",
-        console.page.value("document.querySelector('#flows td.bar').getBoundingClientRect().right") <= 390,
+        console.page.value("document.querySelector('#flows td.bar:not([data-only])').getBoundingClientRect().right")
+        <= 390,
     )
     console.page.look(1280)
     for text, message in [

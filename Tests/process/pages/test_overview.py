@@ -12,7 +12,7 @@ from weirtest.console import Console
 pytestmark = pytest.mark.timeout(280 + 2 * int(os.environ.get("PAGE_SECONDS", "0")))
 
 PAGES = [f"html/{page}" for page in [
-    "matrix.html", "capacity.html",
+    "matrix.html", "capacity.html", "statement.html?by=tenant&value=web",
     "index.html", "flows.html", "metrics.html", "host.html?address=10.1.1.1", "path.html?source=10.1.1.1&destination=10.1.2.1", "topology.html",
     "agents.html", "switch.html?agent=leaf1", "port.html?agent=10.0.1.1&ifindex=1", "ecmp.html", "drops.html", "settings.html", "incidents.html?changes=true&events=true",
     "routing.html", "protection.html", "health.html", "applications.html", "cluster.html", "audit.html",
@@ -72,6 +72,7 @@ def explore_flows(server, browser, base):
     page = browser.page()
     console = Console(page, base)
     console.open("flows.html")
+    console.click("#show-advanced")
     page.type("[name=keys]", "ipsou")
     console.wait_text("[role=option]", "ipsource", "IPv4 source")
     page.press("ArrowDown", 40)
@@ -100,7 +101,7 @@ def explore_flows(server, browser, base):
     equal("a click on a value filters by it", {row[0].split()[0] for row in console.rows("#flows")}, {source})
     check("in the same time range", console.parameter("to") in query)
     page.value("history.back()")
-    page.wait("the back button widens again", "!document.querySelector('[name=filter]').value.includes('ipsource')")
+    page.wait("the back button widens again", "!document.querySelector('#selections .chip')")
     console.click("#pause", "Go live", leads_to="")
     page.type("[name=filter]", "")
     page.value("document.querySelector('[name=filter]').value = ''; document.getElementById('query').requestSubmit()")
@@ -226,5 +227,5 @@ def look(server, browser):
 
 def test_every_page(browser, directory):
     (directory / "shared").symlink_to(ROOT / "Tests/process/applications/apps/shared")
-    with serving("--demo", "--http-hostname", "127.0.0.1", "--apps-dir", directory) as server:
+    with serving(*FABRIC_DEMO, "--http-hostname", "127.0.0.1", "--apps-dir", directory) as server:
         look(server, browser)

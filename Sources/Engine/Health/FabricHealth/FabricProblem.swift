@@ -31,6 +31,11 @@ package struct FabricProblem: Hashable, Sendable {
         case samplingStopped = "sampling_stopped"
         case samplingMismatch = "sampling_mismatch"
         case counterMismatch = "counter_mismatch"
+        /// The drops of the traffic that a verdict is about.
+        case drops
+
+        /// The kinds that are checked continuously, and can open incidents.
+        package static let monitored: [Kind] = allCases.filter { $0 != .drops }
 
         /// Whether it tends to come and go. The evidence of recovery from the other kinds takes minutes anyway.
         package var mayRecur: Bool {
@@ -126,6 +131,12 @@ package struct FabricProblem: Hashable, Sendable {
     var episode: FaultEpisode?
     package internal(set) var origin: Origin?
     package var job: JobDetails?
+    /// Why its packets were dropped, if the agent reports that.
+    package internal(set) var reason: String?
+    /// The largest flows at its port while it was worst; nil unless they were read.
+    package var flows: [FlowRate]?
+    /// The repeats that it stands for, in order of time; empty if it has occurred once.
+    package internal(set) var occurrences: [FabricProblem] = []
 
     /// What a later `Check` needs to know about its size, and by which a recurrence is compared with it.
     package var magnitude: Double? {
@@ -196,7 +207,7 @@ package struct FabricProblem: Hashable, Sendable {
             "summary": .string(summary), "location": location.json, "peer": peer?.json,
             "link": link.map(JSONValue.string),
             "evidence": .object(evidence.reduce(into: JSONObject()) { $0.set($1.name, .number($1.value)) }),
-            "origin": origin?.json,
+            "harm": harmJSON, "origin": origin?.json,
             "job": job.map { _ in .string(location.node) },
             "suspects": job.map { .array($0.suspects.map(JSONValue.string)) },
             "checked": job?.json,
@@ -215,6 +226,13 @@ enum Subject {
     static func status(_ port: FabricProblem.Location) -> String { text("status", port) }
     static func signal(_ port: FabricProblem.Location) -> String { text("signal", port) }
     static func congestion(_ port: FabricProblem.Location) -> String { text("congestion", port) }
+
+    /// nil unless the subject is an aspect of a port.
+    static func port(_ subject: String) -> SwitchPort? {
+        let words: [String] = subject.split(separator: " ").map(String.init)
+        guard words.count == 3, let agent = IPAddress(words[1]), let ifIndex = UInt32(words[2]) else { return nil }
+        return SwitchPort(agent, ifIndex)
+    }
 
     private static func text(_ aspect: String, _ port: FabricProblem.Location) -> String {
         "\(aspect) \(port.agent?.description ?? port.node) \(port.ifIndex ?? 0)"

@@ -8,7 +8,7 @@ import { count, dateTime, duration } from '../format.js';
 import { isRate } from '../data/flows.js';
 import { bandsWithin, onBands } from '../data/incidents.js';
 import { withAppliedScope } from '../data/scope.js';
-import { range } from '../data/time-range.js';
+import { fittedStart, range } from '../data/time-range.js';
 import { parameter } from '../data/urls.js';
 import { alertURL } from '../data/alert-url.js';
 import { button, element, render } from './elements.js';
@@ -18,7 +18,7 @@ import { PreviousPeriod } from './previous-period.js';
 /** @typedef {import('../data/history.js').Timeline} Timeline */
 /**
  * @typedef {{label: string, kind: string, colour: string, values: import('../data/history.js').Points, isRule?:
- *   boolean}} Series
+ *   boolean, isOmitted?: boolean}} Series
  */
 /** @typedef {import('../data/alert-url.js').Subject} Subject */
 /** @typedef {import('./previous-period.js').Loader} Loader */
@@ -56,12 +56,13 @@ export class RangeChart {
     if (!this.#redraw) onBands(() => this.#redraw?.());
     this.#chart.gap = 3 * step;
     this.#previous.follow({ from, to }, JSON.stringify(subject), loader);
+    const start = from + Math.floor((fittedStart({ from, to, gaps }) - from) / step) * step;
     this.#redraw = () =>
       this.#chart.show({
         times,
-        series: [...series, ...this.#previous.series(times)],
+        series: [...series.filter((one) => !one.isOmitted), ...this.#previous.series(times)],
         gaps,
-        start: from,
+        start,
         end: to,
         events: bandsWithin(from, to),
       });
@@ -73,7 +74,7 @@ export class RangeChart {
       flows && button('What changed?', () => {
         this.#select(range.interval);
         explain(this.#place, flows);
-      }, { class: 'link', title: 'Compare this range with the time before. To explain a spike, drag across it.' }),
+      }, { class: 'link', title: 'Compare this range with the earlier period. To explain a spike, drag across it.' }),
       url && element('a', { href: withAppliedScope(url), 'data-needs': 'write' }, 'Alert on this'),
     );
   }
@@ -82,9 +83,11 @@ export class RangeChart {
 /** What limits the accuracy of a result; empty if nothing does. @param {Timeline} timeline */
 export function caveats(timeline) {
   const { from, to, gaps, oneIn = 1, truncated, lostShare = 0, agentGaps = [], basedOn, resolution = 0 } = timeline;
-  const past = gaps.map((gap) => ({ ...gap, length: Math.min(gap.to, Date.now()) - gap.from })).filter((gap) =>
-    gap.length >= 1_000
-  );
+  const start = fittedStart(timeline);
+  const past = gaps.filter((gap) => gap.to > start).map((gap) => ({
+    ...gap,
+    length: Math.min(gap.to, Date.now()) - gap.from,
+  })).filter((gap) => gap.length >= 1_000);
   /** @param {boolean} isPartial */
   const total = (isPartial) =>
     past.filter((gap) => !gap.reason && gap.missingShards < gap.shards === isPartial).reduce(
@@ -95,6 +98,7 @@ export function caveats(timeline) {
   const unread = gaps.find((gap) => gap.reason);
   const stopped = [...new Set(agentGaps.map((gap) => gap.agent))];
   return [
+    start > from && `Recorded since ${dateTime(start)}.`,
     missing > 0 &&
     (missing >= to - from
       ? 'Nothing was recorded in this range.'
