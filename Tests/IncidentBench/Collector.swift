@@ -20,8 +20,9 @@ protocol CollectorScenario {
     var jobInterval: Double { get }
     /// nil if links must be discovered.
     var topology: String? { get }
-    /// Whether there is a history, and a monitor of GPU jobs.
     var hasHistory: Bool { get }
+    /// Whether the history is read for GPU jobs. Otherwise it is read for the reasons of drops.
+    var hasGPUJobs: Bool { get }
     var isPFCReversed: Bool { get }
     /// Whether the destination also subscribes to two counter thresholds.
     var hasThresholds: Bool { get }

@@ -67,13 +67,13 @@ final class Coordinator: @unchecked Sendable {
             logger: logger)
         queries.history.outages = { [weak alerts] in alerts?.outages ?? [] }
         self.monitor = monitor
-        if collector.scenario.hasHistory {
+        if collector.scenario.hasGPUJobs {
             let hosts = HostMonitor(queries: queries, fabric: monitor, workloads: CurrentWorkloads())
             gpuJobs = GPUJobMonitor(queries: queries, fabric: monitor, directory: hosts, workloads: CurrentWorkloads())
         }
         supervisor = Supervisor(clock: clock, leader: leader, isStepping: isStepped, logger: logger)
-        supervisor?.start(
-            [monitor.job, monitor.trafficJob, gpuJobs?.job, alerts.job].compactMap(\.self))
+        let historyJob = collector.scenario.hasHistory ? gpuJobs?.job ?? monitor.dropReasonsJob : nil
+        supervisor?.start([monitor.job, monitor.trafficJob, historyJob, alerts.job].compactMap(\.self))
     }
 
     /// Runs the jobs that are due.

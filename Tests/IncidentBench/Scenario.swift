@@ -76,7 +76,7 @@ struct Scenario: CollectorScenario {
     /// How often Weir's jobs get the CPU while nothing new happens.
     var jobInterval: Double { seed % 10 == 0 ? 1 : fabric.switches.contains { $0.pollingInterval < 10 } ? 4 : 6 }
     var topology: String? { fabric.isTopologyConfigured ? fabric.topology : nil }
-    let hasHistory = false, isPFCReversed = false, hasThresholds = true
+    let hasHistory = false, hasGPUJobs = false, isPFCReversed = false, hasThresholds = true
 
     private var random: SeededGenerator
     private var usedCables: Set<Int> = []

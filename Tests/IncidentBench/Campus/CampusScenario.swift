@@ -12,7 +12,7 @@ struct CampusScenario: CollectorScenario, CustomStringConvertible {
     let loss: Double
     private(set) var seconds = 0
     let collectorEvents: [CollectorEvent] = [], receiverEvents: [ReceiverEvent] = []
-    let jobInterval = 2.0, hasHistory = true, isPFCReversed = false
+    let jobInterval = 2.0, hasHistory = true, hasGPUJobs = false, isPFCReversed = false
     /// The bench's threshold for broadcasts would page for each loop and storm.
     let hasThresholds = false
 
@@ -54,7 +54,7 @@ struct CampusScenario: CollectorScenario, CustomStringConvertible {
     private mutating func plant(_ kind: CampusEvent.Kind, _ random: inout SeededGenerator) {
         let interval = configuration.pollingIntervalSeconds
         let start = 4 * interval + random.count(60...80)
-        let duration = pageSeconds + random.count(40...80)
+        let duration = pageSeconds + random.count(20...40)
         let schedule = ":start=\(start):duration=\(duration)"
         // Storm control or a software switch limits most floods.
         let isFlood = kind == .bridgingLoop || kind == .broadcastStorm

@@ -15,7 +15,7 @@ struct GPUScenario: CollectorScenario, CustomStringConvertible {
     let pauseSeconds: Int
     private(set) var seconds = 600
     let receiverEvents: [ReceiverEvent] = []
-    let jobInterval = 1.0, hasHistory = true, hasThresholds = true
+    let jobInterval = 1.0, hasHistory = true, hasGPUJobs = true, hasThresholds = true
     var isPFCReversed: Bool { configuration.reversesPFC }
 
     private var jobs: [String] = [], faults: [String] = []

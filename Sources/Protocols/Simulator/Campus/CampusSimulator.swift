@@ -37,7 +37,7 @@ package struct CampusSimulator: SimulatedNetwork {
     /// The time of forwarding grows with the square of the hosts, because each floods to all.
     private static let leavesAllowed = 2...16, hostsPerLeafAllowed = 2...24
     /// The samples that a switch's processor sends; further ones are counted as dropped.
-    private static let samplesPerSecondMax = 300.0
+    private static let samplesPerSecondMax = 200.0
     private static let tickSeconds = 1 / Double(FabricSimulator.ticksPerSecond)
 
     package let agentKind: AgentKind
