@@ -105,6 +105,15 @@ struct FloodTests {
         try await expectNoPage(conversation(always) + flood(video, 1_000, fault) + [redundant])
     }
 
+    @Test func anMLAGDoesNotPage() async throws {
+        // The host uses port 3 of both a and b, and each switch also gets its frames over the peer link.
+        let ports: [(String, UInt32)] = [("a", 3), ("b", 2), ("b", 3), ("a", 1)]
+        let frames: [Stream] = ports.flatMap {
+            [Stream($0, $1, .flooded, 600, fault, video), Stream($0, $1, .flooded, 30, fault, request(from: 1))]
+        }
+        try await expectNoPage(conversation(always) + frames)
+    }
+
     @Test func aRackThatBootsDoesNotPage() async throws {
         try await expectNoPage(conversation(always) + flood((10..<50).flatMap(request), 1_200, fault))
     }

@@ -12,8 +12,9 @@ package struct DiscardingPorts: Sendable {
         package let start: Int64
         /// The switches at which its traffic would show if it had moved.
         package let nearby: [IPAddress]
-        /// Unit: packets per second.
-        let countedRate: Double?
+        let isKnown: Bool
+        /// The discards of the latest poll, and the start of its interval. Unit: packets per second.
+        let countedRate: Double?, countedSince: Int64?
     }
 
     /// Some sampled traffic in one interval.
@@ -51,7 +52,7 @@ package struct DiscardingPorts: Sendable {
     private static let movedSamplesMin: Int = 3, movedFactor: Double = 3
     /// An older stop is not judged: its hosts may have ended their traffic since it moved.
     private static let comparedWindows: Int64 = 6
-    private static let stopsPerScan: Int = 8, nearbyMax: Int = 64
+    private static let stopsPerScan: Int = 32, nearbyMax: Int = 64
     /// Without any discards for so long, the state of a black hole is unknown.
     private static let lifetime: Int64 = 600 * second
 
@@ -68,13 +69,13 @@ package struct DiscardingPorts: Sendable {
     package func sites(sampled: [FaultSite], _ scan: ForwardingScan, in report: FabricReport) -> [FaultSite] {
         let scanned = Set(scan.agents)
         let known: [FaultSite] = known.keys.filter { scanned.contains($0.port.agent) }
-        // One kind of evidence for each port, so that it has one problem.
-        let (knownPorts, sampledPorts) = (Set(known.filter { $0.vlan == nil }.map(\.port)), Set(sampled.map(\.port)))
+        // One kind of evidence for each port, so that it has one problem. Counters also show a few retries.
+        let knownPorts = Set(known.map(\.port))
         let counted: [SwitchPort] = report.inputDiscards.keys.filter { port in
-            guard scanned.contains(port.agent), report.totalDiscards(at: port) != nil else { return false }
-            return !sampledPorts.contains(port) && !known.contains { $0.port == port }
+            scanned.contains(port.agent) && !knownPorts.contains(port) && report.totalDiscards(at: port) != nil
         }
-        let new: [FaultSite] = sampled.filter { !knownPorts.contains($0.port) } + counted.map { FaultSite($0) }
+        let countedPorts = Set(counted + known.filter { $0.vlan == nil }.map(\.port))
+        let new: [FaultSite] = sampled.filter { !countedPorts.contains($0.port) } + counted.map { FaultSite($0) }
         return Set(known + new.filter { report.switchBeyond($0.port) != nil }).ordered()
     }
 
@@ -98,7 +99,11 @@ package struct DiscardingPorts: Sendable {
                 clear(site, by: scan, in: report)
             } else if known[site] != nil || Self.isNew(site.port, start: start, scan, in: report) {
                 let nearby: [IPAddress] = Array(report.switches(around: site.port).prefix(Self.nearbyMax))
-                stops.append(Stop(site: site, start: start, nearby: nearby, countedRate: counted?.value))
+                let polled: Int64? = site.vlan == nil ? report.state(of: site.port)?.counters.polled : nil
+                stops.append(
+                    Stop(
+                        site: site, start: start, nearby: nearby, isKnown: known[site] != nil,
+                        countedRate: counted?.value, countedSince: polled.map { $0 - polling }))
             }
         }
         let recent: [Stop] = stops.filter { scan.time - $0.start < 2 * scan.window }
@@ -106,7 +111,7 @@ package struct DiscardingPorts: Sendable {
         investigation.end { abs(scan.time - $0.seen) > Self.lifetime }
         judged = judged.filter { abs(scan.time - $1) < Self.lifetime }
         func turn(_ stop: Stop) -> (Int, Int64, FaultSite) {
-            (known[stop.site] == nil ? 0 : 1, judged[stop.site] ?? 0, stop.site)
+            (stop.isKnown ? 1 : 0, judged[stop.site] ?? 0, stop.site)
         }
         // Convergence takes less than a window. The stops that wait for their turn remain under suspicion.
         let due: [Stop] = stops.filter { scan.time - $0.start >= scan.window }.ordered { turn($0) < turn($1) }
@@ -123,9 +128,12 @@ package struct DiscardingPorts: Sendable {
     package static func comparedInterval(of stop: Stop, formerSamplesPerSecond rate: Double, _ scan: ForwardingScan)
         -> Range<Int64>?
     {
-        let start: Int64 = max(stop.start + scan.window / 2, scan.time - comparedWindows * scan.window)
-        let expected: Double = rate * Double(scan.time - start) / Double(second)
-        return expected >= expectedSamplesMin ? start..<scan.time : nil
+        let converged: Int64 = max(stop.start + scan.window / 2, scan.time - comparedWindows * scan.window)
+        var starts: [Int64] = [converged]
+        // Hosts send less and less, so earlier samples would exceed the counters, as if the traffic had moved.
+        if let counted = stop.countedSince { starts = [max(counted, converged)] + (stop.isKnown ? [] : starts) }
+        let start: Int64? = starts.first { rate * Double(scan.time - $0) / Double(second) >= expectedSamplesMin }
+        return start.map { $0..<scan.time }
     }
 
     package mutating func judge(_ stop: Stop, by evidence: Evidence, _ scan: ForwardingScan, in report: FabricReport) {
@@ -135,7 +143,7 @@ package struct DiscardingPorts: Sendable {
         let moved: Int = movedSamples(from: port, arriving: arriving, evidence)
         if moved >= LossLimits.samplesMin { return clear(stop.site, by: scan, in: report) }
         let isConfirmed: Bool = investigation.current.contains { $0.site == stop.site }
-        let samplesMin: Int = known[stop.site] == nil ? Self.discardedSamplesMin : 1
+        let samplesMin: Int = stop.isKnown ? 1 : Self.discardedSamplesMin
         guard stop.countedRate != nil || evidence.discarded.samples >= samplesMin else { return }
         if !isConfirmed {
             guard evidence.followedRate != nil, moved < Self.movedSamplesMin else { return }

@@ -77,6 +77,11 @@ struct Flood {
     /// At the busiest port.
     var rate: Double { rates.values.map(\.mean).max() ?? 0 }
 
+    /// The ports that have it now, in order. The last ones that a loop fills are not among `ports` yet.
+    var busyPorts: [SwitchPort] {
+        rates.filter { $1.latest >= Self.rateMin && $1.samples >= LossLimits.samplesMin / 4 }.keys.ordered()
+    }
+
     /// The ports without a link at which much of it enters the fabric.
     func entries(in report: FabricReport) -> [SwitchPort] {
         let rateMin: Double = rate / 4

@@ -45,7 +45,7 @@ package struct Floods: Sendable {
         var traces: Set<SwitchPort> = []
         var storms: [SwitchPort: [Flood]] = [:]
         for flood in Flood.all(in: frames) {
-            let closing: [SwitchPort] = flood.ports.filter { report.hasComeUp($0, within: Self.closingTime) }
+            let closing: [SwitchPort] = flood.busyPorts.filter { report.hasComeUp($0, within: Self.closingTime) }
             // Only a new cable distinguishes a loop of other frames from redundant multicast.
             guard flood.frames.reachesAllHosts || closing.count >= 2 || isPartOfLoop(flood) else { continue }
             traces.formUnion(flood.rates.filter { $1.peak >= Flood.rateMin && $1.samples > 1 }.keys)
@@ -54,8 +54,7 @@ package struct Floods: Sendable {
                 !scanned.contains($0) && report.liveness.isReporting($0, at: scan.time)
             }
             if flood.ports.isEmpty || !unscanned.isEmpty {
-                let busy = flood.rates.filter { $1.latest >= Flood.rateMin && $1.samples >= LossLimits.samplesMin / 4 }
-                if flood.frames.reachesAllHosts { emerging.formUnion(busy.keys.map(\.agent)) }
+                if flood.frames.reachesAllHosts { emerging.formUnion(flood.busyPorts.map(\.agent)) }
                 investigation.suspects.implicate(upstream, at: scan.time)
             } else if flood.circulates(in: report) {
                 investigation.confirm(loop(of: flood, closedBy: closing, scan, in: report))
@@ -87,7 +86,8 @@ package struct Floods: Sendable {
         let latest: [SwitchPort] = zip(closing, times).filter { $1 >= earliest }.map(\.0)
         let withPeers: [SwitchPort] = Set(latest + latest.compactMap { report.survey.link(at: $0)?.peer }).ordered()
         let entries: [SwitchPort] = flood.entries(in: report)
-        let named: [SwitchPort] = [withPeers, entries].first { !$0.isEmpty } ?? flood.ports
+        let all: [SwitchPort] = Set(flood.ports + flood.busyPorts).ordered()
+        let named: [SwitchPort] = [withPeers, entries].first { !$0.isEmpty } ?? all
         let list: String = named.map { report.location(of: $0).description }.enumeration
         let verb: String = named.count == 1 ? "has" : "have"
         let ports: String = latest.isEmpty ? list : "\(list), which \(verb) just come up"
@@ -95,7 +95,8 @@ package struct Floods: Sendable {
             kind: .bridgingLoop, site: FaultSite(named[0]), peer: named.count == 2 ? named[1] : nil,
             vlan: flood.frames.vlan, start: scan.interval.lowerBound,
             description: "Bridging loop\(flood.vlanPhrase) through \(ports): \(flood.frames.name) circulate",
-            rate: flood.rate, ports: Set(flood.ports + named), agents: Set(flood.ports.map(\.agent)), seen: scan.time)
+            rate: flood.rate, ports: Set(all + named), agents: Set(all.map(\.agent)), seen: scan.time,
+            newPorts: withPeers)
     }
 
     /// - Returns: false while it is undecided.

@@ -171,9 +171,8 @@ extension ForwardingFault {
 
     /// Whether an operator has pulled the cable that closed this loop.
     fileprivate func isEnded(by outage: FabricProblem) -> Bool {
-        let closing: [SwitchPort] = [site.port] + [peer].compactMap(\.self)
-        let isClosing: Bool = closing.contains { $0.agent == outage.location.agent && $0.ifIndex == outage.location.ifIndex }
-        guard kind == .bridgingLoop, peer != nil, isClosing else { return false }
+        guard let agent = outage.location.agent, let ifIndex = outage.location.ifIndex else { return false }
+        guard newPorts.contains(SwitchPort(agent, ifIndex)) else { return false }
         return outage.start >= start && outage.start - seen <= Self.pollingDelayMax
     }
 }

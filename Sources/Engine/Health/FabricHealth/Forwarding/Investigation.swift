@@ -31,6 +31,8 @@ struct ForwardingFault: Sendable {
     var ports: Set<SwitchPort>, agents: Set<IPAddress>
     /// The latest scan that showed it.
     var seen: Int64
+    /// The ports that have closed a loop by coming up.
+    var newPorts: [SwitchPort] = []
     var hasEnded: Bool = false
 
     /// Sampling shows other parts of a loop each time, and a loop may lose one direction, which leaves a storm.
@@ -73,7 +75,7 @@ struct Investigation: Sendable {
         emerging = emerging.filter { abs(now - $1) < report.scanWindow(of: $0) }
         faults.removeAll { $0.hasEnded && abs(now - $0.seen) > LinkProblems.edgeLifetime }
         suspects.implicate(current.flatMap(\.ports).map(\.agent), at: now)
-        return suspects.nextScan(in: report)
+        return suspects.nextScan(in: report, isSettled: emerging.isEmpty && !current.isEmpty)
     }
 
     func isEmerging(at agent: IPAddress) -> Bool { emerging[agent] != nil }

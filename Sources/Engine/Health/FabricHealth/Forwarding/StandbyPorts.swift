@@ -12,17 +12,28 @@ struct StandbyPorts: Sendable {
     private static let lingeringPolls: Int64 = 4
     /// Signs count the floods of at least one poll, or of this time. Unit: seconds.
     private static let signSeconds: Double = 20
+    /// No counter shows unknown unicasts, which are rarely more than this share of a link's speed.
+    private static let floodedLoadMax: Float = 0.05
 
     func contains(_ port: SwitchPort) -> Bool { ports[port] != nil }
 
     mutating func update(in report: FabricReport, floods: SuspectSwitches) {
         for port in report.inputDiscards.keys {
-            guard let discards = report.totalDiscards(at: port), report.switchBeyond(port) != nil else { continue }
-            guard report.state(of: port)?.counters.isUnusedForOutput == true else { continue }
-            let seconds: Double = min(Self.signSeconds, Double(report.liveness.pollingInterval(port.agent)) / 1e9)
-            let isFlooded: Bool = Double(floods.level(of: port.agent)) >= discards.value * seconds / 2
-            if discards.value < Flood.rateMin || isFlooded { ports[port] = report.time }
+            if Self.isOnStandby(port, in: report, floodLevel: floods.level(of: port.agent)) { ports[port] = report.time }
         }
         ports = ports.filter { abs(report.time - $1) <= Self.lingeringPolls * report.liveness.pollingInterval($0.agent) }
+    }
+
+    private static func isOnStandby(_ port: SwitchPort, in report: FabricReport, floodLevel: UInt32) -> Bool {
+        guard let discards = report.totalDiscards(at: port), let poll = report.state(of: port)?.counters else {
+            return false
+        }
+        guard poll.isUnusedForOutput else { return false }
+        let polling: Int64 = report.liveness.pollingInterval(port.agent)
+        // Without a known link no black hole is reported, so the port must never have been seen in use.
+        let wasNeverUsed: Bool = discards.start - poll.statusSince <= lingeringPolls * polling
+        guard report.switchBeyond(port) != nil || wasNeverUsed else { return false }
+        let isFlooded: Bool = Double(floodLevel) >= discards.value * min(signSeconds, Double(polling) / 1e9) / 2
+        return isFlooded || discards.value < Flood.rateMin || poll.inputRate < floodedLoadMax * poll.speed
     }
 }

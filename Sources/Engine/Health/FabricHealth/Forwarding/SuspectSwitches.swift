@@ -36,7 +36,7 @@ struct SuspectSwitches: Sendable {
     private static let turnPeriod: Int64 = 30 * second
     /// Signs from counters pause between polls.
     private static let lifetime: Int64 = 180 * second
-    private static let scansPerWindow: Int64 = 8
+    private static let scansPerWindow: (searching: Int64, settled: Int64) = (8, 3)
 
     mutating func note(_ level: UInt32, of agent: IPAddress, at now: Int64) {
         guard level > 0 else { return }
@@ -62,7 +62,8 @@ struct SuspectSwitches: Sendable {
     func awaitsScan(_ agent: IPAddress) -> Bool { entries[agent].map { $0.scanned < $0.risen } ?? false }
 
     /// nil if no scan is due.
-    mutating func nextScan(in report: FabricReport) -> ForwardingScan? {
+    /// - Parameter isSettled: whether it only has to follow confirmed faults, whose many samples are costly to scan.
+    mutating func nextScan(in report: FabricReport, isSettled: Bool) -> ForwardingScan? {
         let now: Int64 = report.time
         entries = entries.filter { abs(now - max($1.seen, $1.implicated)) < Self.lifetime }
         let isTurnDue: Bool = abs(now - lastTurn) >= Self.turnPeriod
@@ -80,7 +81,8 @@ struct SuspectSwitches: Sendable {
         steady = Array(steady.prefix(Self.countMax.steady))
         let agents: [IPAddress] = implicated.prefix(Self.countMax.implicated) + risen.prefix(Self.countMax.risen) + steady
         guard let window = agents.map(report.scanWindow).max(), now > window else { return nil }
-        guard abs(now - lastScan) >= window / Self.scansPerWindow else { return nil }
+        let scanCount: Int64 = isSettled ? Self.scansPerWindow.settled : Self.scansPerWindow.searching
+        guard abs(now - lastScan) >= window / scanCount else { return nil }
         lastScan = now
         if !steady.isEmpty { lastTurn = now }
         for agent in steady { entries[agent]?.acceptLevel() }
