@@ -6,8 +6,11 @@ import Definitions
 import PacketBuilding
 import Testing
 
-private let always: Range<Int> = 0..<1_000, before: Range<Int> = 0..<30, fault: Range<Int> = 30..<70
-private let later: Range<Int> = 30..<1_000, after: Range<Int> = 70..<1_000
+private let always: Range<Int> = 0..<1_000
+private let before: Range<Int> = 0..<30
+private let fault: Range<Int> = 30..<70
+private let later: Range<Int> = 30..<1_000
+private let after: Range<Int> = 70..<1_000
 /// Long enough for the recovery and its hold.
 private let resolved: Int = 160
 
@@ -129,7 +132,8 @@ struct RoutingLoopTests {
     private func crossing(_ ttls: [Int], _ rate: Double, _ times: Range<Int>) -> [Stream] {
         let frames: (Int) -> [Octets] = { parity in ttls.filter { $0 % 2 == parity }.map { unicast(1, 9, ttl: $0) } }
         return [
-            Stream("b", 2, .forwarded(2), rate, times, frames(1)), Stream("a", 1, .forwarded(1), rate, times, frames(0)),
+            Stream("b", 2, .forwarded(2), rate, times, frames(1)),
+            Stream("a", 1, .forwarded(1), rate, times, frames(0)),
         ]
     }
 
@@ -170,9 +174,11 @@ struct BlackHoleTests {
     }
 
     @Test(arguments: [nil, 55]) func oneVLANOfATrunkIsFound(failover: Int?) async throws {
-        let streams: [Stream] = removedVLAN(.discarded) + [Stream("b", 2, .forwarded(4), 100, always, [unicast(5, 6, vlan: 20)])]
+        let streams: [Stream] =
+            removedVLAN(.discarded) + [Stream("b", 2, .forwarded(4), 100, always, [unicast(5, 6, vlan: 20)])]
         let page = try await onlyPage("black_hole", of: SampledFabric(streams: streams, failover: failover))
-        #expect(page.incident.summary.hasPrefix("Black hole: b swp2 discards all that it receives in VLAN 10 from a swp1"))
+        #expect(
+            page.incident.summary.hasPrefix("Black hole: b swp2 discards all that it receives in VLAN 10 from a swp1"))
     }
 
     @Test(arguments: [Stream.Fate.counted, .countedTwice]) func countersSuffice(fate: Stream.Fate) async throws {

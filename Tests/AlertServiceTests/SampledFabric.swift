@@ -33,7 +33,8 @@ import Wire
 /// Packets that arrive at one port.
 struct Stream {
     enum Fate: Sendable {
-        case forwarded(UInt32), flooded, discarded
+        case forwarded(UInt32)
+        case flooded, discarded
         /// Only the port's counter shows the discards.
         case counted
         /// The packet counter includes them, and their samples name no output.
@@ -46,7 +47,8 @@ struct Stream {
     /// Each sample is one of these.
     let frames: [Octets]
 
-    init(_ device: String, _ input: UInt32, _ fate: Fate, _ perSecond: Double, _ times: Range<Int>, _ frames: [Octets]) {
+    init(_ device: String, _ input: UInt32, _ fate: Fate, _ perSecond: Double, _ times: Range<Int>, _ frames: [Octets])
+    {
         (self.device, self.input, self.fate) = (device, input, fate)
         (self.perSecond, self.times, self.frames) = (perSecond, times, frames)
     }
@@ -86,7 +88,8 @@ struct SampledFabric {
         var warnings: [DefinitionWarning] = []
         let topology = try Topology(json: json, &warnings)
         let workers: [RecordingWorker] = (0..<2).map { RecordingWorker($0, topology) }
-        let definitions = try DefinitionSet.empty.applying(.put(name: "", Definition(.topology, json: json)), reservedMetricNames: [])
+        let definitions = try DefinitionSet.empty.applying(
+            .put(name: "", Definition(.topology, json: json)), reservedMetricNames: [])
         var leader = Leader(environment, workers, definitions)
         var agents: [Agent] = Self.devices.enumerated().map { Agent(name: $1, number: $0) }
         var pages: [Page] = []
@@ -205,7 +208,9 @@ private struct Agent {
         let (sequence, rate) = (sequences[Int(stream.input)], SampledFabric.samplingRate)
         return [
             Framed(1) { sample in
-                for word in [sequence, stream.input, rate, sequence * rate, 0, stream.input, output, 1] { sample.u32(word) }
+                for word in [sequence, stream.input, rate, sequence * rate, 0, stream.input, output, 1] {
+                    sample.u32(word)
+                }
                 sample.framed(header.tag, header.body)
             }
         ]
@@ -231,11 +236,14 @@ private struct Leader {
             queries: queries, records: environment.records, leader: leader, collector: { CollectorStatus() },
             logger: logger)
         let thresholds = FabricThresholds(traffic: TrafficService(queries), events: events, leader: leader) { _ in }
-        let sources = AlertSources(queries: queries, events: events, fabricThresholds: thresholds, fabricMonitor: monitor) {
+        let sources = AlertSources(
+            queries: queries, events: events, fabricThresholds: thresholds, fabricMonitor: monitor
+        ) {
             ([], true)
         }
         alerts = AlertService(
-            sources, records: environment.records, notifier: Notifier(environment.receive, clock: clock, logger: logger),
+            sources, records: environment.records,
+            notifier: Notifier(environment.receive, clock: clock, logger: logger),
             leader: leader, clock: clock, logger: logger)
         supervisor = Supervisor(clock: clock, leader: leader, isStepping: true, logger: logger)
         supervisor.start([monitor.job, monitor.trafficJob, alerts.job])
@@ -285,7 +293,8 @@ private final class RecordingWorker: ShardHost, HistoryHost, @unchecked Sendable
 
     func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
         guard isResponding else { throw Self.unavailable }
-        let context = ScanContext(store: store, environment: FlowEnvironment(seed: 1), topology: topology, routes: nil) {
+        let context = ScanContext(store: store, environment: FlowEnvironment(seed: 1), topology: topology, routes: nil)
+        {
             false
         }
         return try Request.Response(wireBytes: request.respond(context).encoded(.tagged), .tagged)

@@ -96,7 +96,8 @@ struct ForwardingSamples {
     func evidence(of stop: DiscardingPorts.Stop) async throws -> DiscardingPorts.Evidence {
         let port: SwitchPort = stop.site.port
         let vlan: String = stop.site.vlan.map { "&\(Self.tag)=\($0)" } ?? ""
-        func rows(by keys: [String] = [], where filter: String, in interval: Range<Int64>) async throws -> [HistoryFlow] {
+        func rows(by keys: [String] = [], where filter: String, in interval: Range<Int64>) async throws -> [HistoryFlow]
+        {
             let query = query(by: keys, where: "\(filter)&inputifindex=\(port.ifIndex)\(vlan)", in: interval)
             return try await history.allFlows(query, at: [port.agent])
         }
@@ -113,9 +114,12 @@ struct ForwardingSamples {
         guard let compared = DiscardingPorts.comparedInterval(of: stop, formerSamplesPerSecond: samplesPerSecond, scan)
         else { return evidence }
         evidence.discardedUnicasts = .init(try await rows(where: "\(Self.discarded)&isunicast=true", in: compared))
-        func addresses(_ field: Int) -> String { Set(followed.map { $0.keyFields[field] }).ordered().joined(separator: ",") }
+        func addresses(_ field: Int) -> String {
+            Set(followed.map { $0.keyFields[field] }).ordered().joined(separator: ",")
+        }
         let filter: String = "\(unicasts)&macsource=\(addresses(1))&macdestination=\(addresses(2))"
-        let elsewhere = try await history.allFlows(query(by: ["inputifindex"], where: filter, in: compared), at: stop.nearby)
+        let elsewhere = try await history.allFlows(
+            query(by: ["inputifindex"], where: filter, in: compared), at: stop.nearby)
         evidence.elsewhere = elsewhere.byPort.mapValues(DiscardingPorts.Amount.init)
         evidence.followedRate = DiscardingPorts.Amount(followed).rate
         return evidence
@@ -135,7 +139,8 @@ struct ForwardingSamples {
         return query
     }
 
-    private func series(by keys: [String], where filter: String) async throws -> [(fields: [String], rate: SampledRate)] {
+    private func series(by keys: [String], where filter: String) async throws -> [(fields: [String], rate: SampledRate)]
+    {
         var query: HistoryFlowsQuery = query(by: keys, where: filter, in: scan.interval)
         query.step = scan.step
         let seconds: Double = Double(scan.step) / 1e9

@@ -21,7 +21,8 @@ extension Shard {
                     ofFlowSampleAt: offset, isExpanded: isExpanded)
                 if outputFormat != 0 {
                     agent.fabric.signs.note(
-                        outputFormat: outputFormat, value: output & 0x3FFF_FFFF, samplingRate: samplingRate, at: arrival)
+                        outputFormat: outputFormat, value: output & 0x3FFF_FFFF, samplingRate: samplingRate, at: arrival
+                    )
                 }
                 isSelected = agent.inspectionSchedule.selects(source: source, input: input, output: output)
                 if !isSelected, agent.inspectionSchedule.prefers(source: source, input: input) {

@@ -120,7 +120,8 @@ package struct DiscardingPorts: Sendable {
         return Array(due.prefix(Self.stopsPerScan))
     }
 
-    private static func isNew(_ port: SwitchPort, start: Int64, _ scan: ForwardingScan, in report: FabricReport) -> Bool {
+    private static func isNew(_ port: SwitchPort, start: Int64, _ scan: ForwardingScan, in report: FabricReport) -> Bool
+    {
         (scan.step...comparedWindows * scan.window).contains(scan.time - start) && !report.hasLostPath(port, at: start)
     }
 

@@ -62,13 +62,17 @@ struct Flood {
         let groups = Dictionary(grouping: frames.filter { !$0.isReserved }) {
             Key(source: $0.source, destination: $0.reachesAllHosts ? nil : $0.destination)
         }
-        return groups.values.compactMap(Flood.init).ordered { ($1.rate, $0.frames.source) < ($0.rate, $1.frames.source) }
+        return groups.values.compactMap(Flood.init).ordered {
+            ($1.rate, $0.frames.source) < ($0.rate, $1.frames.source)
+        }
     }
 
     private init?(_ parts: [FloodedFrames]) {
         // An access port may not report the VLAN that a trunk shows.
         let tagged: [FloodedFrames] = parts.filter { $0.vlan != 0 }
-        guard let largest = (tagged.isEmpty ? parts : tagged).max(by: { $0.rate.mean < $1.rate.mean }) else { return nil }
+        guard let largest = (tagged.isEmpty ? parts : tagged).max(by: { $0.rate.mean < $1.rate.mean }) else {
+            return nil
+        }
         frames = largest
         rates = parts.reduce(into: [:]) { $0[$1.port, default: SampledRate()].add($1.rate) }
         ports = rates.filter { $1.isSustained(atLeast: Self.rateMin) }.keys.ordered()

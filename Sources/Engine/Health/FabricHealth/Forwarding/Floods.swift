@@ -58,12 +58,14 @@ package struct Floods: Sendable {
                 investigation.suspects.implicate(upstream, at: scan.time)
             } else if flood.circulates(in: report) {
                 investigation.confirm(loop(of: flood, closedBy: closing, scan, in: report))
-            } else if flood.frames.reachesAllHosts, flood.rate >= Self.stormRateMin, let port = flood.origin(in: report) {
+            } else if flood.frames.reachesAllHosts, flood.rate >= Self.stormRateMin, let port = flood.origin(in: report)
+            {
                 storms[port, default: []].append(flood)
             }
         }
         senders = senders.filter { port, _ in
-            storms[port] != nil || !scanned.contains(port.agent) && report.liveness.isReporting(port.agent, at: scan.time)
+            storms[port] != nil
+                || !scanned.contains(port.agent) && report.liveness.isReporting(port.agent, at: scan.time)
         }
         for (port, floods) in storms.ordered(by: { $0.key < $1.key }) {
             if !judge(floods, at: port, scan, in: report) { emerging.formUnion(floods.flatMap(\.ports).map(\.agent)) }
@@ -107,7 +109,8 @@ package struct Floods: Sendable {
         let sender: Sender = senders[port] ?? Sender(port: port, source: largest.frames.source, interval: scan.interval)
         senders[port] = sender
         let isKnown: Bool =
-            investigation.undecided[FaultSite(port)] != nil || investigation.current.contains { $0.ports.contains(port) }
+            investigation.undecided[FaultSite(port)] != nil
+            || investigation.current.contains { $0.ports.contains(port) }
         if !isKnown {
             guard let usual = sender.usualRate else { return false }
             guard largest.rate >= Self.stormFactor * usual else { return true }

@@ -77,17 +77,21 @@ package struct ForwardingFaults: Sendable {
     private static func problem(of fault: ForwardingFault, in report: FabricReport) -> FabricProblem {
         let rate: String = "\(fault.rate.brief) packets per second"
         let summary: String =
-            fault.kind == .blackHole ? "\(fault.description); the link carried \(rate)" : "\(fault.description) at \(rate)"
+            fault.kind == .blackHole
+            ? "\(fault.description); the link carried \(rate)" : "\(fault.description) at \(rate)"
         var problem = FabricProblem(
             fault.kind, .critical, at: report.location(of: fault.site.port), variant: fault.site.vlan.map(String.init),
             start: fault.start, summary,
-            evidence: ["packetsPerSecond": fault.rate, "vlan": (fault.vlan ?? fault.site.vlan).map(Double.init) ?? .nan])
+            evidence: [
+                "packetsPerSecond": fault.rate, "vlan": (fault.vlan ?? fault.site.vlan).map(Double.init) ?? .nan,
+            ])
         problem.peer = fault.peer.map(report.location(of:))
         if let link = report.survey.link(at: fault.site.port), link.peer == fault.peer { problem.link = link.name }
         problem.subjects = subjects(of: fault, in: report)
         problem.vlan = fault.vlan
         problem.harm = fault.isFlood ? Harm(endangeredPerSecond: fault.rate) : Harm(lostPerSecond: fault.rate)
-        problem.involved = fault.ports.subtracting([fault.site.port]).ordered().prefix(portsMax).map(report.location(of:))
+        problem.involved = fault.ports.subtracting([fault.site.port]).ordered().prefix(portsMax).map(
+            report.location(of:))
         if fault.isFlood {
             problem.involved += fault.agents.ordered().prefix(portsMax).map { report.location(agent: $0, ifIndex: nil) }
         }
@@ -117,7 +121,8 @@ package struct ForwardingFaults: Sendable {
             return false
         }
         if fault.isFlood {
-            return fault.agents.contains(agent) || floods.investigation.suspects.hasRisen(agent, since: onset.lowerBound)
+            return fault.agents.contains(agent)
+                || floods.investigation.suspects.hasRisen(agent, since: onset.lowerBound)
         }
         if [.ecmpImbalance, .lagImbalance].contains(problem.kind) { return fault.agents.contains(agent) }
         let ends: [SwitchPort] = [problem.location, problem.peer].compactMap { end in
@@ -127,7 +132,9 @@ package struct ForwardingFaults: Sendable {
     }
 
     /// For a problem that no fault explains.
-    private func weighed(_ problem: FabricProblem, at agent: IPAddress, near faults: [ForwardingFault], in report: FabricReport)
+    private func weighed(
+        _ problem: FabricProblem, at agent: IPAddress, near faults: [ForwardingFault], in report: FabricReport
+    )
         -> FabricProblem
     {
         guard problem.severity > .info, !problem.isSymptom else { return problem }
@@ -139,7 +146,8 @@ package struct ForwardingFaults: Sendable {
         {
             return problem.harmless("it is a standby port")
         }
-        return mayBeExplained(problem, at: agent, in: report) ? problem.postponed("its cause is not known yet") : problem
+        return mayBeExplained(problem, at: agent, in: report)
+            ? problem.postponed("its cause is not known yet") : problem
     }
 
     /// Whether the page for some congestion waits for a fault that is about to be confirmed.
@@ -160,7 +168,9 @@ package struct ForwardingFaults: Sendable {
 
 extension FaultSite {
     /// - Parameter magnitude: that of a problem at the port.
-    package init(_ port: SwitchPort, magnitude: Double?) { self.init(port, vlan: magnitude.flatMap { Int(exactly: $0) }) }
+    package init(_ port: SwitchPort, magnitude: Double?) {
+        self.init(port, vlan: magnitude.flatMap { Int(exactly: $0) })
+    }
 }
 
 extension ForwardingFault {

@@ -37,7 +37,9 @@ package struct RoutingLoops: Sendable {
 
         var rate: SampledRate { rates.values.max { $0.mean < $1.mean } ?? SampledRate() }
         /// In a loop, about a third have the higher TTLs.
-        var hasAllTTLs: Bool { 8 * highSamples >= lowSamples && lowSamples >= highSamples / 2 && ttls.count >= RoutingLoops.ttlsMin }
+        var hasAllTTLs: Bool {
+            8 * highSamples >= lowSamples && lowSamples >= highSamples / 2 && ttls.count >= RoutingLoops.ttlsMin
+        }
 
         /// The rate at which packets enter the loop. Each passes once per round.
         var lostRate: Double {

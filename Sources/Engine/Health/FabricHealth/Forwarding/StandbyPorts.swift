@@ -19,9 +19,13 @@ struct StandbyPorts: Sendable {
 
     mutating func update(in report: FabricReport, floods: SuspectSwitches) {
         for port in report.inputDiscards.keys {
-            if Self.isOnStandby(port, in: report, floodLevel: floods.level(of: port.agent)) { ports[port] = report.time }
+            if Self.isOnStandby(port, in: report, floodLevel: floods.level(of: port.agent)) {
+                ports[port] = report.time
+            }
         }
-        ports = ports.filter { abs(report.time - $1) <= Self.lingeringPolls * report.liveness.pollingInterval($0.agent) }
+        ports = ports.filter {
+            abs(report.time - $1) <= Self.lingeringPolls * report.liveness.pollingInterval($0.agent)
+        }
     }
 
     private static func isOnStandby(_ port: SwitchPort, in report: FabricReport, floodLevel: UInt32) -> Bool {

@@ -79,7 +79,8 @@ struct SuspectSwitches: Sendable {
             }
         }
         steady = Array(steady.prefix(Self.countMax.steady))
-        let agents: [IPAddress] = implicated.prefix(Self.countMax.implicated) + risen.prefix(Self.countMax.risen) + steady
+        let agents: [IPAddress] =
+            implicated.prefix(Self.countMax.implicated) + risen.prefix(Self.countMax.risen) + steady
         guard let window = agents.map(report.scanWindow).max(), now > window else { return nil }
         let scanCount: Int64 = isSettled ? Self.scansPerWindow.settled : Self.scansPerWindow.searching
         guard abs(now - lastScan) >= window / scanCount else { return nil }

@@ -194,7 +194,8 @@ package struct FabricTracker: Sendable {
     }
 
     /// Its problems change with the next `update`.
-    package mutating func changeForwarding<Result>(_ change: (inout ForwardingFaults, FabricReport) -> Result) -> Result {
+    package mutating func changeForwarding<Result>(_ change: (inout ForwardingFaults, FabricReport) -> Result) -> Result
+    {
         var faults: ForwardingFaults = report.forwarding
         report.forwarding = ForwardingFaults()
         let result: Result = change(&faults, report)
