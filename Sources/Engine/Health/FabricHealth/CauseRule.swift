@@ -81,10 +81,10 @@ extension CauseRule {
     static let backpressure: CauseRule = CauseRule(causes: [.pfcPause], effects: [.pfcPause], wait: Span(periods: 1.5))
 
     /// A loop or a storm explains congestion at every switch that it floods. Samples show it later than it began, and
-    /// counters show its effects for some polls after its end.
+    /// counters show its effects for some polls after its end. Its many samples can delay their own scan.
     static let storm: CauseRule = CauseRule(
         causes: [.bridgingLoop, .broadcastStorm], effects: congestion.union([.blackHole]),
-        lead: Span(periods: 2, seconds: 10), lag: Span(periods: 2), aftermath: Span(periods: 6), wait: Span(seconds: 6))
+        lead: Span(periods: 2, seconds: 10), lag: Span(periods: 2), aftermath: Span(periods: 6), wait: Span(seconds: 60))
 
     /// A routing loop explains congestion on its links.
     static let routingLoop: CauseRule = CauseRule(

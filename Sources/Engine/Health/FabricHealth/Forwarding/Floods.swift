@@ -58,7 +58,7 @@ package struct Floods: Sendable {
                 investigation.suspects.implicate(upstream, at: scan.time)
             } else if flood.circulates(in: report) {
                 investigation.confirm(loop(of: flood, closedBy: closing, scan, in: report))
-            } else if flood.frames.reachesAllHosts, flood.rate >= Self.stormRateMin, let port = flood.origin(in: report)
+            } else if flood.frames.reachesAllHosts, flood.rate >= Self.stormRateMin, let port = knownOrigin(of: flood) ?? flood.origin(in: report)
             {
                 storms[port, default: []].append(flood)
             }
@@ -72,6 +72,12 @@ package struct Floods: Sendable {
         }
         investigation.note(scan, emergingAt: emerging)
         investigation.conclude(scan, traces: traces, in: report)
+    }
+
+    /// A scan may lack the samples of a storm's own switch, and the next switch then looks like its origin.
+    private func knownOrigin(of flood: Flood) -> SwitchPort? {
+        let origins: [SwitchPort] = investigation.current.filter { $0.kind == .broadcastStorm }.map(\.site.port)
+        return origins.first { senders[$0]?.source == flood.frames.source }
     }
 
     private func isPartOfLoop(_ flood: Flood) -> Bool {

@@ -154,9 +154,10 @@ package struct ForwardingFaults: Sendable {
     private func mayBeExplained(_ problem: FabricProblem, at agent: IPAddress, in report: FabricReport) -> Bool {
         guard problem.kind.isCongestion else { return false }
         let age: Int64 = report.time - problem.start
+        let mayBeFlooded: Bool =
+            floods.investigation.suspects.awaitsScan(agent) || floods.investigation.isEmerging(at: agent)
+        if mayBeFlooded, age < CauseRule.storm.wait.length() { return true }
         guard age < 2 * report.scanWindow(of: agent) else { return false }
-        let isUnscanned: Bool = floods.investigation.suspects.awaitsScan(agent) && age < CauseRule.storm.wait.length()
-        if isUnscanned || floods.investigation.isEmerging(at: agent) { return true }
         if routingLoops.investigation.isEmerging(at: agent) { return true }
         guard problem.kind == .discards, let ifIndex = problem.location.ifIndex else { return false }
         let port = SwitchPort(agent, ifIndex)
