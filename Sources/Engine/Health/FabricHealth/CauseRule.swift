@@ -84,7 +84,8 @@ extension CauseRule {
     /// counters show its effects for some polls after its end. Its many samples can delay their own scan.
     static let storm: CauseRule = CauseRule(
         causes: [.bridgingLoop, .broadcastStorm], effects: congestion.union([.blackHole]),
-        lead: Span(periods: 2, seconds: 10), lag: Span(periods: 2), aftermath: Span(periods: 6), wait: Span(seconds: 60))
+        lead: Span(periods: 2, seconds: 10), lag: Span(periods: 2), aftermath: Span(periods: 6), wait: Span(seconds: 60)
+    )
 
     /// A routing loop explains congestion on its links.
     static let routingLoop: CauseRule = CauseRule(
