@@ -87,6 +87,14 @@ struct FloodTests {
         #expect(page.incident.summary.contains("a swp2, b swp2 and c swp2"), "\(page.incident.summary)")
     }
 
+    @Test func aLoopWithOneDirectionDoesNotBlameTheSource() async throws {
+        let ports: [(String, UInt32)] = [("a", 4), ("b", 2)]
+        var fabric: SampledFabric = loop
+        fabric.streams = conversation(always) + ports.map { Stream($0, $1, .flooded, 800, fault, request(from: 1)) }
+        let page = try await onlyPage("bridging_loop", of: fabric)
+        #expect(page.incident.summary.contains("a swp4 and b swp4"), "\(page.incident.summary)")
+    }
+
     @Test(arguments: [nil, 55]) func aStormNamesItsHost(failover: Int?) async throws {
         // The blocked port of the triangle also gets the frames, and its samples do not show their discard.
         let blocked = Stream("c", 2, .forwarded(0), 800, fault, request(from: 1))

@@ -108,6 +108,29 @@ struct Flood {
         }
     }
 
+    /// The ends of a cable that has closed a loop in which one direction prevails. The frames then seem to enter at one
+    /// of them, but their source is attached elsewhere.
+    /// - Parameter newPorts: those of its ports that have just come up.
+    func newCable(among newPorts: [SwitchPort], within window: Int64, in report: FabricReport) -> [SwitchPort]? {
+        guard let entry = entries(in: report).first(where: newPorts.contains) else { return nil }
+        guard let since = report.state(of: entry)?.counters.statusSince else { return nil }
+        let inventory: Inventory = report.survey.inventory
+        var cable: [SwitchPort] = []
+        var isAttachedElsewhere: Bool = false
+        for agent in Set(rates.keys.map(\.agent)) {
+            guard let device = inventory.indexOfAgent[agent] else { continue }
+            for state in inventory.devices[device].ports where state.counters.status == .up {
+                let port = SwitchPort(agent, state.ifIndex)
+                if state.counters.hasChanged, abs(state.counters.statusSince - since) <= window {
+                    cable.append(port)
+                } else if state.frames.comeFromOneHost, state.frames.pair.remote == frames.source {
+                    isAttachedElsewhere = true
+                }
+            }
+        }
+        return isAttachedElsewhere && cable.count == 2 ? cable.ordered() : nil
+    }
+
     /// The port of its host, or else the first port that samples it. nil while the switch before that may show more.
     func origin(in report: FabricReport) -> SwitchPort? {
         let receivers = Set(rates.keys.map(\.agent))

@@ -58,6 +58,8 @@ package struct Floods: Sendable {
                 investigation.suspects.implicate(upstream, at: scan.time)
             } else if flood.circulates(in: report) {
                 investigation.confirm(loop(of: flood, closedBy: closing, scan, in: report))
+            } else if let cable = flood.newCable(among: closing, within: scan.window, in: report) {
+                investigation.confirm(loop(of: flood, closedBy: cable, scan, in: report))
             } else if flood.frames.reachesAllHosts, flood.rate >= Self.stormRateMin,
                 let port = knownOrigin(of: flood) ?? flood.origin(in: report)
             {
