@@ -109,8 +109,8 @@ struct Investigation: Sendable {
     mutating func conclude(_ scan: ForwardingScan, traces: Set<SwitchPort>, in report: FabricReport) {
         let scanned = Set(scan.agents)
         end { scan.isComplete && scanned.contains($0.site.port.agent) && abs(scan.time - $0.seen) > scan.window / 2 }
-        for site in awaited.keys where scanned.contains(site.port.agent) && !traces.contains(site.port) {
-            clear(site, by: scan, in: report)
+        for site in awaited.keys where scanned.contains(site.port.agent) {
+            if traces.contains(site.port) { cleared[site] = nil } else { clear(site, by: scan, in: report) }
         }
     }
 
