@@ -6,8 +6,11 @@ import Definitions
 import PacketBuilding
 import Testing
 
-private let always: Range<Int> = 0..<1_000, before: Range<Int> = 0..<30, fault: Range<Int> = 30..<70
-private let later: Range<Int> = 30..<1_000, after: Range<Int> = 70..<1_000
+private let always: Range<Int> = 0..<1_000
+private let before: Range<Int> = 0..<30
+private let fault: Range<Int> = 30..<70
+private let later: Range<Int> = 30..<1_000
+private let after: Range<Int> = 70..<1_000
 /// Long enough for the recovery and its hold.
 private let resolved: Int = 160
 
@@ -84,6 +87,14 @@ struct FloodTests {
         #expect(page.incident.summary.contains("a swp2, b swp2 and c swp2"), "\(page.incident.summary)")
     }
 
+    @Test func aLoopWithOneDirectionDoesNotBlameTheSource() async throws {
+        let ports: [(String, UInt32)] = [("a", 4), ("b", 2)]
+        var fabric: SampledFabric = loop
+        fabric.streams = conversation(always) + ports.map { Stream($0, $1, .flooded, 800, fault, request(from: 1)) }
+        let page = try await onlyPage("bridging_loop", of: fabric)
+        #expect(page.incident.summary.contains("a swp4 and b swp4"), "\(page.incident.summary)")
+    }
+
     @Test(arguments: [nil, 55]) func aStormNamesItsHost(failover: Int?) async throws {
         // The blocked port of the triangle also gets the frames, and its samples do not show their discard.
         let blocked = Stream("c", 2, .forwarded(0), 800, fault, request(from: 1))
@@ -105,6 +116,15 @@ struct FloodTests {
         try await expectNoPage(conversation(always) + flood(video, 1_000, fault) + [redundant])
     }
 
+    @Test func anMLAGDoesNotPage() async throws {
+        // The host uses port 3 of both a and b, and each switch also gets its frames over the peer link.
+        let ports: [(String, UInt32)] = [("a", 3), ("b", 2), ("b", 3), ("a", 1)]
+        let frames: [Stream] = ports.flatMap {
+            [Stream($0, $1, .flooded, 600, fault, video), Stream($0, $1, .flooded, 30, fault, request(from: 1))]
+        }
+        try await expectNoPage(conversation(always) + frames)
+    }
+
     @Test func aRackThatBootsDoesNotPage() async throws {
         try await expectNoPage(conversation(always) + flood((10..<50).flatMap(request), 1_200, fault))
     }
@@ -120,7 +140,8 @@ struct RoutingLoopTests {
     private func crossing(_ ttls: [Int], _ rate: Double, _ times: Range<Int>) -> [Stream] {
         let frames: (Int) -> [Octets] = { parity in ttls.filter { $0 % 2 == parity }.map { unicast(1, 9, ttl: $0) } }
         return [
-            Stream("b", 2, .forwarded(2), rate, times, frames(1)), Stream("a", 1, .forwarded(1), rate, times, frames(0)),
+            Stream("b", 2, .forwarded(2), rate, times, frames(1)),
+            Stream("a", 1, .forwarded(1), rate, times, frames(0)),
         ]
     }
 
@@ -161,23 +182,27 @@ struct BlackHoleTests {
     }
 
     @Test(arguments: [nil, 55]) func oneVLANOfATrunkIsFound(failover: Int?) async throws {
-        let streams: [Stream] = removedVLAN(.discarded) + [Stream("b", 2, .forwarded(4), 100, always, [unicast(5, 6, vlan: 20)])]
+        let streams: [Stream] =
+            removedVLAN(.discarded) + [Stream("b", 2, .forwarded(4), 100, always, [unicast(5, 6, vlan: 20)])]
         let page = try await onlyPage("black_hole", of: SampledFabric(streams: streams, failover: failover))
-        #expect(page.incident.summary.hasPrefix("Black hole: b swp2 discards all that it receives in VLAN 10 from a swp1"))
+        #expect(
+            page.incident.summary.hasPrefix("Black hole: b swp2 discards all that it receives in VLAN 10 from a swp1"))
     }
 
-    @Test func countersSuffice() async throws {
-        let page = try await onlyPage("black_hole", of: SampledFabric(streams: removedVLAN(.counted)))
+    @Test(arguments: [Stream.Fate.counted, .countedTwice]) func countersSuffice(fate: Stream.Fate) async throws {
+        let page = try await onlyPage("black_hole", of: SampledFabric(streams: removedVLAN(fate)))
         #expect(page.symptomKinds.contains("discards"))
     }
 
-    @Test(arguments: [true, false]) func aStandbyPortDoesNotPage(isCounted: Bool) async throws {
-        let floods = Stream("c", 2, isCounted ? .counted : .discarded, 40, always, request(from: 2))
+    @Test(arguments: [Stream.Fate.discarded, .counted, .countedTwice])
+    func aStandbyPortDoesNotPage(fate: Stream.Fate) async throws {
+        let floods = Stream("c", 2, fate, 40, 0..<60, request(from: 2))
         try await expectNoPage(conversation(always) + [floods])
     }
 
-    @Test(arguments: [true, false]) func aChangeOfTheSpanningTreeDoesNotPage(isCounted: Bool) async throws {
-        try await expectNoPage(blocked(isCounted ? .counted : .discarded))
+    @Test(arguments: [Stream.Fate.discarded, .counted, .countedTwice])
+    func aChangeOfTheSpanningTreeDoesNotPage(fate: Stream.Fate) async throws {
+        try await expectNoPage(blocked(fate))
     }
 
     @Test func anAccessListDoesNotPage() async throws {

@@ -62,13 +62,17 @@ struct Flood {
         let groups = Dictionary(grouping: frames.filter { !$0.isReserved }) {
             Key(source: $0.source, destination: $0.reachesAllHosts ? nil : $0.destination)
         }
-        return groups.values.compactMap(Flood.init).ordered { ($1.rate, $0.frames.source) < ($0.rate, $1.frames.source) }
+        return groups.values.compactMap(Flood.init).ordered {
+            ($1.rate, $0.frames.source) < ($0.rate, $1.frames.source)
+        }
     }
 
     private init?(_ parts: [FloodedFrames]) {
         // An access port may not report the VLAN that a trunk shows.
         let tagged: [FloodedFrames] = parts.filter { $0.vlan != 0 }
-        guard let largest = (tagged.isEmpty ? parts : tagged).max(by: { $0.rate.mean < $1.rate.mean }) else { return nil }
+        guard let largest = (tagged.isEmpty ? parts : tagged).max(by: { $0.rate.mean < $1.rate.mean }) else {
+            return nil
+        }
         frames = largest
         rates = parts.reduce(into: [:]) { $0[$1.port, default: SampledRate()].add($1.rate) }
         ports = rates.filter { $1.isSustained(atLeast: Self.rateMin) }.keys.ordered()
@@ -76,6 +80,11 @@ struct Flood {
 
     /// At the busiest port.
     var rate: Double { rates.values.map(\.mean).max() ?? 0 }
+
+    /// The ports that have it now, in order. The last ones that a loop fills are not among `ports` yet.
+    var busyPorts: [SwitchPort] {
+        rates.filter { $1.latest >= Self.rateMin && $1.samples >= LossLimits.samplesMin / 4 }.keys.ordered()
+    }
 
     /// The ports without a link at which much of it enters the fabric.
     func entries(in report: FabricReport) -> [SwitchPort] {
@@ -97,6 +106,29 @@ struct Flood {
         return Dictionary(grouping: ports, by: \.agent).values.contains { inputs in
             Set(inputs.map { report.neighborName(at: $0) }).count > 1
         }
+    }
+
+    /// The ends of a cable that has closed a loop in which one direction prevails. The frames then seem to enter at one
+    /// of them, but their source is attached elsewhere.
+    /// - Parameter newPorts: those of its ports that have just come up.
+    func newCable(among newPorts: [SwitchPort], within window: Int64, in report: FabricReport) -> [SwitchPort]? {
+        guard let entry = entries(in: report).first(where: newPorts.contains) else { return nil }
+        guard let since = report.state(of: entry)?.counters.statusSince else { return nil }
+        let inventory: Inventory = report.survey.inventory
+        var cable: [SwitchPort] = []
+        var isAttachedElsewhere: Bool = false
+        for agent in Set(rates.keys.map(\.agent)) {
+            guard let device = inventory.indexOfAgent[agent] else { continue }
+            for state in inventory.devices[device].ports where state.counters.status == .up {
+                let port = SwitchPort(agent, state.ifIndex)
+                if state.counters.hasChanged, abs(state.counters.statusSince - since) <= window {
+                    cable.append(port)
+                } else if state.frames.comeFromOneHost, state.frames.pair.remote == frames.source {
+                    isAttachedElsewhere = true
+                }
+            }
+        }
+        return isAttachedElsewhere && cable.count == 2 ? cable.ordered() : nil
     }
 
     /// The port of its host, or else the first port that samples it. nil while the switch before that may show more.

@@ -45,7 +45,7 @@ package struct Floods: Sendable {
         var traces: Set<SwitchPort> = []
         var storms: [SwitchPort: [Flood]] = [:]
         for flood in Flood.all(in: frames) {
-            let closing: [SwitchPort] = flood.ports.filter { report.hasComeUp($0, within: Self.closingTime) }
+            let closing: [SwitchPort] = flood.busyPorts.filter { report.hasComeUp($0, within: Self.closingTime) }
             // Only a new cable distinguishes a loop of other frames from redundant multicast.
             guard flood.frames.reachesAllHosts || closing.count >= 2 || isPartOfLoop(flood) else { continue }
             traces.formUnion(flood.rates.filter { $1.peak >= Flood.rateMin && $1.samples > 1 }.keys)
@@ -54,23 +54,33 @@ package struct Floods: Sendable {
                 !scanned.contains($0) && report.liveness.isReporting($0, at: scan.time)
             }
             if flood.ports.isEmpty || !unscanned.isEmpty {
-                let busy = flood.rates.filter { $1.latest >= Flood.rateMin && $1.samples >= LossLimits.samplesMin / 4 }
-                if flood.frames.reachesAllHosts { emerging.formUnion(busy.keys.map(\.agent)) }
+                if flood.frames.reachesAllHosts { emerging.formUnion(flood.busyPorts.map(\.agent)) }
                 investigation.suspects.implicate(upstream, at: scan.time)
             } else if flood.circulates(in: report) {
                 investigation.confirm(loop(of: flood, closedBy: closing, scan, in: report))
-            } else if flood.frames.reachesAllHosts, flood.rate >= Self.stormRateMin, let port = flood.origin(in: report) {
+            } else if let cable = flood.newCable(among: closing, within: scan.window, in: report) {
+                investigation.confirm(loop(of: flood, closedBy: cable, scan, in: report))
+            } else if flood.frames.reachesAllHosts, flood.rate >= Self.stormRateMin,
+                let port = knownOrigin(of: flood) ?? flood.origin(in: report)
+            {
                 storms[port, default: []].append(flood)
             }
         }
         senders = senders.filter { port, _ in
-            storms[port] != nil || !scanned.contains(port.agent) && report.liveness.isReporting(port.agent, at: scan.time)
+            storms[port] != nil
+                || !scanned.contains(port.agent) && report.liveness.isReporting(port.agent, at: scan.time)
         }
         for (port, floods) in storms.ordered(by: { $0.key < $1.key }) {
             if !judge(floods, at: port, scan, in: report) { emerging.formUnion(floods.flatMap(\.ports).map(\.agent)) }
         }
         investigation.note(scan, emergingAt: emerging)
         investigation.conclude(scan, traces: traces, in: report)
+    }
+
+    /// A scan may lack the samples of a storm's own switch, and the next switch then looks like its origin.
+    private func knownOrigin(of flood: Flood) -> SwitchPort? {
+        let origins: [SwitchPort] = investigation.current.filter { $0.kind == .broadcastStorm }.map(\.site.port)
+        return origins.first { senders[$0]?.source == flood.frames.source }
     }
 
     private func isPartOfLoop(_ flood: Flood) -> Bool {
@@ -87,7 +97,8 @@ package struct Floods: Sendable {
         let latest: [SwitchPort] = zip(closing, times).filter { $1 >= earliest }.map(\.0)
         let withPeers: [SwitchPort] = Set(latest + latest.compactMap { report.survey.link(at: $0)?.peer }).ordered()
         let entries: [SwitchPort] = flood.entries(in: report)
-        let named: [SwitchPort] = [withPeers, entries].first { !$0.isEmpty } ?? flood.ports
+        let all: [SwitchPort] = Set(flood.ports + flood.busyPorts).ordered()
+        let named: [SwitchPort] = [withPeers, entries].first { !$0.isEmpty } ?? all
         let list: String = named.map { report.location(of: $0).description }.enumeration
         let verb: String = named.count == 1 ? "has" : "have"
         let ports: String = latest.isEmpty ? list : "\(list), which \(verb) just come up"
@@ -95,7 +106,8 @@ package struct Floods: Sendable {
             kind: .bridgingLoop, site: FaultSite(named[0]), peer: named.count == 2 ? named[1] : nil,
             vlan: flood.frames.vlan, start: scan.interval.lowerBound,
             description: "Bridging loop\(flood.vlanPhrase) through \(ports): \(flood.frames.name) circulate",
-            rate: flood.rate, ports: Set(flood.ports + named), agents: Set(flood.ports.map(\.agent)), seen: scan.time)
+            rate: flood.rate, ports: Set(all + named), agents: Set(all.map(\.agent)), seen: scan.time,
+            newPorts: withPeers)
     }
 
     /// - Returns: false while it is undecided.
@@ -106,7 +118,8 @@ package struct Floods: Sendable {
         let sender: Sender = senders[port] ?? Sender(port: port, source: largest.frames.source, interval: scan.interval)
         senders[port] = sender
         let isKnown: Bool =
-            investigation.undecided[FaultSite(port)] != nil || investigation.current.contains { $0.ports.contains(port) }
+            investigation.undecided[FaultSite(port)] != nil
+            || investigation.current.contains { $0.ports.contains(port) }
         if !isKnown {
             guard let usual = sender.usualRate else { return false }
             guard largest.rate >= Self.stormFactor * usual else { return true }

@@ -7,6 +7,7 @@ package struct ForwardingFaults: Sendable {
     package var floods = Floods()
     package var routingLoops = RoutingLoops()
     package var discardingPorts = DiscardingPorts()
+    private var standby = StandbyPorts()
 
     /// Incidents store their subjects, and a large loop has hundreds of ports.
     private static let portsMax: Int = 64
@@ -15,13 +16,15 @@ package struct ForwardingFaults: Sendable {
         [floods.investigation, routingLoops.investigation, discardingPorts.investigation]
     }
 
-    mutating func note(_ devices: [DeviceState], in survey: FabricSurvey, at now: Int64) {
+    mutating func note(_ devices: [DeviceState], in report: FabricReport) {
+        let now: Int64 = report.time
         for index in devices.indices {
-            guard let signs = devices[index].signs, !survey.isServer(devices[index].agent) else { continue }
+            guard let signs = devices[index].signs, !report.survey.isServer(devices[index].agent) else { continue }
             floods.investigation.suspects.note(signs.floods, of: devices[index].agent, at: now)
             routingLoops.investigation.suspects.note(signs.circulation, of: devices[index].agent, at: now)
             discardingPorts.investigation.suspects.note(signs.discards, of: devices[index].agent, at: now)
         }
+        standby.update(in: report, floods: floods.investigation.suspects)
     }
 
     // MARK: Recovery
@@ -74,17 +77,21 @@ package struct ForwardingFaults: Sendable {
     private static func problem(of fault: ForwardingFault, in report: FabricReport) -> FabricProblem {
         let rate: String = "\(fault.rate.brief) packets per second"
         let summary: String =
-            fault.kind == .blackHole ? "\(fault.description); the link carried \(rate)" : "\(fault.description) at \(rate)"
+            fault.kind == .blackHole
+            ? "\(fault.description); the link carried \(rate)" : "\(fault.description) at \(rate)"
         var problem = FabricProblem(
             fault.kind, .critical, at: report.location(of: fault.site.port), variant: fault.site.vlan.map(String.init),
             start: fault.start, summary,
-            evidence: ["packetsPerSecond": fault.rate, "vlan": (fault.vlan ?? fault.site.vlan).map(Double.init) ?? .nan])
+            evidence: [
+                "packetsPerSecond": fault.rate, "vlan": (fault.vlan ?? fault.site.vlan).map(Double.init) ?? .nan,
+            ])
         problem.peer = fault.peer.map(report.location(of:))
         if let link = report.survey.link(at: fault.site.port), link.peer == fault.peer { problem.link = link.name }
         problem.subjects = subjects(of: fault, in: report)
         problem.vlan = fault.vlan
         problem.harm = fault.isFlood ? Harm(endangeredPerSecond: fault.rate) : Harm(lostPerSecond: fault.rate)
-        problem.involved = fault.ports.subtracting([fault.site.port]).ordered().prefix(portsMax).map(report.location(of:))
+        problem.involved = fault.ports.subtracting([fault.site.port]).ordered().prefix(portsMax).map(
+            report.location(of:))
         if fault.isFlood {
             problem.involved += fault.agents.ordered().prefix(portsMax).map { report.location(agent: $0, ifIndex: nil) }
         }
@@ -114,7 +121,8 @@ package struct ForwardingFaults: Sendable {
             return false
         }
         if fault.isFlood {
-            return fault.agents.contains(agent) || floods.investigation.suspects.hasRisen(agent, since: onset.lowerBound)
+            return fault.agents.contains(agent)
+                || floods.investigation.suspects.hasRisen(agent, since: onset.lowerBound)
         }
         if [.ecmpImbalance, .lagImbalance].contains(problem.kind) { return fault.agents.contains(agent) }
         let ends: [SwitchPort] = [problem.location, problem.peer].compactMap { end in
@@ -124,7 +132,9 @@ package struct ForwardingFaults: Sendable {
     }
 
     /// For a problem that no fault explains.
-    private func weighed(_ problem: FabricProblem, at agent: IPAddress, near faults: [ForwardingFault], in report: FabricReport)
+    private func weighed(
+        _ problem: FabricProblem, at agent: IPAddress, near faults: [ForwardingFault], in report: FabricReport
+    )
         -> FabricProblem
     {
         guard problem.severity > .info, !problem.isSymptom else { return problem }
@@ -132,20 +142,22 @@ package struct ForwardingFaults: Sendable {
             return problem.harmless("it closed a bridging loop")
         }
         if problem.kind == .discards, problem.affectsOutput == false, let ifIndex = problem.location.ifIndex,
-            report.isStandby(SwitchPort(agent, ifIndex))
+            standby.contains(SwitchPort(agent, ifIndex))
         {
             return problem.harmless("it is a standby port")
         }
-        return mayBeExplained(problem, at: agent, in: report) ? problem.postponed("its cause is not known yet") : problem
+        return mayBeExplained(problem, at: agent, in: report)
+            ? problem.postponed("its cause is not known yet") : problem
     }
 
     /// Whether the page for some congestion waits for a fault that is about to be confirmed.
     private func mayBeExplained(_ problem: FabricProblem, at agent: IPAddress, in report: FabricReport) -> Bool {
         guard problem.kind.isCongestion else { return false }
         let age: Int64 = report.time - problem.start
+        let mayBeFlooded: Bool =
+            floods.investigation.suspects.awaitsScan(agent) || floods.investigation.isEmerging(at: agent)
+        if mayBeFlooded, age < CauseRule.storm.wait.length() { return true }
         guard age < 2 * report.scanWindow(of: agent) else { return false }
-        let isUnscanned: Bool = floods.investigation.suspects.awaitsScan(agent) && age < CauseRule.storm.wait.length()
-        if isUnscanned || floods.investigation.isEmerging(at: agent) { return true }
         if routingLoops.investigation.isEmerging(at: agent) { return true }
         guard problem.kind == .discards, let ifIndex = problem.location.ifIndex else { return false }
         let port = SwitchPort(agent, ifIndex)
@@ -157,7 +169,9 @@ package struct ForwardingFaults: Sendable {
 
 extension FaultSite {
     /// - Parameter magnitude: that of a problem at the port.
-    package init(_ port: SwitchPort, magnitude: Double?) { self.init(port, vlan: magnitude.flatMap { Int(exactly: $0) }) }
+    package init(_ port: SwitchPort, magnitude: Double?) {
+        self.init(port, vlan: magnitude.flatMap { Int(exactly: $0) })
+    }
 }
 
 extension ForwardingFault {
@@ -168,9 +182,8 @@ extension ForwardingFault {
 
     /// Whether an operator has pulled the cable that closed this loop.
     fileprivate func isEnded(by outage: FabricProblem) -> Bool {
-        let closing: [SwitchPort] = [site.port] + [peer].compactMap(\.self)
-        let isClosing: Bool = closing.contains { $0.agent == outage.location.agent && $0.ifIndex == outage.location.ifIndex }
-        guard kind == .bridgingLoop, peer != nil, isClosing else { return false }
+        guard let agent = outage.location.agent, let ifIndex = outage.location.ifIndex else { return false }
+        guard newPorts.contains(SwitchPort(agent, ifIndex)) else { return false }
         return outage.start >= start && outage.start - seen <= Self.pollingDelayMax
     }
 }

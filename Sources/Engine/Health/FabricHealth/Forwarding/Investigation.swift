@@ -31,6 +31,8 @@ struct ForwardingFault: Sendable {
     var ports: Set<SwitchPort>, agents: Set<IPAddress>
     /// The latest scan that showed it.
     var seen: Int64
+    /// The ports that have closed a loop by coming up.
+    var newPorts: [SwitchPort] = []
     var hasEnded: Bool = false
 
     /// Sampling shows other parts of a loop each time, and a loop may lose one direction, which leaves a storm.
@@ -73,7 +75,7 @@ struct Investigation: Sendable {
         emerging = emerging.filter { abs(now - $1) < report.scanWindow(of: $0) }
         faults.removeAll { $0.hasEnded && abs(now - $0.seen) > LinkProblems.edgeLifetime }
         suspects.implicate(current.flatMap(\.ports).map(\.agent), at: now)
-        return suspects.nextScan(in: report)
+        return suspects.nextScan(in: report, isSettled: emerging.isEmpty && !current.isEmpty)
     }
 
     func isEmerging(at agent: IPAddress) -> Bool { emerging[agent] != nil }
@@ -107,8 +109,8 @@ struct Investigation: Sendable {
     mutating func conclude(_ scan: ForwardingScan, traces: Set<SwitchPort>, in report: FabricReport) {
         let scanned = Set(scan.agents)
         end { scan.isComplete && scanned.contains($0.site.port.agent) && abs(scan.time - $0.seen) > scan.window / 2 }
-        for site in awaited.keys where scanned.contains(site.port.agent) && !traces.contains(site.port) {
-            clear(site, by: scan, in: report)
+        for site in awaited.keys where scanned.contains(site.port.agent) {
+            if traces.contains(site.port) { cleared[site] = nil } else { clear(site, by: scan, in: report) }
         }
     }
 

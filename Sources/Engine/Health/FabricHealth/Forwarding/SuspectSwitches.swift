@@ -36,7 +36,7 @@ struct SuspectSwitches: Sendable {
     private static let turnPeriod: Int64 = 30 * second
     /// Signs from counters pause between polls.
     private static let lifetime: Int64 = 180 * second
-    private static let scansPerWindow: Int64 = 8
+    private static let scansPerWindow: (searching: Int64, settled: Int64) = (8, 3)
 
     mutating func note(_ level: UInt32, of agent: IPAddress, at now: Int64) {
         guard level > 0 else { return }
@@ -57,10 +57,13 @@ struct SuspectSwitches: Sendable {
     /// Whether its signs have risen since a time, and remain.
     func hasRisen(_ agent: IPAddress, since start: Int64) -> Bool { entries[agent]?.risen ?? .min >= start }
 
+    func level(of agent: IPAddress) -> UInt32 { entries[agent]?.level ?? 0 }
+
     func awaitsScan(_ agent: IPAddress) -> Bool { entries[agent].map { $0.scanned < $0.risen } ?? false }
 
     /// nil if no scan is due.
-    mutating func nextScan(in report: FabricReport) -> ForwardingScan? {
+    /// - Parameter isSettled: whether it only has to follow confirmed faults, whose many samples are costly to scan.
+    mutating func nextScan(in report: FabricReport, isSettled: Bool) -> ForwardingScan? {
         let now: Int64 = report.time
         entries = entries.filter { abs(now - max($1.seen, $1.implicated)) < Self.lifetime }
         let isTurnDue: Bool = abs(now - lastTurn) >= Self.turnPeriod
@@ -76,9 +79,11 @@ struct SuspectSwitches: Sendable {
             }
         }
         steady = Array(steady.prefix(Self.countMax.steady))
-        let agents: [IPAddress] = implicated.prefix(Self.countMax.implicated) + risen.prefix(Self.countMax.risen) + steady
+        let agents: [IPAddress] =
+            implicated.prefix(Self.countMax.implicated) + risen.prefix(Self.countMax.risen) + steady
         guard let window = agents.map(report.scanWindow).max(), now > window else { return nil }
-        guard abs(now - lastScan) >= window / Self.scansPerWindow else { return nil }
+        let scanCount: Int64 = isSettled ? Self.scansPerWindow.settled : Self.scansPerWindow.searching
+        guard abs(now - lastScan) >= window / scanCount else { return nil }
         lastScan = now
         if !steady.isEmpty { lastTurn = now }
         for agent in steady { entries[agent]?.acceptLevel() }
