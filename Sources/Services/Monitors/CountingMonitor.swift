@@ -308,7 +308,7 @@ package actor CountingMonitor: PersistentService {
         if !persistence.isLoaded, !persistence.isFailing {
             await JobClock.machine.wait(for: Task { _ = try? await load() }, atMost: .seconds(1))
         }
-        if !lagUnawareStarts.isEmpty { discardLAGUnawareRules(given: await fabric.current().liveness.inventory) }
+        if !lagUnawareStarts.isEmpty { discardLAGUnawareRules(given: await fabric.surveyed().liveness.inventory) }
         let version = queries.definitions().topology.version
         guard version != topologyVersion || !unexaminedEpochs(at: now).isEmpty else { return }
         try await computations.run(nil) { try await self.addEpochs(topologyVersion: version, at: now) }
