@@ -79,5 +79,6 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case hostVLANs = 231
     case sharedAddresses = 232
     case datedSegmentLabels = 233
+    case pastSharedAddresses = 234
     case forwardingSigns = 250
 }

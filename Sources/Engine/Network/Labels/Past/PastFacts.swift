@@ -106,7 +106,7 @@ extension PastFacts: WireCodable {
         writer.write(accessPorts)
         writer.write(primaryAddresses)
         writer.write(links)
-        writer.write(sharedAddresses.isEmpty ? nil : sharedAddresses, tag: .sharedAddresses)
+        writer.write(sharedAddresses.isEmpty ? nil : sharedAddresses, tag: .pastSharedAddresses)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -114,7 +114,7 @@ extension PastFacts: WireCodable {
         accessPorts = try reader.value()
         primaryAddresses = try reader.value()
         links = try reader.value()
-        sharedAddresses = try reader.value([IPAddress: [VLANHost]].self, tag: .sharedAddresses) ?? [:]
+        sharedAddresses = try reader.value([IPAddress: [VLANHost]].self, tag: .pastSharedAddresses) ?? [:]
     }
 }
 
