@@ -44,7 +44,8 @@ extension LabelMonitor {
 
     /// The current table, and in it also the addresses that were shared during an interval.
     package nonisolated func table(withSharedAddressesDuring interval: Range<Int64>) async -> LabelTable? {
-        if facts.loaded == nil { await loadFacts() }
+        let isStarting = facts.loaded == nil || latest == nil
+        if isStarting, await queries.history.allNodesSupport(PastFacts.protocolVersion) { await loadFacts() }
         var table = latest?.table
         for (address, hosts) in facts.loaded?.recorder.sharedAddresses(during: interval) ?? [:] {
             table?.sharedAddresses[address] = hosts
