@@ -112,6 +112,8 @@ def a_tenant(console: Console) -> None:
     near("it receives", number(console.text("#received-note")), 9 * UNIT, 0.02)
     has_rates(console, "#received-flows", "destination", {BLUE_DB: 6, BLUE_WEB: 3})
     done(console, "a tenant")
+    console.open(f"flows.html{console.page.value('location.search')}")
+    near("it receives the same after a reload", number(console.text("#received-note")), 9 * UNIT, 0.02)
 
 
 def a_vni(console: Console) -> None:

@@ -84,6 +84,9 @@ export const keyTitled = (title) => dimensions.find((dimension) => dimension.tit
 export function oppositeKey(key) {
   /** @type {Record<string, string>} */
   const opposites = { Source: 'Destination', Destination: 'Source', Input: 'Output', Output: 'Input' };
-  const title = titleOf(key), opposite = title.replace(/^(Source|Destination|Input|Output)\b/, (end) => opposites[end]);
-  return opposite === title ? key : keyAt(keyTitled(opposite) ?? key, key.startsWith('guest') ? 'guest' : '');
+  const own = dimensionOf(key),
+    title = own?.title.replace(/^(Source|Destination|Input|Output)\b/, (end) => opposites[end]);
+  // A label can have the name of a standard dimension, such as `country`.
+  const opposite = dimensions.find((other) => other.group === own?.group && other.title === title);
+  return !opposite || opposite === own ? key : keyAt(opposite.key, key.startsWith('guest') ? 'guest' : '');
 }

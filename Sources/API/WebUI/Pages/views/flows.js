@@ -293,6 +293,10 @@ const reload = refresh(byId('results'), async (signal) => {
     showForm();
     revealSettings();
   }
+  if ((state.keys + state.rows).includes('label:')) {
+    // Without the labels, such a key has no title, and 'Received' would have the filter of 'Sent'.
+    await knownLabels(signal).then(offerLabels, (error) => state.view === 'directions' && Promise.reject(error));
+  }
   await Promise.all([loadSelectedHosts(selections()), loadNames(selections().map(({ values }) => values.agent))]);
   showChoices();
   const query = currentQuery(),
@@ -334,7 +338,7 @@ refresh(form, async (signal) => {
     note: descriptions?.[text.replace(/\.\d+$/, '')]?.replace(/ \(.*/, '') ?? '',
   }));
   // The other dimensions do not depend on the leader.
-  offerLabels(await knownLabels(signal).catch(() => []));
+  await knownLabels(signal).then(offerLabels, () => {});
   showChoices();
 }, { interval: 30_000, isTimed: false });
 
