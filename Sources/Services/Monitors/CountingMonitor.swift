@@ -319,6 +319,7 @@ package actor CountingMonitor: PersistentService {
         guard !inventory.switches.isEmpty else { return }
         let starts = exchange(&lagUnawareStarts, with: [])
         guard !starts.isEmpty, inventory.hasLAGCounters else { return }
+        logger.notice("Discarded the counting rules of an earlier release, which mishandled LAGs; inferring them again")
         timeline = CountingTimeline(stored: timeline.periods.filter { !starts.contains($0.interval.lowerBound) })
         writeBehind()
     }

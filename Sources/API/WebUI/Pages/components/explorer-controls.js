@@ -7,6 +7,7 @@ import { dimensionOf, dimensions, titleOf } from '../data/dimensions.js';
 import { shortKey } from '../data/flow-language.js';
 import { symbolOf } from '../data/flows.js';
 import { hostText } from '../data/hosts.js';
+import { tunnelKeys } from '../data/selections.js';
 import { hostURL, portURL, switchURL } from '../data/urls.js';
 import { locationColumn, viewColumn, wide } from './columns.js';
 import { button, element, muted, render } from './elements.js';
@@ -109,7 +110,8 @@ export function selectionChip({ values, isExcluded }, remove) {
     ' ',
     name(isHostKey(shortKey(key)) ? hostText(values[key]) : describe(values, key).text),
   ]);
-  return button([isExcluded ? 'Without ' : 'Only ', ...terms, ' ×'], remove, {
+  const exclusion = tunnelKeys(values).length > 0 ? 'Tunnels without ' : 'Without ';
+  return button([isExcluded ? exclusion : 'Only ', ...terms, ' ×'], remove, {
     class: isExcluded ? 'chip excluded' : 'chip',
     title: 'Remove this condition',
   });

@@ -48,13 +48,15 @@ function condition([key, value]) {
   return narrowed(vlan ? `${vlanKey}=${vlan}` : '', shortKey(key), ...hostOf(address).addresses.map(addressText));
 }
 
+/** @param {Selection['values']} values */
+export const tunnelKeys = (values) => Object.keys(values).filter((key) => key === vniKey || key.startsWith('tunnel'));
+
 /** @param {Selection} selection */
 function filterOf({ values, isExcluded }) {
   const matching = allOf(...Object.entries(values).map(condition));
   if (!isExcluded) return matching;
   // Otherwise the excluded packets would still count at the port where they are not yet in their tunnel.
-  const ofTunnels = Object.keys(values).filter((key) => key === vniKey || key.startsWith('tunnel'));
-  return allOf(`!(${matching})`, ...ofTunnels.map((key) => `${key}!=null`));
+  return allOf(`!(${matching})`, ...tunnelKeys(values).map((key) => `${key}!=null`));
 }
 
 /** Call `loadSelectedHosts` first. @param {Selection[]} selections */
