@@ -70,6 +70,7 @@ import Testing
         }
         network.receive("old", 2, lldpFrame("s", "swp5"))
         #expect(network.report().problems.map(\.kind) == (isPluggedIn ? [] : [.switchSilent]))
+        #expect(network.report().problems.allSatisfy { $0.summary.hasPrefix("leaf (") })
     }
 
     /// Their names have changed by 110 s, but their MAC addresses are sampled only later.

@@ -193,7 +193,7 @@ extension PortTimeline {
         var loop = FabricProblem(
             .bridgingLoop, .critical, at: survey.inventory.location(agent: a, ifIndex: 4), start: 100 * second, "A loop"
         )
-        loop.harm = Harm(endangeredPerSecond: 10)
+        loop.harm = Harm(endangeredPerSecond: 1e5)
         verdict.add([loop], during: 0..<hour)
         #expect(concluded(verdict).map(\.kind) == [.discards], "its port is not on the path")
         loop.restoreInvolved(from: ["flooding \(a) 4"], in: survey)

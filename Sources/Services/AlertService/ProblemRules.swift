@@ -126,6 +126,8 @@ extension FabricProblem {
         condition.peer = peer.map(AlertLocation.init)
         condition.magnitude = magnitude
         condition.level = level
+        condition.value = forwardingRate
+        condition.floodedAgents = floodedAgents
         condition.subjects = subjects
         condition.suspectedSubjects = suspectedSubjects
         condition.commonCause = commonCause?.shortened(to: 1024)

@@ -56,6 +56,8 @@ package struct AlertCondition: Equatable, Sendable {
     package var isDormant = false
     /// Conditions that have a subject in common have one cause.
     package var subjects: [String] = []
+    /// The agents that a loop or a storm has flooded. Unlike subjects, they do not join conditions.
+    package var floodedAgents: [String] = []
     /// The LAG of its cable, and the traffic that congests it.
     package var bundles: [IncidentObject] = []
     /// Whether no other member of its LAG is up.

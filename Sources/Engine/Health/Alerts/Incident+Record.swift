@@ -191,6 +191,8 @@ extension Symptom {
                 "value": .finite(condition.value), "magnitude": .finite(condition.magnitude),
                 "start": condition.since.map(JSONValue.milliseconds),
                 "subjects": .array(condition.subjects.map(JSONValue.string)),
+                "flooded": condition.floodedAgents.isEmpty
+                    ? nil : .array(condition.floodedAgents.map(JSONValue.string)),
                 "secondary": condition.isSecondary ? .bool(true) : nil,
                 "heldUntil": hold.map { .milliseconds($0.upperBound) },
                 "commonCause": condition.commonCause.map(JSONValue.string),
@@ -222,6 +224,7 @@ extension Symptom {
         condition.magnitude = stored.number("magnitude")
         condition.since = stored.time("start")
         for case .string(let subject) in stored.elements("subjects") { condition.subjects.append(subject) }
+        for case .string(let agent) in stored.elements("flooded") { condition.floodedAgents.append(agent) }
         condition.isSecondary = stored["secondary"] == .bool(true)
     }
 }

@@ -92,6 +92,7 @@ extension AlertCondition {
         if current.location.node != nil || location.node == nil && current.location.agent != nil {
             location = current.location
         }
+        if current.floodedAgents.count >= floodedAgents.count { floodedAgents = current.floodedAgents }
         peer = current.peer ?? peer
         lags = current.lags
         pollingCycle = current.pollingCycle

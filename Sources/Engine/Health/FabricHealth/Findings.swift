@@ -65,11 +65,28 @@ extension FabricProblem.Kind {
 extension FabricProblem {
     package var isFlood: Bool { CauseRule.storm.causes.contains(kind) }
 
-    /// Takes the ports of a loop, or the switches of a storm, from the subjects that its incident has stored.
-    package mutating func restoreInvolved(from subjects: [String], in survey: FabricSurvey) {
+    /// The agents that a loop or a storm has flooded, as its incident stores them.
+    package var floodedAgents: [String] { involved.filter { $0.ifIndex == nil }.compactMap { $0.agent?.description } }
+
+    /// The packets per second that a loop, a storm or a black hole affects, as its incident stores them.
+    package var forwardingRate: Double? {
+        get { kind.isOfForwarding ? harm.packetsPerSecond : nil }
+        set {
+            guard kind.isOfForwarding else { return }
+            harm = isFlood ? Harm(endangeredPerSecond: newValue) : Harm(lostPerSecond: newValue)
+        }
+    }
+
+    /// Takes the ports of a loop, or the switches of a storm, from what its incident has stored.
+    package mutating func restoreInvolved(
+        from subjects: [String], floodedAgents: [String] = [], in survey: FabricSurvey
+    ) {
         guard kind.isOfForwarding else { return }
         involved = subjects.compactMap(Subject.port).map {
             survey.inventory.location(agent: $0.agent, ifIndex: isFlood ? nil : $0.ifIndex)
+        }
+        involved += floodedAgents.compactMap { IPAddress($0) }.map {
+            survey.inventory.location(agent: $0, ifIndex: nil)
         }
     }
 

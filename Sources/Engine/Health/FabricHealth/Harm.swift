@@ -17,6 +17,8 @@ package struct Harm: Hashable, Sendable {
     }
 
     var isKnown: Bool { lostPerSecond != nil || endangeredPerSecond != nil }
+    /// The lost packets if they are known, and otherwise the exposed ones.
+    var packetsPerSecond: Double? { lostPerSecond ?? endangeredPerSecond }
 
     package func scaled(by factor: Double) -> Harm {
         Harm(

@@ -25,6 +25,9 @@ struct FindingDetails {
     private static let pauseMax: Int64 = 30 * second
 
     func add(to verdict: inout PathVerdict) async throws {
+        for blackHole in verdict.findings.filter({ $0.blockedVLAN != nil }).prefix(Self.examinedMax) {
+            verdict.dismiss(blackHole.fault, ifOutside: try await vlans(onLinkOf: blackHole))
+        }
         verdict.rank()
         let drops = verdict.findings.indices.filter { verdict.findings[$0].kind == .drops }.prefix(Self.examinedMax)
         for index in drops.reversed() {
@@ -35,6 +38,24 @@ struct FindingDetails {
             let polling: Int64 = verdict.pollingInterval(at: verdict.findings[index].location)
             try await examine(&verdict.findings[index], pollingInterval: polling)
         }
+    }
+
+    /// The VLANs in which either end has received the traffic; none for a link, all of whose traffic counts.
+    private func vlans(onLinkOf finding: FabricProblem) async throws -> Set<Int> {
+        guard let filter else { return [] }
+        let traffic = await RecordedTraffic(service, interval)
+        var vlans: Set<Int> = []
+        for end in [finding.location, finding.peer] {
+            guard let agent = end?.agent, let ifIndex = end?.ifIndex else { continue }
+            let input = PathVerdict.Port(agent: agent, ifIndex: ifIndex, isOutput: false)
+            let ports: String = survey.ifIndexesInSamples(of: input).map(String.init).joined(separator: ",")
+            let definition = FlowDefinition(
+                keys: ["null:vlan:0"], value: "frames", filter: "(\(filter))&inputifindex=\(ports)", dropped: false)
+            var query = traffic.query(definition, agents: .listed(addresses: [agent], names: []))
+            query.count = HistoryFlowsQuery.countMax
+            for flow in try await traffic.run(query)?.flows ?? [] { vlans.insert(Int(flow.key) ?? 0) }
+        }
+        return vlans
     }
 
     /// The worst finding of each port comes first, so that the repeats at one port do not displace another.

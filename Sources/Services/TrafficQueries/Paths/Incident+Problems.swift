@@ -17,11 +17,19 @@ extension Incident {
                 let severity = FabricProblem.Severity(rawValue: condition.severity.rawValue),
                 let port = location(condition.location)
             else { return nil }
+            let magnitude: Double = condition.magnitude ?? .nan
+            let evidence: KeyValuePairs<String, Double> =
+                switch kind {
+                case .silentLoss: ["lossPercent": magnitude]
+                case .blackHole: ["vlan": magnitude]
+                default: [:]
+                }
             var problem = FabricProblem(
                 kind, severity, at: port, variant: condition.labels["direction"], start: condition.since ?? start,
-                symptom.summary, evidence: kind == .silentLoss ? ["lossPercent": condition.magnitude ?? .nan] : [:])
+                symptom.summary, evidence: evidence)
             problem.peer = condition.peer.flatMap(location)
-            problem.restoreInvolved(from: condition.subjects, in: survey)
+            problem.restoreInvolved(from: condition.subjects, floodedAgents: condition.floodedAgents, in: survey)
+            problem.forwardingRate = condition.value
             problem.end = symptom.end ?? end
             // An incident stays open without evidence, but a finding does not.
             if problem.end == nil, symptom.state == .unknown { problem.end = max(problem.start, symptom.lastFailing) }

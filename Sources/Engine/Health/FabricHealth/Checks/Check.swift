@@ -85,9 +85,12 @@ extension FabricReport {
         }
         let location: NetworkLocation = location(agent: agent, ifIndex: nil)
         let links: String = linksDown > 0 ? ", and its neighbors report \(linksDown) of its links down" : ""
+        // Switches that share a name are listed by their addresses.
+        let sharedName: String? = location.node == agent.description ? record.hostName : nil
+        let name: String = sharedName.map { "\($0) (\(agent))" } ?? location.description
         var problem = FabricProblem(
             .switchSilent, .critical, at: location, start: record.lastSeen,
-            "\(location) has stopped sending sFlow\(links)",
+            "\(name) has stopped sending sFlow\(links)",
             evidence: [
                 "pollingSeconds": (Double(record.pollingInterval) / 1e9).rounded(), "linksDown": Double(linksDown),
             ])

@@ -92,12 +92,20 @@ extension PathVerdict {
         }
     }
 
+    /// Removes a black hole if the samples show that the traffic uses only other VLANs on its link.
+    /// - Parameter vlans: those in which either end has received the traffic; 0 for untagged frames.
+    package mutating func dismiss(_ blackHole: FabricProblem.Fault, ifOutside vlans: Set<Int>) {
+        guard let blocked = blackHole.vlan, !vlans.isEmpty, !vlans.contains(blocked) else { return }
+        findings.removeAll { $0.fault == blackHole }
+    }
+
     /// The finding with its link, and with the harm that the counters show if its source has measured none.
     private func completed(_ problem: FabricProblem) -> FabricProblem {
         var finding: FabricProblem = problem
         if let agent = problem.location.agent, let ifIndex = problem.location.ifIndex, problem.link == nil {
             finding.link = survey.link(at: SwitchPort(agent, ifIndex))?.name
         }
+        finding.vlan = problem.vlan ?? problem.blockedVLAN
         guard !problem.harm.isKnown else { return finding }
         let counters: [PortTimeline] = timelines(at: problem)
         if problem.isOutage {
@@ -156,13 +164,17 @@ extension FabricProblem {
         let kind: Kind
         let agent: IPAddress?, ifIndex: UInt32?, isOutput: Bool?
         let reason: String?
+        let vlan: Int?
     }
 
     package var fault: Fault {
         Fault(
             kind: kind, agent: location.agent, ifIndex: location.ifIndex, isOutput: affectsOutput,
-            reason: kind == .drops ? reason : nil)
+            reason: kind == .drops ? reason : nil, vlan: blockedVLAN)
     }
+
+    /// The VLAN of a black hole that affects only one; 0 for untagged frames.
+    package var blockedVLAN: Int? { kind == .blackHole ? magnitude.flatMap { Int(exactly: $0) } : nil }
 
     fileprivate func isSameOccurrence(as other: FabricProblem) -> Bool {
         guard kind == other.kind, start <= other.period.upperBound, other.start <= period.upperBound else {

@@ -9,6 +9,12 @@ extension PathVerdict {
 
     /// The share of an outage's packets that is taken to be lost while routing or a LAG moves them to another link.
     private static let reroutingLoss: Double = 0.01
+    /// Stray drops are fewer than this. Those without a reason are also stray below a share of the traffic.
+    private static let strayPacketsMax: Double = 1_000
+    private static let strayShareMax: Double = 0.05
+    private static let fullPacketBits: Double = 8 * 1_500
+    /// Flooding explains harm up to this multiple of its own packet rate.
+    private static let floodingFactorMax: Double = 10
 
     /// Ranks the single occurrences, so that the worst ones can be examined further.
     package mutating func rank() {
@@ -29,15 +35,20 @@ extension PathVerdict {
         }
         rank()
         // Loops and black holes make bridges flood, and the copies that others discard say nothing new.
-        if findings.contains(where: \.kind.isOfForwarding) {
-            findings.removeAll { $0.kind == .drops && $0.isSymptom && $0.reason == Drop.unknownReason }
+        let forwarding: [FabricProblem] = Array(findings.filter(\.kind.isOfForwarding).prefix(Self.findingsMax))
+        findings = findings.filter { finding in
+            !finding.mayBeFloodedCopies || !forwarding.contains { explains(finding, by: $0) }
         }
         var repeats = Dictionary(grouping: findings, by: \.fault)
         findings = findings.compactMap { repeats.removeValue(forKey: $0.fault).map(FabricProblem.init(merging:)) }
-        // The traffic's own drops are a part of their queue's discards.
-        let criticalQueues: Set<Port> = Set(findings.filter { $0.severity == .critical }.compactMap(\.congestedPort))
+        // The traffic's own drops are a part of their queue's discards, and have their severity.
+        let queues = Dictionary(grouping: findings.filter { $0.kind != .drops }, by: \.congestedPort)
         for (index, finding) in findings.enumerated() where finding.kind == .drops {
-            if finding.congestedPort.map(criticalQueues.contains) == true { findings[index].severity = .critical }
+            guard let port = finding.congestedPort else { continue }
+            let counted: [FabricProblem] = queues[port, default: []].filter {
+                $0.kind == .discards || $0.severity == .critical
+            }
+            findings[index].severity = counted.map(\.severity).max() ?? finding.severity
         }
         sort()
         guard findings.count > Self.findingsMax else { return }
@@ -104,7 +115,10 @@ extension PathVerdict {
     /// A few drops are rarely the cause, and bridges drop flooded copies without a reason.
     private func isStray(_ finding: FabricProblem) -> Bool {
         guard finding.kind == .drops, finding.congestedPort == nil else { return false }
-        return finding.severity < .critical || finding.reason == Drop.unknownReason && deadEnd == nil
+        let isFew: Bool = finding.cost(in: finding.seconds) < Self.strayPacketsMax
+        guard finding.mayBeFloodedCopies, deadEnd == nil else { return isFew && finding.severity < .critical }
+        let trafficRate: Double = (bitsPerSecond ?? 0) / Self.fullPacketBits
+        return isFew || (finding.harm.lostPerSecond ?? 0) < Self.strayShareMax * trafficRate
     }
 
     private static func rule(ofCause cause: FabricProblem) -> CauseRule? {
@@ -118,15 +132,26 @@ extension PathVerdict {
         let isAtItsPort = ports.contains {
             $0?.agent == effect.location.agent && $0?.ifIndex == effect.location.ifIndex
         }
-        guard isAtItsPort || cause.isFlood else { return false }
+        guard isAtItsPort && !cause.isFlood || isFlooding(of: cause, enoughFor: effect) else { return false }
         // The fault began at some time since the previous poll.
         let polling: Int64 = pollingInterval(at: cause.location)
         let time: ClosedRange<Int64> = cause.start - polling...cause.period.upperBound
         return rule.onset(ofEffectsOf: time, period: polling).overlaps(effect.period)
     }
+
+    /// Flooding fills queues and leaves copies to be dropped anywhere, but it causes no drops by an ACL or an MTU.
+    private func isFlooding(of cause: FabricProblem, enoughFor effect: FabricProblem) -> Bool {
+        let mayBeCongestion: Bool = effect.isOfFullQueue || (effect.reason ?? Drop.unknownReason) == Drop.unknownReason
+        let isPlausible: Bool = cause.isFlood ? mayBeCongestion : cause.kind == .blackHole && effect.mayBeFloodedCopies
+        guard isPlausible else { return false }
+        guard let flooded = cause.harm.packetsPerSecond, let harmed = effect.harm.packetsPerSecond else { return true }
+        return harmed <= Self.floodingFactorMax * flooded
+    }
 }
 
 extension FabricProblem {
+    fileprivate var mayBeFloodedCopies: Bool { kind == .drops && reason == Drop.unknownReason }
+
     /// Whether packet samples show these drops. Notifications give only a lower bound.
     fileprivate var isSampled: Bool { kind == .drops && evidence.contains { $0.name == "sampled" && $0.value > 0 } }
 
