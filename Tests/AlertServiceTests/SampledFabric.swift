@@ -137,13 +137,17 @@ private struct Agent {
     }
 
     mutating func datagram(at time: Int, in fabric: SampledFabric) -> Datagram {
-        var samples: [Framed] = []
+        var sampled: [Stream] = []
         for stream in fabric.streams where stream.times.contains(time) {
             count(stream)
             guard stream.device == name else { continue }
             let expected: Double = stream.perSecond / Double(SampledFabric.samplingRate)
-            for _ in 0..<Int(expected + Double.random(in: 0..<1, using: &random)) { samples += sample(of: stream) }
+            sampled += Array(repeating: stream, count: Int(expected + Double.random(in: 0..<1, using: &random)))
         }
+        // A shard inspects only the first sample of a port.
+        sampled.shuffle(using: &random)
+        var samples: [Framed] = []
+        for stream in sampled { samples += sample(of: stream) }
         if time % SampledFabric.polling == 1 {
             let poll = UInt32(time / SampledFabric.polling + 1)
             samples.append(.counters(poll, DataSource(classNumber: 2, index: 1), [.hostDescription(name)]))

@@ -109,6 +109,10 @@ struct ForwardingSamples {
         let unicasts: String = "\(Self.forwarded)&isunicast=true&outputifindex!=multiple"
         let former: [HistoryFlow] = try await rows(by: ["macsource", "macdestination"], where: unicasts, in: before)
         evidence.former = .init(former)
+        if former.isEmpty, stop.site.vlan == nil {
+            let others: HistoryFlowsQuery = query(by: [], where: Self.forwarded, in: before)
+            evidence.wasIdle = try await !history.allFlows(others, at: Array(stop.nearby.prefix(2))).isEmpty
+        }
         let followed: [HistoryFlow] = Array(former.prefix(Self.hostsMax))
         let samplesPerSecond: Double = Double(DiscardingPorts.Amount(followed).samples) / (Double(before.count) / 1e9)
         guard let compared = DiscardingPorts.comparedInterval(of: stop, formerSamplesPerSecond: samplesPerSecond, scan)

@@ -36,6 +36,8 @@ package struct DiscardingPorts: Sendable {
         package var discardedUnicasts = Amount(), elsewhere: [SwitchPort: Amount] = [:]
         /// The former rate of the hosts that `elsewhere` covers; nil without such an interval.
         package var followedRate: Double?
+        /// Whether only other ports have samples of the time before the stop.
+        package var wasIdle: Bool = false
 
         package init() {}
     }
@@ -43,6 +45,8 @@ package struct DiscardingPorts: Sendable {
     var investigation = Investigation()
     /// When each stop was last judged.
     private var judged: [FaultSite: Int64] = [:]
+    /// When ports were last found to have been idle, or their traffic to have moved.
+    private(set) var unneeded: [SwitchPort: Int64] = [:]
 
     /// Hosts soon stop sending to a peer that does not answer, so few samples follow.
     private static let discardedSamplesMin: Int = 5
@@ -110,6 +114,7 @@ package struct DiscardingPorts: Sendable {
         investigation.note(scan, emergingAt: Set(recent.map(\.site.port.agent)))
         investigation.end { abs(scan.time - $0.seen) > Self.lifetime }
         judged = judged.filter { abs(scan.time - $1) < Self.lifetime }
+        unneeded = unneeded.filter { abs(scan.time - $1) < Self.lifetime }
         func turn(_ stop: Stop) -> (Int, Int64, FaultSite) {
             (stop.isKnown ? 1 : 0, judged[stop.site] ?? 0, stop.site)
         }
@@ -142,6 +147,7 @@ package struct DiscardingPorts: Sendable {
         let port: SwitchPort = stop.site.port
         let arriving: Double = stop.countedRate ?? evidence.discardedUnicasts.rate
         let moved: Int = movedSamples(from: port, arriving: arriving, evidence)
+        if moved >= Self.movedSamplesMin || evidence.wasIdle { unneeded[port] = scan.time }
         if moved >= LossLimits.samplesMin { return clear(stop.site, by: scan, in: report) }
         let isConfirmed: Bool = investigation.current.contains { $0.site == stop.site }
         let samplesMin: Int = stop.isKnown ? 1 : Self.discardedSamplesMin
@@ -178,7 +184,10 @@ package struct DiscardingPorts: Sendable {
     }
 
     private mutating func clear(_ site: FaultSite, by scan: ForwardingScan, in report: FabricReport) {
-        investigation.end { $0.site == site }
+        // The report of this scan still lists it, so only a later scan is evidence for its incident.
+        guard !investigation.current.contains(where: { $0.site == site }) else {
+            return investigation.end { $0.site == site }
+        }
         investigation.clear(site, by: scan, in: report)
     }
 }
@@ -218,9 +227,16 @@ extension FabricReport {
         guard let device = faulty.indexOfAgent[port.agent] else { return false }
         let cycle: Int64 = liveness.pollingCycle(port.agent)
         let onset: ClosedRange<Int64> = start - cycle...start + 2 * cycle
-        return faulty.devices[device].ports.contains { other in
+        let failed: [PortState] = faulty.devices[device].ports.filter { other in
             other.counters.status != .up && other.counters.hasChanged && onset.contains(other.counters.statusSince)
         }
+        guard !failed.isEmpty, let index = inventory.indexOfAgent[port.agent] else { return false }
+        func isLink(_ other: PortState) -> Bool { switchBeyond(SwitchPort(port.agent, other.ifIndex)) != nil }
+        // The reboot of one host among several takes no path away.
+        let hasOtherHosts: Bool = inventory.devices[index].ports.contains { other in
+            other.counters.status == .up && other.frames.comeFromOneHost && !isLink(other)
+        }
+        return failed.contains(where: isLink) || !hasOtherHosts
     }
 
     /// The switches at both ends of a link, followed by their neighbors.

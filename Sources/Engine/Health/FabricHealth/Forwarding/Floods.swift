@@ -44,7 +44,9 @@ package struct Floods: Sendable {
         var emerging: Set<IPAddress> = []
         var traces: Set<SwitchPort> = []
         var storms: [SwitchPort: [Flood]] = [:]
-        for flood in Flood.all(in: frames) {
+        let all: [Flood] = Flood.all(in: frames)
+        let normal: Set<SwitchPort> = portsAtUsualRate(among: all)
+        for flood in all {
             let closing: [SwitchPort] = flood.busyPorts.filter { report.hasComeUp($0, within: Self.closingTime) }
             // Only a new cable distinguishes a loop of other frames from redundant multicast.
             guard flood.frames.reachesAllHosts || closing.count >= 2 || isPartOfLoop(flood) else { continue }
@@ -66,15 +68,27 @@ package struct Floods: Sendable {
                 storms[port, default: []].append(flood)
             }
         }
+        let open = Set(investigation.current.map(\.site.port) + investigation.undecided.keys.map(\.port))
         senders = senders.filter { port, _ in
-            storms[port] != nil
-                || !scanned.contains(port.agent) && report.liveness.isReporting(port.agent, at: scan.time)
+            if storms[port] != nil || open.contains(port) || normal.contains(port) && traces.contains(port) {
+                return true
+            }
+            return !scanned.contains(port.agent) && report.liveness.isReporting(port.agent, at: scan.time)
         }
-        for (port, floods) in storms.ordered(by: { $0.key < $1.key }) {
+        for (port, floods) in storms.ordered(by: { $0.key < $1.key }) where !normal.contains(port) {
             if !judge(floods, at: port, scan, in: report) { emerging.formUnion(floods.flatMap(\.ports).map(\.agent)) }
         }
         investigation.note(scan, emergingAt: emerging)
-        investigation.conclude(scan, traces: traces, in: report)
+        investigation.conclude(scan, traces: traces.subtracting(normal), in: report)
+    }
+
+    /// The ports whose senders flood all the time, and no more than that now.
+    private func portsAtUsualRate(among floods: [Flood]) -> Set<SwitchPort> {
+        let usual: [SwitchPort: Sender] = senders.filter { port, sender in
+            guard let rate = sender.usualRate, rate.isFinite, rate > 0 else { return false }
+            return floods.allSatisfy { !$0.frames.reachesAllHosts || $0.rates[port]?.peak ?? 0 < 2 * rate }
+        }
+        return Set(usual.keys)
     }
 
     /// A scan may lack the samples of a storm's own switch, and the next switch then looks like its origin.
@@ -120,6 +134,8 @@ package struct Floods: Sendable {
         let isKnown: Bool =
             investigation.undecided[FaultSite(port)] != nil
             || investigation.current.contains { $0.ports.contains(port) }
+        // The recent past of a known storm is the storm itself.
+        if isKnown, sender.usualRate == nil { senders[port]?.usualRate = .infinity }
         if !isKnown {
             guard let usual = sender.usualRate else { return false }
             guard largest.rate >= Self.stormFactor * usual else { return true }

@@ -24,7 +24,7 @@ package struct ForwardingFaults: Sendable {
             routingLoops.investigation.suspects.note(signs.circulation, of: devices[index].agent, at: now)
             discardingPorts.investigation.suspects.note(signs.discards, of: devices[index].agent, at: now)
         }
-        standby.update(in: report, floods: floods.investigation.suspects)
+        standby.update(in: report, floods: floods.investigation.suspects, unneeded: discardingPorts.unneeded)
     }
 
     // MARK: Recovery
@@ -121,6 +121,7 @@ package struct ForwardingFaults: Sendable {
             return false
         }
         if fault.isFlood {
+            guard fault.canCause(problem, in: report) else { return false }
             return fault.agents.contains(agent)
                 || floods.investigation.suspects.hasRisen(agent, since: onset.lowerBound)
         }
@@ -179,6 +180,21 @@ extension ForwardingFault {
     private static let pollingDelayMax: Int64 = 120 * second
 
     fileprivate var isFlood: Bool { kind == .bridgingLoop || kind == .broadcastStorm }
+
+    /// Unit: bits.
+    private static let largestFrame: Double = 12_000
+    /// A storm that cannot fill this share of a port is not what congests it.
+    private static let congestingShareMin: Double = 0.01
+
+    /// For a flood. A loop also disturbs the unicasts of its VLAN, whatever its rate is.
+    fileprivate func canCause(_ problem: FabricProblem, in report: FabricReport) -> Bool {
+        if problem.kind == .blackHole {
+            return kind == .bridgingLoop && (problem.magnitude == nil || problem.magnitude == vlan.map(Double.init))
+        }
+        guard kind == .broadcastStorm, let end = report.endpoint(problem.location) else { return true }
+        guard let speed = report.port(end)?.counters.speed, speed.isFinite else { return true }
+        return rate * Self.largestFrame >= Self.congestingShareMin * Double(speed)
+    }
 
     /// Whether an operator has pulled the cable that closed this loop.
     fileprivate func isEnded(by outage: FabricProblem) -> Bool {

@@ -55,6 +55,8 @@ struct Investigation: Sendable {
     private var cleared: [FaultSite: Range<Int64>] = [:]
 
     static let faultsMax: Int = 2_000
+    /// Longer than the unplugged ports of a loop are reported.
+    private static let endedLifetime: Int64 = LinkProblems.edgeLifetime + 600 * second
     private static let requestLifetime: Int64 = 60 * second
 
     var current: [ForwardingFault] { faults.filter { !$0.hasEnded } }
@@ -73,7 +75,7 @@ struct Investigation: Sendable {
         awaited = awaited.filter { abs(now - $1.requested) < Self.requestLifetime }
         cleared = cleared.filter { awaited[$0.key] != nil }
         emerging = emerging.filter { abs(now - $1) < report.scanWindow(of: $0) }
-        faults.removeAll { $0.hasEnded && abs(now - $0.seen) > LinkProblems.edgeLifetime }
+        faults.removeAll { $0.hasEnded && abs(now - $0.seen) > Self.endedLifetime }
         suspects.implicate(current.flatMap(\.ports).map(\.agent), at: now)
         return suspects.nextScan(in: report, isSettled: emerging.isEmpty && !current.isEmpty)
     }

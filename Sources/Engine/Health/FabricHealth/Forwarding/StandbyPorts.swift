@@ -7,6 +7,7 @@ internal import Bytes
 struct StandbyPorts: Sendable {
     /// When each was last seen on standby.
     private var ports: [SwitchPort: Int64] = [:]
+    private var firstUpdate: Int64?
 
     /// Counters show the discards for so many polls after a port has become active.
     private static let lingeringPolls: Int64 = 4
@@ -17,27 +18,27 @@ struct StandbyPorts: Sendable {
 
     func contains(_ port: SwitchPort) -> Bool { ports[port] != nil }
 
-    mutating func update(in report: FabricReport, floods: SuspectSwitches) {
+    /// - Parameter unneeded: when ports were last found to have no traffic that depends on them.
+    mutating func update(in report: FabricReport, floods: SuspectSwitches, unneeded: [SwitchPort: Int64]) {
+        let firstUpdate: Int64 = self.firstUpdate ?? report.time
+        self.firstUpdate = firstUpdate
         for port in report.inputDiscards.keys {
-            if Self.isOnStandby(port, in: report, floodLevel: floods.level(of: port.agent)) {
-                ports[port] = report.time
+            guard let discards = report.totalDiscards(at: port), let poll = report.state(of: port)?.counters else {
+                continue
             }
+            let polling: Int64 = report.liveness.pollingInterval(port.agent)
+            // A port that was seen in use may be a black hole that the samples cannot confirm.
+            let wasSeenInUse: Bool =
+                discards.start - poll.statusSince > Self.lingeringPolls * polling && discards.start > firstUpdate
+            let isUnneeded: Bool = contains(port) || unneeded[port] ?? .min >= discards.start
+            guard poll.isUnusedForOutput, !wasSeenInUse || isUnneeded else { continue }
+            let seconds: Double = min(Self.signSeconds, Double(polling) / 1e9)
+            let isFlooded: Bool = Double(floods.level(of: port.agent)) >= discards.value * seconds / 2
+            let isSlight: Bool = discards.value < Flood.rateMin || poll.inputRate < Self.floodedLoadMax * poll.speed
+            if isFlooded || isSlight { ports[port] = report.time }
         }
         ports = ports.filter {
             abs(report.time - $1) <= Self.lingeringPolls * report.liveness.pollingInterval($0.agent)
         }
-    }
-
-    private static func isOnStandby(_ port: SwitchPort, in report: FabricReport, floodLevel: UInt32) -> Bool {
-        guard let discards = report.totalDiscards(at: port), let poll = report.state(of: port)?.counters else {
-            return false
-        }
-        guard poll.isUnusedForOutput else { return false }
-        let polling: Int64 = report.liveness.pollingInterval(port.agent)
-        // Without a known link no black hole is reported, so the port must never have been seen in use.
-        let wasNeverUsed: Bool = discards.start - poll.statusSince <= lingeringPolls * polling
-        guard report.switchBeyond(port) != nil || wasNeverUsed else { return false }
-        let isFlooded: Bool = Double(floodLevel) >= discards.value * min(signSeconds, Double(polling) / 1e9) / 2
-        return isFlooded || discards.value < Flood.rateMin || poll.inputRate < floodedLoadMax * poll.speed
     }
 }
