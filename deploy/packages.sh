@@ -89,10 +89,12 @@ unpack() {
 unpack_python() {
     local program=$1 folder="$weir_cache/$1"
     command -v "$program" >/dev/null && return 0
+    # Another run would otherwise delete the folder during the installation.
+    flock 9
     [ -x "$folder/bin/$program" ] && return 0
     rm -rf "$folder"
     python3 -m venv "$folder" && "$folder/bin/pip" install -q "$program==$2" || { rm -rf "$folder"; return 1; }
-} >/dev/null 2>&1
+} 9>"$weir_cache/$1.lock" >/dev/null 2>&1
 
 # unpack_libraries NAME REQUIREMENT... : Python libraries, in an environment of their own.
 unpack_libraries() {
