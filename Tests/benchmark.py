@@ -90,6 +90,10 @@ class Clos(NamedTuple):
 
 LARGE_CLOS = Clos("churn,pods,vxlan,dual", 16, 65_536)
 SMALL_CLOS = Clos("churn,pods", 4, 262_144)
+DISK_FABRICS = {
+    "Lasting IPv4 flows": LARGE_CLOS._replace(traits=""),
+    "Short flows with VXLAN, containers and IPv6": LARGE_CLOS,
+}
 
 
 class Cost(NamedTuple):
@@ -327,8 +331,8 @@ class Benchmark:
             finally:
                 floor.kill()
 
-    def production(self, load: Load, protected: str) -> Cost:
-        return self.server(load, "--define", TOOLS / "production.json", "--protect", protected)
+    def production(self, load: Load, protected: str, *options: object) -> Cost:
+        return self.server(load, "--define", TOOLS / "production.json", "--protect", protected, *options)
 
     def replay(self, rate: int, seconds: float, warm_up: float = 0) -> Load:
         run("cc", "-O2", "-o", self.work / "udpblast", TOOLS / "udpblast.c", "-lm")
@@ -387,11 +391,6 @@ class Benchmark:
         yield "Floor in C: production", self.floor(load, 10, 256), peer
         yield "Floor in C: one definition", self.floor(load, 1, 0), peer
 
-        load = self.site(60)
-        yield "Ordinary site: production", self.production(load, "10.0.0.0/8"), (peer := self.fastnetmon(load))
-        if peer:
-            yield "Ordinary site: FastNetMon", peer, peer
-
     def live(self) -> Table:
         yield ["Set-up", "µs per datagram", "Cores", "× FastNetMon", "Loss, %", "Memory, MB"]
         for rounds in zip(*(list(self.live_round()) for _ in range(ROUNDS if self.scale == 1 else 1)), strict=True):
@@ -418,6 +417,9 @@ class Benchmark:
                 f"{100 * (predicted / measured - 1):+.0f} %",
             ]
 
+        def directory() -> tuple[str, str]:
+            return "--data-dir", tempfile.mkdtemp(dir=self.work)
+
         yield ["Set-up", "Datagrams/s", "Cores", "Formula", "Error"]
         production, ten = Features(10, 4, history=True, ddos_pairs=50_000), TOOLS / "definitions.json"
         for load in self.replay(2_000, 40, 20), self.replay(20_000, 24, 12), self.replay(100_000, 10, 3):
@@ -430,15 +432,15 @@ class Benchmark:
             )
             yield row(
                 "Ten definitions, history",
-                self.server(load, "--define", ten),
+                self.server(load, "--define", ten, *directory()),
                 1_000,
                 48_000,
                 Features(10, history=True),
             )
-            yield row("Production", self.production(load, "10.128.0.0/16"), 1_000, 48_000, production)
+            yield row("Production", self.production(load, "10.128.0.0/16", *directory()), 1_000, 48_000, production)
         yield row(
             "Ordinary site",
-            self.production(self.site(160, 40), "10.0.0.0/8"),
+            self.production(self.site(160, 40), "10.0.0.0/8", *directory()),
             5_016,
             16_000,
             production._replace(ddos_pairs=8_000),
@@ -549,6 +551,17 @@ class Benchmark:
             yield [name, *(f"{1000 * column[row]:,.0f} ms" for column in columns), peer[figure]]
         yield ["Directory after 15 minutes", *(f"{size / 2**20:,.0f} MB" for size in sizes), ""]
 
+    def disk(self) -> Table:
+        yield ["Traffic", "Bytes per flow sample"]
+        for name, fabric in DISK_FABRICS.items():
+            with self.generating(fabric, 900) as (capture, _), tempfile.TemporaryDirectory() as data:
+                replay = ["--replay", capture, "--replay-pace", "fast", "--replay-end", "hold"]
+                with serving(*replay, "--data-dir", data) as server:
+                    server.wait_line("replayed ", 600)
+                    samples = sum(agent["sFlowFlowSamples"] for agent in server.json("/agents/json").values())
+                size = sum(path.stat().st_size for path in pathlib.Path(data, "history").rglob("*"))
+                yield [name, f"{size / samples:.0f}"]
+
     def pages(self, fabric: Clos, seconds: int, lengths: list[str]) -> Table:
         yield ["Page", "Range", "CPU time, s", "Second visit, s"]
         with self.generating(fabric, seconds) as (capture, generator), tempfile.TemporaryDirectory() as data:
@@ -638,7 +651,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("executable")
     live_tables = ["live", "threads", "sizing", "releases"]
-    sparse_tables = ["stored", "hour", "day", "sparse"]
+    sparse_tables = ["stored", "disk", "hour", "day", "sparse"]
     parser.add_argument(
         "--only",
         choices=[*sparse_tables, "fabric", *live_tables, "tunnels", "history", "scans", "search", "month", "queries"],
@@ -662,6 +675,7 @@ def main() -> None:
         benchmark = Benchmark(pathlib.Path(work), arguments.captures, 0.02 if arguments.smoke else 1)
         for name, measure in {
             "stored": lambda: benchmark.stored(arguments.beside),
+            "disk": benchmark.disk,
             "hour": lambda: benchmark.pages(LARGE_CLOS, 3_900, ["15m"]),
             "day": lambda: benchmark.pages(SMALL_CLOS, 90_000, ["24h"]),
             "fabric": lambda: benchmark.fabric(arguments.beside),
