@@ -34,6 +34,11 @@ import Testing
 
     @Test func aHolidayIsLeftOut() {
         #expect(forecast { (17...19).contains($0) ? 5 : 20.5 + Double($0) } == 60)
+        #expect(forecast { $0 >= 24 ? 5 : 20.5 + Double($0) } == 60)
+    }
+
+    @Test(arguments: 5...14) func aLastingDropEndsTheTrend(length: Int) {
+        #expect(forecast(days: 56) { $0 >= 56 - length ? 30 : 20.5 + Double($0) } == nil)
     }
 
     @Test func noTrend() {

@@ -14,6 +14,8 @@ extension UsageRow {
     private static let daysPerWeek = 7
     /// A day below this share of its week's level is quiet. Ordinary days vary by less.
     private static let busyShareMin = 0.85
+    /// The days of a long weekend. Traffic that stays low for longer has dropped.
+    private static let holidayLengthMax = 4
 
     /// The time at which the first direction reaches 80 %, or the end of the steps if it has already.
     /// - Returns: nil unless the steps are entire days, and show a clear upward trend.
@@ -26,12 +28,21 @@ extension UsageRow {
                 figures[keyPath: direction].p95.map { (x: Double(index) + 0.5, y: $0) }
             }
             guard points.count >= Self.stepsMin, let line = RisingLine(Self.busyDays(of: points)) else { return nil }
+            guard !Self.hasDropped(points) else { return nil }
             guard let latest = covered.last?.element[keyPath: direction], let p95 = latest.p95 else { return nil }
             guard let utilization = latest.utilization, utilization > 0 else { return nil }
             let position = line.x(at: p95 / utilization * Self.upgradeUtilization)
             return position - Double(complete.count) <= Self.reachFactor * Double(points.count) ? position : nil
         }
         return positions.min().map { interval.lowerBound + Int64(max($0, Double(complete.count)) * Double(step)) }
+    }
+
+    /// Whether the latest days, more than a holiday has, are each far below the same day of an earlier week.
+    private static func hasDropped(_ days: [(x: Double, y: Double)]) -> Bool {
+        days.suffix(holidayLengthMax + 1).allSatisfy { latest in
+            let sameWeekday = days.filter { Int(latest.x - $0.x).isMultiple(of: daysPerWeek) }
+            return sameWeekday.contains { latest.y < busyShareMin * $0.y }
+        }
     }
 
     /// Leaves out weekends and holidays. The busy days fill a port, and the others would hide their trend as scatter.
