@@ -205,7 +205,7 @@ def main() -> None:
     for name in arguments.only or SCENES:
         try:
             record(SCENES[name], arguments.output)
-        except Exception:  # noqa: BLE001 (the other scenes are independent of this one)
+        except Exception:  # The other scenes are independent of this one.
             traceback.print_exc()
             failed.append(f"--only {name}")
     if failed:
