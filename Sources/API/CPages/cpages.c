@@ -143,6 +143,9 @@ static const unsigned char components_navigation_js[] = {
 static const unsigned char components_other_end_js[] = {
 #embed "../WebUI/Pages/components/other-end.js"
 };
+static const unsigned char components_other_flows_js[] = {
+#embed "../WebUI/Pages/components/other-flows.js"
+};
 static const unsigned char components_pager_js[] = {
 #embed "../WebUI/Pages/components/pager.js"
 };
@@ -206,6 +209,9 @@ static const unsigned char data_agents_js[] = {
 static const unsigned char data_api_js[] = {
 #embed "../WebUI/Pages/data/api.js"
 };
+static const unsigned char data_attack_locations_js[] = {
+#embed "../WebUI/Pages/data/attack-locations.js"
+};
 static const unsigned char data_attacks_js[] = {
 #embed "../WebUI/Pages/data/attacks.js"
 };
@@ -217,6 +223,9 @@ static const unsigned char data_cached_counters_js[] = {
 };
 static const unsigned char data_dimensions_js[] = {
 #embed "../WebUI/Pages/data/dimensions.js"
+};
+static const unsigned char data_directions_js[] = {
+#embed "../WebUI/Pages/data/directions.js"
 };
 static const unsigned char data_explorer_state_js[] = {
 #embed "../WebUI/Pages/data/explorer-state.js"
@@ -591,6 +600,7 @@ static const struct cpages_file files[] = {
     FILE_OF("components/naming-forms.js", components_naming_forms_js),
     FILE_OF("components/navigation.js", components_navigation_js),
     FILE_OF("components/other-end.js", components_other_end_js),
+    FILE_OF("components/other-flows.js", components_other_flows_js),
     FILE_OF("components/pager.js", components_pager_js),
     FILE_OF("components/path-verdict.js", components_path_verdict_js),
     FILE_OF("components/permissions.js", components_permissions_js),
@@ -612,10 +622,12 @@ static const struct cpages_file files[] = {
     FILE_OF("data/addresses.js", data_addresses_js),
     FILE_OF("data/agents.js", data_agents_js),
     FILE_OF("data/api.js", data_api_js),
+    FILE_OF("data/attack-locations.js", data_attack_locations_js),
     FILE_OF("data/attacks.js", data_attacks_js),
     FILE_OF("data/cached-counters.js", data_cached_counters_js),
     FILE_OF("data/description.js", data_description_js),
     FILE_OF("data/dimensions.js", data_dimensions_js),
+    FILE_OF("data/directions.js", data_directions_js),
     FILE_OF("data/explorer-state.js", data_explorer_state_js),
     FILE_OF("data/fabric.js", data_fabric_js),
     FILE_OF("data/flow-language.js", data_flow_language_js),

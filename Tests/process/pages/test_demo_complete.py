@@ -64,6 +64,8 @@ def follow_tips(console: Console) -> None:
         console.open()
         console.click("#tips a", tip, leads_to=page)
         console.wait_text(selector, text)
+    console.open("incidents.html?from=-1h")
+    console.wait_text("#incidents tr", "203.0.113.10", "edge1 swp1")
     console.open()
     console.click("#tips button", "Dismiss")
     console.open()

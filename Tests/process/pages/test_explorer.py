@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import struct
+from urllib.parse import quote
 
 import pytest
 from history.test_dedup import packet
@@ -30,6 +31,14 @@ SWEPT_HOSTS, SCANNED_PORTS = 120, 40
 LABELS = {
     "blue": {"prefixes": ["10.1.0.0/16"], "labels": {"tenant": "blue"}},
     "red": {"prefixes": ["10.2.0.0/16"], "labels": {"tenant": "red"}},
+}
+
+# Typed filters, and those for the sent and the received traffic.
+DIRECTIONS = {
+    "src src-1 and tcp dst port 443": ["src src-1 and tcp dst port 443", "dst src-1 and tcp src port 443"],
+    "outputifindex=3&datasource=3": ["inputifindex=3&datasource=3", "outputifindex=3&datasource=3"],
+    'sourceworkload="a src b"': ['sourceworkload="a src b"', 'destinationworkload="a src b"'],
+    "udpdestinationport=4791": ["udpdestinationport=4791"] * 2,
 }
 
 pytestmark = pytest.mark.timeout(240)
@@ -116,6 +125,16 @@ def a_tenant(console: Console) -> None:
     near("it receives the same after a reload", number(console.text("#received-note")), 9 * UNIT, 0.02)
 
 
+def a_typed_filter(console: Console) -> None:
+    for text in "src 10.1.0.0/16", "ipdestination=10.1.0.0/16", "10.1.0.0/16":
+        console.open(f"flows.html?view=directions&filter={quote(text)}")
+        near(f"{text}: sent", number(console.text("#sent-note")), 8 * UNIT, 0.02)
+        near(f"{text}: received", number(console.text("#received-note")), 9 * UNIT, 0.02)
+    for text, expected in DIRECTIONS.items():
+        filters = f"import('./data/directions.js').then(module => module.bothDirections({json.dumps(text)}, []))"
+        equal(f"the directions of {text}", console.page.value(filters), expected)
+
+
 def a_vni(console: Console) -> None:
     explore(console)
     console.click("[data-preset=VNIs]", leads_to="")
@@ -162,6 +181,9 @@ def dimensions_and_rows(console: Console) -> None:
     equal("the columns", console.text("#flows th").split("\n")[:3], ["Source", "Service", "Destination tenant"])
     has_rates(console, "#flows", "Destination tenant", {"blue": 6, "red": 3})
     done(console, "dimensions")
+    console.open("flows.html?keys=source,agent,inputifindex")
+    console.click("#dimensions button", "Switch", leads_to="")
+    equal("an interface goes with its switch", console.parameter("keys"), "source")
 
     explore(console)
     console.click("#flows button", "Exclude", row="3306", leads_to="")
@@ -222,6 +244,10 @@ def other_flows(console: Console) -> None:
     done(console, "other flows")
     console.click("#top .other-flows button", "Chart them")
     check("and the rest on request", "other" in legend())
+    console.open(f"flows.html?filter={SWEEPER}&previous=day")
+    console.wait_text("#top .other-flows", "not charted", "dashed line omits them")
+    console.wait_text(".chart-tools", "dashed")
+    check("a comparison has only the rows too", "other" not in legend())
 
 
 def ranking(console: Console) -> None:
@@ -257,6 +283,7 @@ def test_explorer(browser: Browser, directory: pathlib.Path) -> None:
         wait_until("hosts are located", lambda: server.json("/fabric/names/json?port=10.9.0.1>1")["ports"], 60)
         console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
         a_tenant(console)
+        a_typed_filter(console)
         a_vni(console)
         an_earlier_hour(console, "yesterday", 2)
         an_earlier_hour(console, "last week", 1)

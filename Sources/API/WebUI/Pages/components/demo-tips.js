@@ -7,6 +7,23 @@ import { button, element, render } from './elements.js';
 
 const storageKey = `${base} dismissed the demo tips`;
 
+/** If the browser denies its storage, the tips stay dismissed until the page is left. */
+let isDismissed = false;
+try {
+  isDismissed = localStorage.getItem(storageKey) !== null;
+} catch {
+  // The tips are shown.
+}
+
+function storeDismissal() {
+  isDismissed = true;
+  try {
+    localStorage.setItem(storageKey, 'true');
+  } catch {
+    // They return with the next visit.
+  }
+}
+
 const tips = () => [
   ['Find the cause of an incident', 'and the flows that it affects', pageURL('incidents', {}, {})],
   [
@@ -29,10 +46,10 @@ const tips = () => [
  */
 export function showDemoTips(section, analyzer) {
   const history = analyzer.jobs?.['demo-history'];
-  section.hidden = !history || localStorage.getItem(storageKey) !== null;
+  section.hidden = !history || isDismissed;
   if (!history || section.hidden) return;
   function dismiss() {
-    localStorage.setItem(storageKey, 'true');
+    storeDismissal();
     section.hidden = true;
   }
   const state = history.runs > 0 ? 'this network is simulated' : 'five weeks of history will be ready within a minute';

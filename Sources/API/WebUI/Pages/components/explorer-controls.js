@@ -1,24 +1,18 @@
 // @ts-check
-// The controls of the flow explorer: in its rows, below its chart, and the chips for dimensions and selections.
+// The controls of the flow explorer: in its rows, and the chips for dimensions and selections.
 
 import { name } from '../dom.js';
-import { percent, scaled } from '../format.js';
 import { dimensionOf, dimensions, titleOf } from '../data/dimensions.js';
 import { shortKey } from '../data/flow-language.js';
-import { symbolOf } from '../data/flows.js';
 import { hostText } from '../data/hosts.js';
-import { tunnelKeys } from '../data/selections.js';
+import { tunnelKeys, valuesOf } from '../data/selections.js';
 import { hostURL, portURL, switchURL } from '../data/urls.js';
 import { locationColumn, viewColumn, wide } from './columns.js';
-import { button, element, muted, render } from './elements.js';
+import { button, element, muted } from './elements.js';
 import { hostNote, isHostKey, nodeText, portText, valueText } from './mentions.js';
-import { comparedPeriod } from './previous-period.js';
 
 /** @typedef {import('../data/flows.js').Flow} Flow */
 /** @typedef {import('../data/selections.js').Selection} Selection */
-
-/** @param {string[]} keys @param {Flow} flow */
-const valuesOf = (keys, flow) => Object.fromEntries(keys.map((key, index) => [key, flow.values[index]]));
 
 /** The text and the page of one value. @param {Record<string, string>} values of a row @param {string} key */
 function describe(values, key) {
@@ -70,38 +64,6 @@ export const selectableRows = (select) => ({
   },
 });
 
-/** Rows with less of the total are too thin to read in its chart. */
-const legibleShareMin = 0.25;
-
-/**
- * Leaves other flows out of a chart where they would dwarf its rows, and states them below it.
- * @param {HTMLElement} chart @returns {import('./flow-panel.js').Options['omitsOther']}
- */
-export function otherFlowsSwitch(chart) {
-  const note = element('p', { class: 'muted caveats other-flows' });
-  chart.after(note);
-  let isCharted = false;
-  const sumOf = (/** @type {Flow[]} */ flows) => flows.reduce((sum, flow) => sum + (flow.mean ?? 0), 0);
-  return ({ flows, other, otherMean, query }, charted, redraw) => {
-    const total = sumOf(flows) + otherMean, rest = total - sumOf(charted);
-    // An earlier period is compared by its total.
-    const dwarfs = other !== null && !comparedPeriod() && sumOf(charted) < legibleShareMin * total;
-    const toggle = () => {
-      isCharted = !isCharted;
-      redraw();
-    };
-    render(
-      note,
-      dwarfs && [
-        `Other flows${isCharted ? '' : ', not charted'}: ${scaled(rest, symbolOf(query))}, `,
-        `${percent(100 * rest / total)} of the traffic. `,
-        button(isCharted ? 'Hide them' : 'Chart them', toggle, { class: 'link' }),
-      ],
-    );
-    return dwarfs && !isCharted;
-  };
-}
-
 /** @param {Selection} selection @param {() => void} remove */
 export function selectionChip({ values, isExcluded }, remove) {
   const terms = Object.keys(values).flatMap((key, index) => [
@@ -117,15 +79,20 @@ export function selectionChip({ values, isExcluded }, remove) {
   });
 }
 
-/** The last dimension cannot be removed. @param {string[]} keys @param {(keys: string[]) => void} change */
+/**
+ * A dimension takes those with it that need it. The last one cannot be removed.
+ * @param {string[]} keys @param {(keys: string[]) => void} change
+ */
 export const dimensionChips = (keys, change) =>
-  keys.map((key, index) =>
-    button([name(titleOf(key)), keys.length > 1 && ' ×'], () => change(keys.toSpliced(index, 1)), {
+  keys.map((key, index) => {
+    const rest = keys.toSpliced(index, 1).filter((other) => dimensionOf(other)?.needs !== key);
+    const isRemovable = rest.length > 0;
+    return button([name(titleOf(key)), isRemovable && ' ×'], () => change(rest), {
       class: 'chip',
-      disabled: keys.length === 1,
-      title: keys.length > 1 && 'Remove this dimension',
-    })
-  );
+      disabled: !isRemovable,
+      title: isRemovable && 'Remove this dimension',
+    });
+  });
 
 /** The options for the dimensions that are not in use. @param {string[]} keys */
 export function dimensionOptions(keys) {

@@ -2,13 +2,13 @@
 // The flow explorer's view of what a selection sends and receives, such as a tenant, a VNI or a subnet.
 
 import { scaled } from '../format.js';
-import { allOf, keyAt } from '../data/flow-language.js';
+import { bothDirections } from '../data/directions.js';
+import { keyAt } from '../data/flow-language.js';
 import { isRate, symbolOf, topFlows } from '../data/flows.js';
 import { hasScope } from '../data/scope.js';
-import { bothDirections, selectionFilter } from '../data/selections.js';
 import { byId, render } from './elements.js';
-import { otherFlowsSwitch } from './explorer-controls.js';
 import { FlowPanel } from './flow-panel.js';
+import { otherFlowsSwitch } from './other-flows.js';
 
 const directions = [
   { id: 'sent', label: 'Sent', end: 'source' },
@@ -38,7 +38,7 @@ function totalText({ mode, flows, otherMean, isLowerBound, query }) {
  * @param {AbortSignal} signal
  */
 export async function showDirections(query, selections, level, signal) {
-  const filters = bothDirections(selections).map((one) => allOf(query.filter, selectionFilter(one)));
+  const filters = bothDirections(query.filter ?? '', selections);
   for (const [index, { id, end, panel }] of directions.entries()) {
     const result = await topFlows({
       ...query,

@@ -33,7 +33,8 @@ import { caveats, RangeChart } from './range-chart.js';
  * @property {number} [limit] the number of rows that are shown at first
  * @property {() => Node | null} [empty]
  * @property {Explorer} [explorer]
- * @property {(result: FlowResult, charted: Flow[], redraw: () => void) => boolean} [omitsOther] from the chart
+ * @property {(result: FlowResult, charted: Flow[], redraw: () => void) => string | undefined} [omitsOther] if
+ *   so, the filter to compare
  * @property {{source?: string, destination?: string}} [ends] the addresses that the filter fixes, for links to paths
  * @property {import('./range-chart.js').Subject} [subject] the counters that the chart also shows
  */
@@ -87,8 +88,8 @@ export function aggregationNote(
  * The total of the same query at another time.
  * @param {FlowResult} result @returns {import('./range-chart.js').Loader}
  */
-const totalLoader = ({ query, mode }) => async (interval, signal) => {
-  const timeline = await topFlows({ ...query, mode, ...interval, count: 1 }, signal);
+const totalLoader = ({ query, mode }, filter = query.filter) => async (interval, signal) => {
+  const timeline = await topFlows({ ...query, mode, filter, ...interval, count: 1 }, signal);
   return { timeline, points: totalPoints(timeline) };
 };
 
@@ -136,15 +137,15 @@ export class FlowPanel {
     }
     const draw = () => {
       const flows = result.flows.toSorted((a, b) => (b[this.#ranking] ?? -1) - (a[this.#ranking] ?? -1));
-      const charted = flows.slice(0, colourCount),
-        isOmitted = this.#options.omitsOther?.(result, charted, draw) ?? false;
+      const charted = flows.slice(0, colourCount), part = this.#options.omitsOther?.(result, charted, draw);
       this.#assignColours(charted);
       // Live counts cannot be combined across ports, so an alert watches each.
       const mode = isCount(result.query) ? 'max' : result.mode;
-      this.#chart?.show(result, [...this.#series(result, keys, isOmitted), ...overlays], {
+      this.#chart?.show(result, [...this.#series(result, keys, part !== undefined), ...overlays], {
+        part,
         flows: { ...result.query, mode },
         ...this.#options.subject,
-      }, result.isRecorded && result.other ? totalLoader(result) : undefined);
+      }, result.isRecorded && result.other ? totalLoader(result, part) : undefined);
       return flows;
     };
     this.#redraw = draw;

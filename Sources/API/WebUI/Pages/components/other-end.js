@@ -23,13 +23,14 @@ const attached = new Map();
 /**
  * The server knows only today's hosts, so a past range has none.
  * @param {Location[]} ports @param {AbortSignal} signal
+ * @param {boolean} [isCurrent] for a page without the time control
  */
-export async function loadAttachedHosts(ports, signal) {
+export async function loadAttachedHosts(ports, signal, isCurrent = range.isOpen) {
   const time = performance.now();
-  for (const [key, entry] of attached) if (!range.isOpen || time - entry.time > lifetime) attached.delete(key);
+  for (const [key, entry] of attached) if (!isCurrent || time - entry.time > lifetime) attached.delete(key);
   const unknown = ports.filter((port) => port.agent && isPort(port.ifindex) && !attached.has(keyOf(port)));
   const wanted = unknown.slice(0, portsMax), port = wanted.map(({ agent, ifindex }) => `${agent}>${ifindex}`);
-  if (!range.isOpen || wanted.length === 0) return;
+  if (!isCurrent || wanted.length === 0) return;
   /** @type {(Location & {address: string, hostCount: number})[]} */
   const found = (await lookUp('fabric/names/json', { port }, signal))?.ports ?? [];
   await loadHosts(found.map(({ address }) => address));

@@ -7,6 +7,7 @@ import { pageURL } from './urls.js';
 /**
  * @typedef {object} Subject What a chart shows.
  * @property {import('./flows.js').FlowQuery} [flows]
+ * @property {string} [part] the filter to compare
  * @property {string[]} [metrics] preferred for alerts, because counters are exact
  * @property {string} [agents] of the metrics, as are `ifindex` and `where`
  * @property {string} [ifindex] separated by commas

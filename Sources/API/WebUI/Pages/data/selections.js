@@ -2,7 +2,7 @@
 // The rows and values that the user of the flow explorer has kept or excluded, and the filter that they stand for.
 
 import { addressText } from './addresses.js';
-import { oppositeKey, titleOf, vlanKey, vniKey } from './dimensions.js';
+import { vlanKey, vniKey } from './dimensions.js';
 import { allOf, keyAt, narrowed, shortKey } from './flow-language.js';
 import { isWholeHostKey } from './flows.js';
 import { hostOf, loadHosts } from './hosts.js';
@@ -62,20 +62,18 @@ function filterOf({ values, isExcluded }) {
 /** Call `loadSelectedHosts` first. @param {Selection[]} selections */
 export const selectionFilter = (selections) => allOf(...selections.map(filterOf));
 
+/** @param {string[]} keys @param {import('./flows.js').Flow} flow */
+export const valuesOf = (keys, flow) => Object.fromEntries(keys.map((key, index) => [key, flow.values[index]]));
+
+/**
+ * The filter of a query, narrowed to some of its rows. It does not depend on their order.
+ * @param {import('./flows.js').FlowQuery} query @param {import('./flows.js').Flow[]} flows
+ */
+export function rowsFilter({ keys, filter }, flows) {
+  const rows = flows.map((flow) => `(${filterOf({ values: valuesOf(keys, flow), isExcluded: false })})`);
+  return allOf(filter, rows.sort().join('|'));
+}
+
 /** @param {Selection[]} selections */
 export const loadSelectedHosts = (selections) =>
   loadHosts(selections.flatMap(({ values }) => Object.values(values).map((value) => addressAndVLAN(value).address)));
-
-/**
- * The selections for the traffic that their subject sends, and for that which it receives.
- * @param {Selection[]} selections
- */
-export function bothDirections(selections) {
-  const mirrored = selections.map(({ values, isExcluded }) => ({
-    values: Object.fromEntries(Object.entries(values).map(([key, value]) => [oppositeKey(key), value])),
-    isExcluded,
-  }));
-  const kept = selections.flatMap(({ values, isExcluded }) => isExcluded ? [] : Object.keys(values));
-  const subject = kept.find((key) => oppositeKey(key) !== key) ?? '';
-  return /^(Destination|Output)/.test(titleOf(subject)) ? [mirrored, selections] : [selections, mirrored];
-}

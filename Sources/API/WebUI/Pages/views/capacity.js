@@ -147,11 +147,15 @@ const linkTable = table(byId('link-usage'), {
   empty: () => notice('No port counters were recorded in this period.'),
 });
 
-/** Each link once, and a server's by its switch port. @param {Usage} result @param {AbortSignal} signal */
-async function linkRows({ rows, from, to }, signal) {
+/**
+ * Each link once, and a server's by its switch port.
+ * @param {Usage} result @param {Period} period @param {AbortSignal} signal
+ */
+async function linkRows({ rows, from, to }, period, signal) {
   const ports = rows.map(({ agent, dataSource, ifname }) => ({ agent, ifindex: dataSource, port: ifname }));
   const [links] = await Promise.all([linksAt(ports, true, signal), loadHostNames(ports.map((port) => port.agent))]);
-  await loadAttachedHosts(ports, signal);
+  const isCurrent = period.to > serverTime() - polling.interval;
+  await loadAttachedHosts(ports, signal, isCurrent);
   const peers = peersOf(links), ranks = new Map(ports.map((port, rank) => [keyOf(port), rank]));
   return ports.flatMap((port, rank) => {
     const peer = peers.get(keyOf(port)), peerRank = peer && ranks.get(keyOf(peer));
@@ -174,7 +178,7 @@ const reload = refresh(byId('main'), async (signal) => {
 
   const recorded = await recordedPart(period, signal), isShortened = recorded.from > period.from;
   const ports = await usage(period, byLink, signal);
-  shown = { period, recorded, links: await linkRows(ports, signal), groups: [] };
+  shown = { period, recorded, links: await linkRows(ports, period, signal), groups: [] };
   linkTable.show(shown.links);
   reloadGroups();
   render(

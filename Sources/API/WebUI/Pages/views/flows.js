@@ -19,16 +19,11 @@ import { loadSelectedHosts, parseSelections, selectionFilter, selectionsText } f
 import { pageURL } from '../data/urls.js';
 import { warningsOf } from '../data/warnings.js';
 import { button, byId, element, formById, notice, render } from '../components/elements.js';
-import {
-  dimensionChips,
-  dimensionOptions,
-  otherFlowsSwitch,
-  selectableRows,
-  selectionChip,
-} from '../components/explorer-controls.js';
+import { dimensionChips, dimensionOptions, selectableRows, selectionChip } from '../components/explorer-controls.js';
 import { showDirections } from '../components/flow-directions.js';
 import { FlowPanel } from '../components/flow-panel.js';
 import { locationLinks } from '../components/mentions.js';
+import { otherFlowsSwitch } from '../components/other-flows.js';
 import { refresh } from '../components/refresh.js';
 import { drawSankey } from '../components/sankey.js';
 import { offerDefinition } from '../components/saved-views.js';

@@ -6,6 +6,7 @@ import { showCurl } from '../frame.js';
 import { segment } from '../server.js';
 import { isIP, withAddressText } from '../data/addresses.js';
 import { get, unlessMissing } from '../data/api.js';
+import { loadAttackLocations } from '../data/attack-locations.js';
 import { currentProblems, keyOf } from '../data/fabric.js';
 import { explorerState } from '../data/explorer-state.js';
 import { allOf } from '../data/flow-language.js';
@@ -231,6 +232,7 @@ const reload = refresh(byId('incident'), async (signal) => {
       ),
     );
   }
+  await loadAttackLocations([found]);
   const traffic = isFirst && await trafficOf(found, signal);
   incident = { ...withTense(found), symptoms: found.symptoms.map(withTense) };
   setTitle(incident.summary);

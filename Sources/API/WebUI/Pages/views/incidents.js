@@ -6,6 +6,7 @@ import { count, counted, plain, scaled } from '../format.js';
 import { showCurl } from '../frame.js';
 import { Poll } from '../server.js';
 import { get } from '../data/api.js';
+import { loadAttackLocations } from '../data/attack-locations.js';
 import { currentProblems } from '../data/fabric.js';
 import { explorerState } from '../data/explorer-state.js';
 import { topFlows } from '../data/flows.js';
@@ -140,6 +141,7 @@ const reload = refresh(byId('list'), async (signal) => {
     eventsInRange({}, signal, parameter('find').split(/[\s,]/)[0].slice(0, 60)),
     get('notification/json', {}, signal),
   ]);
+  await loadAttackLocations(recorded.incidents);
   all = [
     ...threshold ? [] : recorded.incidents,
     ...withChanges.checked ? recorded.changes.map(changeEntry) : [],

@@ -4,6 +4,7 @@
 import { scaled } from '../format.js';
 import { showCurl } from '../frame.js';
 import { get } from '../data/api.js';
+import { loadAttackLocations } from '../data/attack-locations.js';
 import { cachedPorts } from '../data/cached-counters.js';
 import { currentProblems, keyOf } from '../data/fabric.js';
 import { flowsPath, topFlows, totalPoints } from '../data/flows.js';
@@ -24,6 +25,7 @@ import { FlowPanel } from '../components/flow-panel.js';
 import { incidentList } from '../components/incident-table.js';
 import { problemItems } from '../components/problem-table.js';
 import { loadAttachedHosts, otherEndColumn } from '../components/other-end.js';
+import { otherFlowsSwitch } from '../components/other-flows.js';
 import { refresh } from '../components/refresh.js';
 
 /** @typedef {import('../data/fabric.js').End} End */
@@ -31,7 +33,12 @@ import { refresh } from '../components/refresh.js';
 // Traffic
 
 const talkersQuery = { keys: ['source'], endpoint: hasScope ? 'source' : undefined };
-const talkers = new FlowPanel({ label: 'Top talkers', chart: byId('chart'), table: byId('talkers') });
+const talkers = new FlowPanel({
+  label: 'Top talkers',
+  chart: byId('chart'),
+  table: byId('talkers'),
+  omitsOther: otherFlowsSwitch(byId('chart')),
+});
 /**
  * The other scans of the history wait for the chart's, or for a moment if that is slow.
  * @type {PromiseWithResolvers<void>}
@@ -107,7 +114,12 @@ refresh(byId('traffic'), async (signal) => {
 
 if (hasScope) {
   const query = { keys: ['destination'], endpoint: 'destination' };
-  const receivers = new FlowPanel({ label: 'Top receivers', chart: byId('received-chart'), table: byId('receivers') });
+  const receivers = new FlowPanel({
+    label: 'Top receivers',
+    chart: byId('received-chart'),
+    table: byId('receivers'),
+    omitsOther: otherFlowsSwitch(byId('received-chart')),
+  });
   render(byId('traffic-title'), 'Sent');
   byId('received').hidden = false;
   refresh(byId('received'), async (signal) => {
@@ -140,6 +152,7 @@ function affectedJobs(problems, listed) {
 
 const reloadIncidents = refresh(byId('findings'), async (signal) => {
   const events = await eventsInRange({}, signal);
+  await loadAttackLocations(events.incidents);
   incidents.show(events.incidents);
   render(byId('all-incidents'), 'in this time range · ', element('a', { href: pageURL('incidents') }, 'all incidents'));
   render(byId('incident-caveats'), incompleteness(events) || null);
