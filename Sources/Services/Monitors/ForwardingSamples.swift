@@ -47,7 +47,8 @@ struct ForwardingSamples {
     func earlierRates(of sender: Floods.Sender, since start: Int64) async throws -> [Double] {
         let end: Int64 = sender.interval.lowerBound
         guard end - start >= scan.step else { return [] }
-        let filter: String = "direction=ingress&isunicast=false&macsource=\(sender.source)"
+        let origin: String = sender.source.map { "macsource=\($0)" } ?? "inputifindex=\(sender.port.ifIndex)"
+        let filter: String = "direction=ingress&isunicast=false&\(origin)"
         var query: HistoryFlowsQuery = query(by: [], where: filter, in: max(start, end - Self.pastLength)..<end)
         query.agents = .listed(addresses: [sender.port.agent], names: [])
         query.step = scan.step

@@ -43,39 +43,77 @@ package struct FloodedFrames: Sendable {
 
 struct Flood {
     private struct Key: Hashable {
-        let source: MACAddress
+        let source: MACAddress?
         /// nil for all frames that reach all hosts. Others are distinguished, because groups can take different paths.
         let destination: MACAddress?
     }
 
+    /// nil for a sender that keeps changing its address.
+    let source: MACAddress?
     /// Its largest part.
     let frames: FloodedFrames
-    let rates: [SwitchPort: SampledRate]
+    private(set) var rates: [SwitchPort: SampledRate]
     /// The ports at which it lasts at a high rate, in order.
-    let ports: [SwitchPort]
+    private(set) var ports: [SwitchPort]
+    /// The switches that it floods, also those that `traced` leaves out.
+    private(set) var agents: Set<IPAddress> = []
 
     /// Far more than a host needs for ARP, DHCP and discovery while it boots. Unit: packets per second.
     static let rateMin: Double = 100
+    /// The sources at a port count as one sender if there are so many, and so many per sample. The hosts of a rack
+    /// are fewer, and their samples repeat.
+    private static let changingSourcesMin: Int = 50, sourcesPerSampleMin: Double = 0.9
 
     /// The largest first.
     static func all(in frames: [FloodedFrames]) -> [Flood] {
-        let groups = Dictionary(grouping: frames.filter { !$0.isReserved }) {
-            Key(source: $0.source, destination: $0.reachesAllHosts ? nil : $0.destination)
+        let flooded: [FloodedFrames] = frames.filter { !$0.isReserved }
+        let byPort: [SwitchPort: [FloodedFrames]] = Dictionary(grouping: flooded.filter(\.reachesAllHosts), by: \.port)
+        let changing: Set<SwitchPort> = Set(byPort.filter { haveChangingSources($0.value) }.keys)
+        let groups: [Key: [FloodedFrames]] = Dictionary(grouping: flooded) { (part: FloodedFrames) -> Key in
+            guard part.reachesAllHosts else { return Key(source: part.source, destination: part.destination) }
+            return Key(source: changing.contains(part.port) ? nil : part.source, destination: nil)
         }
-        return groups.values.compactMap(Flood.init).ordered {
-            ($1.rate, $0.frames.source) < ($0.rate, $1.frames.source)
-        }
+        let floods: [Flood] = groups.compactMap { Flood(source: $0.key.source, parts: $0.value) }
+        return floods.ordered { ($1.rate, $0.frames.source) < ($0.rate, $1.frames.source) }
     }
 
-    private init?(_ parts: [FloodedFrames]) {
+    private static func haveChangingSources(_ parts: [FloodedFrames]) -> Bool {
+        let sources: Int = Set(parts.map(\.source)).count
+        let samples: Int = parts.reduce(0) { $0 + $1.rate.samples }
+        return sources >= changingSourcesMin && Double(sources) >= sourcesPerSampleMin * Double(samples)
+    }
+
+    private init?(source: MACAddress?, parts: [FloodedFrames]) {
         // An access port may not report the VLAN that a trunk shows.
         let tagged: [FloodedFrames] = parts.filter { $0.vlan != 0 }
         guard let largest = (tagged.isEmpty ? parts : tagged).max(by: { $0.rate.mean < $1.rate.mean }) else {
             return nil
         }
+        self.source = source
         frames = largest
         rates = parts.reduce(into: [:]) { $0[$1.port, default: SampledRate()].add($1.rate) }
         ports = rates.filter { $1.isSustained(atLeast: Self.rateMin) }.keys.ordered()
+        agents = Set((ports + busyPorts).map(\.agent))
+    }
+
+    /// Without the switches that receive it, directly or not, from one whose samples have not been read. The rest
+    /// includes its origin or its loop, however many switches it floods.
+    func traced(in report: FabricReport, isUnread: (IPAddress) -> Bool) -> Flood {
+        let hops: [Hop<IPAddress>] = self.hops(in: report)
+        var untraced: Set<IPAddress> = []
+        var next: [IPAddress] = hops.map(\.from).filter(isUnread)
+        while !next.isEmpty {
+            untraced.formUnion(next)
+            next = hops.filter { untraced.contains($0.from) && !untraced.contains($0.to) }.map(\.to)
+        }
+        var rest: Flood = self
+        rest.rates = rates.filter { !untraced.contains($0.key.agent) }
+        rest.ports = ports.filter { !untraced.contains($0.agent) }
+        return rest
+    }
+
+    private func hops(in report: FabricReport) -> [Hop<IPAddress>] {
+        ports.compactMap { port in report.switchBeyond(port).map { Hop(from: $0, to: port.agent) } }
     }
 
     /// At the busiest port.
@@ -94,15 +132,14 @@ struct Flood {
 
     /// A storm can also arrive from two neighbors, at an MLAG or a blocked port. But then one host sends as much.
     func circulates(in report: FabricReport) -> Bool {
+        // Different sources arrive from all directions in any large network.
+        guard source != nil else { return false }
         let entries: [SwitchPort] = entries(in: report)
         let isOneAttachment: Bool =
             entries.count == 1 || entries.allSatisfy { report.lag(of: report.location(of: $0)) != nil }
         let entering: Double = entries.reduce(0) { $0 + (rates[$1]?.mean ?? 0) }
         if isOneAttachment, entering >= rate / 2 { return false }
-        let hops: [Hop<IPAddress>] = ports.compactMap { port in
-            report.switchBeyond(port).map { Hop(from: $0, to: port.agent) }
-        }
-        guard Hop.cycles(among: Set(hops)).isEmpty else { return true }
+        guard Hop.cycles(among: Set(hops(in: report))).isEmpty else { return true }
         return Dictionary(grouping: ports, by: \.agent).values.contains { inputs in
             Set(inputs.map { report.neighborName(at: $0) }).count > 1
         }
@@ -123,7 +160,7 @@ struct Flood {
                 let port = SwitchPort(agent, state.ifIndex)
                 if state.counters.hasChanged, abs(state.counters.statusSince - since) <= window {
                     cable.append(port)
-                } else if state.frames.comeFromOneHost, state.frames.pair.remote == frames.source {
+                } else if state.frames.comeFromOneHost, state.frames.pair.remote == source {
                     isAttachedElsewhere = true
                 }
             }

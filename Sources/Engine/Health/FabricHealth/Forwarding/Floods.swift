@@ -8,8 +8,9 @@ package struct Floods: Sendable {
     /// A host that floods at a high rate, which may be its usual one.
     package struct Sender: Sendable {
         package let port: SwitchPort
-        package let source: MACAddress
-        /// The scan that first showed it.
+        /// nil if it keeps changing.
+        package let source: MACAddress?
+        /// From its start to the scan that first showed it.
         package let interval: Range<Int64>
         /// Unit: packets per second.
         fileprivate var usualRate: Double?
@@ -17,6 +18,8 @@ package struct Floods: Sendable {
 
     var investigation = Investigation()
     private var senders: [SwitchPort: Sender] = [:]
+    /// The switches whose latest scan showed only floods that are no fault, such as multicast video.
+    private var harmlesslyFlooded: Set<IPAddress> = []
 
     /// Unit: packets per second.
     private static let stormRateMin: Double = 2 * Flood.rateMin
@@ -25,6 +28,8 @@ package struct Floods: Sendable {
     /// A loop fills with the next broadcast after its last port has come up.
     private static let closingTime: Int64 = 600 * second
     private static let sendersPerScan: Int = 8
+    /// From so many ports a flood is followed upstream. All paths lead to its origin.
+    private static let followedPortsMax: Int = 8
 
     /// The senders whose usual rates are read next.
     package var unratedSenders: [Sender] {
@@ -43,31 +48,48 @@ package struct Floods: Sendable {
         let scanned = Set(scan.agents)
         var emerging: Set<IPAddress> = []
         var traces: Set<SwitchPort> = []
+        var harmless: Set<IPAddress> = []
         var storms: [SwitchPort: [Flood]] = [:]
+        // What a sender that is younger than its incident has taken for its usual rate may be the storm itself.
+        let incidentStarts: [FaultSite: Int64] = investigation.undecided
+        senders = senders.filter { port, sender in
+            sender.interval.lowerBound <= (incidentStarts[FaultSite(port)] ?? Int64.max)
+        }
         let all: [Flood] = Flood.all(in: frames)
         let normal: Set<SwitchPort> = portsAtUsualRate(among: all)
-        for flood in all {
-            let closing: [SwitchPort] = flood.busyPorts.filter { report.hasComeUp($0, within: Self.closingTime) }
+        for sampled in all {
+            let closing: [SwitchPort] = sampled.busyPorts.filter { report.hasComeUp($0, within: Self.closingTime) }
             // Only a new cable distinguishes a loop of other frames from redundant multicast.
-            guard flood.frames.reachesAllHosts || closing.count >= 2 || isPartOfLoop(flood) else { continue }
-            traces.formUnion(flood.rates.filter { $1.peak >= Flood.rateMin && $1.samples > 1 }.keys)
-            let upstream: [IPAddress] = flood.ports.compactMap(report.switchBeyond)
-            let unscanned: [IPAddress] = upstream.filter {
-                !scanned.contains($0) && report.liveness.isReporting($0, at: scan.time)
+            guard sampled.frames.reachesAllHosts || closing.count >= 2 || isPartOfLoop(sampled) else {
+                harmless.formUnion(sampled.agents)
+                continue
             }
-            if flood.ports.isEmpty || !unscanned.isEmpty {
-                if flood.frames.reachesAllHosts { emerging.formUnion(flood.busyPorts.map(\.agent)) }
-                investigation.suspects.implicate(upstream, at: scan.time)
-            } else if flood.circulates(in: report) {
-                investigation.confirm(loop(of: flood, closedBy: closing, scan, in: report))
-            } else if let cable = flood.newCable(among: closing, within: scan.window, in: report) {
+            traces.formUnion(sampled.rates.filter { $1.peak >= Flood.rateMin && $1.samples > 1 }.keys)
+            let flood: Flood = sampled.traced(in: report) { agent in
+                !scanned.contains(agent) && report.liveness.isReporting(agent, at: scan.time)
+            }
+            guard !flood.ports.isEmpty else {
+                if flood.frames.reachesAllHosts { emerging.formUnion(flood.agents) }
+                followUpstream(sampled, in: report)
+                continue
+            }
+            let cable: [SwitchPort]? =
+                flood.circulates(in: report) ? closing : flood.newCable(among: closing, within: scan.window, in: report)
+            if let cable {
                 investigation.confirm(loop(of: flood, closedBy: cable, scan, in: report))
-            } else if flood.frames.reachesAllHosts, flood.rate >= Self.stormRateMin,
-                let port = knownOrigin(of: flood) ?? flood.origin(in: report)
-            {
+                followUpstream(flood, in: report)
+                continue
+            }
+            guard flood.frames.reachesAllHosts, flood.rate >= Self.stormRateMin else { continue }
+            if let port = knownOrigin(of: flood) ?? flood.origin(in: report) {
                 storms[port, default: []].append(flood)
+            } else if flood.busyPorts != flood.ports {
+                // Its origin may be among the ports at which it has not lasted long enough yet.
+                emerging.formUnion(flood.agents)
             }
         }
+        harmlesslyFlooded.subtract(scanned)
+        harmlesslyFlooded.formUnion(harmless.subtracting(traces.map(\.agent)))
         let open = Set(investigation.current.map(\.site.port) + investigation.undecided.keys.map(\.port))
         senders = senders.filter { port, _ in
             if storms[port] != nil || open.contains(port) || normal.contains(port) && traces.contains(port) {
@@ -76,10 +98,32 @@ package struct Floods: Sendable {
             return !scanned.contains(port.agent) && report.liveness.isReporting(port.agent, at: scan.time)
         }
         for (port, floods) in storms.ordered(by: { $0.key < $1.key }) where !normal.contains(port) {
-            if !judge(floods, at: port, scan, in: report) { emerging.formUnion(floods.flatMap(\.ports).map(\.agent)) }
+            let isDecided: Bool = judge(floods, at: port, scan, in: report)
+            if !isDecided { emerging.formUnion(floods.flatMap { $0.agents }) }
+            guard !isDecided || isPartOfFault(port) else { continue }
+            investigation.suspects.implicate([port.agent], at: scan.time)
+            followUpstream(floods[0], in: report)
         }
         investigation.note(scan, emergingAt: emerging)
         investigation.conclude(scan, traces: traces.subtracting(normal), in: report)
+    }
+
+    /// Whether a switch may be flooded by a fault whose scans have not shown it.
+    func mayHaveReached(_ agent: IPAddress, since start: Int64) -> Bool {
+        investigation.suspects.hasRisen(agent, since: start) && !harmlesslyFlooded.contains(agent)
+    }
+
+    /// Has the next scans include a few of its switches, and all from which those receive it.
+    private mutating func followUpstream(_ flood: Flood, in report: FabricReport) {
+        let first: [SwitchPort] = Array(flood.ports.prefix(Self.followedPortsMax))
+        let earlier: [SwitchPort] = flood.ports.filter { investigation.suspects.isImplicated($0.agent, in: report) }
+        let upstream: [IPAddress] = (first + earlier).compactMap(report.switchBeyond)
+        investigation.suspects.implicate(upstream, at: report.time)
+        investigation.suspects.implicate(first.map(\.agent), at: report.time)
+    }
+
+    private func isPartOfFault(_ port: SwitchPort) -> Bool {
+        investigation.current.contains { $0.ports.contains(port) }
     }
 
     /// The ports whose senders flood all the time, and no more than that now.
@@ -94,7 +138,7 @@ package struct Floods: Sendable {
     /// A scan may lack the samples of a storm's own switch, and the next switch then looks like its origin.
     private func knownOrigin(of flood: Flood) -> SwitchPort? {
         let origins: [SwitchPort] = investigation.current.filter { $0.kind == .broadcastStorm }.map(\.site.port)
-        return origins.first { senders[$0]?.source == flood.frames.source }
+        return origins.first { senders[$0] != nil && senders[$0]?.source == flood.source }
     }
 
     private func isPartOfLoop(_ flood: Flood) -> Bool {
@@ -120,7 +164,7 @@ package struct Floods: Sendable {
             kind: .bridgingLoop, site: FaultSite(named[0]), peer: named.count == 2 ? named[1] : nil,
             vlan: flood.frames.vlan, start: scan.interval.lowerBound,
             description: "Bridging loop\(flood.vlanPhrase) through \(ports): \(flood.frames.name) circulate",
-            rate: flood.rate, ports: Set(all + named), agents: Set(all.map(\.agent)), seen: scan.time,
+            rate: flood.rate, ports: Set(all + named), agents: flood.agents, seen: scan.time,
             newPorts: withPeers)
     }
 
@@ -129,30 +173,33 @@ package struct Floods: Sendable {
         -> Bool
     {
         let largest: Flood = floods[0]
-        let sender: Sender = senders[port] ?? Sender(port: port, source: largest.frames.source, interval: scan.interval)
+        let incidentStart: Int64? = investigation.undecided[FaultSite(port)]
+        let start: Int64 = min(incidentStart ?? Int64.max, scan.interval.lowerBound)
+        let sender: Sender = senders[port] ?? Sender(port: port, source: largest.source, interval: start..<scan.time)
         senders[port] = sender
-        let isKnown: Bool =
-            investigation.undecided[FaultSite(port)] != nil
-            || investigation.current.contains { $0.ports.contains(port) }
-        // The recent past of a known storm is the storm itself.
-        if isKnown, sender.usualRate == nil { senders[port]?.usualRate = .infinity }
-        if !isKnown {
+        if isPartOfFault(port) {
+            // The recent past of a confirmed fault is the fault itself.
+            if sender.usualRate == nil { senders[port]?.usualRate = .infinity }
+        } else {
             guard let usual = sender.usualRate else { return false }
-            guard largest.rate >= Self.stormFactor * usual else { return true }
-            // Hosts have bursts, which a loop does not.
-            guard scan.time - sender.interval.upperBound >= scan.step else { return false }
+            if incidentStart == nil {
+                guard largest.rate >= Self.stormFactor * usual else { return true }
+                // Hosts have bursts, which a loop does not.
+                guard scan.time - sender.interval.upperBound >= scan.step else { return false }
+            }
         }
+        let source: String = largest.source?.description ?? "a host with changing MAC addresses"
         let others: String = floods.count > 1 ? " and \(floods.count - 1) more" : ""
         let verb: String = floods.count > 1 ? "send" : "sends"
         let description: String = """
-            Broadcast storm\(largest.vlanPhrase): \(largest.frames.source)\(others) at \(report.location(of: port)) \
+            Broadcast storm\(largest.vlanPhrase): \(source)\(others) at \(report.location(of: port)) \
             \(verb) \(largest.frames.name)
             """
         investigation.confirm(
             ForwardingFault(
                 kind: .broadcastStorm, site: FaultSite(port), vlan: largest.frames.vlan,
                 start: sender.interval.lowerBound, description: description, rate: floods.reduce(0) { $0 + $1.rate },
-                ports: [port], agents: Set(floods.flatMap(\.ports).map(\.agent)), seen: scan.time))
+                ports: [port], agents: Set(floods.flatMap { $0.agents }), seen: scan.time))
         return true
     }
 }

@@ -122,8 +122,7 @@ package struct ForwardingFaults: Sendable {
         }
         if fault.isFlood {
             guard fault.canCause(problem, in: report) else { return false }
-            return fault.agents.contains(agent)
-                || floods.investigation.suspects.hasRisen(agent, since: onset.lowerBound)
+            return fault.agents.contains(agent) || floods.mayHaveReached(agent, since: onset.lowerBound)
         }
         if [.ecmpImbalance, .lagImbalance].contains(problem.kind) { return fault.agents.contains(agent) }
         let ends: [SwitchPort] = [problem.location, problem.peer].compactMap { end in

@@ -47,8 +47,6 @@ struct Investigation: Sendable {
     var suspects = SuspectSwitches()
     /// Those that have ended remain for a while, because they still explain their effects.
     private(set) var faults: [ForwardingFault] = []
-    /// The switches at which a fault may be about to be confirmed, with the time of the scan.
-    private var emerging: [IPAddress: Int64] = [:]
     /// The sites of incidents that wait for evidence: when the fault began, and when that was last requested.
     private var awaited: [FaultSite: (start: Int64, requested: Int64)] = [:]
     /// The interval of the latest scan that has ruled out an awaited fault.
@@ -57,6 +55,8 @@ struct Investigation: Sendable {
     static let faultsMax: Int = 2_000
     /// Longer than the unplugged ports of a loop are reported.
     private static let endedLifetime: Int64 = LinkProblems.edgeLifetime + 600 * second
+    /// So many ports of a fault have their switches in every scan.
+    private static let scannedPortsMax: Int = 32
     private static let requestLifetime: Int64 = 60 * second
 
     var current: [ForwardingFault] { faults.filter { !$0.hasEnded } }
@@ -74,18 +74,19 @@ struct Investigation: Sendable {
         let now: Int64 = report.time
         awaited = awaited.filter { abs(now - $1.requested) < Self.requestLifetime }
         cleared = cleared.filter { awaited[$0.key] != nil }
-        emerging = emerging.filter { abs(now - $1) < report.scanWindow(of: $0) }
         faults.removeAll { $0.hasEnded && abs(now - $0.seen) > Self.endedLifetime }
-        suspects.implicate(current.flatMap(\.ports).map(\.agent), at: now)
-        return suspects.nextScan(in: report, isSettled: emerging.isEmpty && !current.isEmpty)
+        for fault in current {
+            let ports: [SwitchPort] = [fault.site.port] + Array(fault.ports.ordered().prefix(Self.scannedPortsMax))
+            suspects.implicate(ports.map(\.agent), at: now)
+        }
+        let hasFaults: Bool = !current.isEmpty
+        return suspects.nextScan(in: report, hasFaults: hasFaults)
     }
 
-    func isEmerging(at agent: IPAddress) -> Bool { emerging[agent] != nil }
+    func isEmerging(at agent: IPAddress) -> Bool { suspects.isEmerging(at: agent) }
 
     mutating func note(_ scan: ForwardingScan, emergingAt agents: Set<IPAddress>) {
-        suspects.note(scan)
-        suspects.implicate(agents, at: scan.time)
-        for agent in scan.agents { emerging[agent] = agents.contains(agent) ? scan.time : nil }
+        suspects.note(scan, emergingAt: agents)
     }
 
     /// A known fault retains its location, its start and its description.

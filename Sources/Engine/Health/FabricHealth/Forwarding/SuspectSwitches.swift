@@ -23,16 +23,26 @@ struct SuspectSwitches: Sendable {
         var seen: Int64 = 0, risen: Int64 = 0, scanned: Int64 = 0
         /// When a scan or an incident last pointed to it.
         var implicated: Int64 = 0
+        /// The latest scan after which a fault was about to be confirmed at it.
+        var emerged: Int64 = 0
+
+        /// It lasts until the next scan, however long a flood delays that.
+        var isEmerging: Bool { emerged > 0 && emerged == scanned }
 
         mutating func acceptLevel() { knownLevel = level }
     }
 
+    private struct Series {
+        var lastScan: Int64 = 0, lastTurn: Int64 = 0
+    }
+
     private var entries: [IPAddress: Entry] = [:]
-    private var lastScan: Int64 = 0, lastTurn: Int64 = 0
+    /// The scans of most switches, and of those whose longer polling interval would delay them.
+    private var series: [Series] = [Series(), Series()]
 
     private static let riseFactor: Double = 1.5
-    /// The switches of one scan: implicated ones, those whose signs have risen, and steady ones.
-    private static let countMax = (implicated: 128, risen: 64, steady: 16)
+    /// The switches of one scan: implicated ones, these together with those whose signs have risen, and steady ones.
+    private static let countMax = (implicated: 128, urgent: 192, steady: 16)
     private static let turnPeriod: Int64 = 30 * second
     /// Signs from counters pause between polls.
     private static let lifetime: Int64 = 180 * second
@@ -61,37 +71,73 @@ struct SuspectSwitches: Sendable {
 
     func awaitsScan(_ agent: IPAddress) -> Bool { entries[agent].map { $0.scanned < $0.risen } ?? false }
 
+    func isEmerging(at agent: IPAddress) -> Bool { entries[agent]?.isEmerging ?? false }
+
+    func isImplicated(_ agent: IPAddress, in report: FabricReport) -> Bool {
+        guard let entry = entries[agent] else { return false }
+        return abs(report.time - entry.implicated) < report.scanWindow(of: agent)
+    }
+
     /// nil if no scan is due.
-    /// - Parameter isSettled: whether it only has to follow confirmed faults, whose many samples are costly to scan.
-    mutating func nextScan(in report: FabricReport, isSettled: Bool) -> ForwardingScan? {
+    mutating func nextScan(in report: FabricReport, hasFaults: Bool) -> ForwardingScan? {
         let now: Int64 = report.time
-        entries = entries.filter { abs(now - max($1.seen, $1.implicated)) < Self.lifetime }
-        let isTurnDue: Bool = abs(now - lastTurn) >= Self.turnPeriod
+        entries = entries.filter { abs(now - max($1.seen, $1.implicated, $1.emerged)) < Self.lifetime }
+        // The many samples of confirmed faults are costly to scan.
+        let isSettled: Bool = hasFaults && !entries.values.contains { $0.isEmerging }
+        let scanCount: Int64 = isSettled ? Self.scansPerWindow.settled : Self.scansPerWindow.searching
+        let limit: Int64 = sharedWindow(in: report)
+        let order: [Int] = series[0].lastScan <= series[1].lastScan ? [0, 1] : [1, 0]
+        for index in order {
+            let members: [IPAddress] = entries.keys.filter { (report.scanWindow(of: $0) <= limit) == (index == 0) }
+            let isTurnDue: Bool = abs(now - series[index].lastTurn) >= Self.turnPeriod
+            let (urgent, steady) = select(among: members, isTurnDue: isTurnDue, in: report)
+            let agents: [IPAddress] = urgent + steady
+            guard let window = agents.map(report.scanWindow).max(), now > window else { continue }
+            guard abs(now - series[index].lastScan) >= window / scanCount else { continue }
+            series[index].lastScan = now
+            if !steady.isEmpty { series[index].lastTurn = now }
+            for agent in steady { entries[agent]?.acceptLevel() }
+            return ForwardingScan(agents: agents, interval: now - window..<now, isComplete: report.isComplete)
+        }
+        return nil
+    }
+
+    /// The longest window among the switches that have to be scanned together. Only its links can show that a switch
+    /// takes no part in the fault of the others.
+    private func sharedWindow(in report: FabricReport) -> Int64 {
+        let involved: [IPAddress] = entries.keys.filter { agent in
+            isImplicated(agent, in: report) || report.survey.linksOfSwitch[agent]?.isEmpty != false
+        }
+        let shortest: Int64 = entries.keys.map(report.scanWindow).min() ?? 0
+        return involved.map(report.scanWindow).max() ?? shortest
+    }
+
+    /// Those that have waited longest come first.
+    private func select(among agents: [IPAddress], isTurnDue: Bool, in report: FabricReport)
+        -> (urgent: [IPAddress], steady: [IPAddress])
+    {
+        let now: Int64 = report.time
         var (implicated, risen, steady): ([IPAddress], [IPAddress], [IPAddress]) = ([], [], [])
-        for (agent, entry) in entries.ordered(by: { ($0.value.scanned, $0.key) < ($1.value.scanned, $1.key) }) {
+        func turn(_ agent: IPAddress) -> (Int64, IPAddress) { (entries[agent]?.scanned ?? 0, agent) }
+        for agent in agents.ordered(by: { turn($0) < turn($1) }) {
+            guard let entry = entries[agent] else { continue }
             let window: Int64 = report.scanWindow(of: agent)
-            if abs(now - entry.implicated) < window {
+            let isRecent: Bool = abs(now - entry.risen) < 2 * window || abs(now - entry.emerged) < window
+            if isImplicated(agent, in: report) {
                 implicated.append(agent)
-            } else if abs(now - entry.risen) < 2 * window || entry.scanned < entry.risen {
+            } else if isRecent || entry.isEmerging || awaitsScan(agent) {
                 risen.append(agent)
             } else if isTurnDue, abs(now - entry.seen) < Self.turnPeriod {
                 steady.append(agent)
             }
         }
-        steady = Array(steady.prefix(Self.countMax.steady))
-        let agents: [IPAddress] =
-            implicated.prefix(Self.countMax.implicated) + risen.prefix(Self.countMax.risen) + steady
-        guard let window = agents.map(report.scanWindow).max(), now > window else { return nil }
-        let scanCount: Int64 = isSettled ? Self.scansPerWindow.settled : Self.scansPerWindow.searching
-        guard abs(now - lastScan) >= window / scanCount else { return nil }
-        lastScan = now
-        if !steady.isEmpty { lastTurn = now }
-        for agent in steady { entries[agent]?.acceptLevel() }
-        return ForwardingScan(agents: agents, interval: now - window..<now, isComplete: report.isComplete)
+        let urgent: [IPAddress] = Array(implicated.prefix(Self.countMax.implicated)) + risen
+        return (Array(urgent.prefix(Self.countMax.urgent)), Array(steady.prefix(Self.countMax.steady)))
     }
 
-    mutating func note(_ scan: ForwardingScan) {
+    mutating func note(_ scan: ForwardingScan, emergingAt agents: Set<IPAddress>) {
         for agent in scan.agents { entries[agent]?.scanned = scan.time }
+        for agent in agents { entries[agent, default: Entry()].emerged = scan.time }
     }
 }
 
