@@ -66,6 +66,12 @@ private func expectNoPage(_ streams: [Stream], at sourceLocation: SourceLocation
     #expect(pages.map(\.incident.summary) == [], sourceLocation: sourceLocation)
 }
 
+/// Port 4 of a switch discards a third of what it receives, for a reason of its own.
+private func lossyPort(of device: String) -> [Stream] {
+    let frames: [Octets] = [unicast(7, 8)]
+    return [Stream(device, 4, .forwarded(3), 100, always, frames), Stream(device, 4, .counted, 50, later, frames)]
+}
+
 struct FloodTests {
     /// A cable joins port 4 of a and b, and the frames circulate in both directions.
     private var loop: SampledFabric {
@@ -79,6 +85,22 @@ struct FloodTests {
         let text: String = "Bridging loop in VLAN 10 through a swp4 and b swp4, which have just come up: ARP broadcasts"
         #expect(page.incident.summary.hasPrefix(text), "\(page.incident.summary)")
         #expect(page.symptomKinds.contains("saturation") && page.incident.topFlows.isEmpty)
+    }
+
+    /// A port without a link is listed for an hour after it has gone down.
+    @Test func theUnpluggedCableOfALoopNeverPages() async throws {
+        var fabric: SampledFabric = loop
+        fabric.streams = conversation(0..<100) + fabric.streams.filter { $0.times == fault }
+        let pages: [SampledFabric.Page] = try await fabric.pages(until: 3_700)
+        #expect(pages.map(\.kind) == ["bridging_loop"], "\(pages.map(\.incident.summary))")
+    }
+
+    @Test(arguments: [[3], [3, 4]] as [[UInt32]]) func aCableWithinOneSwitchIsALoop(inputs: [UInt32]) async throws {
+        let ports: [(String, UInt32)] = inputs.map { ("c", $0) } + [("a", 2), ("b", 2)]
+        let frames: [Stream] = ports.map { Stream($0, $1, .flooded, 800, fault, request(from: 1)) }
+        let fabric = SampledFabric(streams: conversation(always) + frames, upTimes: ["c 3": 28..<70, "c 4": 28..<70])
+        let page = try await onlyPage("bridging_loop", of: fabric)
+        #expect(page.incident.summary.contains("c swp3 and c swp4"), "\(page.incident.summary)")
     }
 
     @Test func aLoopOverKnownLinksMayHaveOneDirection() async throws {
@@ -102,6 +124,65 @@ struct FloodTests {
         let page = try await onlyPage("broadcast_storm", of: SampledFabric(streams: streams, failover: failover))
         let text: String = "Broadcast storm in VLAN 10: 020000000001 at a swp3 sends ARP broadcasts"
         #expect(page.incident.summary.hasPrefix(text), "\(page.incident.summary)")
+    }
+
+    @Test func aStormMayHaveRandomSources() async throws {
+        let streams: [Stream] = conversation(always) + flood((10..<10_000).flatMap(request), 800, fault)
+        let page = try await onlyPage("broadcast_storm", of: SampledFabric(streams: streams))
+        #expect(page.incident.summary.contains("changing MAC addresses at a swp3"), "\(page.incident.summary)")
+    }
+
+    @Test func manySourcesFromAllDirectionsAreNoLoop() async throws {
+        let frames: [Octets] = (10..<10_000).flatMap(request)
+        try await expectNoPage(["a", "b", "c"].map { Stream($0, 2, .flooded, 400, always, frames) })
+    }
+
+    @Test(arguments: [nil, 55]) func aStormEndsAtAHighUsualRate(failover: Int?) async throws {
+        let frames: [Octets] = request(from: 1)
+        let streams: [Stream] = conversation(always) + flood(frames, 300, always) + flood(frames, 4_000, fault)
+        let fabric = SampledFabric(streams: streams, failover: failover, speed: 100_000_000)
+        let pages: [SampledFabric.Page] = try await fabric.pages(until: resolved)
+        #expect(pages.map(\.kind) == ["broadcast_storm"], "\(pages.map(\.incident.summary))")
+        #expect(pages.first?.incident.state == .resolved)
+    }
+
+    @Test func aStormIsFoundAgainWithoutItsPast() async throws {
+        let streams: [Stream] = conversation(always) + flood(request(from: 1), 800, later)
+        let page = try await onlyPage("broadcast_storm", of: SampledFabric(streams: streams, restart: 55), until: 100)
+        #expect(page.incident.state == .failing)
+    }
+
+    @Test func aStormFloodsMoreSwitchesThanOneScanHas() async throws {
+        let devices: [String] = (0..<250).map { "s\($0)" }
+        let frames: [Octets] = request(from: 1)
+        let streams: [Stream] = devices.map { Stream($0, $0 == "s125" ? 3 : 2, .flooded, 300, later, frames) }
+        let pages: [SampledFabric.Page] = try await SampledFabric(streams: streams, devices: devices).pages(until: 56)
+        let summaries: [String] = pages.map(\.incident.summary)
+        #expect(summaries.count == 1 && summaries[0].contains("at s125 swp3 sends"), "\(summaries)")
+    }
+
+    @Test func aSlowlyPolledSuspectDelaysNoOtherSwitch() async throws {
+        // Its interval is known only after some polls.
+        let storm = Stream("a", 3, .flooded, 800, 100..<1_000, request(from: 1))
+        let streams: [Stream] = [storm, Stream("c", 3, .flooded, 600, 95..<1_000, video)]
+        let fabric = SampledFabric(streams: conversation(always) + streams, pollingIntervals: ["c": 30])
+        let pages: [SampledFabric.Page] = try await fabric.pages(until: 100 + 4 * SampledFabric.polling)
+        #expect(pages.map(\.kind) == ["broadcast_storm"])
+    }
+
+    @Test func aSmallStormExplainsNoCongestion() async throws {
+        let streams: [Stream] = conversation(always) + flood(request(from: 1), 400, later) + lossyPort(of: "b")
+        let pages = try await SampledFabric(streams: streams, speed: 1_000_000_000).pages(until: 100)
+        #expect(pages.map(\.kind).sorted() == ["broadcast_storm", "discards"])
+    }
+
+    @Test func aStormExplainsNothingAtASwitchWithOtherFloods() async throws {
+        let floods: [Stream] = [
+            Stream("a", 3, .flooded, 800, later, request(from: 1)), Stream("c", 3, .flooded, 600, later, video),
+        ]
+        let fabric = SampledFabric(streams: conversation(always) + floods + lossyPort(of: "c"))
+        let pages: [SampledFabric.Page] = try await fabric.pages(until: 100)
+        #expect(pages.map(\.kind).sorted() == ["broadcast_storm", "discards"])
     }
 
     @Test func aMissingWorkerIsNoRecovery() async throws {
@@ -192,6 +273,22 @@ struct BlackHoleTests {
     @Test(arguments: [Stream.Fate.counted, .countedTwice]) func countersSuffice(fate: Stream.Fate) async throws {
         let page = try await onlyPage("black_hole", of: SampledFabric(streams: removedVLAN(fate)))
         #expect(page.symptomKinds.contains("discards"))
+    }
+
+    @Test func aBlackHoleWithTooFewSamplesIsNoStandbyPort() async throws {
+        let frames: [Octets] = [unicast(1, 2)]
+        // Both earlier samples are certain, and too few to follow the hosts.
+        let streams: [Stream] = [
+            Stream("b", 2, .forwarded(3), 32, 20..<22, frames), Stream("b", 2, .counted, 32, later, frames),
+        ]
+        let pages: [SampledFabric.Page] = try await SampledFabric(streams: streams).pages(until: 100)
+        #expect(pages.map(\.kind) == ["discards"])
+    }
+
+    @Test func aHostThatGoesDownHidesNoBlackHole() async throws {
+        let fabric = SampledFabric(streams: removedVLAN(.counted), upTimes: ["b 4": before])
+        let pages: [SampledFabric.Page] = try await fabric.pages(until: 60)
+        #expect(pages.contains { $0.kind == "black_hole" }, "\(pages.map(\.incident.summary))")
     }
 
     @Test(arguments: [Stream.Fate.discarded, .counted, .countedTwice])

@@ -1,4 +1,4 @@
-// Three switches whose samples and counters follow from a list of streams, and the incidents that they cause. Shards,
+// A ring of switches whose samples and counters follow from a list of streams, and the incidents that they cause. Shards,
 // the history, the monitor and the alerts are real. Times are seconds of simulated time.
 
 import AgentRecords
@@ -54,22 +54,32 @@ struct Stream {
     }
 }
 
-/// A triangle: port 1 of each switch leads to port 2 of the next. Ports 3 and 4 have no known link.
+/// A ring, by default a triangle: port 1 of each switch leads to port 2 of the next. Ports 3 and 4 have no known link.
 struct SampledFabric {
     var streams: [Stream] = []
     /// When ports are up, such as "a 4", if not always.
     var upTimes: [String: Range<Int>] = [:]
     /// When the leader is replaced by one that has only the stored records.
     var failover: Int?
+    /// When the workers are replaced too, which loses the shards and the history.
+    var restart: Int?
     /// When the worker of switch b does not respond.
     var workerOutage: Range<Int> = 0..<0
+    var devices: [String] = ["a", "b", "c"]
+    /// The polling intervals that differ from `polling`.
+    var pollingIntervals: [String: Int] = [:]
+    /// Of all ports. Unit: bits per second.
+    var speed: UInt64 = 10_000_000
 
     static let polling: Int = 5, samplingRate: UInt32 = 32
-    private static let devices: [String] = ["a", "b", "c"]
-    private static let links: String = """
-        {links:{ab:{node1:'a',port1:'swp1',node2:'b',port2:'swp2'},bc:{node1:'b',port1:'swp1',node2:'c',port2:'swp2'},
-        ca:{node1:'c',port1:'swp1',node2:'a',port2:'swp2'}}}
-        """
+
+    private var links: String {
+        let all: [String] = devices.indices.map { index in
+            let (name, next) = (devices[index], devices[(index + 1) % devices.count])
+            return "\(name)\(next):{node1:'\(name)',port1:'swp1',node2:'\(next)',port2:'swp2'}"
+        }
+        return "{links:{\(all.joined(separator: ","))}}"
+    }
 
     struct Page {
         let incident: Incident
@@ -84,25 +94,26 @@ struct SampledFabric {
     /// The incidents above `info`, as they are at the end.
     func pages(until end: Int) async throws -> [Page] {
         let environment = Environment()
-        let json: JSONValue = try RelaxedJSON.parse(Array(Self.links.utf8), sizeMax: 1 << 10)
+        let json: JSONValue = try RelaxedJSON.parse(Array(links.utf8), sizeMax: 1 << 16)
         var warnings: [DefinitionWarning] = []
         let topology = try Topology(json: json, &warnings)
-        let workers: [RecordingWorker] = (0..<2).map { RecordingWorker($0, topology) }
+        var workers: [RecordingWorker] = (0..<2).map { RecordingWorker($0, topology) }
         let definitions = try DefinitionSet.empty.applying(
             .put(name: "", Definition(.topology, json: json)), reservedMetricNames: [])
         var leader = Leader(environment, workers, definitions)
-        var agents: [Agent] = Self.devices.enumerated().map { Agent(name: $1, number: $0) }
+        var agents: [Agent] = devices.indices.map { Agent(number: $0, among: devices) }
         var pages: [Page] = []
         for time in 1...end {
             environment.time.advance(seconds: 1)
             let now: Int64 = environment.time.now
+            if time == restart { workers = (0..<2).map { RecordingWorker($0, topology) } }
             for index in agents.indices {
                 let datagram: Datagram = agents[index].datagram(at: time, in: self)
                 workers[index % 2].ingest(datagram.bytes, from: datagram.agent, at: now - 1_000_000)
             }
             for worker in workers { worker.advance(to: now) }
             workers[1].isResponding = !workerOutage.contains(time)
-            if time == failover {
+            if time == failover || time == restart {
                 await leader.supervisor.stop()
                 leader = Leader(environment, workers, definitions)
             }
@@ -123,16 +134,19 @@ struct SampledFabric {
 
 private struct Agent {
     let name: String, number: Int
+    private let next: String, previous: String
     private var random: SeededGenerator
     private var sequences: [UInt32] = Array(repeating: 0, count: 5)
     private var received: [Double] = Array(repeating: 0, count: 5), sent: [Double] = Array(repeating: 0, count: 5)
     private var discards: [Double] = Array(repeating: 0, count: 5)
 
-    /// Ports have 10 Mbit/s, and frames 500 bytes.
-    private static let packetsPerSecondMax: Double = 2_500, frameBytes: Double = 500
+    private static let frameBytes: Double = 500
 
-    init(name: String, number: Int) {
-        (self.name, self.number) = (name, number)
+    init(number: Int, among devices: [String]) {
+        self.number = number
+        name = devices[number]
+        next = devices[(number + 1) % devices.count]
+        previous = devices[(number + devices.count - 1) % devices.count]
         random = SeededGenerator(seed: number + 1)
     }
 
@@ -148,12 +162,14 @@ private struct Agent {
         sampled.shuffle(using: &random)
         var samples: [Framed] = []
         for stream in sampled { samples += sample(of: stream) }
-        if time % SampledFabric.polling == 1 {
-            let poll = UInt32(time / SampledFabric.polling + 1)
+        let polling: Int = fabric.pollingIntervals[name] ?? SampledFabric.polling
+        if time % polling == 1 {
+            let poll = UInt32(time / polling + 1)
             samples.append(.counters(poll, DataSource(classNumber: 2, index: 1), [.hostDescription(name)]))
             for port in 1...4 {
                 let isUp: Bool = fabric.upTimes["\(name) \(port)"]?.contains(time) ?? true
-                samples.append(.counters(poll, DataSource(classNumber: 0, index: UInt32(port)), records(port, isUp)))
+                let source = DataSource(classNumber: 0, index: UInt32(port))
+                samples.append(.counters(poll, source, records(port, isUp, speed: fabric.speed)))
             }
         }
         let address = IPAddress(v4: 0x0A09_0001 + UInt32(number))
@@ -163,9 +179,8 @@ private struct Agent {
     /// A link's sender counts what arrives at its other end.
     private mutating func count(_ stream: Stream) {
         let port = Int(stream.input)
-        let receiver: Int = ["a", "b", "c"].firstIndex(of: stream.device) ?? 0
-        if port == 2, receiver == (number + 1) % 3 { sent[1] += stream.perSecond }
-        if port == 1, receiver == (number + 2) % 3 { sent[2] += stream.perSecond }
+        if port == 2, stream.device == next { sent[1] += stream.perSecond }
+        if port == 1, stream.device == previous { sent[2] += stream.perSecond }
         guard stream.device == name else { return }
         switch stream.fate {
         case .counted: discards[port] += stream.perSecond
@@ -180,13 +195,13 @@ private struct Agent {
     }
 
     /// Like Open vSwitch, it has no counters of broadcasts.
-    private func records(_ port: Int, _ isUp: Bool) -> [Framed] {
+    private func records(_ port: Int, _ isUp: Bool, speed: UInt64) -> [Framed] {
         let unknown = UInt64(UInt32.max)
         let interface = Framed.record(
             "if_counters",
             [
                 "ifIndex": UInt64(port), "ifType": 6, "ifDirection": 1, "ifStatus": isUp ? 3 : 1,
-                "ifSpeed": UInt64(8 * Self.frameBytes * Self.packetsPerSecondMax),
+                "ifSpeed": speed,
                 "ifInOctets": UInt64(Self.frameBytes * received[port]), "ifInUcastPkts": UInt64(received[port]),
                 "ifInBroadcastPkts": unknown, "ifInDiscards": UInt64(discards[port]),
                 "ifOutOctets": UInt64(Self.frameBytes * sent[port]), "ifOutUcastPkts": UInt64(sent[port]),

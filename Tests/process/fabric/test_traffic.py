@@ -162,4 +162,5 @@ def test_branches_and_bridges(directory):
                 not history["enabled"] and "disabled" in history["warning"],
                 history,
             )
+        check("the log names the checks that are off", any("loops, storms" in line for line in server.errors))
         equal("the topology still locates the host", located(server), [("a", "swp1", 5)])

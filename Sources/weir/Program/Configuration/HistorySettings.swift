@@ -84,7 +84,10 @@ func historyService(_ settings: Settings, clock: StateClock = StateClock(.machin
     -> HistoryService?
 {
     try checkHistory(settings)
-    guard historyMemory(settings) > 0 else { return nil }
+    guard historyMemory(settings) > 0 else {
+        logger.notice("The history is disabled, so loops, storms and black holes at ports are not detected")
+        return nil
+    }
     let directory = historyDirectory(settings)
     // A limit on the size of files must fail the write, not end the process.
     if directory != nil { signal(SIGXFSZ, SIG_IGN) }

@@ -182,6 +182,8 @@ struct LinkProblems {
             if problem.kind == .linkFlapping || age <= LinkProblems.edgeLifetime {
                 problems.append(problem)
             } else if age <= LinkProblems.edgeIncidentLifetime {
+                // Its incident knows best how severe it was, for example if the port closed a bridging loop.
+                problem.isSeverityAssumed = true
                 former.append(problem)
             }
         }
