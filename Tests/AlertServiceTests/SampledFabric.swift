@@ -1,5 +1,5 @@
-// A ring of switches whose samples and counters follow from a list of streams, and the incidents that they cause. Shards,
-// the history, the monitor and the alerts are real. Times are seconds of simulated time.
+// A ring of switches whose samples and counters follow from a list of streams, and the incidents that they cause.
+// Shards, the history, the monitor and the alerts are real. Times are seconds of simulated time.
 
 import AgentRecords
 import Alerts
