@@ -66,10 +66,11 @@ private func expectNoPage(_ streams: [Stream], at sourceLocation: SourceLocation
     #expect(pages.map(\.incident.summary) == [], sourceLocation: sourceLocation)
 }
 
-/// Port 4 of a switch discards a third of what it receives, for a reason of its own.
+/// Port 4 of a switch discards a third of what it receives from 50 seconds on, for a reason of its own.
 private func lossyPort(of device: String) -> [Stream] {
     let frames: [Octets] = [unicast(7, 8)]
-    return [Stream(device, 4, .forwarded(3), 100, always, frames), Stream(device, 4, .counted, 50, later, frames)]
+    let discarded = Stream(device, 4, .counted, 50, 50..<1_000, frames)
+    return [Stream(device, 4, .forwarded(3), 100, always, frames), discarded]
 }
 
 struct FloodTests {
@@ -259,7 +260,10 @@ struct BlackHoleTests {
         let moved: [Stream] = [("a", 3, 2), ("c", 1, 2), ("b", 1, 3)].map {
             Stream($0, $1, .forwarded($2), 100, 32..<60, [unicast(1, 2)])
         }
-        return conversation(before) + moved + [Stream("b", 2, fate, 40, later, request(from: 1))]
+        let replies: [Stream] = [("b", 3, 1), ("c", 2, 1), ("a", 2, 3)].map {
+            Stream($0, $1, .forwarded($2), 100, 32..<60, [unicast(2, 1)])
+        }
+        return conversation(before) + moved + replies + [Stream("b", 2, fate, 40, later, request(from: 1))]
     }
 
     @Test(arguments: [nil, 55]) func oneVLANOfATrunkIsFound(failover: Int?) async throws {
@@ -273,6 +277,12 @@ struct BlackHoleTests {
     @Test(arguments: [Stream.Fate.counted, .countedTwice]) func countersSuffice(fate: Stream.Fate) async throws {
         let page = try await onlyPage("black_hole", of: SampledFabric(streams: removedVLAN(fate)))
         #expect(page.symptomKinds.contains("discards"))
+    }
+
+    @Test func countersSufficeWithoutAKnownLink() async throws {
+        _ = try await onlyPage("black_hole", of: SampledFabric(streams: removedVLAN(.countedTwice), hasTopology: false))
+        let pages = try await SampledFabric(streams: blocked(.countedTwice), hasTopology: false).pages(until: 100)
+        #expect(pages.map(\.incident.summary) == [])
     }
 
     @Test func aBlackHoleWithTooFewSamplesIsNoStandbyPort() async throws {
@@ -310,6 +320,10 @@ struct BlackHoleTests {
         let moved: [Stream] = [("a", 3, 2), ("c", 1, 3)].map {
             Stream($0, $1, .forwarded($2), 100, later, [unicast(1, 2)])
         }
-        try await expectNoPage(conversation(before) + moved + [Stream("b", 2, .discarded, 40, later, request(from: 1))])
+        let replies: [Stream] = [("c", 3, 1), ("a", 2, 3)].map {
+            Stream($0, $1, .forwarded($2), 100, later, [unicast(2, 1)])
+        }
+        let floods = Stream("b", 2, .discarded, 40, later, request(from: 1))
+        try await expectNoPage(conversation(before) + moved + replies + [floods])
     }
 }

@@ -70,10 +70,12 @@ struct SampledFabric {
     var pollingIntervals: [String: Int] = [:]
     /// Of all ports. Unit: bits per second.
     var speed: UInt64 = 10_000_000
+    var hasTopology: Bool = true
 
     static let polling: Int = 5, samplingRate: UInt32 = 32
 
     private var links: String {
+        guard hasTopology else { return "{links:{}}" }
         let all: [String] = devices.indices.map { index in
             let (name, next) = (devices[index], devices[(index + 1) % devices.count])
             return "\(name)\(next):{node1:'\(name)',port1:'swp1',node2:'\(next)',port2:'swp2'}"
@@ -134,6 +136,7 @@ struct SampledFabric {
 
 private struct Agent {
     let name: String, number: Int
+    private let address: IPAddress
     private let next: String, previous: String
     private var random: SeededGenerator
     private var sequences: [UInt32] = Array(repeating: 0, count: 5)
@@ -144,6 +147,9 @@ private struct Agent {
 
     init(number: Int, among devices: [String]) {
         self.number = number
+        // The history reads an agent only from the worker that owns the shard of its hash.
+        let addresses: [IPAddress] = (1..<64).map { IPAddress(v4: 0x0A09_0000 + UInt32(64 * number + $0)) }
+        address = addresses.first { Int($0.stableHash % 2) == number % 2 } ?? addresses[0]
         name = devices[number]
         next = devices[(number + 1) % devices.count]
         previous = devices[(number + devices.count - 1) % devices.count]
@@ -172,7 +178,6 @@ private struct Agent {
                 samples.append(.counters(poll, source, records(port, isUp, speed: fabric.speed)))
             }
         }
-        let address = IPAddress(v4: 0x0A09_0001 + UInt32(number))
         return Datagram(agent: address, sequence: UInt32(time), uptime: UInt32(1_000 + time) * 1_000, samples)
     }
 

@@ -162,7 +162,7 @@ private struct CampusRun {
 
     @Test func mlagDeliversOneSourceAtBothSpines() throws {
         let run = try CampusRun(.mlag)
-        #expect(run.states(of: run.truth.ports[0]) == [3, 0, 3])
+        for end in run.truth.ports { #expect(run.states(of: end) == [3, 0, 3]) }
         let sources = [UInt32(0x0A00_0001), 0x0A00_0002].map { spine in
             Set(run.before.filter { $0.agent == IPAddress(v4: spine) && $0.input < 47 }.map(\.sourceMAC))
         }

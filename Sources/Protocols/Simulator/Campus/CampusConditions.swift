@@ -145,9 +145,10 @@ struct CampusConditions {
         }
     }
 
+    /// At both ends, as for planned work. Without a topology, an end that is only down is rightly reported.
     private mutating func shutDown(_ port: Int) {
         status[port] = .disabled
-        if let peer = layout.ports[port].peer { status[peer] = .down }
+        if let peer = layout.ports[port].peer { status[peer] = .disabled }
     }
 
     /// The first broadcasts after the cable is plugged in circulate in both directions, and fill it within a second.

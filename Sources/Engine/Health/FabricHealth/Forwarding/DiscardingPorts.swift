@@ -47,6 +47,8 @@ package struct DiscardingPorts: Sendable {
     private var judged: [FaultSite: Int64] = [:]
     /// When ports were last found to have been idle, or their traffic to have moved.
     private(set) var unneeded: [SwitchPort: Int64] = [:]
+    /// When the traffic of a stop was last seen elsewhere beyond doubt. It may have ended since.
+    private var rerouted: [FaultSite: Int64] = [:]
 
     /// Hosts soon stop sending to a peer that does not answer, so few samples follow.
     private static let discardedSamplesMin: Int = 5
@@ -56,7 +58,8 @@ package struct DiscardingPorts: Sendable {
     private static let movedSamplesMin: Int = 3, movedFactor: Double = 3
     /// An older stop is not judged: its hosts may have ended their traffic since it moved.
     private static let comparedWindows: Int64 = 6
-    private static let stopsPerScan: Int = 32, nearbyMax: Int = 64
+    private static let stopsPerScan: Int = 32
+    fileprivate static let nearbyMax: Int = 64
     /// Without any discards for so long, the state of a black hole is unknown.
     private static let lifetime: Int64 = 600 * second
 
@@ -76,11 +79,13 @@ package struct DiscardingPorts: Sendable {
         // One kind of evidence for each port, so that it has one problem. Counters also show a few retries.
         let knownPorts = Set(known.map(\.port))
         let counted: [SwitchPort] = report.inputDiscards.keys.filter { port in
-            scanned.contains(port.agent) && !knownPorts.contains(port) && report.totalDiscards(at: port) != nil
+            scanned.contains(port.agent) && !knownPorts.contains(port) && report.hasStoppedLink(at: port)
         }
         let countedPorts = Set(counted + known.filter { $0.vlan == nil }.map(\.port))
-        let new: [FaultSite] = sampled.filter { !countedPorts.contains($0.port) } + counted.map { FaultSite($0) }
-        return Set(known + new.filter { report.switchBeyond($0.port) != nil }).ordered()
+        let links: [FaultSite] = sampled.filter {
+            !countedPorts.contains($0.port) && report.switchBeyond($0.port) != nil
+        }
+        return Set(known + links + counted.map { FaultSite($0) }).ordered()
     }
 
     /// Ends the black holes that forward again.
@@ -115,6 +120,7 @@ package struct DiscardingPorts: Sendable {
         investigation.end { abs(scan.time - $0.seen) > Self.lifetime }
         judged = judged.filter { abs(scan.time - $1) < Self.lifetime }
         unneeded = unneeded.filter { abs(scan.time - $1) < Self.lifetime }
+        rerouted = rerouted.filter { abs(scan.time - $1) < Self.lifetime }
         func turn(_ stop: Stop) -> (Int, Int64, FaultSite) {
             (stop.isKnown ? 1 : 0, judged[stop.site] ?? 0, stop.site)
         }
@@ -148,14 +154,16 @@ package struct DiscardingPorts: Sendable {
         let arriving: Double = stop.countedRate ?? evidence.discardedUnicasts.rate
         let moved: Int = movedSamples(from: port, arriving: arriving, evidence)
         if moved >= Self.movedSamplesMin || evidence.wasIdle { unneeded[port] = scan.time }
+        if Double(moved) >= Self.expectedSamplesMin { rerouted[stop.site] = scan.time }
         if moved >= LossLimits.samplesMin { return clear(stop.site, by: scan, in: report) }
         let isConfirmed: Bool = investigation.current.contains { $0.site == stop.site }
         let samplesMin: Int = stop.isKnown ? 1 : Self.discardedSamplesMin
         guard stop.countedRate != nil || evidence.discarded.samples >= samplesMin else { return }
         if !isConfirmed {
             guard evidence.followedRate != nil, moved < Self.movedSamplesMin else { return }
-            guard stop.nearby.prefix(2).allSatisfy({ report.wouldHaveSampled($0, in: scan) })
-            else { return }
+            guard stop.isKnown || (rerouted[stop.site] ?? Int64.min) < stop.start else { return }
+            let ends: [IPAddress] = [port.agent] + [report.switchBeyond(port)].compactMap(\.self)
+            guard ends.allSatisfy({ report.wouldHaveSampled($0, in: scan) }) else { return }
             // Routers have other MAC addresses on each link, so only its absence shows that traffic was rerouted.
             let frames: PortFrames = report.state(of: port)?.frames ?? PortFrames()
             let isRouted: Bool = frames.isPointToPoint && frames.receivesRoutedPackets
@@ -208,6 +216,18 @@ extension FabricReport {
         return share >= Self.totalShare || isCountedTwice ? fault : nil
     }
 
+    /// Whether the counters show that a link discards all, and its traffic can be looked for elsewhere. Without a known
+    /// link, the port must have stopped sending too, which one that filters an attack has not.
+    func hasStoppedLink(at port: SwitchPort) -> Bool {
+        guard totalDiscards(at: port) != nil else { return false }
+        if switchBeyond(port) != nil { return true }
+        guard survey.inventory.devices.count <= DiscardingPorts.nearbyMax else { return false }
+        guard let end = survey.inventory.endpoint(port.agent, port.ifIndex), let poll = state(of: port)?.counters else {
+            return false
+        }
+        return survey.graph.kind(of: end) != .virtual && poll.outputRate < Impact.forwardingRateMin
+    }
+
     fileprivate func receivesWithoutDiscards(at port: SwitchPort) -> Bool {
         guard let state = state(of: port), state.counters.inputRate >= Inventory.controlRate else { return false }
         let discards: PortFault? = state.faults?.active.first { $0.kind == .inputDiscards && !$0.isFading }
@@ -239,9 +259,12 @@ extension FabricReport {
         return failed.contains(where: isLink) || !hasOtherHosts
     }
 
-    /// The switches at both ends of a link, followed by their neighbors.
+    /// The switches at both ends of a link, followed by their neighbors. Without a known link, any may be among them.
     fileprivate func switches(around port: SwitchPort) -> [IPAddress] {
-        let ends: [IPAddress] = [port.agent] + [switchBeyond(port)].compactMap(\.self)
+        guard let peer = switchBeyond(port) else {
+            return [port.agent] + survey.inventory.devices.map { $0.agent }.filter { $0 != port.agent }
+        }
+        let ends: [IPAddress] = [port.agent, peer]
         let devices: [Int] = ends.compactMap { survey.inventory.indexOfAgent[$0] }
         let neighbors: [Int] = devices.flatMap { survey.links.ends(of: $0) }.compactMap(\.far?.device)
         return ends + Set(neighbors).subtracting(devices).map { survey.inventory.devices[$0].agent }.ordered()

@@ -138,7 +138,10 @@ struct Flood {
         let isOneAttachment: Bool =
             entries.count == 1 || entries.allSatisfy { report.lag(of: report.location(of: $0)) != nil }
         let entering: Double = entries.reduce(0) { $0 + (rates[$1]?.mean ?? 0) }
-        if isOneAttachment, entering >= rate / 2 { return false }
+        // Switches limit their samples, so only the rates of the same switch are comparable.
+        let attached: Set<IPAddress> = Set(entries.map(\.agent))
+        let busiest: Double = rates.filter { attached.contains($0.key.agent) }.map { $0.value.mean }.max() ?? rate
+        if isOneAttachment, entering >= busiest / 2 { return false }
         guard Hop.cycles(among: Set(hops(in: report))).isEmpty else { return true }
         return Dictionary(grouping: ports, by: \.agent).values.contains { inputs in
             Set(inputs.map { report.neighborName(at: $0) }).count > 1

@@ -161,7 +161,10 @@ package struct ForwardingFaults: Sendable {
         if routingLoops.investigation.isEmerging(at: agent) { return true }
         guard problem.kind == .discards, let ifIndex = problem.location.ifIndex else { return false }
         let port = SwitchPort(agent, ifIndex)
-        guard report.totalDiscards(at: port) != nil, report.switchBeyond(port) != nil else { return false }
+        // The poll during which a port returns to standby also has the traffic that it forwarded.
+        let isFirstPoll: Bool = age < 2 * report.liveness.pollingInterval(agent)
+        if isFirstPoll, problem.affectsOutput == false, standby.hasContained(port) { return true }
+        guard report.hasStoppedLink(at: port) else { return false }
         let holes: Investigation = discardingPorts.investigation
         return holes.isEmerging(at: agent) || holes.suspects.awaitsScan(agent)
     }

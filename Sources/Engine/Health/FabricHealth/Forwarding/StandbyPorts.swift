@@ -7,6 +7,8 @@ internal import Bytes
 struct StandbyPorts: Sendable {
     /// When each was last seen on standby.
     private var ports: [SwitchPort: Int64] = [:]
+    /// The same, for as long as new discards would continue their earlier ones.
+    private var formerPorts: [SwitchPort: Int64] = [:]
     private var firstUpdate: Int64?
 
     /// Counters show the discards for so many polls after a port has become active.
@@ -17,6 +19,8 @@ struct StandbyPorts: Sendable {
     private static let floodedLoadMax: Float = 0.05
 
     func contains(_ port: SwitchPort) -> Bool { ports[port] != nil }
+
+    func hasContained(_ port: SwitchPort) -> Bool { formerPorts[port] != nil }
 
     /// - Parameter unneeded: when ports were last found to have no traffic that depends on them.
     mutating func update(in report: FabricReport, floods: SuspectSwitches, unneeded: [SwitchPort: Int64]) {
@@ -37,6 +41,8 @@ struct StandbyPorts: Sendable {
             let isSlight: Bool = discards.value < Flood.rateMin || poll.inputRate < Self.floodedLoadMax * poll.speed
             if isFlooded || isSlight { ports[port] = report.time }
         }
+        formerPorts.merge(ports) { _, latest in latest }
+        formerPorts = formerPorts.filter { abs(report.time - $0.value) <= FaultEpisode.lifetime }
         ports = ports.filter {
             abs(report.time - $1) <= Self.lingeringPolls * report.liveness.pollingInterval($0.agent)
         }

@@ -40,7 +40,8 @@ struct SuspectSwitches: Sendable {
     /// The scans of most switches, and of those whose longer polling interval would delay them.
     private var series: [Series] = [Series(), Series()]
 
-    private static let riseFactor: Double = 1.5
+    /// Sampling noise does not lower a level by `fallFactor`.
+    private static let riseFactor: Double = 1.5, fallFactor: Double = 4
     /// The switches of one scan: implicated ones, these together with those whose signs have risen, and steady ones.
     private static let countMax = (implicated: 128, urgent: 192, steady: 16)
     private static let turnPeriod: Int64 = 30 * second
@@ -56,6 +57,7 @@ struct SuspectSwitches: Sendable {
             entry.risen = now
         }
         entry.level = level
+        if Self.fallFactor * Double(level) < Double(entry.knownLevel) { entry.acceptLevel() }
         entry.seen = now
         entries[agent] = entry
     }
