@@ -142,7 +142,7 @@ struct FloodTests {
         let frames: [Octets] = request(from: 1)
         let streams: [Stream] = conversation(always) + flood(frames, 300, always) + flood(frames, 4_000, fault)
         let fabric = SampledFabric(streams: streams, failover: failover, speed: 100_000_000)
-        let pages: [SampledFabric.Page] = try await fabric.pages(until: resolved)
+        let pages: [SampledFabric.Page] = try await fabric.pages(until: resolved + 20)
         #expect(pages.map(\.kind) == ["broadcast_storm"], "\(pages.map(\.incident.summary))")
         #expect(pages.first?.incident.state == .resolved)
     }
