@@ -96,6 +96,7 @@ extension HistoryRoutes {
                 of: query.agents)
             query = try await selectingByLabels(query, request, context)
             var result = try await context.queries.history.metrics(query)
+            await context.traffic.correctCachedCounters(in: &result, of: query)
             if let step = request.text("step"), result.resolution > query.step {
                 let remedy = query.isExact ? "" : "exact=true reads the finest data that is retained, and "
                 request.warnings.add(

@@ -57,3 +57,18 @@ def test_utilization_of_a_link(directory, end, utilization):
         [port] = server.json(f"/fabric/link/json?agent={network.agent('a')}&ifindex=1")["ends"]
         [listed] = server.json("/fabric/ports/json?cachedCounters=true")["ports"]
     equal("the utilization", [one.get("outUtilization") for one in (port, *port["ports"], listed)], [utilization] * 3)
+
+
+@pytest.mark.parametrize("refresh, end", [(30, 400), (30, 420), (30, 440), (20, 400)])
+def test_history_of_a_port(directory, refresh, end):
+    network = Network()
+    for seconds in range(0, end + 1, 20):
+        network.poll(seconds, "a", 1, sent=int(0.65 * LINE_RATE) * (seconds // refresh * refresh))
+    with replayed(network.write(directory / "a.pcap")) as server:
+        url = f"/history/metric/{network.agent('a')}/1.ifoututilization/json"
+        for parameters in ("from=-30s", "from=-5m", "from=-5m&step=300s", "from=-1h"):
+            [series] = server.json(f"{url}?{parameters}")["series"]
+            values = [series["mean"], series["max"], *series["points"], *series["maxPoints"]]
+            equal(f"the load with {parameters}", {round(value) for value in values if value is not None}, {65})
+        [polls] = server.json(f"{url}?from=-5m&exact=true")["series"]
+        equal("the highest poll", polls["max"], pytest.approx(65 * refresh / 20))

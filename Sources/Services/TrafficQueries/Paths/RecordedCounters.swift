@@ -42,7 +42,7 @@ struct RecordedCounters {
                 peaks[port] = correctedUtilization(polls)
                 continue
             }
-            guard try await isCached(port, of: device) else { continue }
+            guard try await cacheCycle(at: port, of: device) != nil else { continue }
             guard let mean = try await highestMean(of: port, polling: polling) else { continue }
             peaks[port] = mean
             let location = survey.inventory.location(agent: port.agent, ifIndex: port.ifIndex)
@@ -71,16 +71,21 @@ struct RecordedCounters {
     }
 
     /// Rollups cannot distinguish cached counters from bursts, so the latest polls decide.
-    private func isCached(_ port: PathVerdict.Port, of device: DeviceState) async throws -> Bool {
+    /// - Returns: the mean time after which the polls repeat the counters again; nil unless they are cached.
+    func cacheCycle(at port: PathVerdict.Port, of device: DeviceState) async throws -> Int64? {
         let start: Int64 = max(0, device.lastArrival - Self.averagedPolls * device.pollingInterval)
-        guard start < device.lastArrival else { return false }
-        let latest = try await polls(of: port, during: start..<device.lastArrival, polling: device.pollingInterval)
+        guard start < device.lastArrival else { return nil }
+        let read: Range<Int64> = start..<device.lastArrival
+        guard let latest = try await polls(of: port, during: read, polling: device.pollingInterval) else { return nil }
         var cache: CachedCounters = CachedCounters()
         // A port that is not busy now may have been then, so any load counts as a full one.
-        let runs = (latest ?? []).map { $0.load < CachedCounters.busyLoadMin ? $0.load : 1 }
+        let runs = latest.map { $0.load < CachedCounters.busyLoadMin ? $0.load : 1 }
             .map { $0 * cache.correction(forNext: $0) }.split(separator: 0).dropFirst()
-        return runs.count >= Self.repeatsMin
-            && runs.joined().allSatisfy { (CachedCounters.busyLoadMin..<1).contains($0) }
+        guard runs.count >= Self.repeatsMin else { return nil }
+        guard runs.joined().allSatisfy({ (CachedCounters.busyLoadMin..<1).contains($0) }) else { return nil }
+        let starts: [Int64] = runs.map { latest[$0.startIndex].period.lowerBound }
+        let seconds: Double = Double(starts[starts.count - 1] - starts[0]) / 1e9 / Double(starts.count - 1)
+        return max(1, Int64(seconds.rounded())) * Self.second
     }
 
     /// In percent; nil if no poll of that time has repeated the counters.
