@@ -22,6 +22,9 @@ struct AlertDetails: Sendable {
     private static let topFlowsMax = 3
     /// The history lists a flow once without a tunnel, and once for each tunnel of its path.
     private static let rowsPerFlow = 4
+    private static let floodKinds: [String] = ["bridging_loop", "broadcast_storm"]
+    /// The problems whose harm is a number of packets.
+    private static let packetKinds: [String] = floodKinds + ["routing_loop", "black_hole"]
     /// The units of port counters, by the ends of their names.
     private static let counterUnits = [
         "utilization": "%", "octets": "B/s", "pkts": "pps", "speed": "b/s", "errors": "/s", "discards": "/s",
@@ -49,7 +52,8 @@ struct AlertDetails: Sendable {
         var named = alert
         for (index, flow) in alert.topFlows.enumerated() {
             let key = await namingHosts(in: flow.key, separator: " ")
-            named.topFlows[index] = Incident.Flow(key: key, bitsPerSecond: flow.bitsPerSecond)
+            named.topFlows[index] = Incident.Flow(
+                key: key, bitsPerSecond: flow.bitsPerSecond, packetsPerSecond: flow.packetsPerSecond)
         }
         return named
     }
@@ -111,10 +115,11 @@ struct AlertDetails: Sendable {
 
     /// The traffic behind an alert: that of its port, or that which its threshold adds up.
     private func selection(of alert: Incident, in set: DefinitionSet) -> (agents: AgentSelector, filter: String?)? {
-        // The summary names the flooded frames, and the largest flows of the port are only their victims.
-        if ["bridging_loop", "broadcast_storm"].contains(alert.rule.kind) { return nil }
         if let agent = alert.symptoms[0].condition.labels["agent"] {
-            return alert.portFilter.map { (AgentSelector(listing: [agent]), $0) }
+            guard let port = alert.portFilter else { return nil }
+            // The other flows of a flooded port are only victims. Broadcasts have the group bit too.
+            let isFlood: Bool = Self.floodKinds.contains(alert.rule.kind)
+            return (AgentSelector(listing: [agent]), isFlood ? "(\(port))&ismulticast=true" : port)
         }
         guard alert.rule.source == .threshold, let threshold = set.thresholds[alert.rule.name] else { return nil }
         let isTotal = threshold.aggregation != nil && !threshold.byFlow
@@ -127,20 +132,38 @@ struct AlertDetails: Sendable {
         // Counters describe the last polling interval, and a spike may be over by now.
         let end = instant.nanoseconds + 1
         let start = max(end - 2 * AlertDetails.flowWindow, min(end, alert.start) - AlertDetails.flowWindow)
-        let definition = FlowDefinition(
-            keys: FlowTuple.keysWithFrames(readsTunnels: await queries.history.readsTunnels), value: "bytes",
-            filter: filter,
-            dropped: false)
-        var query = HistoryFlowsQuery(definition, agents: agents, interval: start..<end)
-        query.count = Self.topFlowsMax * Self.rowsPerFlow
-        query.needsOther = false
+        let keys: [String] = FlowTuple.keysWithFrames(readsTunnels: await queries.history.readsTunnels)
+        func rows(of value: String, count: Int) async -> [HistoryFlow] {
+            let definition = FlowDefinition(keys: keys, value: value, filter: filter, dropped: false)
+            var query = HistoryFlowsQuery(definition, agents: agents, interval: start..<end)
+            query.count = count
+            query.needsOther = false
+            return (try? await queries.history.flows(query))?.flows ?? []
+        }
+        let byPackets: Bool = ranksByPackets(alert, in: set)
+        let rowsMax: Int = Self.topFlowsMax * Self.rowsPerFlow
+        // Flows with many packets may have few bytes.
+        let bytes: [HistoryFlow] = await rows(of: "bytes", count: byPackets ? HistoryFlowsQuery.countMax : rowsMax)
+        var ranked: [HistoryFlow] = bytes
+        if byPackets { ranked = await rows(of: "frames", count: rowsMax) }
         var largest: [(tuple: FlowTuple, flow: Incident.Flow)] = []
-        for row in (try? await queries.history.flows(query))?.flows ?? [] {
+        for row in ranked {
             let tuple = FlowTuple(row.key.split(separator: ",", omittingEmptySubsequences: false).map(String.init))
-            guard let text = tuple.text, let rate = row.rate else { continue }
+            guard let text = tuple.text, let rate = bytes.first(where: { $0.key == row.key })?.rate else { continue }
             if largest.contains(where: { $0.tuple.isSameFlow(as: tuple) }) { continue }
-            largest.append((tuple, Incident.Flow(key: text, bitsPerSecond: 8 * rate)))
+            let packets: Double? = byPackets ? row.rate : nil
+            largest.append((tuple, Incident.Flow(key: text, bitsPerSecond: 8 * rate, packetsPerSecond: packets)))
         }
         return largest.prefix(Self.topFlowsMax).map(\.flow)
+    }
+
+    /// Whether the number of packets is the problem, and not their size.
+    private func ranksByPackets(_ alert: Incident, in set: DefinitionSet) -> Bool {
+        if alert.rule.source == .threshold, let metric = set.thresholds[alert.rule.name]?.metric {
+            return metric.hasSuffix("discards") || unit(of: metric, set.flows[metric]) == "pps"
+        }
+        guard alert.rule.kind == "discards" else { return Self.packetKinds.contains(alert.rule.kind) }
+        // A full link discards because of the bytes.
+        return !alert.symptoms.contains { $0.rule.kind == "saturation" }
     }
 }

@@ -26,9 +26,9 @@ def count(network, switch, port, phase=0, **rates):
         network.poll(seconds, switch, port, **{name: sum(map(rate, range(seconds))) for name, rate in rates.items()})
 
 
-def sample(network, switch, rate, output=2, port=1, host=1, per_second=3):
+def sample(network, switch, rate, output=2, port=1, host=1, per_second=3, size=1000):
     packet = frame(host, 9, ttl=64, addresses=(f"10.1.0.{host}", f"10.2.0.{host}"))
-    header = framed(1, struct.pack(">III", 1, 1000, 4) + opaque(packet))
+    header = framed(1, struct.pack(">III", 1, size, 4) + opaque(packet))
     times = [number / per_second for number in range(DURATION * per_second) if rate(number // per_second)]
     for number, seconds in enumerate(times, 1):
         fields = struct.pack(">8I", number, port, rate(int(seconds)) // per_second, 0, 0, port, output, 1)
@@ -61,6 +61,17 @@ def test_overloads_join_by_their_traffic(directory, hosts, output, expected):
     sent = pages(network, directory)
     equal("pages", len(sent), expected)
     check("the loss is critical", any(page["severity"] == "critical" for page in sent), sent)
+
+
+@pytest.mark.parametrize("load, first, has_packets", [(LIGHT, "10.1.0.2", True), (LINE_RATE, "10.1.0.1", False)])
+def test_discards_are_blamed_on_packets_unless_the_port_is_full(directory, load, first, has_packets):
+    network = Network()
+    count(network, "a", 2, sent=changing(LIGHT, load), discards=changing(0, LIGHT))
+    sample(network, "a", lambda _: load, host=1)
+    sample(network, "a", lambda _: 2 * load, host=2, port=3, size=80)
+    [page] = pages(network, directory)
+    flow = page["topFlows"][0]
+    equal("the first flow", (flow["key"].split(":")[0], "packetsPerSecond" in flow), (first, has_packets))
 
 
 def test_a_smaller_transfer_does_not_join_two_overloads(directory):

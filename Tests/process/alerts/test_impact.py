@@ -60,6 +60,9 @@ def test_pages(directory, name):
     equal("the pages", len(sent), len(expected))
     for message, (_, _, text) in zip(sent, expected):
         check("the summary", text in message["summary"], message["summary"])
+    if name == "verdicts/loop":
+        flow = sent[0]["topFlows"][0]
+        check("the frames that circulate", flow["key"].endswith(" arp") and flow["packetsPerSecond"] > 100, flow)
 
 
 @pytest.mark.parametrize("labels, place", [({"site": "a"}, ""), ({"pod": "p1", "rack": "r7"}, "In rack r7, ")])

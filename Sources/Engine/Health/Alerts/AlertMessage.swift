@@ -144,7 +144,12 @@ extension JSONValue {
 extension Incident {
     private static let linesMax = 5
 
-    private var flowTexts: [String] { topFlows.map { "\($0.key) \(AlertMessage.scaled($0.bitsPerSecond))b/s" } }
+    private var flowTexts: [String] {
+        topFlows.map { (flow: Flow) -> String in
+            let packets: String = flow.packetsPerSecond.map { "\(AlertMessage.scaled($0))pps, " } ?? ""
+            return "\(flow.key) \(packets)\(AlertMessage.scaled(flow.bitsPerSecond))b/s"
+        }
+    }
 
     fileprivate func posted(_ status: AlertStatus, _ severity: AlertSeverity, at now: Int64) -> JSONValue {
         var posted = Dictionary(

@@ -135,8 +135,12 @@ extension Incident {
 
     var topFlowsJSON: JSONValue {
         .array(
-            topFlows.map {
-                .object(JSONObject(["key": .string($0.key), "bitsPerSecond": .number($0.bitsPerSecond.rounded())]))
+            topFlows.map { (flow: Flow) -> JSONValue in
+                var object = JSONObject([
+                    "key": .string(flow.key), "bitsPerSecond": .number(flow.bitsPerSecond.rounded()),
+                ])
+                if let packets = flow.packetsPerSecond { object.set("packetsPerSecond", .number(packets.rounded())) }
+                return .object(object)
             })
     }
 }

@@ -108,7 +108,9 @@ extension Incident {
             groupSize: groupSize, count: count, symptoms: symptoms, lastConfirmed: stored.time("lastConfirmed") ?? start
         )
         topFlows = stored.objects("topFlows").map {
-            Flow(key: $0.text("key") ?? "", bitsPerSecond: $0.number("bitsPerSecond") ?? 0)
+            Flow(
+                key: $0.text("key") ?? "", bitsPerSecond: $0.number("bitsPerSecond") ?? 0,
+                packetsPerSecond: $0.number("packetsPerSecond"))
         }
         url = stored.text("url") ?? ""
         reason = stored.text("reason")

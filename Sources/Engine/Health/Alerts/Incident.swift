@@ -55,10 +55,13 @@ package struct Incident: Equatable, Sendable {
     package struct Flow: Equatable, Sendable {
         package let key: String
         package let bitsPerSecond: Double
+        /// Only known if the flows were ranked by it.
+        package let packetsPerSecond: Double?
 
-        package init(key: String, bitsPerSecond: Double) {
+        package init(key: String, bitsPerSecond: Double, packetsPerSecond: Double? = nil) {
             self.key = key
             self.bitsPerSecond = bitsPerSecond
+            self.packetsPerSecond = packetsPerSecond
         }
     }
 
