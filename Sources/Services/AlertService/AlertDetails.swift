@@ -117,9 +117,9 @@ struct AlertDetails: Sendable {
     private func selection(of alert: Incident, in set: DefinitionSet) -> (agents: AgentSelector, filter: String?)? {
         if let agent = alert.symptoms[0].condition.labels["agent"] {
             guard let port = alert.portFilter else { return nil }
-            // The other flows of a flooded port are only victims. Broadcasts have the group bit too.
+            // The other flows of a flooded port are only victims.
             let isFlood: Bool = Self.floodKinds.contains(alert.rule.kind)
-            return (AgentSelector(listing: [agent]), isFlood ? "(\(port))&ismulticast=true" : port)
+            return (AgentSelector(listing: [agent]), isFlood ? "(\(port))&(isbroadcast=true|ismulticast=true)" : port)
         }
         guard alert.rule.source == .threshold, let threshold = set.thresholds[alert.rule.name] else { return nil }
         let isTotal = threshold.aggregation != nil && !threshold.byFlow

@@ -28,6 +28,7 @@ def count(network, switch, port, phase=0, **rates):
 
 def sample(network, switch, rate, output=2, port=1, host=1, per_second=3, size=1000):
     packet = frame(host, 9, ttl=64, addresses=(f"10.1.0.{host}", f"10.2.0.{host}"))
+    packet = packet[:16] + struct.pack(">H", size) + packet[18:]  # The IP length.
     header = framed(1, struct.pack(">III", 1, size, 4) + opaque(packet))
     times = [number / per_second for number in range(DURATION * per_second) if rate(number // per_second)]
     for number, seconds in enumerate(times, 1):

@@ -43,9 +43,11 @@ extension TrafficService {
     private func averaged(_ raw: [PortSeries], of device: DeviceState, _ query: HistoryMetricsQuery) async throws
         -> [PortSeries]
     {
-        // The cache is the agent's, so one port shows its cycle.
-        guard let ifIndex = raw.first?.port?.ifIndex else { return raw }
-        let probe = PathVerdict.Port(agent: device.agent, ifIndex: ifIndex, isOutput: true)
+        // The cache is the agent's, so one busy port shows its cycle.
+        let busiest: PortSeries? = raw.max { ($0.maximum ?? 0) < ($1.maximum ?? 0) }
+        guard let busiest, let ifIndex = busiest.port?.ifIndex else { return raw }
+        let isOutput: Bool = query.terms[busiest.term].metricName.hasPrefix("ifout")
+        let probe = PathVerdict.Port(agent: device.agent, ifIndex: ifIndex, isOutput: isOutput)
         let counters = RecordedCounters(history: history, interval: query.interval)
         guard let cycle = try await counters.cacheCycle(at: probe, of: device) else { return raw }
 
