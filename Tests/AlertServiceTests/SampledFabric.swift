@@ -270,7 +270,7 @@ private struct Leader {
             notifier: Notifier(environment.receive, clock: clock, logger: logger),
             leader: leader, clock: clock, logger: logger)
         supervisor = Supervisor(clock: clock, leader: leader, isStepping: true, logger: logger)
-        supervisor.start([monitor.job, monitor.trafficJob, alerts.job])
+        supervisor.start([monitor.job, monitor.trafficJob, monitor.dropReasonsJob, alerts.job])
     }
 }
 

@@ -34,7 +34,7 @@ const symptomsMax = { page: 500, ticket: 20 };
 /** @typedef {{destination: string, status: string, severity?: string, time?: number}} Delivery */
 /**
  * @typedef {import('../data/incidents.js').Incident & {notifications?: Delivery[], pending?: string[], labels?:
- *   Record<string, string>, topFlows?: {key: string, bitsPerSecond: number}[], traffic?: {agents: string, filter?:
+ *   Record<string, string>, topFlows?: StoredFlow[], traffic?: {agents: string, filter?:
  *   string, lagFilter?: string}, name?: string}} Details
  */
 
@@ -47,15 +47,18 @@ let incident;
 /** The largest affected flows, as text. @type {string[]} */
 let affected = [];
 
+/** @typedef {{key: string, bitsPerSecond: number, packetsPerSecond?: number}} StoredFlow */
 const roleOf = (/** @type {Symptom} */ symptom) => symptom.secondary ? 'effect' : 'cause';
 /** @returns {Delivery[]} */
 const deliveries = () => [
   ...incident.notifications ?? [],
   ...(incident.pending ?? []).map((destination) => ({ destination, status: 'not delivered yet' })),
 ];
+/** Flows have a packet rate where they are ranked by it. */
+const rateOf = (/** @type {StoredFlow} */ { bitsPerSecond, packetsPerSecond }) =>
+  packetsPerSecond === undefined ? scaled(bitsPerSecond, 'bit/s') : scaled(packetsPerSecond, 'packets/s');
 /** They outlive the history. */
-const storedFlows = () =>
-  (incident.topFlows ?? []).map((flow) => `${flow.key}, ${scaled(flow.bitsPerSecond, 'bit/s')}`);
+const storedFlows = () => (incident.topFlows ?? []).map((flow) => `${flow.key}, ${rateOf(flow)}`);
 
 /** Times are in UTC, because a ticket is read in other time zones. */
 function ticketText() {
