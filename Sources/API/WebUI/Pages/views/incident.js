@@ -56,7 +56,7 @@ const deliveries = () => [
 ];
 /** Flows have a packet rate where they are ranked by it. */
 const rateOf = (/** @type {StoredFlow} */ { bitsPerSecond, packetsPerSecond }) =>
-  packetsPerSecond === undefined ? scaled(bitsPerSecond, 'bit/s') : scaled(packetsPerSecond, 'packets/s');
+  packetsPerSecond === undefined ? scaled(bitsPerSecond, 'bit/s') : scaled(packetsPerSecond, 'pps');
 /** They outlive the history. */
 const storedFlows = () => (incident.topFlows ?? []).map((flow) => `${flow.key}, ${rateOf(flow)}`);
 
