@@ -99,7 +99,9 @@ package struct DiscardingPorts: Sendable {
         for site in sites {
             let counted: PortFault? = site.vlan == nil ? report.totalDiscards(at: site.port) : nil
             let polling: Int64 = report.liveness.pollingInterval(site.port.agent)
-            guard let start = known[site] ?? counted.map({ $0.start - polling }) ?? forwarded[site] else { continue }
+            // The times of a capture may begin at zero, and the interval before a stop must not be reversed.
+            let countedStart: Int64? = counted.map { max(0, $0.start - polling) }
+            guard let start = known[site] ?? countedStart ?? forwarded[site] else { continue }
             let resumed: Int64 = start + scan.step
             let isForwarding: Bool =
                 site.vlan == nil ? report.receivesWithoutDiscards(at: site.port) : forwarded[site] ?? .min > resumed
