@@ -147,6 +147,15 @@ struct FloodTests {
         #expect(pages.first?.incident.state == .resolved)
     }
 
+    @Test func aStormOfASteadySenderDatesFromItsRise() async throws {
+        let frames: [Octets] = request(from: 1)
+        let streams: [Stream] = flood(frames, 300, always) + flood(frames, 4_000, 120..<1_000)
+        let fabric = SampledFabric(streams: conversation(always) + streams, speed: 100_000_000)
+        let pages: [SampledFabric.Page] = try await fabric.pages(until: 150)
+        #expect(pages.map(\.kind) == ["broadcast_storm"], "\(pages.map(\.incident.summary))")
+        #expect((105...125).contains(try #require(pages.first).start))
+    }
+
     @Test func aStormIsFoundAgainWithoutItsPast() async throws {
         let streams: [Stream] = conversation(always) + flood(request(from: 1), 800, later)
         let page = try await onlyPage("broadcast_storm", of: SampledFabric(streams: streams, restart: 55), until: 100)
@@ -292,6 +301,13 @@ struct BlackHoleTests {
             Stream("b", 2, .forwarded(3), 32, 20..<22, frames), Stream("b", 2, .counted, 32, later, frames),
         ]
         let pages: [SampledFabric.Page] = try await SampledFabric(streams: streams).pages(until: 100)
+        #expect(pages.map(\.kind) == ["discards"])
+    }
+
+    @Test func aBlackHoleWithoutEarlierSamplesIsNoStandbyPort() async throws {
+        let other = Stream("b", 4, .forwarded(3), 100, always, [unicast(7, 8)])
+        let discarded = Stream("b", 2, .counted, 4, later, [unicast(1, 2)])
+        let pages: [SampledFabric.Page] = try await SampledFabric(streams: [other, discarded]).pages(until: 100)
         #expect(pages.map(\.kind) == ["discards"])
     }
 

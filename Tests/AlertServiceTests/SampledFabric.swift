@@ -85,8 +85,8 @@ struct SampledFabric {
 
     struct Page {
         let incident: Incident
-        /// When it was opened, and when it was last failing.
-        let opened: Int
+        /// The start that it states, when it was opened, and when it was last failing.
+        let start: Int, opened: Int
         var lastFailing: Int
 
         var kind: String { incident.rule.name }
@@ -126,7 +126,9 @@ struct SampledFabric {
                 let known: Page? = pages.first { $0.incident.id == incident.id }
                 let lastFailing: Int = incident.state == .failing ? time : known?.lastFailing ?? time
                 pages.removeAll { $0.incident.id == incident.id }
-                pages.append(Page(incident: incident, opened: known?.opened ?? time, lastFailing: lastFailing))
+                let start: Int = time - Int((now - incident.start) / 1_000_000_000)
+                let opened: Int = known?.opened ?? time
+                pages.append(Page(incident: incident, start: start, opened: opened, lastFailing: lastFailing))
             }
         }
         await leader.supervisor.stop()

@@ -112,7 +112,7 @@ struct ForwardingSamples {
         evidence.former = .init(former)
         if former.isEmpty, stop.site.vlan == nil {
             let others: HistoryFlowsQuery = query(by: [], where: Self.forwarded, in: before)
-            evidence.wasIdle = try await !history.allFlows(others, at: Array(stop.nearby.prefix(2))).isEmpty
+            evidence.formerAtOtherPorts = .init(try await history.allFlows(others, at: Array(stop.nearby.prefix(2))))
         }
         let followed: [HistoryFlow] = Array(former.prefix(Self.hostsMax))
         let samplesPerSecond: Double = Double(DiscardingPorts.Amount(followed).samples) / (Double(before.count) / 1e9)

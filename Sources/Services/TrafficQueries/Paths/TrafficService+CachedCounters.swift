@@ -13,8 +13,8 @@ internal import ShardEngine
 extension TrafficService {
     /// Each one takes up to two queries.
     private static let correctedAgentsMax: Int = 8
-    /// So that a query with few steps still shows its peaks.
-    private static let windowsMin: Int64 = 500
+    /// A longer interval keeps its polls. Its steps average several cycles, and longer windows would hide real peaks.
+    private static let cyclesMax: Int64 = 1_500
     private static let loadMetrics: [String] = ["octets", "pkts", "utilization"]
 
     /// Changes only the series of ports whose counters are cached now. A query that fails leaves them as they are.
@@ -51,15 +51,14 @@ extension TrafficService {
         let counters = RecordedCounters(history: history, interval: query.interval)
         guard let cycle = try await counters.cacheCycle(at: probe, of: device) else { return raw }
 
-        let shortest: Int64 = min(query.step, Int64(query.interval.count) / Self.windowsMin)
-        let window: Int64 = cycle * (max(0, shortest - 1) / cycle + 1)
+        guard Int64(query.interval.count) / cycle <= Self.cyclesMax else { return raw }
         // The last window must have all its polls.
         let end: Int64 = min(query.interval.upperBound, queries.now.nanoseconds - device.pollingInterval)
-        let count: Int64 = min(max(0, end - query.interval.lowerBound) / window + 2, end / window)
+        let count: Int64 = min(max(0, end - query.interval.lowerBound) / cycle + 2, end / cycle)
         guard count > 0 else { return raw }
         var windows = HistoryMetricsQuery(
-            query.terms, agents: .listed(addresses: [device.agent], names: []), interval: end - count * window..<end,
-            step: window)
+            query.terms, agents: .listed(addresses: [device.agent], names: []), interval: end - count * cycle..<end,
+            step: cycle)
         windows.count = 0
         for series in raw {
             if let port = series.port { windows.extraPorts[series.term, default: []].append(port) }
@@ -68,16 +67,13 @@ extension TrafficService {
         return raw.map { (series: PortSeries) -> PortSeries in
             let same: PortSeries? = read.first { $0.term == series.term && $0.port?.ifIndex == series.port?.ifIndex }
             guard let same else { return series }
-            let means = WindowMeans(same.points, from: windows.interval.lowerBound, length: window)
-            var corrected: PortSeries = means.replacingPoints(of: series, query)
-            // Longer intervals have so many cycles that the mean of their polls is the more exact one.
-            if window > cycle { corrected.mean = series.mean }
-            return corrected
+            let means = WindowMeans(same.points, from: windows.interval.lowerBound, length: cycle)
+            return means.replacingPoints(of: series, query)
         }
     }
 }
 
-/// The means of one series over consecutive windows of entire cycles.
+/// The means of one series over consecutive windows of one cycle.
 private struct WindowMeans {
     private let means: [Double?]
     private let start: Int64, length: Int64

@@ -36,8 +36,8 @@ package struct DiscardingPorts: Sendable {
         package var discardedUnicasts = Amount(), elsewhere: [SwitchPort: Amount] = [:]
         /// The former rate of the hosts that `elsewhere` covers; nil without such an interval.
         package var followedRate: Double?
-        /// Whether only other ports have samples of the time before the stop.
-        package var wasIdle: Bool = false
+        /// What both ends of the link forwarded before the stop, if the port itself has no such samples.
+        package var formerAtOtherPorts = Amount()
 
         package init() {}
     }
@@ -155,7 +155,7 @@ package struct DiscardingPorts: Sendable {
         let port: SwitchPort = stop.site.port
         let arriving: Double = stop.countedRate ?? evidence.discardedUnicasts.rate
         let moved: Int = movedSamples(from: port, arriving: arriving, evidence)
-        if moved >= Self.movedSamplesMin || evidence.wasIdle { unneeded[port] = scan.time }
+        if moved >= Self.movedSamplesMin || Self.wasIdle(arriving: arriving, evidence) { unneeded[port] = scan.time }
         if Double(moved) >= Self.expectedSamplesMin { rerouted[stop.site] = scan.time }
         if moved >= LossLimits.samplesMin { return clear(stop.site, by: scan, in: report) }
         let isConfirmed: Bool = investigation.current.contains { $0.site == stop.site }
@@ -179,6 +179,12 @@ package struct DiscardingPorts: Sendable {
                 kind: .blackHole, site: stop.site, peer: peer, start: stop.start,
                 description: "Black hole: \(report.location(of: port)) discards all that it receives\(vlan)\(sender)",
                 rate: max(evidence.former.rate, arriving), ports: [port], agents: [port.agent], seen: scan.time))
+    }
+
+    /// Whether the port would have had samples, had it forwarded as much as it now discards.
+    private static func wasIdle(arriving: Double, _ evidence: Evidence) -> Bool {
+        let others: Amount = evidence.formerAtOtherPorts
+        return others.rate > 0 && Double(others.samples) * arriving / others.rate >= expectedSamplesMin
     }
 
     /// The switches before a black hole still forward its traffic, but no more than it discards.

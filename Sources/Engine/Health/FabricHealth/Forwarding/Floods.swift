@@ -10,10 +10,12 @@ package struct Floods: Sendable {
         package let port: SwitchPort
         /// nil if it keeps changing.
         package let source: MACAddress?
-        /// From its start to the scan that first showed it.
-        package let interval: Range<Int64>
+        /// From the start of its latest rise to the scan that first showed that.
+        package fileprivate(set) var interval: Range<Int64>
         /// Unit: packets per second.
         fileprivate var usualRate: Double?
+        /// Whether the latest scan has shown it below the rate of a storm.
+        fileprivate var isCalm: Bool = false
     }
 
     var investigation = Investigation()
@@ -97,6 +99,7 @@ package struct Floods: Sendable {
             }
             return !scanned.contains(port.agent) && report.liveness.isReporting(port.agent, at: scan.time)
         }
+        for port in normal { senders[port]?.isCalm = true }
         for (port, floods) in storms.ordered(by: { $0.key < $1.key }) where !normal.contains(port) {
             let isDecided: Bool = judge(floods, at: port, scan, in: report)
             if !isDecided { emerging.formUnion(floods.flatMap { $0.agents }) }
@@ -175,15 +178,19 @@ package struct Floods: Sendable {
         let largest: Flood = floods[0]
         let incidentStart: Int64? = investigation.undecided[FaultSite(port)]
         let start: Int64 = min(incidentStart ?? Int64.max, scan.interval.lowerBound)
-        let sender: Sender = senders[port] ?? Sender(port: port, source: largest.source, interval: start..<scan.time)
-        senders[port] = sender
+        var sender: Sender = senders[port] ?? Sender(port: port, source: largest.source, interval: start..<scan.time)
+        defer { senders[port] = sender }
         if isPartOfFault(port) {
             // The recent past of a confirmed fault is the fault itself.
-            if sender.usualRate == nil { senders[port]?.usualRate = .infinity }
+            if sender.usualRate == nil { sender.usualRate = .infinity }
         } else {
             guard let usual = sender.usualRate else { return false }
             if incidentStart == nil {
-                guard largest.rate >= Self.stormFactor * usual else { return true }
+                // Without a past, a later rise is measured from the present.
+                if usual.isInfinite { sender.usualRate = largest.rate }
+                if sender.isCalm { sender.interval = scan.interval }
+                sender.isCalm = largest.rate < Self.stormFactor * usual
+                guard !sender.isCalm else { return true }
                 // Hosts have bursts, which a loop does not.
                 guard scan.time - sender.interval.upperBound >= scan.step else { return false }
             }
