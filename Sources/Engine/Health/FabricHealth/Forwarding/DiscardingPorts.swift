@@ -43,6 +43,8 @@ package struct DiscardingPorts: Sendable {
     }
 
     var investigation = Investigation()
+    /// The links whose latest counters show that they discard all.
+    private var stopped: Set<SwitchPort> = []
     /// When each stop was last judged.
     private var judged: [FaultSite: Int64] = [:]
     /// When ports were last found to have been idle, or their traffic to have moved.
@@ -64,6 +66,13 @@ package struct DiscardingPorts: Sendable {
     private static let lifetime: Int64 = 600 * second
 
     package mutating func nextScan(in report: FabricReport) -> ForwardingScan? { investigation.nextScan(in: report) }
+
+    /// The signs of a switch may not rise with a new stop, for example if another of its ports is on standby.
+    mutating func noteStoppedLinks(in report: FabricReport) {
+        let current = Set(report.inputDiscards.keys.filter(report.hasStoppedLink))
+        for port in current.subtracting(stopped) { investigation.suspects.noteRise(of: port.agent, at: report.time) }
+        stopped = current
+    }
 
     /// The starts of the black holes that are confirmed, or have an open incident.
     private var known: [FaultSite: Int64] {

@@ -24,6 +24,7 @@ package struct ForwardingFaults: Sendable {
             routingLoops.investigation.suspects.note(signs.circulation, of: devices[index].agent, at: now)
             discardingPorts.investigation.suspects.note(signs.discards, of: devices[index].agent, at: now)
         }
+        discardingPorts.noteStoppedLinks(in: report)
         standby.update(in: report, floods: floods.investigation.suspects, unneeded: discardingPorts.unneeded)
     }
 

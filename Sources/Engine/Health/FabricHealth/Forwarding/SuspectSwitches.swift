@@ -62,6 +62,11 @@ struct SuspectSwitches: Sendable {
         entries[agent] = entry
     }
 
+    mutating func noteRise(of agent: IPAddress, at now: Int64) {
+        entries[agent, default: Entry()].risen = now
+        entries[agent]?.seen = now
+    }
+
     mutating func implicate(_ agents: some Sequence<IPAddress>, at now: Int64) {
         for agent in agents { entries[agent, default: Entry()].implicated = now }
     }
