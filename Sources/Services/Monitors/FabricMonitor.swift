@@ -280,13 +280,14 @@ package actor FabricMonitor: PersistentService {
         var failures = CheckFailures()
         let drops = ReportedDrops(history: queries.history, report: report)
         let completeness = Completeness()
-        let filtering = await failures.attempt("access lists") {
-            try await Completeness.$current.withValue(completeness) { try await drops.filteringPorts() }
+        let explained = await failures.attempt("access lists") {
+            try await Completeness.$current.withValue(completeness) { try await drops.explainedPorts() }
         }
-        let isComplete = filtering != nil && completeness.share?.isComplete != false
+        let isComplete = explained != nil && completeness.share?.isComplete != false
         let examined = isComplete ? drops.report.portsWithSustainedInputDiscards : nil
         let latest = await failures.attempt("recent drops") { try await drops.latestDrops() }
-        tracker.note(filtering: filtering ?? [], examined: examined, latestDrops: latest ?? [:])
+        tracker.note(filtering: explained?.filtering ?? [], examined: examined, latestDrops: latest ?? [:])
+        if let explained { tracker.note(routingDrops: explained.routing) }
         try failures.report()
     }
 

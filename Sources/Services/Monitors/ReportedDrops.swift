@@ -13,24 +13,30 @@ struct ReportedDrops {
     let report: FabricReport
 
     private static let policyReasons: Set<Substring> = ["acl", "bgp_flowspec"]
+    /// A port has accepted the frames whose packets are dropped for these.
+    private static let routingReasons: Set<Substring> = [
+        "blackhole_route", "blackhole_nexthop", "blackhole_arp_neigh", "unresolved_neigh", "net_unreachable",
+        "host_unreachable", "ttl_exceeded", "pkt_too_big", "frag_needed",
+    ]
     /// A full queue counts at the output port.
     private static let queueReasons: Set<Substring> = ["no_buffer_space", "red"]
-    /// The share of a port's dropped packets that a policy must have denied.
+    /// The share of a port's dropped packets that one kind of reason must explain.
     private static let shareMin = 0.9
     /// A few denied packets must not hide a flood of discards. But the counter may cover only a part of the window.
     private static let reportedShareMin = 0.1
     /// Unit: nanoseconds.
     private static let window: Int64 = 60_000_000_000
 
-    /// The ports whose input discards are intended.
-    func filteringPorts() async throws -> Set<SwitchPort> {
+    /// The ports whose input discards are intended, and those whose discards occur in routing.
+    func explainedPorts() async throws -> (filtering: Set<SwitchPort>, routing: Set<SwitchPort>) {
         let counted = report.inputDiscards
-        var drops: [SwitchPort: (denied: Double, all: Double)] = [:]
+        var drops: [SwitchPort: (denied: Double, routed: Double, all: Double)] = [:]
         for isNotification in [true, false] {
             let rows = try await read(by: "inputifindex", at: counted.keys.map(\.agent), isNotification: isNotification)
             for (port, reason, flow) in rows where !Self.queueReasons.contains(reason) {
-                drops[port, default: (0, 0)].all += flow.total
+                drops[port, default: (0, 0, 0)].all += flow.total
                 if Self.policyReasons.contains(reason) { drops[port]?.denied += flow.total }
+                if Self.routingReasons.contains(reason) { drops[port]?.routed += flow.total }
             }
         }
         let seconds = Double(Self.window) / 1e9
@@ -38,7 +44,8 @@ struct ReportedDrops {
             guard let rate = counted[port], drops.denied >= Self.reportedShareMin * seconds * rate else { return false }
             return drops.denied >= Self.shareMin * drops.all
         }
-        return Set(filtering.keys)
+        let routing = drops.filter { $1.routed >= Self.shareMin * $1.all }
+        return (Set(filtering.keys), Set(routing.keys))
     }
 
     /// The time of the latest notification for each output port.

@@ -54,15 +54,17 @@ extension PathPosition {
     private static let inheritedFactor = 10
 
     /// Whether the tunnels of a network start with the TTL of their packets. Where they have their own, equal TTLs are
-    /// about as common as a larger outer one, which a routed packet has at the first hop of its tunnel.
+    /// about as common as a larger outer one, which a routed packet has at the first hop of its tunnel. Leaves without
+    /// their spines lack that hop, so their hosts' packets count against it too.
     package static func tunnelsInheritTTL(at positions: some Sequence<PathPosition>) -> Bool {
-        var (equal, larger) = (0, 0)
-        for position in positions where position.routersPassed > 0 {
-            guard let tunnelTTL = position.tunnelTTL else { continue }
+        var (equal, larger, initial) = (0, 0, 0)
+        for position in positions {
+            if position.isInitial { initial += 1 }
+            guard position.routersPassed > 0, let tunnelTTL = position.tunnelTTL else { continue }
             if tunnelTTL == position.ttl { equal += 1 }
             if tunnelTTL > position.ttl { larger += 1 }
         }
-        return equal > inheritedFactor * larger
+        return equal > inheritedFactor * (larger + initial)
     }
 }
 

@@ -224,6 +224,7 @@ extension FabricReport {
     /// The input discards of a port, if they are all that it receives.
     func totalDiscards(at port: SwitchPort) -> PortFault? {
         guard let state = state(of: port), !memory.accessLists.isFiltering(port) else { return nil }
+        guard !memory.routingDrops.contains(port) else { return nil }
         guard let fault = state.faults?.active.first(where: { $0.kind == .inputDiscards && !$0.isFading }),
             CounterLimits.blackHole.isReached(by: fault.value, of: fault.reference)
         else { return nil }

@@ -41,6 +41,7 @@ struct StandbyPorts: Sendable {
             let isSlight: Bool = discards.value < Flood.rateMin || poll.inputRate < Self.floodedLoadMax * poll.speed
             if isFlooded || isSlight { ports[port] = report.time }
         }
+        for port in report.memory.routingDrops { (ports[port], formerPorts[port]) = (nil, nil) }
         formerPorts.merge(ports) { _, latest in latest }
         formerPorts = formerPorts.filter { abs(report.time - $0.value) <= FaultEpisode.lifetime }
         ports = ports.filter {

@@ -173,6 +173,8 @@ package struct FabricTracker: Sendable {
         report.memory.accessLists.note(filtering: filtering, examined: examined, at: report.time)
     }
 
+    package mutating func note(routingDrops: Set<SwitchPort>) { report.memory.routingDrops = routingDrops }
+
     package mutating func note(forwarded: [IPAddress: BlackHoles.Forwarded]) {
         report.silentLoss.blackHoles.note(forwarded, in: report.survey)
     }

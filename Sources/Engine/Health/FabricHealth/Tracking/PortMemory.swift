@@ -71,6 +71,8 @@ struct PortMemory: Sendable {
     var accessLists = AccessLists()
     /// The latest drop notifications of the ports whose output discards have just begun.
     var latestDrops: [SwitchPort: Int64] = [:]
+    /// The ports whose input discards occur in routing, so that they are neither on standby nor blocked.
+    var routingDrops: Set<SwitchPort> = []
 
     /// Cached counters cannot explain this utilization for two polls in a row.
     private static let impossibleUtilization: Float = 1.5
