@@ -90,7 +90,7 @@ def test_a_fast_replay_has_the_incidents_of_live_traffic(directory):
     with replayed(directory / "a.pcap") as server:
         expected = incidents(server)
     equal("the faults", sorted(kind for kind, _ in expected.values()), ["errors", "link_down"])
-    with serving() as server:
+    with serving("--sflow-port", 0) as server:
         subprocess.run([weir(), "simulate", f"--target=127.0.0.1:{server.sflow}", "--drops=no", *options], check=True)
         wait_equal("live", lambda: incidents(server), expected)
 

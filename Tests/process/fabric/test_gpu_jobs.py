@@ -309,7 +309,7 @@ def test_cluster(directory):
 
 
 def test_without_rdma():
-    with serving() as server:
+    with serving("--sflow-port", 0) as server:
         equal(
             "no jobs",
             [server.json("/jobs/json" + query)["jobs"] for query in ("", "?from=0", "?from=0&to=1", "?from=-1s")],

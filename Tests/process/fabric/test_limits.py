@@ -75,7 +75,7 @@ def test_incident_retains_all_locations(directory, has_recovered):
     cables = [(leaf, 1, "spine", number) for number, leaf in leaves.items()]
     with run(network, directory, topology(network, cables), "--data-dir", directory / "data") as server:
         verify(server)
-    with serving("--data-dir", directory / "data") as server:
+    with serving("--data-dir", directory / "data", "--sflow-port", 0) as server:
         verify(server)
 
 

@@ -108,7 +108,7 @@ def test_short_headers_and_lags_in_a_released_history(directory, release):
         check("the release counts the spine", net.agent("spine") in counted(wrong), wrong)
         wait_until("its rules are stored", (directory / "data/counting-0.json").exists)
         old.terminate()
-    with serving(*storage) as server:
+    with serving(*storage, "--sflow-port", 0) as server:
         response = server.json(f"{path}&from={wrong['from']}&to={wrong['to']}")
         equal("only the leaves count", counted(response), {net.agent("leaf1"), net.agent("leaf2")})
         equal("and the graph decides the spine's ports", len(response["flows"]), 2)
