@@ -130,6 +130,10 @@ def a_typed_filter(console: Console) -> None:
         console.open(f"flows.html?view=directions&filter={quote(text)}")
         near(f"{text}: sent", number(console.text("#sent-note")), 8 * UNIT, 0.02)
         near(f"{text}: received", number(console.text("#received-note")), 9 * UNIT, 0.02)
+    console.open("flows.html")
+    console.page.value("document.querySelector('[name=filter]').value = 'src 10.1.0.0/16'")
+    console.click("[data-view=directions]", leads_to="")
+    near("a filter applies without Enter", number(console.text("#sent-note")), 8 * UNIT, 0.02)
     for text, expected in DIRECTIONS.items():
         filters = f"import('./data/directions.js').then(module => module.bothDirections({json.dumps(text)}, []))"
         equal(f"the directions of {text}", console.page.value(filters), expected)

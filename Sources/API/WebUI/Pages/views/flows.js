@@ -83,9 +83,12 @@ function readState() {
   return given.keys || given.name ? given : { ...given, ...standardPresets.Conversations };
 }
 
+/** Every control applies it, whether or not Enter was pressed. */
+const typedFilter = () => fields.filter.value.trim();
+
 /** @param {Partial<State>} changes */
 function go(changes) {
-  state = { ...state, name: '', ...changes };
+  state = { ...state, name: '', filter: typedFilter(), ...changes };
   write(state, defaults, true);
   showForm();
   reload();
@@ -107,7 +110,7 @@ const keysOf = (keys, ofGuests) =>
 /** Retains the user's filter, but not that of another preset. @param {Partial<State>} preset */
 function applyPreset(preset) {
   const filter = preset.filter ??
-    (Object.values(standardPresets).some((other) => other.filter === state.filter) ? '' : state.filter);
+    (Object.values(standardPresets).some((other) => other.filter === typedFilter()) ? '' : typedFilter());
   const keys = keysOf(preset.keys ?? '', showsGuests()), view = state.view === 'directions' ? 'chart' : state.view;
   go({ unit: 'bits', dropped: '', mode: '', ...preset, keys, filter, view });
 }

@@ -41,6 +41,8 @@ const symptomsMax = { page: 500, ticket: 20 };
 const id = parameter('id'),
   path = `incidents/${segment(id)}/json`,
   keys = ['source', 'destination', 'service'],
+  // An attack has so many sources that none of them is among the largest flows.
+  attackKeys = ['destination', 'transport', 'sourceport'],
   ticketFlowsMax = 5;
 /** @type {Details} */
 let incident;
@@ -134,7 +136,8 @@ const notifications = table(byId('notifications'), {
  */
 async function trafficOf({ kind, count, name, labels = {}, traffic }, signal) {
   const definition = kind === 'threshold' && (await get('flow/json', {}, signal))[labels.metric];
-  if (!definition) return traffic && { keys, agents: traffic.agents, filter: traffic.filter };
+  const grouping = kind === 'ddos_attack' ? attackKeys : keys;
+  if (!definition) return traffic && { keys: grouping, agents: traffic.agents, filter: traffic.filter };
   // A fabric-wide flow has no location, and a group has several.
   const place = count === 1 && labels.agent !== '0.0.0.0' ? traffic : undefined;
   const threshold = (await get('threshold/json', {}, signal))[name ?? ''];
@@ -148,6 +151,11 @@ async function trafficOf({ kind, count, name, labels = {}, traffic }, signal) {
   };
 }
 
+const conversationText = (/** @type {string[]} */ [source, destination, service]) =>
+  `${hostText(source)} -> ${hostText(destination)}, port ${valueText('service', service)}`;
+const attackText = (/** @type {string[]} */ [destination, transport, port]) =>
+  `${valueText('transport', transport)} from port ${port} -> ${hostText(destination)}`;
+
 /** @param {FlowQuery} query */
 function showTraffic(query) {
   const { agents = 'ALL' } = query;
@@ -160,7 +168,7 @@ function showTraffic(query) {
     table: byId('flows'),
     empty: () =>
       notice(
-        'The history has no samples for this time range.',
+        'The history has no samples of this traffic in the time range.',
         storedFlows().map((flow) => element('div', {}, 'At the start: ', sentence(flow))),
       ),
   });
@@ -168,10 +176,9 @@ function showTraffic(query) {
   refresh(byId('traffic'), async (signal) => {
     const result = isIP(agents) ? await flowsThrough([agents], query, signal) : await topFlows(query, signal);
     await panel.show(result);
-    affected = result.flows.slice(0, ticketFlowsMax).map(({ values: [source, destination, service], peak }) =>
-      `${hostText(source)} -> ${hostText(destination)}, port ${valueText('service', service)}, up to ${
-        scaled(peak, 'bit/s')
-      }`
+    const describe = query.keys === attackKeys ? attackText : conversationText;
+    affected = result.flows.slice(0, ticketFlowsMax).map(({ values, peak }) =>
+      `${describe(values)}, up to ${scaled(peak, 'bit/s')}`
     );
     const filter = isIP(agents) && incident.traffic?.lagFilter;
     const isOfLAG = !!filter && (await topFlows({ keys, agents, filter, mode: 'sum' }, signal)).flows.length > 0;
@@ -180,7 +187,7 @@ function showTraffic(query) {
       isOfLAG && 'of all members of the LAG · ',
       isIP(agents) && incident.count > 1 && ['only at ', locationLinks(incident.location), ' · '],
       element('a', {
-        href: pageURL('flows', { ...result.query, keys: keys.join(',') }),
+        href: pageURL('flows', { ...result.query, keys: query.keys.join(',') }),
       }, 'Explore'),
     );
   }, { interval: 5_000 });
