@@ -121,9 +121,13 @@ class Features(NamedTuple):
 def predicted_cores(rate: float, agents: int, ports: int, features: Features) -> float:
     """The formula of deploy/docs/sizing.md."""
     per_datagram = (
-        3.4 + 0.42 * features.definitions + 0.2 * features.thresholds + 2 * features.history + (features.ddos_pairs > 0)
+        2.9
+        + 0.36 * features.definitions
+        + 0.23 * features.thresholds
+        + 4.1 * features.history
+        + 1.2 * (features.ddos_pairs > 0)
     )
-    per_second = 6 * agents + ports * (0.45 + 0.07 * features.definitions) + 1.6 * features.ddos_pairs
+    per_second = 11 * agents + ports * (0.8 + 0.12 * features.definitions) + 1.1 * features.ddos_pairs
     return (rate * per_datagram + per_second) / 1e6
 
 
