@@ -239,6 +239,8 @@ def other_flows(console: Console) -> None:
     def legend() -> str:
         console.click("#chart canvas")
         console.wait_text(".reading", "bit/s")
+        # A chart shows new data in its next frame.
+        console.page.value("new Promise(resolve => requestAnimationFrame(() => requestAnimationFrame(resolve)))")
         return str(console.text(".reading"))
 
     console.open(f"flows.html?filter={SWEEPER}")

@@ -12,7 +12,7 @@ import { badge, element, link } from './elements.js';
 /** @typedef {import('../data/fabric.js').Location} Location */
 
 /** @param {Location} location */
-export const nodeText = ({ agent = '', node }) => node ?? hostName(agent) ?? addressText(agent);
+export const nodeText = ({ agent = '', node = agent }) => node === agent ? hostName(agent) ?? addressText(agent) : node;
 
 /** @param {Location} location */
 export const portText = ({ agent = '', ifindex = '', port, label }) =>
