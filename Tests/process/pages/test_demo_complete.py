@@ -66,6 +66,8 @@ def follow_tips(console: Console) -> None:
         console.wait_text(selector, text)
     console.open("incidents.html?from=-1h")
     console.wait_text("#incidents tr", "203.0.113.10", "edge1 swp1")
+    console.click("#incidents a", "ntp flood", leads_to="incident.html")
+    console.wait_text("#flows tbody tr:first-child", "203.0.113.10", "123")
     console.open()
     console.click("#tips button", "Dismiss")
     console.open()
