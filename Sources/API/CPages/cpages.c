@@ -287,6 +287,9 @@ static const unsigned char data_selections_js[] = {
 static const unsigned char data_services_js[] = {
 #embed "../WebUI/Pages/data/services.js"
 };
+static const unsigned char data_storage_js[] = {
+#embed "../WebUI/Pages/data/storage.js"
+};
 static const unsigned char data_switch_commands_js[] = {
 #embed "../WebUI/Pages/data/switch-commands.js"
 };
@@ -648,6 +651,7 @@ static const struct cpages_file files[] = {
     FILE_OF("data/search.js", data_search_js),
     FILE_OF("data/selections.js", data_selections_js),
     FILE_OF("data/services.js", data_services_js),
+    FILE_OF("data/storage.js", data_storage_js),
     FILE_OF("data/switch-commands.js", data_switch_commands_js),
     FILE_OF("data/time-range.js", data_time_range_js),
     FILE_OF("data/urls.js", data_urls_js),

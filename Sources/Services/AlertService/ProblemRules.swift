@@ -94,7 +94,7 @@ extension FabricReport {
             return nil
         }
         let hasSettled = since - slack <= symptom.condition.since ?? .min || now - since >= FabricReport.settling
-        return hasSettled ? Recovery(at: symptom.lastFailing) : nil
+        return hasSettled ? Recovery(at: symptom.condition.lastSeen ?? symptom.lastFailing) : nil
     }
 }
 

@@ -80,6 +80,7 @@ package final class AttackNotifier: Sendable {
                 + "\(key.target): \(rates); mitigation: \(attack.action?.rawValue ?? "none")"
                 + (attack.tunnelWarning.map { "; \($0)" } ?? "")
             (condition.since, condition.value) = (Int64(attack.began * 1e9), attack.peak.packets)
+            condition.lastSeen = Int64(attack.seen * 1e9)
             return condition
         }
         reported.withLock { $0 = (conditions, isComplete) }

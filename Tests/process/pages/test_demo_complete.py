@@ -1,5 +1,7 @@
 """`weir serve --demo` has something on every page. Its five weeks take seconds, so one server has all checks."""
 
+import base64
+import re
 import time
 
 import pytest
@@ -8,6 +10,7 @@ from weirtest.browser import Browser
 from weirtest.console import Console
 
 DAY = 86_400_000
+A4_INCHES = {"paperWidth": 8.27, "paperHeight": 11.69}
 
 
 def check_history(server: Server) -> None:
@@ -50,6 +53,10 @@ def check_incidents(server: Server, launch: float) -> None:
     incidents = server.json("/incidents/json?from=-36d&severity=warning")["incidents"]
     planted = {"ddos_attack", "errors", "saturation", "link_down", "silent_loss"}
     equal("only the planted incidents", {one["kind"] for one in incidents if one["start"] < limit}, planted)
+    [attack], [incident] = report["past"], [one for one in incidents if one["kind"] == "ddos_attack"]
+    equal(
+        "its incident has the attack's times", [incident["start"], incident["end"]], [attack["began"], attack["seen"]]
+    )
     equal("no job fails", {name: job for name, job in server.analyzer()["jobs"].items() if job["failures"]}, {})
 
 
@@ -57,8 +64,8 @@ def follow_tips(console: Console) -> None:
     for tip, page, selector, text in [
         ("cause of an incident", "incidents.html", "main", "input errors"),
         ("billed", "capacity.html", "#label-usage", "acme"),
-        ("yesterday", "flows.html", "main table", "203.0.113."),
-        ("workloads", "flows.html", "main table", "shop/frontend"),
+        ("yesterday", "flows.html", "#explanation", "203.0.113.10"),
+        ("workloads", "flows.html", "#flows tbody tr:first-child", "shop/frontend"),
         ("DDoS", "protection.html", "#past", "203.0.113.10"),
     ]:
         console.open()
@@ -75,6 +82,23 @@ def follow_tips(console: Console) -> None:
     equal("no errors in the browser", console.page.console, [])
 
 
+def dismiss_tips_without_storage(console: Console) -> None:
+    denial = """for (const name of ['localStorage', 'sessionStorage'])
+        Object.defineProperty(window, name, {get() { throw new DOMException('Denied', 'SecurityError'); }})"""
+    console.page.command("Page.addScriptToEvaluateOnNewDocument", {"source": denial})
+    console.open()
+    console.click("#tips button", "Dismiss")
+    check("the tips are hidden without storage", console.page.value("document.getElementById('tips').hidden"))
+    equal("and there is no error", console.page.console, [])
+
+
+def print_statements(console: Console) -> None:
+    for period, pages in ("7d", 1), ("30d", 2):
+        console.open(f"statement.html?by=customer&value=acme&period={period}")
+        document = base64.b64decode(console.page.command("Page.printToPDF", A4_INCHES)["data"])
+        equal(f"the pages of a statement of {period}", len(re.findall(rb"/Type /Page\b", document)), pages)
+
+
 @pytest.mark.timeout(400)
 def test_complete_demo(browser: Browser) -> None:
     launch = time.time()
@@ -85,5 +109,8 @@ def test_complete_demo(browser: Browser) -> None:
         check_incidents(server, launch)
         check_history(server)
         check_usage(server)
-        follow_tips(Console(browser.page(), f"http://127.0.0.1:{server.http}/"))
+        console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
+        follow_tips(console)
+        print_statements(console)
+        dismiss_tips_without_storage(console)
         equal("SIGTERM ends it with 0", server.terminate(), 0)

@@ -41,6 +41,18 @@ DIRECTIONS = {
     "udpdestinationport=4791": ["udpdestinationport=4791"] * 2,
 }
 
+# Filters, the aggregation mode of sources with each, and whether the addresses of a host are then one row.
+FILTERS = {
+    "sourceworkload != -": ["dedup", True],
+    'sourceworkload~"(shop|acme)/.*"&"or:vxlanvni:genevevni"=1': ["dedup", True],
+    "!(ipsource=10.1.1.1|inputifindex=1)": ["max", True],
+    "!((ip6source=fd00::1))": ["dedup", True],
+    "ipsource!=10.1.1.1": ["dedup", True],
+    "ip6source!=null&!(ipsource=10.1.1.1)": ["dedup", False],
+    "!(tcpsourceport=22)&ipsource=10.1.1.1": ["dedup", False],
+    "!(ipsource!=10.1.1.1)": ["dedup", False],
+}
+
 pytestmark = pytest.mark.timeout(240)
 
 
@@ -137,6 +149,10 @@ def a_typed_filter(console: Console) -> None:
     for text, expected in DIRECTIONS.items():
         filters = f"import('./data/directions.js').then(module => module.bothDirections({json.dumps(text)}, []))"
         equal(f"the directions of {text}", console.page.value(filters), expected)
+    for text, expected in FILTERS.items():
+        outcome = f"""import('./data/flows.js').then(({{modeOf, isGroupable}}, filter = {json.dumps(text)}) =>
+            [modeOf({{keys: ['source'], filter}}), isGroupable('source', filter)])"""
+        equal(f"the query for {text}", console.page.value(outcome), expected)
 
 
 def a_vni(console: Console) -> None:
@@ -206,20 +222,23 @@ def dimensions_and_rows(console: Console) -> None:
     console.click("#flows button", "Exclude", row="5001", leads_to="")
     console.click("[data-preset=Talkers]", leads_to="")
     equal("an excluded VNI does not count before its tunnel", column(console, "#flows", "Source"), [RED_WEB])
+    has_rates(console, "#flows", "Source", {RED_WEB: 3})
 
 
 # For each dimension with traffic: whether keeping its first row leaves only that, and whether excluding it removes it.
+# Neither may change the aggregation mode.
 SELECT_EACH_DIMENSION = """(async () => {
     const modules = ['dimensions', 'flows', 'selections'].map(name => import(`./data/${name}.js`));
-    const [{dimensions}, {topFlows}, {selectionFilter}] = await Promise.all(modules);
+    const [{dimensions}, {modeOf, topFlows}, {selectionFilter}] = await Promise.all(modules);
     const outcomes = {};
     for (const {key, title} of dimensions) {
         const values = async filter => (await topFlows({keys: [key], filter, hasOneStep: true}, AbortSignal.any([])))
             .flows.map(flow => flow.key);
         const [first] = await values('');
         if (first === undefined) continue;
-        const selected = isExcluded => values(selectionFilter([{values: {[key]: first}, isExcluded}]));
-        outcomes[title] = String(await selected(false)) === first && !(await selected(true)).includes(first);
+        const [kept, excluded] = [false, true].map(isExcluded => selectionFilter([{values: {[key]: first}, isExcluded}]));
+        outcomes[title] = String(await values(kept)) === first && !(await values(excluded)).includes(first)
+            && [kept, excluded].every(filter => modeOf({keys: [key], filter}) === modeOf({keys: [key]}));
     }
     return outcomes;
 })()"""
@@ -299,3 +318,31 @@ def test_explorer(browser: Browser, directory: pathlib.Path) -> None:
         other_flows(console)
         ranking(console)
         hosts_and_incidents(console)
+
+
+def test_a_past_month_has_none_of_todays_hosts(browser: Browser, directory: pathlib.Path) -> None:
+    network, december = Network(), 20 * DAY
+    for start in 0, december:
+        for time in range(start, start + 901, 20):
+            network.describe(time, "leaf1")
+            network.poll(time, "leaf1", 1, received=600 * time, sent=300 * time)
+    send(network, BLUE_WEB, BLUE_DB, (40_000, 5432), list(range(december, december + 900)))
+    with replayed(network.write(directory / "months.pcap")) as server:
+        wait_until("the host is located", lambda: server.json("/fabric/names/json?port=10.9.0.1>1")["ports"], 60)
+        console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
+        for month, host in ("2023-12", BLUE_WEB), ("2023-11", ""):
+            console.open(f"capacity.html?period={month}")
+            equal(f"the other end in {month}", console.rows("#link-usage")[0][:2], ["leaf1 swp1", host])
+
+
+def test_charts_show_their_rows_among_many_sources(browser: Browser, directory: pathlib.Path) -> None:
+    network = Network()
+    for host in range(1, 101):
+        frame = mac(900) + mac(host) + packet(f"10.5.0.{host}", BLUE_DB, 40_000, 64, to_port=443)
+        network.receive("leaf1", 1, frame, UPLINK, times=range(0, 900, 10))
+    with replayed(network.write(directory / "sources.pcap")) as server:
+        console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
+        console.open()
+        console.wait_text("#traffic .other-flows", "not charted", "92.0 % of the traffic")
+        console.open("switch.html?agent=10.9.0.1")
+        console.wait_text("#traffic .other-flows", "not charted", "92.0 % of the traffic")

@@ -54,8 +54,9 @@ def test_totals(browser, directory):
         ]:
             _, note = explore(console, f"{query}&agents={net.agents_of('vxlan')}")
             check(f"{query}: the busiest port", "busiest port" in note and reason in note, note)
-        _, note = explore(console, f"keys=source&filter=src 10.0.0.1&agents={net.agents_of('vxlan')}")
-        check("a switch's tunnel counts where it is first sampled", "busiest port" not in note, note)
+        for condition in "src 10.0.0.1", "tunnelsource != 10.0.0.9", "sourceworkload!=shop":
+            _, note = explore(console, f"keys=source&filter={condition}&agents={net.agents_of('vxlan')}")
+            check(f"{condition}: a packet counts where it is first sampled", "busiest port" not in note, note)
         equal("no errors in the browser", console.page.console, [])
 
 

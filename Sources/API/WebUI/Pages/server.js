@@ -1,6 +1,7 @@
 // The REST API as the pages use it: relative to the folder above the page, so that any path prefix in front of it works.
 
 import {scopedRequest} from './data/scope.js';
+import {sessionItems} from './data/storage.js';
 import {recordWarnings} from './data/warnings.js';
 
 /** Where the server's paths begin: pages lie in one folder below it (html/ or api/). */
@@ -36,7 +37,7 @@ export async function request(path, options) {
   const send = token => fetch(new URL(path, base),
     {...options, cache: 'no-store', headers: {...options.headers, 'x-requested-with': 'weir', ...(token && {authorization: `Bearer ${token}`})}});
   const isChange = options.method !== undefined && options.method !== 'GET';
-  let response = await send(isChange ? sessionStorage.getItem(tokenPlace) : null);
+  let response = await send(isChange ? sessionItems.getItem(tokenPlace) : null);
   // The session has ended, or an anonymous reader tries to change something.
   if (response.status === 401 && (await session)?.login) {
     location.assign(loginAddress());
@@ -46,7 +47,7 @@ export async function request(path, options) {
     const token = await listeners.token();
     if (!token) break;
     response = await send(token);
-    if (response.status !== 401) sessionStorage.setItem(tokenPlace, token);
+    if (response.status !== 401) sessionItems.setItem(tokenPlace, token);
   }
   return response;
 }

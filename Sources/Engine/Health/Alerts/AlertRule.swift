@@ -44,6 +44,8 @@ package struct AlertCondition: Equatable, Sendable {
     var peak: Peak?
     /// When it began, if the source knows. Unit: nanoseconds since the Unix epoch, as of all times in this module.
     package var since: Int64?
+    /// When it was last seen, if its source reports it until a quiet period has passed. It is not stored.
+    package var lastSeen: Int64?
     /// Whether it only keeps its incident open, and opens none: a threshold's timeout is running, or it is outdated.
     package var isExpiring = false
     /// Whether it is only the last known state, because its agent is no longer heard.

@@ -85,6 +85,7 @@ extension AlertCondition {
         if isSecondary || !current.isSecondary, !current.isSeverityAssumed { severity = current.severity }
         commonCause = current.commonCause ?? commonCause
         magnitude = current.magnitude ?? magnitude
+        lastSeen = current.lastSeen
         // The far end of a LAG's member is known only while both ends are down.
         if current.isSecondary == isSecondary, !current.subjects.allSatisfy(subjects.contains) {
             subjects = current.subjects

@@ -68,6 +68,9 @@ struct DemoScenario: Sendable {
         if settings.dataDir != nil || settings.historyDir != nil {
             logger.warning("The demo stores simulated data; run it without --data-dir and --history-dir to avoid that")
         }
+        if settings.demo == .yes, !isComplete {
+            logger.notice("The demo omits the Internet edge and five weeks of history, which need a history in memory")
+        }
         let checks = Supervisor(clock: control.supervisor.clock, isStepping: true, logger: logger)
         let set = control.node.definitions.active
         let runsDetection = detectsPastAttack(with: set) && set.protection == (try? Self.protection)

@@ -2,6 +2,7 @@
 // The menu: tasks in the header, and the pages of the current task below it.
 
 import { base, Poll, request, session } from '../server.js';
+import { sessionItems } from '../data/storage.js';
 import { range } from '../data/time-range.js';
 import { pageURL } from '../data/urls.js';
 import { element, render } from './elements.js';
@@ -48,7 +49,7 @@ const optionalPages = ['jobs', 'cluster', 'audit'];
 const storageKey = (page) => `${base} has ${page}`;
 /** @param {string} page */
 const applies = (page) =>
-  !optionalPages.includes(page) || page === currentPage || sessionStorage.getItem(storageKey(page)) === 'true';
+  !optionalPages.includes(page) || page === currentPage || sessionItems.getItem(storageKey(page)) === 'true';
 
 export const taskMenu = element('nav', { 'aria-label': 'Tasks' }), pageMenu = element('nav', { 'aria-label': 'Pages' });
 
@@ -74,7 +75,7 @@ function show() {
 
 /** @param {string} page @param {boolean} isOffered */
 function offer(page, isOffered) {
-  sessionStorage.setItem(storageKey(page), String(isOffered));
+  sessionItems.setItem(storageKey(page), String(isOffered));
   show();
 }
 

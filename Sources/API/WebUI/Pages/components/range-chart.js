@@ -12,7 +12,6 @@ import { fittedStart, range } from '../data/time-range.js';
 import { parameter } from '../data/urls.js';
 import { alertURL } from '../data/alert-url.js';
 import { button, element, render } from './elements.js';
-import { explain } from './explanation.js';
 import { PreviousPeriod } from './previous-period.js';
 
 /** @typedef {import('../data/history.js').Timeline} Timeline */
@@ -25,6 +24,9 @@ import { PreviousPeriod } from './previous-period.js';
 
 /** Less loss is within the sampling error. */
 const lostShareMin = 0.01;
+
+/** Most visits need no comparison. @param {HTMLElement} chart @param {import('../data/flows.js').FlowQuery} query */
+const explain = async (chart, query) => (await import('./explanation.js')).explain(chart, query);
 
 export class RangeChart {
   #chart;

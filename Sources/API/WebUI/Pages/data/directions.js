@@ -3,7 +3,7 @@
 
 import { isIP } from './addresses.js';
 import { oppositeKey, titleOf } from './dimensions.js';
-import { allOf } from './flow-language.js';
+import { allOf, filterTerm } from './flow-language.js';
 import { selectionFilter } from './selections.js';
 
 /** @typedef {import('./selections.js').Selection} Selection */
@@ -18,9 +18,6 @@ const opposites = {
   output: 'input',
 };
 
-const quoted = /"(?:\\.|[^"\\])*"|'[^']*'/.source;
-/** A word of a filter, with its comparison if it is a key. Values and names must not be mirrored. */
-const term = new RegExp(`(${quoted}|[^\\s&|()=!~"']+)(\\s*!?[=~]\\s*(?:${quoted}|[^\\s&|)"'])*)?`, 'g');
 /** The part of a key that names an end of the packet. Other keys, such as `datasource`, have no counterpart. */
 const endInKey =
   /(?<!data|re)(?:source|destination)(?=(?:address|port|workload|prefix|as)?\b)|(?:in|out)put(?=ifindex)/g;
@@ -36,7 +33,8 @@ function mirrorFilter(filter) {
     ends.push(end);
     return opposites[end];
   };
-  const mirrored = filter.replace(term, (text, word, comparison, offset) => {
+  // Values and names must not be mirrored.
+  const mirrored = filter.replace(new RegExp(filterTerm, 'g'), (text, word, comparison, offset) => {
     if (symmetricPort.test(filter.slice(offset))) return text;
     if (comparison) return word.replace(endInKey, swap) + comparison;
     return /^(src|dst)$/i.test(word) ? swap(word.toLowerCase()) : text;

@@ -98,6 +98,29 @@ export async function loadTranslation(match, signal) {
 /** The result of `loadTranslation`. @param {string} match */
 export const translated = (match) => translations.get(match)?.filter ?? match;
 
+const quoted = /"(?:\\.|[^"\\])*"|'[^']*'/.source;
+/** A word of a filter. If it is a key, the second group is its operator with the values. */
+export const filterTerm = `(${quoted}|[^\\s&|()=!~"']+)(\\s*!?[=~]\\s*(?:${quoted}|[^\\s&|)"'])*)?`;
+
+/**
+ * The comparisons of a filter. `excludes` is true for those that remove values, as `!(a=1)` and `a!=1` do.
+ * @param {string} filter in the flow language
+ * @returns {{key: string, values: string, excludes: boolean}[]}
+ */
+export function comparisonsOf(filter) {
+  const negations = [false], comparisons = [];
+  for (const [token, key, comparison] of filter.matchAll(new RegExp(`${filterTerm}|(?:!\\s*)?\\(|\\)`, 'g'))) {
+    const isNegated = negations.at(-1) !== (comparison ?? token).trim().startsWith('!');
+    if (token === ')') negations.pop();
+    else if (!key) negations.push(isNegated);
+    if (!comparison) continue;
+    const values = comparison.replace(/^\s*!?[=~]\s*/, '');
+    // `a!=null` selects the packets that have the key.
+    comparisons.push({ key: key.replace(/^["']|["']$/g, ''), values, excludes: isNegated !== (values === 'null') });
+  }
+  return comparisons;
+}
+
 /** The conjunction of filters; empty ones are ignored. @param {(string | undefined)[]} filters */
 export function allOf(...filters) {
   const given = [...new Set(filters.map((filter) => filter?.trim() ?? '').filter(Boolean))];

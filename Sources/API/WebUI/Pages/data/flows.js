@@ -5,6 +5,7 @@ import { segment, ServerError } from '../server.js';
 import { isIP } from './addresses.js';
 import {
   allOf,
+  comparisonsOf,
   innerKey,
   keyAt,
   loadTranslation,
@@ -116,7 +117,7 @@ export function modeOf(query) {
   // A packet is dropped only once, and the history counts a value once however many ports sample it.
   if (query.dropped || isCount(query)) return 'sum';
   const { value, filter = '' } = definitionOf(query);
-  const filtered = filter.split(/[&|()]/).map((term) => term.replace(/[=~].*/s, '')).filter((key) => /\w/.test(key));
+  const filtered = comparisonsOf(filter).map(({ key }) => key);
   // A filter on all headers finds a packet with and without its tunnel.
   const outermost = filtered.map((key) => key.replace(/\.[12]\b/g, '')).map((key, index) =>
     filtered.includes(key) ? key : filtered[index]
@@ -331,9 +332,12 @@ export const isWholeHostKey = (key) =>
  */
 export function isGroupable(key, filter = '') {
   if (!isWholeHostKey(key)) return false;
-  const expanded = translated(filter);
-  const isForIPv6 = /\bip6(source|destination)\b/.test(expanded) && !/\bip(source|destination)\b/.test(expanded);
-  const selected = [...expanded.matchAll(new RegExp(`\\bip6?${shortKey(key)}=([^&|()]+)`, 'g'))];
-  const isForOneAddress = selected.length === 1 && isIP(selected[0][1]) && !expanded.includes('!(');
+  const selections = comparisonsOf(translated(filter)).filter(({ excludes }) => !excludes);
+  /** @param {RegExp} keys */
+  const selectionsOf = (keys) => selections.filter((one) => keys.test(one.key));
+  const hasIPv4 = selectionsOf(/\bip(source|destination)\b/).length > 0;
+  const isForIPv6 = selectionsOf(/\bip6(source|destination)\b/).length > 0 && !hasIPv4;
+  const selected = selectionsOf(new RegExp(`\\bip6?${shortKey(key)}$`));
+  const isForOneAddress = selected.length === 1 && isIP(selected[0].values);
   return !isForIPv6 && !isForOneAddress;
 }

@@ -30,6 +30,7 @@ import { heatMap } from '../components/heat-map.js';
 import { showIncidentsAt } from '../components/incident-table.js';
 import { statusBadge } from '../components/mentions.js';
 import { loadAttachedHosts, otherEndColumn } from '../components/other-end.js';
+import { otherFlowsSwitch } from '../components/other-flows.js';
 import { refresh } from '../components/refresh.js';
 
 /** A data source, with its metrics by name and its sampling statistics. @typedef {Record<string, any>} Source */
@@ -85,7 +86,13 @@ function showExport(address, agent) {
 
 /** @param {string} address */
 function showTraffic(address) {
-  const panel = new FlowPanel({ label: 'Top conversations', chart: byId('chart'), table: byId('flows'), limit: 8 });
+  const panel = new FlowPanel({
+    label: 'Top conversations',
+    chart: byId('chart'),
+    table: byId('flows'),
+    limit: 8,
+    omitsOther: otherFlowsSwitch(byId('chart')),
+  });
   refresh(
     byId('traffic'),
     async (signal) => panel.show(await flowsThrough([address], { keys: ['source', 'destination'] }, signal)),
