@@ -67,6 +67,26 @@ extension FactRecorder {
         }
     }
 
+    /// Without a complete observation, nothing has recorded that the port was in no LAG.
+    @Test func aLAGDoesNotReachBackToTheFormerPortOfItsIfIndex() {
+        var recorder: FactRecorder = FactRecorder()
+        for (now, lag): (Int64, UInt32) in [(origin, 2), (reboot, 1)] {
+            var device: LabeledDevice = LabeledDevice(agent: agent, names: ["leaf1"])
+            for (ifIndex, name) in [lag: "bond0", 3 - lag: "swp1", 3: "swp2"] {
+                device.ports[ifIndex, default: .init()].names = [name]
+            }
+            device.hasDescriptions = true
+            var observed: ObservedDevice = ObservedDevice(device)
+            observed.lags = [lag: lag, 3 - lag: nil, 3: lag]
+            observed.isComplete = false
+            observed.hasCurrentPorts = true
+            recorder.record(observed, at: now)
+        }
+        let lags = DeviceHistory(agent, recorder.log[agent]).lags
+        #expect([1, 2, 3].map { lags[$0]?[reboot - minute] } == [nil, 2, 2])
+        #expect([1, 2, 3].map { lags[$0]?[reboot] } == [1, nil, 1])
+    }
+
     @Test func anOlderObservationUndoesNothing() {
         var recorder: FactRecorder = FactRecorder()
         recorder.observe(at: origin)

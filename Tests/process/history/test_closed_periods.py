@@ -13,7 +13,7 @@ import pytest
 from weirtest import CAPTURE_START, capture, equal, serving, wait_equal, wait_until
 from weirtest.captures import replay
 from weirtest.clusters import clustered
-from weirtest.customers import LETTERS, MIDNIGHT, Customers
+from weirtest.customers import LAG, LETTERS, MIDNIGHT, Customers, Port
 from weirtest.leaves import between
 
 from history.test_bucket import bucket, credentials, options  # noqa: F401
@@ -23,6 +23,8 @@ HOUR, DAY = 3600, 86_400
 SEED = int(os.environ.get("SEED", "1"))
 # With the fixed one, ports join LAGs and are renamed both before and after a renumbering.
 SEEDS = [3696617970, pytest.param(SEED, marks=pytest.mark.exhaustive)]
+# A renumbering gives a LAG the ifIndex of another customer's port, and that port the ifIndex of the LAG's member.
+LAG_SEED = 118818035
 # The time after an operation in which Weir notices it.
 SETTLING = 1200
 
@@ -147,7 +149,7 @@ def feed(cluster, directory, datagrams):
 
 
 @pytest.mark.timeout(600)
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("seed", [*SEEDS, pytest.param(LAG_SEED, marks=pytest.mark.exhaustive, id="lag")])
 def test_cluster(directory, seed):
     """With more workers, shards move, and the counters before a gap are on another worker."""
     counts = iter([1, 1, 2, 2, 3, 3])
@@ -194,6 +196,28 @@ def test_renumbering_that_the_leader_sees_late(directory):
         network.run(300)
         feed(cluster, directory, network.sent)
         interval, expected = between(network.now - 300, network.now), pytest.approx(dict(network.bytes), rel=1e-3)
+        wait_equal("the volumes", lambda: volumes(cluster.front, interval), expected, 30)
+
+
+def test_a_port_does_not_inherit_the_lag_of_its_ifindex(directory):
+    audit = Audit(1, HOUR)
+    network, [switch, *_] = audit.network, audit.network.switches
+    network.requests = [(f"/label/{letter}/json", "PUT", network.rule(letter)) for letter in LETTERS]
+    member, other, lag = switch.ports[1], switch.ports[4], Port("a-lag", LAG)
+    member.name, member.lag, switch.ports[100] = "member", lag, lag
+    network.run(480)
+    with clustered(workers=1) as cluster:
+        cluster.wait_map(1, 60)
+        feed(cluster, directory, network.sent)
+        wait_for_run(cluster.front, "facts")
+        audit.configure(cluster.front)
+        network.sent.clear()
+        network.reboot(switch)
+        switch.ports |= {1: other, 4: lag, 100: member}
+        network.send(switch, [], delay=2)
+        network.run(240)
+        feed(cluster, directory, network.sent)
+        interval, expected = between(MIDNIGHT, network.now), pytest.approx(dict(network.bytes), rel=1e-3)
         wait_equal("the volumes", lambda: volumes(cluster.front, interval), expected, 30)
 
 

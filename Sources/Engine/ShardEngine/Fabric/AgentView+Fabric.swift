@@ -45,7 +45,7 @@ extension AgentView {
                 (port.counters, series) = (agent.fabric.counters[source].last, agent.fabric.counters[source].series)
                 if agent.fabric.counters[source].hasFaults { faults = agent.fabric.faults[source] }
             }
-            let aggregation = hasLAGs ? aggregation(ofSource: source) : nil
+            let aggregation = hasLAGs ? aggregation(ofSource: source, polled: port.counters.polled) : nil
             let lldp = allPorts ? agent.fabric.lldp[source] : nil
             let lacp = allPorts ? agent.fabric.lacp[source] : nil
             if link != nil || node != nil || aggregation != nil || faults != nil || lldp != nil || lacp != nil {
@@ -80,7 +80,7 @@ extension AgentView {
         }
     }
 
-    private func aggregation(ofSource source: Int) -> PortState.Aggregation? {
+    private func aggregation(ofSource source: Int, polled: Int64) -> PortState.Aggregation? {
         func system(_ metric: MetricName) -> MACAddress? {
             guard case .text(let text)? = reading(of: metric, source: source)?.value, let bits = UInt64(text, radix: 16)
             else { return nil }
@@ -88,6 +88,10 @@ extension AgentView {
         }
         // Open vSwitch reports an LACP key instead of an ifIndex.
         guard reading(of: .datapath, source: source) == nil, let lag = aggregate(ofSource: source) else { return nil }
+        // After a renumbering, the record of the port that had this ifIndex remains until it expires.
+        let arrival: Int64 = reading(of: .aggregate, source: source)?.arrival ?? 0
+        let isOfFormerPort: Bool = arrival < agent.namesSince && agent.namesSince <= polled
+        guard !isOfFormerPort else { return nil }
         var state: UInt8 = 0
         if case .number(let number)? = reading(of: .actorState, source: source)?.value {
             state = UInt8(exactly: number) ?? 0

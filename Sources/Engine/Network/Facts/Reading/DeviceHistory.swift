@@ -52,6 +52,21 @@ final class DeviceHistory {
         for name in names { aliases[name] = names }
     }
 
+    /// For each ifIndex, the times at which its port moved to another one.
+    private lazy var renumberings: [UInt32: [Int64]] = {
+        guard portNames.values.contains(where: { !$0.isConstant }) else { return [:] }
+        var holders: [String: Set<UInt32>] = [:]
+        for (ifIndex, names) in portNames {
+            for name in names.values.compactMap(\.first) { holders[name, default: []].insert(ifIndex) }
+        }
+        return portNames.mapValues { names in
+            names.changes.compactMap { change in
+                guard let former = names[change.time - 1].first, !change.value.contains(former) else { return nil }
+                return holders[former, default: []].count > 1 ? change.time : nil
+            }
+        }
+    }()
+
     /// Workers know only the name that the agent reports, and not those from SNMP and the topology.
     private func names(observed: [Fact], reported: [Fact], aliases: (String) -> [String]?) -> Dated<[String]>? {
         // A source of names that is added later also names the past. One source that changes before another does not.
@@ -89,8 +104,16 @@ final class DeviceHistory {
     ) -> [UInt32: Dated<String>] {
         let source = successor ?? self
         let series = source.subject[attribute]
-        let observed = series.ports.mapValues(timeline)
-        guard let start = series.start, !observed.isEmpty else { return [:] }
+        let recorded = series.ports
+        guard let start = series.start, !recorded.isEmpty else { return [:] }
+        var observed = recorded.mapValues(timeline)
+        // A port's first value also applies to its past, but not to another port that had its ifIndex.
+        for (ifIndex, facts) in recorded {
+            let arrival = source.renumberings[ifIndex]?.last { start < $0 && $0 <= facts[0].since }
+            guard let arrival else { continue }
+            observed[ifIndex] = Dated("")
+            observed[ifIndex]?.set(timeline(facts), from: arrival)
+        }
         let wasRenamed = portNames.values.contains { $0.changes.first?.time ?? .max <= start }
         guard wasRenamed || successor != nil else { return observed }
 
@@ -154,7 +177,9 @@ final class DeviceHistory {
             roles[ifIndex] = membership.combined(
                 with: hasMembers[ifIndex]?.widened(by: Self.memberDelayMax) ?? Dated(false)
             ) { lag, hasMembers in
-                if hasMembers { return LAGRole(lag: ifIndex, isMember: false) }
+                // A renumbering can give a LAG's ifIndex to a member.
+                let isMember: Bool = lag != nil && lag != ifIndex
+                if hasMembers, !isMember { return LAGRole(lag: ifIndex, isMember: false) }
                 return lag == ifIndex ? LAGRole(lag: nil, isMember: false) : LAGRole(lag: lag, isMember: true)
             }
         }
