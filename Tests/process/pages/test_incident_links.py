@@ -9,9 +9,16 @@ from weirtest.console import Console
 
 PLANTED = {"fabric": {"errors", "saturation", "discards", "link_down", "silent_loss"}, "gpu": {"errors", "job_slowed"}}
 # The words by which any page names a kind of fault.
-WORDS = {"link_down": "down", "errors": "input errors", "saturation": "utilization", "silent_loss": "not arrive"}
-# Samples date congestion up to a poll before the counters do. Unit: milliseconds.
-POLL = 21_000
+WORDS = {
+    "link_down": "down",
+    "errors": "input errors",
+    "saturation": "utilization",
+    "silent_loss": "not arrive",
+    "discards": "discards",
+}
+# An incident starts at the end of its first poll, and a path's finding with the step in which that poll began.
+# Unit: milliseconds.
+POLLING_INTERVAL, DATAGRAM_DELAY, STEP = 20_000, 1000, 1000
 
 
 def links(console, selector):
@@ -31,7 +38,9 @@ def names_cause(text, incident):
 
 def check_port(console, incident, start, largest):
     listed = console.text("#incidents")
-    check("the port lists the cause and its start", names_cause(listed, incident) and start in listed, listed)
+    # An incident retains the kind of its first symptom, but is listed by its most severe one.
+    headline = next(one for one in incident["symptoms"] if one["summary"] == incident["summary"])
+    check("the port lists the cause and its start", names_cause(listed, headline) and start in listed, listed)
     if console.parameter("agent") == incident["location"]["agent"]:
         shown = flows(console, "#in-flows") + flows(console, "#out-flows")
         check("the port has the largest flow", largest in shown, shown)
@@ -55,7 +64,8 @@ def check_path(console, server, incident, largest):
     if incident["kind"] == "silent_loss":
         equal("the loss is the headline", verdict["forward"]["findings"][0]["kind"], "silent_loss")
         console.page.wait("its link is drawn as faulty", "!!document.querySelector('path.link.critical')")
-    check("the path has its start", any(abs(start - incident["start"]) <= POLL for start in starts), starts)
+    poll = POLLING_INTERVAL + DATAGRAM_DELAY
+    check("the path has its start", any(-poll - STEP <= start - incident["start"] <= poll for start in starts), starts)
     if incident["kind"] == "saturation":
         check_blamed_flow(console, largest)
 
