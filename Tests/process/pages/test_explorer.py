@@ -286,6 +286,28 @@ def ranking(console: Console) -> None:
         console.click("#flows th button", "Latest")
     console.open(f"flows.html?filter={PORT_SCANNER}")
     equal("a flow that has just begun ranks by its latest rate", console.text("#flows th[aria-sort]"), "Latest")
+    console.open(f"flows.html?filter={PORT_SCANNER}&from=-6h")
+    equal("but not in a long range", console.text("#flows th[aria-sort]"), "Mean")
+
+
+# Responses such as those for a day of a large fabric, whose counters have become hourly means.
+COARSE_COUNTERS = """{
+    const fetchResponse = fetch;
+    window.fetch = async (url, options) => {
+        const response = await fetchResponse(url, options);
+        if (!String(url).includes('/history/metric/')) return response;
+        const warnings = ['step=900000 is finer than the data', 'summaries may omit flows with a total below 9', 'else'];
+        const headers = {warning: warnings.map(text => `299 weir "${text}"`).join(', ')};
+        return Response.json({...await response.json(), resolution: 3600000}, {headers});
+    };
+}"""
+
+
+def coarse_counters(console: Console) -> None:
+    console.page.command("Page.addScriptToEvaluateOnNewDocument", {"source": COARSE_COUNTERS})
+    console.open("metrics.html?metric=ifinoctets")
+    console.wait_text(".chart-tools", "means of up to 60 min")
+    equal("only other warnings are shown", console.text(".accuracy"), "Warning: else")
 
 
 def hosts_and_incidents(console: Console) -> None:
@@ -318,6 +340,7 @@ def test_explorer(browser: Browser, directory: pathlib.Path) -> None:
         other_flows(console)
         ranking(console)
         hosts_and_incidents(console)
+        coarse_counters(console)
 
 
 def test_a_past_month_has_none_of_todays_hosts(browser: Browser, directory: pathlib.Path) -> None:

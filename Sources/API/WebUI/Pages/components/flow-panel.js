@@ -42,6 +42,8 @@ import { caveats, RangeChart } from './range-chart.js';
 const colourCount = 8;
 /** A live table is ranked by the latest rates once one of them is this many times the largest mean. */
 const surgeFactor = 2;
+/** In a longer range, the reader is not looking for what happens now. Unit: milliseconds. */
+const surgeRangeMax = 3_600_000;
 /** Smaller sampling errors are not worth the reader's attention. */
 const errorShownMin = 0.05;
 /** A larger one is far from symmetric, and the number of samples says more. */
@@ -128,7 +130,8 @@ export class FlowPanel {
     this.#result = result;
     const names = result.query.keys.map(shortKey);
     const keys = this.#options.keyTitles ?? (new Set(names).size < names.length ? result.query.keys : names);
-    const isSurging = largest(result.flows, 'latest') > surgeFactor * largest(result.flows, 'mean');
+    const isSurging = range.length <= surgeRangeMax &&
+      largest(result.flows, 'latest') > surgeFactor * largest(result.flows, 'mean');
     const rates = ratesOf(result.query), hasLatest = rates.includes('latest');
     if (!rates.includes(this.#ranking)) this.#ranking = 'mean';
     if (hasLatest && isSurging && !this.#isRankedByUser && this.#ranking !== 'latest') {

@@ -11,7 +11,7 @@ import { withAppliedScope } from '../data/scope.js';
 import { fittedStart, range } from '../data/time-range.js';
 import { parameter } from '../data/urls.js';
 import { alertURL } from '../data/alert-url.js';
-import { button, element, render } from './elements.js';
+import { button, element, muted, render } from './elements.js';
 import { PreviousPeriod } from './previous-period.js';
 
 /** @typedef {import('../data/history.js').Timeline} Timeline */
@@ -53,7 +53,7 @@ export class RangeChart {
    * @param {Timeline} timeline @param {Series[]} series @param {Subject} [subject] what to explain and to alert on
    * @param {Loader} [loader] offers the previous period as an overlay
    */
-  show({ from, to, step, times, gaps }, series, subject = {}, loader = undefined) {
+  show({ from, to, step, times, gaps, resolution = 0 }, series, subject = {}, loader = undefined) {
     // By now the page has set the scope.
     if (!this.#redraw) onBands(() => this.#redraw?.());
     this.#chart.gap = 3 * step;
@@ -73,6 +73,7 @@ export class RangeChart {
     if (flows && parameter('explain') === this.#place.id) explain(this.#place, flows);
     render(
       this.#tools,
+      resolution > step && muted(`means of up to ${duration(resolution)}`),
       flows && button('What changed?', () => {
         this.#select(range.interval);
         explain(this.#place, flows);
@@ -113,7 +114,8 @@ export function caveats(timeline) {
     oneIn > 1 && `Estimated from 1 in ${count(oneIn)} datagrams.`,
     timeline.pointError &&
     `Single points vary by about ${Math.round(100 * timeline.pointError)} % by chance, older ones often by more.`,
-    basedOn?.includes('summaries') && `Based on summaries, which are means of up to ${duration(resolution)}.`,
+    basedOn?.includes('summaries') &&
+    `Based on summaries, which are means of up to ${duration(resolution)} and may omit small flows.`,
     timeline.upperBound && 'Nothing was found, but small flows may be missing from this data.',
     truncated && 'There were too many flows or ports to rank them all. Their sum may be too low.',
   ].filter(Boolean).join(' ');

@@ -14,13 +14,15 @@ const statedElsewhere = [
   'some packets may count twice',
   'the sum may be too low: the counters',
   'p95 and peak are null',
+  'summaries may omit flows',
+  'is finer than the data',
 ];
 
 /** @param {AbortSignal} signal @param {Headers} headers */
 export function recordWarnings(signal, headers) {
   const texts = [...(headers.get('warning') ?? '').matchAll(/299 weir "((?:[^"\\]|\\.)*)"/g)]
     .map(([, text]) => text.replace(/\\(.)/g, '$1')).filter((text) =>
-      !statedElsewhere.some((start) => text.startsWith(start))
+      !statedElsewhere.some((phrase) => text.includes(phrase))
     );
   if (headers.has('weir-wrong-clocks')) texts.push('the clock of a node is wrong, so rates may be too');
   if (headers.has('weir-dropped')) texts.push('some agents or flows are missing, because a process is short of memory');
