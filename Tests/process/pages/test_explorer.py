@@ -46,6 +46,8 @@ FILTERS = {
     "sourceworkload != -": ["dedup", True],
     'sourceworkload~"(shop|acme)/.*"&"or:vxlanvni:genevevni"=1': ["dedup", True],
     "!(ipsource=10.1.1.1|inputifindex=1)": ["max", True],
+    r"sourceworkload='a\'b'&inputifindex=1&sourceworkload!='c'": ["max", True],
+    r"sourceworkload=a\)&ipsource=10.1.1.1": ["dedup", False],
     "!((ip6source=fd00::1))": ["dedup", True],
     "ipsource!=10.1.1.1": ["dedup", True],
     "ip6source!=null&!(ipsource=10.1.1.1)": ["dedup", False],
@@ -305,7 +307,9 @@ COARSE_COUNTERS = """{
 
 def coarse_counters(console: Console) -> None:
     console.page.command("Page.addScriptToEvaluateOnNewDocument", {"source": COARSE_COUNTERS})
-    console.open("metrics.html?metric=ifinoctets")
+    console.open("switch.html?agent=10.9.0.1&from=-10m&to=-5m")
+    console.wait_text(".accuracy", "the counters are means of up to 60 min, which exceeds this range")
+    console.open("metrics.html?metric=ifinoctets&from=-6h")
     console.wait_text(".chart-tools", "means of up to 60 min")
     equal("only other warnings are shown", console.text(".accuracy"), "Warning: else")
 

@@ -90,7 +90,8 @@ extension AgentView {
         guard reading(of: .datapath, source: source) == nil, let lag = aggregate(ofSource: source) else { return nil }
         // After a renumbering, the record of the port that had this ifIndex remains until it expires.
         let arrival: Int64 = reading(of: .aggregate, source: source)?.arrival ?? 0
-        let isOfFormerPort: Bool = arrival < agent.namesSince && agent.namesSince <= polled
+        let restart: Int64 = agent.nameChanges.restart
+        let isOfFormerPort: Bool = arrival < restart && restart <= polled
         guard !isOfFormerPort else { return nil }
         var state: UInt8 = 0
         if case .number(let number)? = reading(of: .actorState, source: source)?.value {

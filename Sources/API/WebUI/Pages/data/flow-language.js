@@ -98,9 +98,9 @@ export async function loadTranslation(match, signal) {
 /** The result of `loadTranslation`. @param {string} match */
 export const translated = (match) => translations.get(match)?.filter ?? match;
 
-const quoted = /"(?:\\.|[^"\\])*"|'[^']*'/.source;
+const quoted = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'/.source;
 /** A word of a filter. If it is a key, the second group is its operator with the values. */
-export const filterTerm = `(${quoted}|[^\\s&|()=!~"']+)(\\s*!?[=~]\\s*(?:${quoted}|[^\\s&|)"'])*)?`;
+export const filterTerm = `(${quoted}|[^\\s&|()=!~"']+)(\\s*!?[=~]\\s*(?:${quoted}|\\\\.|[^\\s&|)"'\\\\])*)?`;
 
 /**
  * The comparisons of a filter. `excludes` is true for those that remove values, as `!(a=1)` and `a!=1` do.

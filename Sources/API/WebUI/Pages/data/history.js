@@ -1,9 +1,11 @@
 // @ts-check
 // Requests to the history for the current time range.
 
+import { duration } from '../format.js';
 import { segment } from '../server.js';
 import { get, unlessMissing, withQuery } from './api.js';
 import { fittedSteps, range, setServerTime } from './time-range.js';
+import { addWarnings } from './warnings.js';
 
 /** @typedef {import('./api.js').Parameters} Parameters */
 /** @typedef {(number | null)[]} Points */
@@ -91,8 +93,14 @@ export function pointsAt({ from, step }, points, times) {
  * @param {string} agents @param {string[]} metrics @param {Parameters} parameters @param {AbortSignal} signal
  * @returns {Promise<Timeline & {series: PortSeries[]} | null>}
  */
-export const portHistory = (agents, metrics, parameters, signal) =>
-  queryHistory(`metric/${segment(agents)}/${segment(metrics.join(','))}`, parameters, signal);
+export async function portHistory(agents, metrics, parameters, signal) {
+  const result = await queryHistory(`metric/${segment(agents)}/${segment(metrics.join(','))}`, parameters, signal);
+  // Finer means affect only the points of a chart, which says so.
+  if (result?.resolution > range.length) {
+    addWarnings(signal, [`the counters are means of up to ${duration(result.resolution)}, which exceeds this range`]);
+  }
+  return result;
+}
 
 /** @param {string | undefined} agent @param {string | undefined} ifindex */
 export const portKey = (agent, ifindex) => `${agent} ${ifindex}`;

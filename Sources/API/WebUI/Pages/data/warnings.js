@@ -26,8 +26,11 @@ export function recordWarnings(signal, headers) {
     );
   if (headers.has('weir-wrong-clocks')) texts.push('the clock of a node is wrong, so rates may be too');
   if (headers.has('weir-dropped')) texts.push('some agents or flows are missing, because a process is short of memory');
-  bySignal.set(signal, new Set([...warningsOf(signal), ...texts]));
+  addWarnings(signal, texts);
 }
+
+/** @param {AbortSignal} signal @param {string[]} texts */
+export const addWarnings = (signal, texts) => bySignal.set(signal, new Set([...warningsOf(signal), ...texts]));
 
 /** @param {AbortSignal} signal */
 export const warningsOf = (signal) => [...bySignal.get(signal) ?? []];

@@ -62,7 +62,9 @@ final class DeviceHistory {
         return portNames.mapValues { names in
             names.changes.compactMap { change in
                 guard let former = names[change.time - 1].first, !change.value.contains(former) else { return nil }
-                return holders[former, default: []].count > 1 ? change.time : nil
+                let settled: Int64 = change.time + PortAges.delayMax
+                let hasMoved: Bool = holders[former, default: []].contains { portNames[$0]?[settled].first == former }
+                return hasMoved ? change.time : nil
             }
         }
     }()
@@ -174,12 +176,14 @@ final class DeviceHistory {
         let candidate: LAGRole? = LAGRole(lag: nil, isMember: true)
         var roles = kinds.mapValues { $0.map { $0 == Kind.virtual ? nil : candidate } }
         for (ifIndex, membership) in lags {
-            roles[ifIndex] = membership.combined(
-                with: hasMembers[ifIndex]?.widened(by: Self.memberDelayMax) ?? Dated(false)
-            ) { lag, hasMembers in
-                // A renumbering can give a LAG's ifIndex to a member.
-                let isMember: Bool = lag != nil && lag != ifIndex
-                if hasMembers, !isMember { return LAGRole(lag: ifIndex, isMember: false) }
+            let isInUse: Dated<Bool> = hasMembers[ifIndex] ?? Dated(false)
+            // A renumbering can give the ifIndex of a LAG to a member.
+            let awaitsMembers: Dated<Bool> = isInUse.widened(by: Self.memberDelayMax).combined(with: membership) {
+                isNearUse, lag in isNearUse && (lag == nil || lag == ifIndex)
+            }
+            roles[ifIndex] = membership.combined(with: isInUse.combined(with: awaitsMembers) { $0 || $1 }) {
+                lag, hasMembers in
+                if hasMembers { return LAGRole(lag: ifIndex, isMember: false) }
                 return lag == ifIndex ? LAGRole(lag: nil, isMember: false) : LAGRole(lag: lag, isMember: true)
             }
         }
