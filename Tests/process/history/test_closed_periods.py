@@ -23,8 +23,8 @@ HOUR, DAY = 3600, 86_400
 SEED = int(os.environ.get("SEED", "1"))
 # With the fixed one, ports join LAGs and are renamed both before and after a renumbering.
 SEEDS = [3696617970, pytest.param(SEED, marks=pytest.mark.exhaustive)]
-# A renumbering gives a LAG the ifIndex of another customer's port, and that port the ifIndex of the LAG's member.
-LAG_SEED = 118818035
+# A renumbering gives a LAG the ifIndex of another customer's port; and a new switch appears while its shard moves.
+RARE_SEEDS = [pytest.param(seed, marks=pytest.mark.exhaustive) for seed in (118818035, 3045168309)]
 # The time after an operation in which Weir notices it.
 SETTLING = 1200
 
@@ -149,7 +149,7 @@ def feed(cluster, directory, datagrams):
 
 
 @pytest.mark.timeout(600)
-@pytest.mark.parametrize("seed", [*SEEDS, pytest.param(LAG_SEED, marks=pytest.mark.exhaustive, id="lag")])
+@pytest.mark.parametrize("seed", SEEDS + RARE_SEEDS)
 def test_cluster(directory, seed):
     """With more workers, shards move, and the counters before a gap are on another worker."""
     counts = iter([1, 1, 2, 2, 3, 3])

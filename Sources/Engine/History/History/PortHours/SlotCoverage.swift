@@ -64,12 +64,22 @@ struct SlotCoverage: BitwiseCopyable {
         let overlap = Double(times.clamped(to: slot).count) / 1e9
         if seconds == 0 || seconds == PortHour.slotSeconds || overlap == 0 { return min(seconds, overlap) }
         let selectsAllThatIsRead = read.ranges.count == 1 && read.ranges[0].clamped(to: slot) == times.clamped(to: slot)
-        if selectsAllThatIsRead { return min(seconds, overlap) }
+        if selectsAllThatIsRead { return min(seconds(before: times.upperBound, in: slot), overlap) }
         return partialSeconds(during: times, of: slot, read: read.clamped(to: slot))
     }
 
+    /// At most so many covered seconds precede a time. A replica also has the polls after the times that it reads.
+    private func seconds(before time: Int64, in slot: Range<Int64>) -> Double {
+        guard position != 0, time < slot.upperBound else { return seconds }
+        let part = part(of: slot)
+        guard part.upperBound <= slot.upperBound else { return seconds }
+        let rounding: Double = position == Self.positionAtEnd ? 1 : Self.secondsPerPosition / 2
+        return min(seconds, max(0, Double(time - part.lowerBound) / 1e9 + rounding))
+    }
+
     private func partialSeconds(during times: Range<Int64>, of slot: Range<Int64>, read: Intervals) -> Double {
-        let total = min(seconds, Double(read.duration) / 1e9)
+        let end: Int64 = read.bounds?.upperBound ?? slot.upperBound
+        let total = min(seconds(before: end, in: slot), Double(read.duration) / 1e9)
         if let bounds = read.bounds, bounds.clamped(to: times) == bounds { return total }
         let part = position == 0 ? slot : part(of: slot)
         let overlap = read.clamped(to: part).union(read.clamped(to: part.shifted(by: -PortHour.slotLength)))
