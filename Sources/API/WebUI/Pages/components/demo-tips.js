@@ -57,7 +57,9 @@ export function showDemoTips(section, analyzer) {
     element(
       'ol',
       {},
-      tips(hasPast).map(([title, rest, url]) => element('li', {}, element('a', { href: url }, title), `, ${rest}.`)),
+      tips(hasPast).map(([title, rest, url]) =>
+        element('li', {}, url ? element('a', { href: url }, title) : title, `, ${rest}.`)
+      ),
     ),
   );
 }

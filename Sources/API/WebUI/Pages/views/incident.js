@@ -119,7 +119,7 @@ const notifications = table(byId('notifications'), {
     nameColumn('Destination', (row) => row.destination),
     viewColumn('Message', (row) => row.status, (row) => badge(row.status, row.time ? '' : 'warn')),
     wide({ title: 'Severity', text: (row) => row.severity ?? '' }),
-    timeColumn('Delivered', (row) => row.time),
+    timeColumn('Sent', (row) => row.time),
   ],
   empty: () =>
     notice(
