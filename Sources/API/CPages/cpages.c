@@ -230,6 +230,9 @@ static const unsigned char data_directions_js[] = {
 static const unsigned char data_explorer_state_js[] = {
 #embed "../WebUI/Pages/data/explorer-state.js"
 };
+static const unsigned char data_fabric_in_range_js[] = {
+#embed "../WebUI/Pages/data/fabric-in-range.js"
+};
 static const unsigned char data_fabric_js[] = {
 #embed "../WebUI/Pages/data/fabric.js"
 };
@@ -632,6 +635,7 @@ static const struct cpages_file files[] = {
     FILE_OF("data/dimensions.js", data_dimensions_js),
     FILE_OF("data/directions.js", data_directions_js),
     FILE_OF("data/explorer-state.js", data_explorer_state_js),
+    FILE_OF("data/fabric-in-range.js", data_fabric_in_range_js),
     FILE_OF("data/fabric.js", data_fabric_js),
     FILE_OF("data/flow-language.js", data_flow_language_js),
     FILE_OF("data/flows.js", data_flows_js),

@@ -11,7 +11,7 @@ import { locationColumn, nameColumn, numberColumn, table, viewColumn, wide } fro
 import { badge, element, link, muted } from './elements.js';
 import { locationText } from './mentions.js';
 
-/** @typedef {import('../data/fabric.js').Group} Group */
+/** @typedef {import('../data/fabric-in-range.js').Group} Group */
 
 /**
  * Utilization in percent below which each shade applies. Most links are lightly loaded, so the low end has finer steps.

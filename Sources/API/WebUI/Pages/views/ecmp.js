@@ -3,7 +3,7 @@
 
 import { count } from '../format.js';
 import { showCurl } from '../frame.js';
-import { loadSharingGroups } from '../data/fabric.js';
+import { loadSharingGroups } from '../data/fabric-in-range.js';
 import { range } from '../data/time-range.js';
 import { pageURL, parameter } from '../data/urls.js';
 import { byId, element, notice, render } from '../components/elements.js';

@@ -4,7 +4,8 @@
 import { count, counted, percent } from '../format.js';
 import { showCurl } from '../frame.js';
 import { get } from '../data/api.js';
-import { conditionOf, currentProblems, linkPage, linksInRange, linksMax, utilizationOf } from '../data/fabric.js';
+import { conditionOf, currentProblems, linkPage, linksMax, utilizationOf } from '../data/fabric.js';
+import { linksInRange } from '../data/fabric-in-range.js';
 import { hasScope } from '../data/scope.js';
 import { range } from '../data/time-range.js';
 import { parameter, portURL } from '../data/urls.js';
