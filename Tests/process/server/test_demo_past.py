@@ -23,13 +23,23 @@ def check_history(server):
     equal("without a gap", server.json("/history/flows/ALL/json?from=-5m")["gaps"], [])
 
 
+def check_a_finding_is_the_same_in_each_range(server):
+    def findings(start):
+        link = server.json(f"/fabric/link/json?agent=10.0.1.1&ifindex=1&from={start}")
+        return [(one["from"], one["to"], one["flows"]) for one in link["findings"]]
+
+    expected = findings("-1h")
+    check("the port has a burst", expected, expected)
+    # A quarter of an hour is first read in steps of three seconds, one of which may end just after the burst.
+    start = server.json("/history/json")["to"] - 890_000
+    differing = [found for shift in range(0, 3000, 100) if (found := findings(start + shift)) != expected]
+    check("the port has the same burst in each range", not differing, (expected, differing))
+
+
 def check_drops_are_blamed_on_the_flows_of_their_time(server):
     verdicts = [
         server.json(f"/fabric/verdict/json?source=host{host}&destination=host1&from=-15m") for host in range(2, 17)
     ]
-    links = [server.json(f"/fabric/link/json?agent=10.0.1.1&ifindex=1&from=-{span}") for span in ("15m", "1h")]
-    shorter, longer = ([(one["from"], one["to"], one["flows"]) for one in link["findings"]] for link in links)
-    check("the port has the same burst in each range", shorter and shorter == longer, links)
     drops = [
         one
         for verdict in verdicts
@@ -45,5 +55,6 @@ def test_past():
     with serving("--http-hostname", "127.0.0.1", *FABRIC_DEMO, ready_seconds=100) as server:
         check_incidents(server)
         check_history(server)
+        check_a_finding_is_the_same_in_each_range(server)
         check_drops_are_blamed_on_the_flows_of_their_time(server)
         equal("the source", server.json("/setup/json")["source"], "demo")

@@ -124,10 +124,12 @@ struct FindingDetails {
         return try await RecordedBursts(history: service.history, interval: polls).read(at: [output], survey)?[output]
     }
 
-    /// Steps begin at multiples of their length, so that a finding has the same time and flows in each interval.
+    /// Entire steps at multiples of their length, so that a finding has the same time and flows in each interval.
     private static func steps(covering period: Range<Int64>) -> (period: Range<Int64>, step: Int64) {
         let step: Int64 = ((Int64(period.count) - 1) / (stepsMax * second) + 1) * second
-        return (period.lowerBound / step * step..<period.upperBound, step)
+        let start: Int64 = period.lowerBound / step * step
+        let end: Int64 = (period.upperBound + step - 1) / step * step
+        return (start..<end, step)
     }
 
     // MARK: Drops
