@@ -19,11 +19,14 @@ package final class MessageSender: Sendable {
     /// looks like success once the message is written. So the first message waits this long, and later ones do once a
     /// minute.
     private static let rejectionTime = TimeAmount.milliseconds(300)
+    /// A datagram waits as long for an ICMP error, but only once in this time, so that a burst is not delayed.
+    private static let udpCheckInterval: Duration = .seconds(2)
 
     private let authoritiesFile: String?
     private let certificate: ClientCertificate?
     /// The TLS context is created anew after each interval and after a failure, so that renewed certificates are read.
     private let accepted = Mutex<(trust: TLSContext, until: ContinuousClock.Instant, serverCloses: Bool)?>(nil)
+    private let udpCheckedUntil: Mutex<ContinuousClock.Instant> = Mutex(.now)
 
     /// - Parameter authoritiesFile: certificates in PEM that are trusted in addition to those of the system.
     /// - Throws: when a file is unusable.
@@ -46,12 +49,24 @@ package final class MessageSender: Sendable {
     }
 
     /// Returns when the message has left this machine; with TLS, when the server has read it, as far as that can be
-    /// known.
+    /// known. With UDP, it throws if an ICMP error reports that no server listens.
     package func send(_ message: ByteBuffer, to host: String, port: Int, over way: Scheme) async throws {
         switch way {
-        case .udp: try await closing(datagramChannel(host, port)) { try await $0.writeAndFlush(message).get() }
+        case .udp: try await sendOverUDP(message, host, port)
         case .tcp: try await closing(connection(host, port) { _ in }) { try await $0.writeAndFlush(message).get() }
         case .tls: try await sendOverTLS(message, host, port)
+        }
+    }
+
+    private func sendOverUDP(_ message: ByteBuffer, _ host: String, _ port: Int) async throws {
+        try await closing(datagramChannel(host, port)) { channel in
+            try await channel.writeAndFlush(message).get()
+            guard udpCheckedUntil.withLock({ $0 <= .now }) else { return }
+            await waitForClose(of: channel)
+            guard channel.isActive else {
+                throw MessageSendError(description: "ICMP destination unreachable; check the server and its port")
+            }
+            udpCheckedUntil.withLock { $0 = .now + MessageSender.udpCheckInterval }
         }
     }
 
@@ -134,7 +149,13 @@ package final class MessageSender: Sendable {
     private func datagramChannel(_ host: String, _ port: Int) async throws -> any Channel {
         // Asks name servers, and must not hold up others.
         let address = try await NIOThreadPool.singleton.runIfActive { try SocketAddress(resolving: host, port: port) }
-        return try await DatagramBootstrap(group: MultiThreadedEventLoopGroup.singleton).connect(to: address).get()
+        return try await DatagramBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .channelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.addHandler(NIOCloseOnErrorHandler())
+                }
+            }
+            .connect(to: address).get()
     }
 
     private func connection(

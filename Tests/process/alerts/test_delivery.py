@@ -1,5 +1,7 @@
 """Grouping, durations, retries, secrets, restarts and failovers."""
 
+import socket
+
 from weirtest.clusters import *
 from weirtest.floods import Flood, border
 from weirtest.scripts import LOOPBACK
@@ -84,6 +86,34 @@ def test_a_timeout_does_not_count_as_duration():
         alert = hook.wait("noc", 1)[0]
         equal("only the port that stayed above alerts", (alert["count"], alert["labels"].get("port")), (1, "swp2"))
         check("not before its duration", time.time() * 1000 - alert["start"] >= 4000, alert)
+
+
+def test_syslog_over_udp_is_retried_while_the_port_is_unreachable():
+    with (
+        socket.socket(type=socket.SOCK_DGRAM) as syslog,
+        serving(*LOOPBACK, **QUIET) as server,
+        Switch(server.sflow) as switch,
+    ):
+        # A connected socket reserves the port, and the kernel refuses datagrams from anybody but its peer.
+        syslog.bind(("127.0.0.1", 0))
+        syslog.connect(address := syslog.getsockname())
+        put(server, "/notification/log/json", url=f"udp://127.0.0.1:{address[1]}")
+        response = server.ask("/notification/log/test/json", "POST")
+        check("the test fails", response.status == 502 and "ICMP" in response.text, response.text)
+
+        def state():
+            return server.json("/notification/log/json")["state"]
+
+        threshold(server, "log")
+        switch.fast = {1}
+        wait_until("an attempt has failed", lambda: state()["retries"])
+        equal("nothing counts as sent", state()["sent"], 0)
+        syslog.close()
+        with socket.socket(type=socket.SOCK_DGRAM) as started:
+            started.bind(address)
+            started.settimeout(60)
+            check("the alert arrives", b"firing" in (message := started.recv(4096)), message)
+            wait_equal("and counts as sent", lambda: state()["sent"], 1)
 
 
 def test_failures_and_secrets(directory):
