@@ -18,8 +18,23 @@ import Testing
         #expect(abs(total - 118) <= 1)
     }
 
+    @Test(arguments: [60, 118, 123, 240] as [Int64])
+    func bothHostsHaveThePollsOfAPortThatStops(handover: Int64) {
+        let total = seconds(ofPolls: 0..<118, read: 0..<handover) + seconds(ofPolls: 0..<118, read: handover..<300)
+        #expect((118...123).contains(total))
+    }
+
+    /// The polls cover the first 60 and the last 140 seconds.
+    @Test(arguments: [30, 100, 200] as [Int64])
+    func bothHostsHaveThePollsAroundAGap(handover: Int64) {
+        let total = seconds(ofPolls: 160..<360, read: 0..<handover) + seconds(ofPolls: 160..<360, read: handover..<300)
+        #expect((200...210).contains(total))
+    }
+
     @Test(arguments: Int64(0)..<20)
     func roundingLosesNoneOfAHostsOwnPolls(start: Int64) {
         #expect(seconds(ofPolls: start..<200, read: 0..<200) == Double(200 - start))
+        #expect(seconds(ofPolls: start..<200, read: start..<300) == Double(200 - start))
+        #expect(seconds(ofPolls: start..<200, read: start..<200) == Double(200 - start))
     }
 }

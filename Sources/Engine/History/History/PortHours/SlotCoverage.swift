@@ -64,22 +64,24 @@ struct SlotCoverage: BitwiseCopyable {
         let overlap = Double(times.clamped(to: slot).count) / 1e9
         if seconds == 0 || seconds == PortHour.slotSeconds || overlap == 0 { return min(seconds, overlap) }
         let selectsAllThatIsRead = read.ranges.count == 1 && read.ranges[0].clamped(to: slot) == times.clamped(to: slot)
-        if selectsAllThatIsRead { return min(seconds(before: times.upperBound, in: slot), overlap) }
+        if selectsAllThatIsRead { return min(seconds(within: times, of: slot), overlap) }
         return partialSeconds(during: times, of: slot, read: read.clamped(to: slot))
     }
 
-    /// At most so many covered seconds precede a time. A replica also has the polls after the times that it reads.
-    private func seconds(before time: Int64, in slot: Range<Int64>) -> Double {
-        guard position != 0, time < slot.upperBound else { return seconds }
-        let part = part(of: slot)
-        guard part.upperBound <= slot.upperBound else { return seconds }
-        let rounding: Double = position == Self.positionAtEnd ? 1 : Self.secondsPerPosition / 2
-        return min(seconds, max(0, Double(time - part.lowerBound) / 1e9 + rounding))
+    /// At most so many covered seconds lie within some times. A replica also has polls before and after those it reads.
+    private func seconds(within times: Range<Int64>, of slot: Range<Int64>) -> Double {
+        let times: Range<Int64> = times.clamped(to: slot)
+        guard position != 0, times != slot else { return seconds }
+        let rounding: Int64 = position == Self.positionAtEnd ? second : Int64(Self.secondsPerPosition) * second / 2
+        let part: Range<Int64> = part(of: slot)
+        let possible: Range<Int64> = part.lowerBound - rounding..<part.upperBound + rounding
+        let beforeGap: Range<Int64> = possible.shifted(by: -PortHour.slotLength)
+        let overlap: Int = times.clamped(to: possible).count + times.clamped(to: beforeGap).count
+        return min(seconds, Double(overlap) / 1e9)
     }
 
     private func partialSeconds(during times: Range<Int64>, of slot: Range<Int64>, read: Intervals) -> Double {
-        let end: Int64 = read.bounds?.upperBound ?? slot.upperBound
-        let total = min(seconds(before: end, in: slot), Double(read.duration) / 1e9)
+        let total = min(seconds(within: read.bounds ?? slot, of: slot), Double(read.duration) / 1e9)
         if let bounds = read.bounds, bounds.clamped(to: times) == bounds { return total }
         let part = position == 0 ? slot : part(of: slot)
         let overlap = read.clamped(to: part).union(read.clamped(to: part.shifted(by: -PortHour.slotLength)))
