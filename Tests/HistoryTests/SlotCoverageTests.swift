@@ -31,6 +31,24 @@ import Testing
         #expect((200...210).contains(total))
     }
 
+    /// A replica is down from second 60 to 170, and is read only after it has returned.
+    @Test(arguments: [[45..<60, 170..<300], [0..<60, 170..<250], [0..<60, 170..<300]] as [[Range<Int64>]])
+    func aReturnedWorkerCountsItsNewPolls(polls: [Range<Int64>]) throws {
+        var sums = HourSums(hour: 0..<PortHour.length, counted: 0..<PortHour.length)
+        let port = sums.addPort()
+        for poll in polls {
+            let run = UsagePolls.Run(start: 0, end: 1, from: poll.lowerBound * second, until: poll.upperBound * second)
+            let rates = UsagePolls(octets: ([1e6], [0]), utilizations: ([1], [0]), ports: [UInt32(port)], runs: [run])
+            sums.add(rates, during: 0..<PortHour.length)
+        }
+        var hours: [PortHour] = []
+        sums.finish(port, as: 1, into: &hours) { false }
+        let hour = try #require(hours.first)
+        let read = 170 * second..<polls[1].upperBound * second
+        let seconds = hour.covers[0].seconds(during: read, of: 0..<PortHour.slotLength, read: Intervals(read))
+        #expect(seconds == Double(polls[1].count))
+    }
+
     @Test(arguments: Int64(0)..<20)
     func roundingLosesNoneOfAHostsOwnPolls(start: Int64) {
         #expect(seconds(ofPolls: start..<200, read: 0..<200) == Double(200 - start))

@@ -75,11 +75,13 @@ struct HourSums: ~Copyable {
             if overlap.isCoarse { coarseSeconds += overlap.seconds }
         }
 
-        /// Where the polls begin, or where they resume after a gap within the slot.
-        var coverageStart: Double {
+        /// Where the polls begin, or where they resume after a gap within the slot; nil if the slot has both cases.
+        var coverageStart: Double? {
             let length = PortHour.slotSeconds
             let gap = length - seconds
-            guard gap >= 1, last - first > length - 1 else { return first }
+            let isContiguous: Bool = last - first - seconds < 1
+            if isContiguous { return first }
+            guard last - first > length - 1 else { return nil }
             let middleOfGap = (length * length / 2 - moment) / gap
             return middleOfGap + gap / 2
         }

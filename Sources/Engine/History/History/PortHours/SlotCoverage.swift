@@ -1,8 +1,9 @@
 // How much of a five-minute slot the polls cover, and which part.
 //
 //     bits 0 to 8     seconds
-//     bits 9 to 13    0 if the part is unknown, as in release 0.4; 31 if it ends with the slot; or else 1 + its start
-//                     in tens of seconds. A part that passes the end continues at the start, around a gap.
+//     bits 9 to 13    0 if the part is unknown, as in release 0.4, or is not contiguous; 31 if it ends with the slot;
+//                     or else 1 + its start in tens of seconds.
+//                     A part that passes the end continues at the start, around a gap.
 //     bits 14, 15     hasRejectedPoll, isCoarse
 
 struct SlotCoverage: BitwiseCopyable {
@@ -22,11 +23,11 @@ struct SlotCoverage: BitwiseCopyable {
     /// Without polls.
     init() { bits = 0 }
 
-    /// - Parameter start: the seconds from the start of the slot to that of the part.
-    init(seconds: Double, start: Double, isCoarse: Bool, hasRejectedPoll: Bool) {
+    /// - Parameter start: the seconds from the start of the slot to that of the part; nil if it is unknown.
+    init(seconds: Double, start: Double?, isCoarse: Bool, hasRejectedPoll: Bool) {
         let rounded = min(seconds, PortHour.slotSeconds).rounded()
         var position: UInt16 = 0
-        if (1..<PortHour.slotSeconds).contains(rounded) {
+        if let start, (1..<PortHour.slotSeconds).contains(rounded) {
             let nearest = min(max(0, start), PortHour.slotSeconds - Self.secondsPerPosition) / Self.secondsPerPosition
             position =
                 abs(start + seconds - PortHour.slotSeconds) < 1 ? Self.positionAtEnd : 1 + UInt16(nearest.rounded())
@@ -48,6 +49,14 @@ struct SlotCoverage: BitwiseCopyable {
             position == Self.positionAtEnd
             ? PortHour.slotSeconds - seconds : Double(position - 1) * Self.secondsPerPosition
         return (0..<Int64(seconds) * second).shifted(by: slot.lowerBound + Int64(start) * second)
+    }
+
+    /// The part, and what rounding may have taken from it.
+    private func unroundedBounds(in slot: Range<Int64>) -> Range<Int64> {
+        let part: Range<Int64> = part(of: slot)
+        if position == Self.positionAtEnd { return part.lowerBound - second..<slot.upperBound }
+        let rounding: Int64 = Int64(Self.secondsPerPosition) * second / 2
+        return part.lowerBound - rounding..<part.upperBound + rounding
     }
 
     /// A time of a partly covered slot that certainly has polls; nil if none is known.
@@ -72,9 +81,7 @@ struct SlotCoverage: BitwiseCopyable {
     private func seconds(within times: Range<Int64>, of slot: Range<Int64>) -> Double {
         let times: Range<Int64> = times.clamped(to: slot)
         guard position != 0, times != slot else { return seconds }
-        let rounding: Int64 = position == Self.positionAtEnd ? second : Int64(Self.secondsPerPosition) * second / 2
-        let part: Range<Int64> = part(of: slot)
-        let possible: Range<Int64> = part.lowerBound - rounding..<part.upperBound + rounding
+        let possible: Range<Int64> = unroundedBounds(in: slot)
         let beforeGap: Range<Int64> = possible.shifted(by: -PortHour.slotLength)
         let overlap: Int = times.clamped(to: possible).count + times.clamped(to: beforeGap).count
         return min(seconds, Double(overlap) / 1e9)
