@@ -87,6 +87,23 @@ extension FactRecorder {
         #expect([1, 2, 3].map { lags[$0]?[reboot] } == [1, nil, 1])
     }
 
+    @Test func aPortThatJoinsALAGUnderANewNameWasNoMemberBefore() {
+        var recorder: FactRecorder = FactRecorder()
+        for (now, name, lag): (Int64, String, UInt32?) in [(origin, "acme", nil), (reboot, "member", 1)] {
+            var device: LabeledDevice = LabeledDevice(agent: agent, names: ["leaf1"])
+            for (ifIndex, name): (UInt32, String) in [(1, "bond0"), (2, "swp2"), (3, name)] {
+                device.ports[ifIndex, default: .init()].names = [name]
+            }
+            device.hasDescriptions = true
+            var observed: ObservedDevice = ObservedDevice(device)
+            observed.lags = [1: 1, 2: 1, 3: lag]
+            observed.hasCurrentPorts = true
+            recorder.record(observed, at: now)
+        }
+        let lags = DeviceHistory(agent, recorder.log[agent]).lags
+        #expect([reboot - minute, reboot].map { lags[3]?[$0] } == [nil, 1])
+    }
+
     @Test func anOlderObservationUndoesNothing() {
         var recorder: FactRecorder = FactRecorder()
         recorder.observe(at: origin)

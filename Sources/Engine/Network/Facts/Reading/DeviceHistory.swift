@@ -52,22 +52,14 @@ final class DeviceHistory {
         for name in names { aliases[name] = names }
     }
 
-    /// For each ifIndex, the times at which its port moved to another one.
-    private lazy var renumberings: [UInt32: [Int64]] = {
-        guard portNames.values.contains(where: { !$0.isConstant }) else { return [:] }
-        var holders: [String: Set<UInt32>] = [:]
-        for (ifIndex, names) in portNames {
-            for name in names.values.compactMap(\.first) { holders[name, default: []].insert(ifIndex) }
+    /// The times at which an ifIndex lost its name: its port was renamed, or moved to another ifIndex.
+    private func renamings(of ifIndex: UInt32) -> [Int64] {
+        guard let names = portNames[ifIndex] else { return [] }
+        return names.changes.compactMap { change in
+            guard let former = names[change.time - 1].first, !change.value.contains(former) else { return nil }
+            return change.time
         }
-        return portNames.mapValues { names in
-            names.changes.compactMap { change in
-                guard let former = names[change.time - 1].first, !change.value.contains(former) else { return nil }
-                let settled: Int64 = change.time + PortAges.delayMax
-                let hasMoved: Bool = holders[former, default: []].contains { portNames[$0]?[settled].first == former }
-                return hasMoved ? change.time : nil
-            }
-        }
-    }()
+    }
 
     /// Workers know only the name that the agent reports, and not those from SNMP and the topology.
     private func names(observed: [Fact], reported: [Fact], aliases: (String) -> [String]?) -> Dated<[String]>? {
@@ -109,9 +101,9 @@ final class DeviceHistory {
         let recorded = series.ports
         guard let start = series.start, !recorded.isEmpty else { return [:] }
         var observed = recorded.mapValues(timeline)
-        // A port's first value also applies to its past, but not to another port that had its ifIndex.
-        for (ifIndex, facts) in recorded {
-            let arrival = source.renumberings[ifIndex]?.last { start < $0 && $0 <= facts[0].since }
+        // A port's first value also applies to its past, but not to the time in which its ifIndex had another name.
+        for (ifIndex, facts) in recorded where facts[0].since > start {
+            let arrival = source.renamings(of: ifIndex).last { start < $0 && $0 <= facts[0].since }
             guard let arrival else { continue }
             observed[ifIndex] = Dated("")
             observed[ifIndex]?.set(timeline(facts), from: arrival)
