@@ -49,7 +49,7 @@ package final class MessageSender: Sendable {
     }
 
     /// Returns when the message has left this machine; with TLS, when the server has read it, as far as that can be
-    /// known. With UDP, it throws if an ICMP error reports that no server listens.
+    /// known. With UDP, it throws if a prompt ICMP error reports that no server listens.
     package func send(_ message: ByteBuffer, to host: String, port: Int, over way: Scheme) async throws {
         switch way {
         case .udp: try await sendOverUDP(message, host, port)
@@ -61,12 +61,12 @@ package final class MessageSender: Sendable {
     private func sendOverUDP(_ message: ByteBuffer, _ host: String, _ port: Int) async throws {
         try await closing(datagramChannel(host, port)) { channel in
             try await channel.writeAndFlush(message).get()
-            guard udpCheckedUntil.withLock({ $0 <= .now }) else { return }
-            await waitForClose(of: channel)
+            let isCheckDue: Bool = udpCheckedUntil.withLock { $0 <= .now }
+            if isCheckDue { await waitForClose(of: channel) }
             guard channel.isActive else {
                 throw MessageSendError(description: "ICMP destination unreachable; check the server and its port")
             }
-            udpCheckedUntil.withLock { $0 = .now + MessageSender.udpCheckInterval }
+            if isCheckDue { udpCheckedUntil.withLock { $0 = .now + MessageSender.udpCheckInterval } }
         }
     }
 

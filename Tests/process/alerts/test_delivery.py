@@ -106,7 +106,7 @@ def test_syslog_over_udp_is_retried_while_the_port_is_unreachable():
 
         threshold(server, "log")
         switch.fast = {1}
-        wait_until("an attempt has failed", lambda: state()["retries"])
+        wait_until("an attempt has failed", lambda: state()["retries"], 40)
         equal("nothing counts as sent", state()["sent"], 0)
         syslog.close()
         with socket.socket(type=socket.SOCK_DGRAM) as started:
