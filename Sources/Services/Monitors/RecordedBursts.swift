@@ -11,10 +11,10 @@ internal import SFlow
 
 package struct RecordedBursts {
     let history: HistoryCoordinator
+    /// The times that are read, which may begin a little before those that were requested.
     let interval: Range<Int64>
-
-    /// The interval is read in so many parts of `stepsMax` steps.
-    private var partCount: Int64 = 1
+    private let requested: Range<Int64>
+    package let step: Int64
 
     private static let second: Int64 = 1_000_000_000, stepsMax: Int64 = 300
     /// An hour in steps of a second, and less for many ports.
@@ -25,19 +25,25 @@ package struct RecordedBursts {
     /// An input port with this share of a burst takes part in it.
     private static let senderShareMin = 0.1
 
-    package var step: Int64 {
-        ((Int64(interval.count) - 1) / (partCount * Self.stepsMax * Self.second) + 1) * Self.second
-    }
-
     package init(history: HistoryCoordinator, interval: Range<Int64>) {
         self.history = history
         self.interval = interval
+        requested = interval
+        step = Self.step(of: interval, partCount: 1)
     }
 
     /// Its steps are the seconds of the clock as far as that is affordable, so that intervals agree where they overlap.
     package init(history: HistoryCoordinator, covering interval: Range<Int64>, portCount: Int) {
-        self.init(history: history, interval: interval.lowerBound / Self.second * Self.second..<interval.upperBound)
-        partCount = Int64(max(1, min(Self.partsMax, Self.queriesMax * Self.portsPerQuery / max(1, portCount))))
+        let partCount: Int = max(1, min(Self.partsMax, Self.queriesMax * Self.portsPerQuery / max(1, portCount)))
+        self.history = history
+        requested = interval
+        step = Self.step(of: interval, partCount: partCount)
+        self.interval = interval.lowerBound / step * step..<interval.upperBound
+    }
+
+    /// The interval is read in so many parts of `stepsMax` steps.
+    private static func step(of interval: Range<Int64>, partCount: Int) -> Int64 {
+        ((Int64(interval.count) - 1) / (Int64(partCount) * stepsMax * second) + 1) * second
     }
 
     /// The busiest period of each port; nil without the history.
@@ -127,7 +133,7 @@ package struct RecordedBursts {
         let large = shares.count { $0 >= Self.senderShareMin }
         let isIncast = large <= 1 && shares.allSatisfy { $0 < 0.5 }
         let start = interval.lowerBound + Int64(burst.steps.lowerBound) * step
-        let period = (start..<start + Int64(burst.steps.count) * step).clamped(to: interval)
+        let period = (start..<start + Int64(burst.steps.count) * step).clamped(to: requested)
         return period.isEmpty ? nil : (burst, period, isIncast ? shares.count { $0 > 0 } : large)
     }
 }

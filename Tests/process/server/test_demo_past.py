@@ -24,16 +24,21 @@ def check_history(server):
 
 
 def check_a_finding_is_the_same_in_each_range(server):
-    def findings(start):
-        link = server.json(f"/fabric/link/json?agent=10.0.1.1&ifindex=1&from={start}")
+    now = server.json("/history/json")["to"]
+
+    def findings(start, end=now):
+        link = server.json(f"/fabric/link/json?agent=10.0.1.1&ifindex=1&from={start}&to={end}")
         return [(one["from"], one["to"], one["flows"]) for one in link["findings"]]
 
-    expected = findings("-1h")
+    expected = findings(now - 3_600_000)
     check("the port has a burst", expected, expected)
     # A quarter of an hour is first read in steps of three seconds, one of which may end just after the burst.
-    start = server.json("/history/json")["to"] - 890_000
+    start = now - 890_000
     differing = [found for shift in range(0, 3000, 100) if (found := findings(start + shift)) != expected]
     check("the port has the same burst in each range", not differing, (expected, differing))
+    end = expected[0][1] - 10_400
+    cut = findings(start, end)
+    check("no finding ends after its range", cut and all(to <= end for _, to, _ in cut), (end, cut))
 
 
 def check_drops_are_blamed_on_the_flows_of_their_time(server):
@@ -50,6 +55,20 @@ def check_drops_are_blamed_on_the_flows_of_their_time(server):
     equal("most flows", {statistics.mode(flow["destinationPort"] for flow in one["flows"]) for one in drops}, {4000})
 
 
+def check_unrecorded_times_add_no_drops(server):
+    now = server.json("/history/json")["to"]
+
+    def lost_packets(start, end=now):
+        query = f"source=host5&destination=host1&from={start}&to={end}"
+        findings = server.json(f"/fabric/verdict/json?{query}")["forward"]["findings"]
+        return sum(one["harm"]["lostPackets"] for one in findings if one["kind"] == "drops")
+
+    expected = lost_packets(now - 1_200_000)
+    check("the path has drops", expected > 0, expected)
+    equal("as many in a day", lost_packets(now - 86_400_000), pytest.approx(expected, rel=0.1))
+    check("the latest possible end is accepted", lost_packets(now - 1_200_000, 2**62 // 10**6) > 0)
+
+
 @pytest.mark.timeout(300)
 def test_past():
     with serving("--http-hostname", "127.0.0.1", *FABRIC_DEMO, ready_seconds=100) as server:
@@ -57,4 +76,5 @@ def test_past():
         check_history(server)
         check_a_finding_is_the_same_in_each_range(server)
         check_drops_are_blamed_on_the_flows_of_their_time(server)
+        check_unrecorded_times_add_no_drops(server)
         equal("the source", server.json("/setup/json")["source"], "demo")

@@ -82,7 +82,7 @@ struct FindingDetails {
         var worst: Range<Int64> = finding.period
         var isBusy: Bool = true
         if finding.kind.isOfCounter, !finding.isBurst, !worst.isEmpty {
-            let (period, step) = Self.steps(covering: worst)
+            let (period, step) = steps(covering: worst)
             let timeline = try await CounterTimelines(of: [port], during: period, step: step, in: service.history)[port]
             let exact: [Range<Int64>] = timeline.periods(of: finding.kind, pollingInterval: pollingInterval)
             if let polls = Intervals(union: exact).clamped(to: interval).bounds {
@@ -125,11 +125,11 @@ struct FindingDetails {
     }
 
     /// Entire steps at multiples of their length, so that a finding has the same time and flows in each interval.
-    private static func steps(covering period: Range<Int64>) -> (period: Range<Int64>, step: Int64) {
-        let step: Int64 = ((Int64(period.count) - 1) / (stepsMax * second) + 1) * second
+    private func steps(covering period: Range<Int64>) -> (period: Range<Int64>, step: Int64) {
+        let step: Int64 = ((Int64(period.count) - 1) / (Self.stepsMax * second) + 1) * second
         let start: Int64 = period.lowerBound / step * step
         let end: Int64 = (period.upperBound + step - 1) / step * step
-        return (start..<end, step)
+        return (start..<max(start, min(end, interval.upperBound)), step)
     }
 
     // MARK: Drops
@@ -138,7 +138,7 @@ struct FindingDetails {
     private func occurrences(of finding: FabricProblem) async throws -> [FabricProblem] {
         var found = try await periods(ofDrops: finding, during: interval)
         // A long step also has the flows before and after a burst.
-        if Self.steps(covering: interval).step > second,
+        if steps(covering: interval).step > second,
             let worst = found.indices.max(by: { found[$0].share < found[$1].share })
         {
             let closer = try await periods(ofDrops: finding, during: found[worst].period)
@@ -167,7 +167,7 @@ struct FindingDetails {
             let ports = survey.ifIndexesInSamples(of: port).map(String.init) + ["0", "discard"]
             all += "&null:\(port.isOutput ? "output" : "input")ifindex:0=\(ports.joined(separator: ","))"
         }
-        let (aligned, step) = Self.steps(covering: whole)
+        let (aligned, step) = steps(covering: whole)
         let traffic = await RecordedTraffic(service, aligned)
         func time(_ index: Int) -> Int64 { aligned.lowerBound + Int64(index) * step }
         for areNotifications in [true, false] {

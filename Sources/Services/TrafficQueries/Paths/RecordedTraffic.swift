@@ -190,6 +190,7 @@ package struct RecordedTraffic {
         }
         let worst = drops.filter { ports.contains(SwitchPort($0.agent, $0.input)) }
         var path = FlowPath(Array(largest), drops: worst, survey)
+        path.recordedSeconds = seconds
         path.isTruncated = isCut || largest.count < samples.count || worst.count < drops.count
         if path.isTruncated { isTruncated = true }
         path.tunnels = try await tunnels(matching: filter, at: Set(largest.filter { $0.tunnelTTL != nil }.map(\.agent)))

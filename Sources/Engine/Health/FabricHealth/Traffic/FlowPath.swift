@@ -33,6 +33,8 @@ package struct FlowPath: Sendable {
     let drops: [Drop]
     /// Whether branches were left out. A switch that it lacks may then have samples.
     package var isTruncated = false
+    /// The time to which the rates of the drops apply; nil for the entire interval.
+    package var recordedSeconds: Double?
     /// The tunnels in which each port has received the traffic, the busiest first.
     package var tunnels: [SwitchPort: [Tunnel]] = [:]
 

@@ -29,7 +29,7 @@ extension PathVerdict {
     }
 
     /// Adds the traffic's own drops of one reason at one port.
-    mutating func add(_ drops: [Drop], during interval: Range<Int64>) {
+    mutating func add(_ drops: [Drop], during interval: Range<Int64>, recordedSeconds: Double? = nil) {
         let drop: Drop = drops[0]
         let location: NetworkLocation = survey.inventory.location(agent: drop.agent, ifIndex: drop.port)
         guard drop.reason != "ttl_exceeded" || drops.estimate >= 1 else {
@@ -43,7 +43,9 @@ extension PathVerdict {
             evidence: ["packetsPerSecond": drops.estimate, "sampled": drops.reduce(0) { $0 + $1.packetsPerSecond }])
         finding.end = interval.upperBound
         finding.reason = drop.reason
-        finding.harm = Harm(lostPerSecond: drops.estimate)
+        // Drops are not extrapolated to the times that the history lacks.
+        let recordedShare: Double = recordedSeconds.map { min(1, max($0, 1) / finding.seconds) } ?? 1
+        finding.harm = Harm(lostPerSecond: recordedShare * drops.estimate)
         findings.append(completed(finding))
     }
 

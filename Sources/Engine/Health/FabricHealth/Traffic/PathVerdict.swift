@@ -162,7 +162,9 @@ package struct PathVerdict: Sendable {
         let distinct = path.drops.filter { $0.port != nil || !located.contains("\($0.agent) \($0.reason)") }
         // The largest come first.
         let groups = distinct.groups { "\($0.agent) \($0.port ?? 0) \($0.reason)" }
-        for drops in groups.prefix(PathVerdict.findingsMax) { add(drops, during: interval) }
+        for drops in groups.prefix(PathVerdict.findingsMax) {
+            add(drops, during: interval, recordedSeconds: path.recordedSeconds)
+        }
         if groups.count > PathVerdict.findingsMax {
             unchecked.append(
                 "Only the largest \(PathVerdict.findingsMax) of \(groups.count) causes of drops were checked")
