@@ -85,6 +85,10 @@ extension FactRecorder {
         let lags = DeviceHistory(agent, recorder.log[agent]).lags
         #expect([1, 2, 3].map { lags[$0]?[reboot - minute] } == [nil, 2, 2])
         #expect([1, 2, 3].map { lags[$0]?[reboot] } == [1, nil, 1])
+        // The ordinary port has traffic of its own on both sides of the renumbering.
+        let roles = DeviceHistory(agent, recorder.log[agent]).lagRoles
+        #expect(roles?[1][reboot - minute] == LAGRole(lag: nil, isMember: true))
+        #expect(roles?[2][reboot + minute] == LAGRole(lag: nil, isMember: true))
     }
 
     @Test func aPortThatJoinsALAGUnderANewNameWasNoMemberBefore() {

@@ -23,9 +23,9 @@ HOUR, DAY = 3600, 86_400
 SEED = int(os.environ.get("SEED", "1"))
 # With the fixed one, ports join LAGs and are renamed both before and after a renumbering.
 SEEDS = [3696617970, pytest.param(SEED, marks=pytest.mark.exhaustive)]
-# A renumbering gives a LAG the ifIndex of another customer's port; a new switch appears while its shard moves; and a
-# port joins an older LAG under a new name.
-RARE_SEEDS = [pytest.param(seed, marks=pytest.mark.exhaustive) for seed in (118818035, 3045168309, 1002)]
+# A renumbering gives a LAG the ifIndex of another customer's port; a new switch appears while its shard moves; a port
+# joins an older LAG under a new name; and a port gets the ifIndex of its own customer's LAG.
+RARE_SEEDS = [pytest.param(seed, marks=pytest.mark.exhaustive) for seed in (118818035, 3045168309, 1002, 1063)]
 # The time after an operation in which Weir notices it.
 SETTLING = 1200
 

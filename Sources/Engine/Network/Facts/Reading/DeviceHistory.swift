@@ -169,9 +169,10 @@ final class DeviceHistory {
         var roles = kinds.mapValues { $0.map { $0 == Kind.virtual ? nil : candidate } }
         for (ifIndex, membership) in lags {
             let isInUse: Dated<Bool> = hasMembers[ifIndex] ?? Dated(false)
-            // A renumbering can give the ifIndex of a LAG to a member.
-            let awaitsMembers: Dated<Bool> = isInUse.widened(by: Self.memberDelayMax).combined(with: membership) {
-                isNearUse, lag in isNearUse && (lag == nil || lag == ifIndex)
+            // A renumbering can give the ifIndex of a LAG to any other port.
+            let isNearUse: Dated<Bool> = isInUse.widened(by: Self.memberDelayMax, notAcross: renamings(of: ifIndex))
+            let awaitsMembers: Dated<Bool> = isNearUse.combined(with: membership) { isNearUse, lag in
+                isNearUse && (lag == nil || lag == ifIndex)
             }
             roles[ifIndex] = membership.combined(with: isInUse.combined(with: awaitsMembers) { $0 || $1 }) {
                 lag, hasMembers in
@@ -210,7 +211,15 @@ extension [Fact] {
 }
 
 extension Dated<Bool> {
-    fileprivate func widened(by margin: Int64) -> Dated {
-        changes.reduce(into: Dated(first)) { $0.set($1.value, from: $1.value ? $1.time - margin : $1.time + margin) }
+    /// - Parameter barriers: times in ascending order.
+    fileprivate func widened(by margin: Int64, notAcross barriers: [Int64]) -> Dated {
+        changes.reduce(into: Dated(first)) { widened, change in
+            let near: [Int64] = barriers.filter { abs($0 - change.time) < margin }
+            if change.value {
+                widened.set(true, from: min(change.time, near.last ?? change.time - margin))
+            } else {
+                widened.set(false, from: max(change.time, near.first ?? change.time + margin))
+            }
+        }
     }
 }
