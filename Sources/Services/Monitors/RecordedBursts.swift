@@ -133,8 +133,11 @@ package struct RecordedBursts {
         let large = shares.count { $0 >= Self.senderShareMin }
         let isIncast = large <= 1 && shares.allSatisfy { $0 < 0.5 }
         let start = interval.lowerBound + Int64(burst.steps.lowerBound) * step
-        let period = (start..<start + Int64(burst.steps.count) * step).clamped(to: requested)
-        return period.isEmpty ? nil : (burst, period, isIncast ? shares.count { $0 > 0 } : large)
+        let length: Int64 = Int64(burst.steps.count) * step
+        let period = (start..<start + length).clamped(to: requested)
+        let isMostlyEarlier: Bool = start + length / 2 < requested.lowerBound
+        guard !period.isEmpty, !isMostlyEarlier else { return nil }
+        return (burst, period, isIncast ? shares.count { $0 > 0 } : large)
     }
 }
 
