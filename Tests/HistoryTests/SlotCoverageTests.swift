@@ -8,6 +8,10 @@ import Testing
     private func seconds(ofPolls polls: Range<Int64>, read: Range<Int64>) -> Double {
         let coverage = SlotCoverage(
             seconds: Double(polls.count), start: Double(polls.lowerBound), isCoarse: false, hasRejectedPoll: false)
+        return seconds(of: coverage, read: read)
+    }
+
+    private func seconds(of coverage: SlotCoverage, read: Range<Int64>) -> Double {
         let times = read.lowerBound * 1_000_000_000..<read.upperBound * 1_000_000_000
         return coverage.seconds(during: times, of: 0..<PortHour.slotLength, read: Intervals(times))
     }
@@ -34,6 +38,16 @@ import Testing
     /// A replica is down from second 60 to 170, and is read only after it has returned.
     @Test(arguments: [[45..<60, 170..<300], [0..<60, 170..<250], [0..<60, 170..<300]] as [[Range<Int64>]])
     func aReturnedWorkerCountsItsNewPolls(polls: [Range<Int64>]) throws {
+        let covered = try coverage(ofPolls: polls)
+        #expect(seconds(of: covered, read: 170..<polls[1].upperBound) == Double(polls[1].count))
+    }
+
+    @Test func bothHostsHaveThePollsOfANewPortWithAGap() throws {
+        let covered = try coverage(ofPolls: [182..<210, 240..<300])
+        #expect([0..<150, 150..<300].map { seconds(of: covered, read: $0) } == [0, 88])
+    }
+
+    private func coverage(ofPolls polls: [Range<Int64>]) throws -> SlotCoverage {
         var sums = HourSums(hour: 0..<PortHour.length, counted: 0..<PortHour.length)
         let port = sums.addPort()
         for poll in polls {
@@ -44,9 +58,7 @@ import Testing
         var hours: [PortHour] = []
         sums.finish(port, as: 1, into: &hours) { false }
         let hour = try #require(hours.first)
-        let read = 170 * second..<polls[1].upperBound * second
-        let seconds = hour.covers[0].seconds(during: read, of: 0..<PortHour.slotLength, read: Intervals(read))
-        #expect(seconds == Double(polls[1].count))
+        return hour.covers[0]
     }
 
     @Test(arguments: Int64(0)..<20)

@@ -75,13 +75,15 @@ struct HourSums: ~Copyable {
             if overlap.isCoarse { coarseSeconds += overlap.seconds }
         }
 
-        /// Where the polls begin, or where they resume after a gap within the slot; nil if the slot has both cases.
+        /// Where the polls begin, or where they resume after a gap within the slot. Polls with several gaps count as
+        /// one part, unless they end early: any position could then hide those that a host is read for.
         var coverageStart: Double? {
             let length = PortHour.slotSeconds
             let gap = length - seconds
             let isContiguous: Bool = last - first - seconds < 1
             if isContiguous { return first }
-            guard last - first > length - 1 else { return nil }
+            guard last > length - 1 else { return nil }
+            guard first < 1 else { return gap }
             let middleOfGap = (length * length / 2 - moment) / gap
             return middleOfGap + gap / 2
         }

@@ -1,9 +1,8 @@
 // How much of a five-minute slot the polls cover, and which part.
 //
 //     bits 0 to 8     seconds
-//     bits 9 to 13    0 if the part is unknown, as in release 0.4, or is not contiguous; 31 if it ends with the slot;
-//                     or else 1 + its start in tens of seconds.
-//                     A part that passes the end continues at the start, around a gap.
+//     bits 9 to 13    0 if the part is unknown, as in release 0.4; 31 if it ends with the slot; or else 1 + its start
+//                     in tens of seconds. A part that passes the end continues at the start, around a gap.
 //     bits 14, 15     hasRejectedPoll, isCoarse
 
 struct SlotCoverage: BitwiseCopyable {
@@ -77,7 +76,7 @@ struct SlotCoverage: BitwiseCopyable {
         return partialSeconds(during: times, of: slot, read: read.clamped(to: slot))
     }
 
-    /// At most so many covered seconds lie within some times. A replica also has polls before and after those it reads.
+    /// The seconds of the part that may lie within some times. A replica also has polls outside those it reads.
     private func seconds(within times: Range<Int64>, of slot: Range<Int64>) -> Double {
         let times: Range<Int64> = times.clamped(to: slot)
         guard position != 0, times != slot else { return seconds }
