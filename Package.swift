@@ -244,7 +244,7 @@ let package = Package(
         module(
             "Services/HistoryStorage",
             ["Bytes", "Clocks", "CVectors", "CZlib", "DataFiles", "Datagrams", "History", "ObjectStorage", "RDMAScans", "Wire", logging],
-            common + requests),
+            common + requests + fuzzed),
         module("Services/FlowExport", ["Bytes", "DataFiles", "Datagrams", "FlowLanguage", "Resolver", "ShardEngine"], pure),
         module(
             "Services/ActiveDefinitions",
@@ -677,12 +677,12 @@ if isFuzzing {
         package.targets.removeAll { $0.name == name }
         package.targets.append(.target(name: name, dependencies: dependencies, path: "Tests/Fuzz/\(name)", swiftSettings: common))
     }
-    // A test run would spend far longer optimizing these than it spends fuzzing them.
+    // A test run would spend far longer optimizing these than it spends fuzzing them. The history's modules are optimized, because
+    // each of their inputs is opened, queried and merged.
     let unoptimized =
         excerpts.map(\.key) + [
-            "Alerts", "Definitions", "History", "HistoryStorage", "NetworkModel", "NetworkTopology", "Protection", "Queries", "Settings",
-            "TopologyImport", "YAML", "AgentCoverage", "CountingAnalysis", "CountingScans", "HostLocation", "HostScans", "PacketCounting",
-            "QueryScope", "RDMAScans", "SamplingScans", "Billing",
+            "Alerts", "Definitions", "NetworkModel", "NetworkTopology", "Protection", "Queries", "Settings", "TopologyImport", "YAML",
+            "CountingAnalysis", "CountingScans", "HostLocation", "HostScans", "PacketCounting", "RDMAScans", "SamplingScans",
         ]
     for target in package.targets where unoptimized.contains(target.name) {
         target.swiftSettings?.append(.unsafeFlags(instrumentation + ["-Onone", "-enable-testing"]))

@@ -113,32 +113,48 @@ func fuzzHistorySummary(_ input: [UInt8]) {
     writer.write(bytes: input.span.bytes.extracting(droppingFirst: 1))
     let frame = writer.finish()
     let summary = FrameSummary(hashes: 0...UInt64.max, agentCount: 1, bytes: input.count, encodedBytes: frame.count)
-    HistoryFiles(segment: BatchHeader.batch([(summary, frame)], .summary, recorded), layer: tier.layer).open { store in
-        let host = StoreHost(store: store, format: .tagged)
-        let coordinator = HistoryCoordinator(hosts: { [host] }, now: { recorded.upperBound })
-        waitFor { await querySummaries(coordinator) }
-        let later = recorded.upperBound + SummaryTier.daily.period
-        store.add(nil, to: tier.layer) { $0.summaries.advance(.hourly, to: later) }
-        store.note(arrival: later)
-        store.note(processed: later, by: 0)
-        var summarizer = Summarizer(store)
-        summarizer.rowsMin = 1
-        _ = summarizer.summarizeNext()
+    let files = HistoryFiles(segment: BatchHeader.batch([(summary, frame)], .summary, recorded), layer: tier.layer)
+    let trial = HistoryTrial.next()
+    files.open(for: trial) { store in
+        for query in trial.select(among: SummaryQuery.allCases) {
+            waitFor {
+                do { try await query.run(on: store) } catch {
+                    check(false, "a damaged summary is a gap, not an error: \(error)")
+                }
+            }
+        }
     }
 }
 
-private func querySummaries(_ coordinator: HistoryCoordinator) async {
-    do {
-        _ = try await coordinator.countingEvidence(of: .all, source: nil, in: recorded)
-        for (value, interval) in [("bytes", recorded), ("frames", recorded.prefix(recorded.count / 2))] {
+private enum SummaryQuery: CaseIterable {
+    case countingEvidence, bytes, framesOfFirstHalf, dailySummary
+
+    func run(on store: HistoryStore) async throws {
+        let coordinator = makeCoordinator(for: store, .tagged)
+        func readFlows(_ value: String, in interval: Range<Int64>) async throws {
             var flows = HistoryFlowsQuery(
                 FlowDefinition(keys: ["ipsource"], value: value), agents: .all, interval: interval)
             flows.allowsSummaries = true
             flows.step = 1200 * second
             for flow in try await coordinator.flows(flows).flows { check(flow.total.isFinite, "a total is a number") }
         }
-    } catch {
-        check(false, "a damaged summary is a gap, not an error: \(error)")
+
+        switch self {
+        case .countingEvidence: _ = try await coordinator.countingEvidence(of: .all, source: nil, in: recorded)
+        case .bytes: try await readFlows("bytes", in: recorded)
+        case .framesOfFirstHalf: try await readFlows("frames", in: recorded.prefix(recorded.count / 2))
+        case .dailySummary: summarizeDay(of: store)
+        }
+    }
+
+    private func summarizeDay(of store: HistoryStore) {
+        let later = recorded.upperBound + SummaryTier.daily.period
+        store.add(nil, to: SummaryTier.hourly.layer) { $0.summaries.advance(.hourly, to: later) }
+        store.note(arrival: later)
+        store.note(processed: later, by: 0)
+        var summarizer = Summarizer(store)
+        summarizer.rowsMin = 1
+        _ = summarizer.summarizeNext()
     }
 }
 
@@ -149,7 +165,7 @@ func fuzzHistoryRequest(_ input: [UInt8]) {
     func respond(to request: some HistoryRequest, _ store: HistoryStore) {
         _ = try? StoreHost(store: store).respondNow(to: request)
     }
-    HistoryFiles.intact.open { respond(to: message.request, $0) }
+    HistoryFiles.intact.open(for: .complete) { respond(to: message.request, $0) }
 }
 
 private let agent = IPAddress(v4: 0x0A00_0001)
@@ -194,14 +210,20 @@ private struct HistoryFiles {
     }
 
     func use() {
-        open { store in
-            let coordinator = HistoryCoordinator(hosts: { [StoreHost(store: store)] }, now: { recorded.upperBound })
-            waitFor { await query(coordinator, of: store) }
+        let trial = HistoryTrial.next()
+        open(for: trial) { store in
+            for query in trial.select(among: StoredQuery.allCases) {
+                waitFor {
+                    do { try await query.run(on: store) } catch {
+                        check(false, "damage is a gap, not an error: \(error)")
+                    }
+                }
+            }
         }
     }
 
     /// Starts a process's history on these files, and continues it after `body`.
-    func open(_ body: (HistoryStore) -> Void) {
+    func open(for trial: HistoryTrial, _ body: (HistoryStore) -> Void) {
         do {
             try write()
             let store = HistoryStore(bytesMax: 1 << 20, readerCache: RetainedWindows(bytesMax: 64 << 20), writers: 1)
@@ -210,12 +232,13 @@ private struct HistoryFiles {
                 path: scratchPath, bytesMax: 1 << 20, writesPayload: true, store: store, logger: logger)
             store.setShardCount(1)
             store.beginOwnership([0], .original)
-            body(store)
+            if trial.includes(.reading) { body(store) }
             writer.mergePolicy.fileBytesMin = 0
-            if let merge = writer.nextMerge(), let outputs = try? merge.run() {
+            if trial.includes(.merging), let merge = writer.nextMerge(), let outputs = try? merge.run() {
                 try writer.install(outputs, of: merge)
                 body(store)
             }
+            guard trial.includes(.maintenance) else { return }
             let recorder = Recorder(store)
             recorder.clock.note(arrival: recorded.upperBound + 600 * second)
             recorder.clock.note(processed: .max)
@@ -238,33 +261,47 @@ private struct HistoryFiles {
     }
 }
 
-private func query(_ coordinator: HistoryCoordinator, of store: HistoryStore) async {
-    do {
-        _ = try await coordinator.status()
+private enum StoredQuery: CaseIterable {
+    case status, flows, sumOfHeaders, filteredFlows, usage, metrics, datagrams
+
+    func run(on store: HistoryStore) async throws {
+        let coordinator = makeCoordinator(for: store, self == .filteredFlows ? .tagged : .positional)
+        switch self {
+        case .status:
+            _ = try await coordinator.status()
+        case .flows, .sumOfHeaders, .filteredFlows:
+            let result = try await coordinator.flows(flowsQuery)
+            for flow in result.flows { check(flow.total.isFinite, "a total is a number") }
+        case .usage:
+            _ = try await coordinator.usage(UsageQuery(agents: .all, interval: recorded))
+        case .metrics:
+            let terms = try ["ifinoctets", "sum:ifinoctets"].map { try HistoryMetricsQuery.Term($0) }
+            _ = try await coordinator.metrics(
+                HistoryMetricsQuery(terms, agents: .all, interval: recorded, step: 1200 * second))
+        case .datagrams:
+            _ = try await coordinator.datagrams(of: .all, in: recorded, needsPayload: false).next()
+        }
+    }
+
+    private var flowsQuery: HistoryFlowsQuery {
         let keys = ["ipsource", "null:[ifname:inputifindex]:none"]
         var flows = HistoryFlowsQuery(FlowDefinition(keys: keys, value: "bytes"), agents: .all, interval: recorded)
         flows.step = 1200 * second
-        for flow in try await coordinator.flows(flows).flows { check(flow.total.isFinite, "a total is a number") }
+        guard self != .flows else { return flows }
         // A sum that reads only headers decodes only some columns.
         flows.definition.keys = [
             "macdestination", "stack", "null:ipsource:none", "null:ip6destination:none", "null:tcpflags:none",
         ]
         flows.mode = .sum
-        for flow in try await coordinator.flows(flows).flows { check(flow.total.isFinite, "a sum is a number") }
+        guard self != .sumOfHeaders else { return flows }
         flows.mode = .dedup
         flows.definition.filter = "ipsource=10.0.0.1|vlansource=null"
-        _ = try await HistoryCoordinator(
-            hosts: { [StoreHost(store: store, format: .tagged)] }, now: { recorded.upperBound }
-        )
-        .flows(flows)
-        _ = try await coordinator.usage(UsageQuery(agents: .all, interval: recorded))
-        let terms = try ["ifinoctets", "sum:ifinoctets"].map { try HistoryMetricsQuery.Term($0) }
-        _ = try await coordinator.metrics(
-            HistoryMetricsQuery(terms, agents: .all, interval: recorded, step: 1200 * second))
-        _ = try await coordinator.datagrams(of: .all, in: recorded, needsPayload: false).next()
-    } catch {
-        check(false, "damage is a gap, not an error: \(error)")
+        return flows
     }
+}
+
+private func makeCoordinator(for store: HistoryStore, _ format: WireFormat) -> HistoryCoordinator {
+    HistoryCoordinator(hosts: { [StoreHost(store: store, format: format)] }, now: { recorded.upperBound })
 }
 
 /// Responds as a worker does, through messages.
