@@ -12,7 +12,7 @@ import Wire
 @Suite struct LAGChangeTests {
     /// What a poll shows of the port.
     enum Poll: Sendable {
-        case alone, down
+        case alone, down, lost
         case member(of: UInt32)
     }
 
@@ -26,6 +26,7 @@ import Wire
     private func poll(_ runs: [(Poll, count: Int)]) {
         let polls: [Poll] = runs.flatMap { repeatElement($0, count: $1) }
         for (index, poll) in polls.enumerated() {
+            if case .lost = poll { continue }
             let status: UInt64 = if case .down = poll { 1 } else { 3 }
             var records: [Framed] = [.record("if_counters", ["ifIndex": 1, "ifType": 6, "ifStatus": status])]
             if case .member(let lag) = poll { records.append(Self.record(of: lag)) }
@@ -96,6 +97,11 @@ import Wire
             if index != lostRecord { send(Self.record(of: 100), of: 1, at: time + second / 100) }
         }
         #expect(changes.isEmpty)
+    }
+
+    @Test func aGapDoesNotPostponeALeaveThatTwoPollsHaveShown() {
+        poll([(.member(of: 100), 5), (.alone, 2), (.lost, 8), (.alone, 2)])
+        #expect(changes == [change(from: 100, since: 0, until: 4, to: nil, at: 5)])
     }
 
     @Test func aMemberLeavesOnlyWhenItIsUp() {

@@ -113,6 +113,25 @@ def test_lag(directory, workers, named, sampled):
         )
 
 
+def test_a_port_does_not_inherit_the_link_of_a_former_member(directory):
+    """At a reboot, a member of the uplink and a host port exchange their ifIndexes."""
+    datagrams = []
+    for second in range(0, 141, 20):
+        uptime, member, other = (second, 1, 2) if second < 120 else (second - 120, 2, 1)
+        samples = [
+            host(uptime, "leaf"),
+            port(uptime, 10, "bond0", aggregate=0),
+            port(uptime, member, "swp1", aggregate=10),
+            port(uptime, other, "swp2"),
+        ]
+        sent = datagram("192.0.2.1", uptime // 20 + 1, *samples, uptime=1000 * (uptime + 10))
+        datagrams.append((second, "192.0.2.1", sent))
+    topology = {"links": {"l": link("leaf", "bond0", "spine", "bond0")}}
+    with replayed(directory, capture(directory / "reboot.pcap", datagrams), topology) as server:
+        rows = server.json("/table/CORE/ifname/json")
+        equal("the ports of the link", sorted(row[0]["metricValue"] for row in rows), ["bond0", "swp1"])
+
+
 @everywhere
 def test_names(directory, workers):
     """At second 100 leaf1 changes its address and the spelling of its name, and leaf2 renumbers its ports. leaf3 moves

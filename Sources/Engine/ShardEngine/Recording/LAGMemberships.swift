@@ -22,14 +22,22 @@ struct LAGMemberships: Sendable {
             lastConfirmed = since
         }
 
+        /// Whether a further poll has confirmed that the record is missing.
+        var isOmittedRepeatedly: Bool { omittedSince ?? .max < lastPoll.arrival }
+
         /// Whether a record that followed the latest poll may have expired unnoticed.
-        func followsGap(_ arrival: Int64) -> Bool { (arrival - lastPoll.arrival) / 2 > lastPoll.interval }
+        func followsGap(_ arrival: Int64) -> Bool {
+            (arrival - lastPoll.arrival) / LAGMemberships.intervalsOfGap > lastPoll.interval
+        }
     }
 
     /// The first poll that this shard has seen. A snapshot has earlier ones, but not this state.
     private var start: Int64?
     /// By ifIndex, for the ports that have been in a LAG.
     private var ports: [UInt32: Membership] = [:]
+
+    /// A longer time without a poll means that at least one was lost.
+    private static let intervalsOfGap: Int64 = 2
 
     var isEmpty: Bool { ports.isEmpty }
 
@@ -60,7 +68,7 @@ struct LAGMemberships: Sendable {
             let isFirstSinceRestart: Bool = (known.omittedSince ?? known.since) < restart
             guard !isFirstSinceRestart, !known.followsGap(arrival) else {
                 // The record may follow in the next datagram.
-                ports[poll.ifIndex]?.omittedSince = arrival
+                if isFirstSinceRestart || !known.isOmittedRepeatedly { ports[poll.ifIndex]?.omittedSince = arrival }
                 return nil
             }
             new = Membership(lag: nil, since: known.omittedSince ?? arrival)
@@ -101,7 +109,7 @@ extension Shard {
             guard let source = agent.source(ofInterface: poll.ifIndex) else { continue }
             let record: LAGRecord? = view.lagRecord(ofSource: source, polled: arrival)
             let change: LAGChange? = agent.lagMemberships.follow(
-                poll, record, of: agent.address, restart: agent.nameChanges.restart, at: arrival)
+                poll, record, of: agent.address, restart: agent.lastStart, at: arrival)
             if let change { recording.recorder.record(change) }
         }
     }

@@ -6,8 +6,6 @@ internal import AgentRecords
 struct NameChanges: Sendable, BitwiseCopyable {
     /// The time from which the current names apply; 0 for the agent's start. Unit: nanoseconds since the Unix epoch.
     private(set) var since: Int64 = 0
-    /// When a sub-agent last started, which may have renumbered its ports.
-    private(set) var restart: Int64 = 0
     private var recorded: Int64 = 0
     /// Whether the history lacks the latest change.
     var isPending = false
@@ -15,7 +13,7 @@ struct NameChanges: Sendable, BitwiseCopyable {
     /// Ports are polled one after the other, so changes within this time are one. Unit: nanoseconds.
     private static var durationMax: Int64 { 150_000_000_000 }
 
-    mutating func noteRestart(at arrival: Int64) { (since, restart) = (arrival, arrival) }
+    mutating func noteRestart(at arrival: Int64) { since = arrival }
 
     mutating func noteChange(at arrival: Int64) {
         if arrival - since > NameChanges.durationMax { since = arrival }

@@ -21,22 +21,27 @@ extension AgentView {
 
     /// The ID of the aggregate that an interface belongs to, normally its ifIndex; nil for none.
     package func aggregate(ofSource source: Int) -> UInt32? {
-        // 0 means none (IEEE 802.1AX, aAggPortAttachedAggID).
-        guard case .number(let number)? = reading(of: .aggregate, source: source)?.value, number != 0 else {
-            return nil
-        }
-        return UInt32(exactly: number)
+        let polled: Int64 = source < agent.fabric.counters.count ? agent.fabric.counters[source].last.polled : 0
+        return aggregateRecord(ofSource: source, polled: polled)?.lag
     }
 
+    /// Only a record with an ifIndex: Open vSwitch reports an LACP key instead.
     /// - Parameter polled: the time of the port's latest counters.
     func lagRecord(ofSource source: Int, polled: Int64) -> LAGRecord? {
-        // Open vSwitch reports an LACP key instead of an ifIndex.
-        guard let lag = aggregate(ofSource: source), reading(of: .datapath, source: source) == nil else { return nil }
+        guard let record = aggregateRecord(ofSource: source, polled: polled) else { return nil }
+        return reading(of: .datapath, source: source) == nil ? record : nil
+    }
+
+    private func aggregateRecord(ofSource source: Int, polled: Int64) -> LAGRecord? {
+        guard let reading = reading(of: .aggregate, source: source), case .number(let number) = reading.value else {
+            return nil
+        }
+        // 0 means none (IEEE 802.1AX, aAggPortAttachedAggID).
+        guard let lag = UInt32(exactly: number), lag != 0 else { return nil }
         // After a renumbering, the record of the port that had this ifIndex remains until it expires.
-        let arrival: Int64 = reading(of: .aggregate, source: source)?.arrival ?? 0
-        let restart: Int64 = agent.nameChanges.restart
-        let isOfFormerPort: Bool = arrival < restart && restart <= polled
-        return isOfFormerPort ? nil : LAGRecord(lag: lag, arrival: arrival)
+        let restart: Int64 = agent.lastStart
+        let isOfFormerPort: Bool = reading.arrival < restart && restart <= polled
+        return isOfFormerPort ? nil : LAGRecord(lag: lag, arrival: reading.arrival)
     }
 
     func linksOfLAGs(_ naming: AgentNaming) -> [UInt32: String] {
@@ -60,6 +65,15 @@ extension AgentView {
         group.datapath == nil
             || agent.source(ofInterface: group.aggregate).flatMap { reading(of: .interfaceType, source: $0) }?.value
                 == .text("ieee8023adLag")
+    }
+}
+
+extension Agent {
+    /// When a sub-agent last started, which may have renumbered its ports. Unit: nanoseconds since the Unix epoch.
+    var lastStart: Int64 {
+        subAgents.indices.reduce(0) { latest, index in
+            max(latest, subAgents[index].sequence.former?.arrival ?? subAgents[index].firstArrival)
+        }
     }
 }
 
