@@ -54,6 +54,17 @@ extension FactRecorder {
         recorder.expectRenumbering(at: reboot)
     }
 
+    /// The worker's record is from before an upgrade, during which the port has left the LAG.
+    @Test func aReportedLAGEndsAtTheFirstCompleteObservation() {
+        var recorder: FactRecorder = FactRecorder()
+        let start: Int64 = origin - 60 * minute
+        recorder.record(reportedNames: [:], lags: [1: 3, 2: 3, 3: 3], of: agent, since: start, at: origin)
+        recorder.observe(at: origin)
+        let lags = DeviceHistory(agent, recorder.log[agent]).lags
+        #expect([1, 2].map { lags[$0]?[origin - minute] } == [3, 3])
+        #expect([1, 2].map { lags[$0]?[origin + minute] } == [3, nil])
+    }
+
     @Test func aMissedRenamingEndsWhenItWasUndone() {
         var recorder: FactRecorder = FactRecorder()
         recorder.observe(at: origin)

@@ -22,6 +22,8 @@ final class DeviceHistory {
     /// When the device has left the network.
     var end: Int64? { subject[.names, Item.device].end }
 
+    private lazy var firstCompleteObservation: Int64? = subject[.lag][Item.source].first?.since
+
     // MARK: Names
 
     private lazy var reportedNames = subject[.reportedName]
@@ -177,7 +179,13 @@ final class DeviceHistory {
                 portNames[former, default: Dated([])].map { $0 == wanted ? String(former) : lag }
             } ?? Dated(lag)
         }
-        let reported = subject[.reportedLAG].ports.mapValues(\.timeline)
+        var reported = subject[.reportedLAG].ports.mapValues(\.timeline)
+        // A port that is still a member when the leader observes it has a fact of its own, which takes precedence.
+        for ifIndex in reported.keys {
+            guard let complete = firstCompleteObservation, let first = observedNames[String(ifIndex)].first
+            else { continue }
+            reported[ifIndex]?.set("", from: max(complete, first.since))
+        }
         let all = observed.filter { $0.value != Dated("") }.merging(reported) { own, _ in own }
         return all.mapValues { $0.map { UInt32($0) } }
     }
@@ -220,7 +228,7 @@ final class DeviceHistory {
 
     /// Whether each port existed; nil where that is unknown, as before the device was first observed.
     var presence: PortTimelines<Bool?> {
-        let completeSince = subject[.lag][Item.source].first?.since ?? .max
+        let completeSince = firstCompleteObservation ?? .max
         let ports = subject[.kind].ports.mapValues { facts in
             var presence = Dated<Bool?>(facts[0].since > completeSince ? false : nil)
             presence.set(facts.recorded.map { $0 != nil }, from: facts[0].since)
