@@ -123,8 +123,7 @@ private struct Balance: Sendable {
         let device = inventory.devices[index]
         guard !device.isHost, !device.isSilent(at: survey.graph.time) else { return nil }
         guard device.hasPolledAllPorts, !inventory.countsCapturedPackets(index) else { return nil }
-        var logical = Set(inventory.lagsOfDevice[index].map(\.ifIndex) + (device.facts?.aggregates ?? []))
-        logical.formUnion(device.facts?.virtualPorts ?? [])
+        let logical = inventory.allLAGs(of: index).union(device.facts?.virtualPorts ?? [])
         for position in device.ports.indices where !logical.contains(device.ports[position].ifIndex) {
             let poll = device.ports[position].counters
             guard poll.status == .up else { continue }

@@ -21,11 +21,28 @@ extension Inventory {
         return lag
     }
 
+    /// Whether a port has members, or the type of a LAG.
+    package func isLAG(_ port: Endpoint) -> Bool {
+        lags[port] != nil || devices[port.device].facts?.aggregates.contains(port.ifIndex) == true
+    }
+
+    /// The ifIndexes of a device for which `isLAG` holds.
+    package func allLAGs(of device: Int) -> Set<UInt32> {
+        Set(lagsOfDevice[device].map(\.ifIndex) + (devices[device].facts?.aggregates ?? []))
+    }
+
     /// The members of a LAG, or else the port itself.
     package func physicalPorts(_ endpoint: Endpoint) -> [Endpoint] { lags[endpoint] ?? [endpoint] }
 
     /// The members of a LAG, or the LAG of a member.
     func relatives(of port: Endpoint) -> [Endpoint] { lags[port] ?? lag(of: port).map { [$0] } ?? [] }
+
+    /// Whether a port is in the LAG only because it was before.
+    func hasMemberWithoutRecord(_ lag: Endpoint) -> Bool {
+        lagTables[lag.device].lagOfMember.contains { member, ifIndex in
+            ifIndex == lag.ifIndex && self[Endpoint(device: lag.device, ifIndex: member)]?.aggregation == nil
+        }
+    }
 
     /// A port and its LAG, either of which its samples may name.
     package func portsInSamples(of port: SwitchPort) -> [SwitchPort] {

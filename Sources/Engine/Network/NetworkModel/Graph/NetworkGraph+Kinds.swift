@@ -18,8 +18,7 @@ extension NetworkGraph {
         let agent = inventory.devices[end.device].agent
         let isHost = inventory.devices[end.device].isHost
         if let stated = statedKinds[agent]?[end.ifIndex] { return stated }
-        if inventory.lags[end] != nil { return .lag }
-        if inventory.devices[end.device].facts?.aggregates.contains(end.ifIndex) == true { return .lag }
+        if inventory.isLAG(end) { return .lag }
         if let peer = peerDevice(end) { return isHost || inventory.devices[peer].isHost ? .host : .fabric }
         if inventory.devices[end.device].facts?.virtualPorts.contains(end.ifIndex) == true { return .virtual }
         guard let index = inventory.index(of: end) else { return .unknown }

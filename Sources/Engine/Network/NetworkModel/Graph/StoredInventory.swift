@@ -190,22 +190,11 @@ package struct StoredInventory: Sendable {
     /// Whether a link is one cable of a stored link between LAGs, some of whose members have no LAG record now. It must
     /// not replace that.
     func hasLAGLink(containing link: FabricLink, _ inventory: Inventory) -> Bool {
-        guard switches[inventory.devices[link.first.device].agent]?.lags.isEmpty == false else { return false }
-        let lags = link.ends.compactMap { end in
-            switches[inventory.devices[end.device].agent].flatMap { record in
-                record.lags.lag(of: end.ifIndex).map {
-                    (end: Endpoint(device: end.device, ifIndex: $0), record: record)
-                }
-            }
-        }
-        guard lags.count == 2, let stored = lags[0].record.links[lags[0].end.ifIndex],
-            inventory.endpoint(stored.peer, stored.peerIfIndex) == lags[1].end
+        let lags: [Endpoint] = link.ends.compactMap { inventory.lag(of: $0) }
+        guard lags.count == 2, let stored = self.link(startingAt: inventory.switchPort(lags[0])),
+            inventory.endpoint(stored.peer, stored.peerIfIndex) == lags[1]
         else { return false }
-        return lags.contains { lag, record in
-            record.lags.lagOfMember.contains {
-                $1 == lag.ifIndex && inventory[Endpoint(device: lag.device, ifIndex: $0)]?.aggregation == nil
-            }
-        }
+        return lags.contains(where: inventory.hasMemberWithoutRecord)
     }
 
     func link(startingAt port: SwitchPort) -> Link? { switches[port.agent]?.links[port.ifIndex] }
