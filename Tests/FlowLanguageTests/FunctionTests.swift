@@ -8,6 +8,7 @@ import Testing
 import Workloads
 
 private struct Names: TopologyNames, HostDirectory, AddressDatabase, VendorNames, ReverseNames {
+    var loaded: DefinitionInputs { .databases }
     func interfaceName(agent: IPAddress, ifIndex: UInt32) -> String? { ifIndex == 3 ? "swp3@\(agent)" : nil }
     func linkName(agent: IPAddress, ifIndex: UInt32) -> String? { ifIndex == 3 ? "link1" : nil }
     func nodeName(agent: IPAddress) -> String? { agent == IPAddress(v4: 0x0A00_0001) ? "leaf1" : nil }

@@ -392,6 +392,7 @@ def history_requests() -> Iterator[tuple[str, bytes]]:
     yield "datagrams", b"\4" + selection
     yield "pins", b"\5" + listed(WIRE_AGENT + listed(times))
     yield "lag-changes", bytes([81, 0, 0])
+    yield "missing-databases", bytes([82])
     yield "matching-evidence", bytes([120]) + selection + scan + signed(SECOND)
     usage = bytes([68]) + selection + steps + listed() + b"\0"
     # The tagged field `unheldTimes`, with no times for the only shard.

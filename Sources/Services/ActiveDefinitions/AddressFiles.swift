@@ -52,14 +52,6 @@ package struct AddressFiles: Sendable {
             ? NothingKnown() : SpreadDirectory(countries: countries.contents, systems: systems.contents)
     }
 
-    /// Those that are not configured, or cannot be used.
-    var missingDatabases: DefinitionInputs {
-        var missing: DefinitionInputs = []
-        if countries.contents == nil { missing.insert(.countries) }
-        if systems.contents == nil { missing.insert(.autonomousSystems) }
-        return missing
-    }
-
     var vendorNames: any VendorNames { vendors.contents.map(ListedVendors.init) ?? NothingKnown() }
 }
 
@@ -112,12 +104,15 @@ extension OUINames: ReplaceableFile {}
 /// Several directories, each for a part of the addresses: concurrent look-ups by different executors rarely wait for the same
 /// lock, and each result is cached only once.
 private struct SpreadDirectory: AddressDatabase {
+    private(set) var loaded: DefinitionInputs = []
     private let parts: [AddressDirectory]
     /// A power of two.
     private static let partCount = 16
 
     init(countries: CountryDatabase?, systems: ASNDatabase?) {
         parts = (0..<SpreadDirectory.partCount).map { _ in AddressDirectory(countries: countries, systems: systems) }
+        if countries != nil { loaded.insert(.countries) }
+        if systems != nil { loaded.insert(.autonomousSystems) }
     }
 
     func country(of address: IPAddress) -> (code: String, name: String)? { part(address).country(of: address) }

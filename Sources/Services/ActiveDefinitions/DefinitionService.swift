@@ -152,7 +152,6 @@ package actor DefinitionService {
 
     /// Countries and autonomous systems of addresses.
     package var addressDatabase: any AddressDatabase { programs.environment.addresses }
-    package var missingDatabases: DefinitionInputs { files.missingDatabases }
     package var loadedDatabases: LoadedDatabases { files.loaded }
 
     /// The groups, maps and databases, for definitions that are evaluated over the history.

@@ -1,9 +1,11 @@
 """How the country and ASN databases are found, and the names of autonomous systems."""
 
 import pathlib
+import re
 import subprocess
 
-from weirtest import Server, check, equal, serving, weir
+from weirtest import Server, check, equal, serving, wait_equal, weir
+from weirtest.clusters import clustered
 from weirtest.geo import DATABASES, install
 
 
@@ -42,3 +44,18 @@ def test_damaged_file_is_a_warning(directory: pathlib.Path) -> None:
     done = subprocess.run([weir(), "serve", "--check"], capture_output=True, text=True, timeout=60, check=False)
     equal("the check passes", done.returncode, 0)
     check("and names the file", "GeoLite2-ASN.mmdb" in done.stderr, done.stderr)
+
+
+def test_worker_without_a_database() -> None:
+    country, asn = ("--geo-country", DATABASES / "country.mmdb"), ("--geo-asn", DATABASES / "asn.mmdb")
+    with clustered(workers=0, options=[*country, *asn]) as cluster:
+        cluster.add_worker("complete", *country, *asn)
+        cluster.add_worker("partial", *asn)
+        cluster.wait_map(2)
+
+        def workers(key: str) -> list[str]:
+            response = cluster.front.ask(f"/history/flows/ALL/json?keys={key}:ipsource")
+            return re.findall(r"no \w+ database is loaded on worker [^;]+", response.headers.get("warning", ""))
+
+        wait_equal("countries", lambda: workers("country"), ["no country database is loaded on worker partial"], 20)
+        equal("autonomous systems", workers("asn"), [])

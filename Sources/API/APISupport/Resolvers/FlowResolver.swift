@@ -2,6 +2,7 @@
 
 internal import Definitions
 package import FlowLanguage
+internal import History
 package import HTTPRouter
 package import JSON
 package import Monitors
@@ -11,17 +12,21 @@ package struct FlowResolver: Sendable {
     private let queries: QueryCoordinator
     private let labels: LabelResolver
     private let hosts: HostMonitor?
-    /// The inputs whose address databases are not loaded.
-    private let missingDatabases: @Sendable () async -> DefinitionInputs
+    /// The address databases of this process.
+    private let loadedDatabases: @Sendable () async -> DefinitionInputs
+
+    private static let databases: [(input: DefinitionInputs, name: String, option: String)] = [
+        (.countries, "country", "--geo-country"), (.autonomousSystems, "AS", "--geo-asn"),
+    ]
 
     package init(
         queries: QueryCoordinator, labels: LabelResolver, hosts: HostMonitor?,
-        missingDatabases: @escaping @Sendable () async -> DefinitionInputs
+        loadedDatabases: @escaping @Sendable () async -> DefinitionInputs
     ) {
         self.queries = queries
         self.labels = labels
         self.hosts = hosts
-        self.missingDatabases = missingDatabases
+        self.loadedDatabases = loadedDatabases
     }
 
     /// Checked like a definition that is stored.
@@ -51,10 +56,22 @@ package struct FlowResolver: Sendable {
         for warning in labels.latestTable?.warnings(about: .flow(definition)) ?? [] {
             request.warnings.add(warning)
         }
-        let missing = await missingDatabases().intersection(definition.inputs)
-        if missing.contains(.countries) { request.warnings.add("no country database is loaded; set --geo-country") }
-        if missing.contains(.autonomousSystems) { request.warnings.add("no AS database is loaded; set --geo-asn") }
+        for warning in await databaseWarnings(for: definition.inputs) { request.warnings.add(warning) }
         return definition
+    }
+
+    private func databaseWarnings(for inputs: DefinitionInputs) async -> [String] {
+        guard !inputs.isDisjoint(with: .databases) else { return [] }
+        let loaded: DefinitionInputs = await loadedDatabases()
+        let missingAtWorkers: [String: DefinitionInputs] =
+            inputs.isDisjoint(with: loaded) ? [:] : await queries.history.missingDatabases()
+        return Self.databases.filter { inputs.contains($0.input) }.compactMap { input, name, option in
+            guard loaded.contains(input) else { return "no \(name) database is loaded; set \(option)" }
+            let workers: [String] = missingAtWorkers.filter { $0.value.contains(input) }.map(\.key)
+            guard let first = workers.min() else { return nil }
+            let others: String = workers.count > 1 ? " and \(workers.count - 1) more" : ""
+            return "values may be too low: no \(name) database is loaded on worker \(first)\(others); set \(option)"
+        }
     }
 
     /// A name such as `service` means a field of custom flows if those have had one.

@@ -19,6 +19,7 @@ package struct DefinitionInputs: OptionSet, Sendable {
     /// The databases behind `country:` and `asn:`.
     package static let countries = DefinitionInputs(rawValue: 128)
     package static let autonomousSystems = DefinitionInputs(rawValue: 256)
+    package static let databases: DefinitionInputs = [.countries, .autonomousSystems]
 
     fileprivate init(_ op: Op) {
         switch op.origin {

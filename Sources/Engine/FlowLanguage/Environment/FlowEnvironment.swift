@@ -36,6 +36,9 @@ package protocol HostDirectory: Sendable {
 /// Countries and autonomous systems of addresses. Used for every sample, so an implementation that reads a file should cache
 /// its results.
 package protocol AddressDatabase: Sendable {
+    /// Some of `DefinitionInputs.databases`.
+    var loaded: DefinitionInputs { get }
+
     /// ISO 3166-1 alpha-2 code and English name.
     func country(of address: IPAddress) -> (code: String, name: String)?
     func autonomousSystem(of address: IPAddress) -> (number: UInt32, description: String)?
@@ -56,6 +59,7 @@ package protocol ReverseNames: Sendable {
 /// Knows no names: for services that are not configured, and for tests.
 package struct NothingKnown: TopologyNames, HostDirectory, AddressDatabase, VendorNames, ReverseNames {
     package init() {}
+    package var loaded: DefinitionInputs { [] }
     package func interfaceName(agent: IPAddress, ifIndex: UInt32) -> String? { nil }
     package func linkName(agent: IPAddress, ifIndex: UInt32) -> String? { nil }
     package func nodeName(agent: IPAddress) -> String? { nil }

@@ -11,6 +11,7 @@ internal import ClusterLeadership
 internal import ControlAPI
 internal import Definitions
 internal import FabricAPI
+internal import FlowLanguage
 internal import HistoryAPI
 internal import HTTPRouter
 internal import LabelAPI
@@ -69,7 +70,7 @@ struct APIRoutes: Sendable {
         labels = LabelResolver(control.labels)
         resolver = AgentResolver(queries: queries, labels: labels)
         flowResolver = FlowResolver(queries: queries, labels: labels, hosts: control.hosts) {
-            await node.definitions.missingDatabases
+            await node.definitions.addressDatabase.loaded
         }
         fabricResolver = FabricResolver(
             queries: queries, labels: control.labels, alerts: control.alerts, traffic: traffic)

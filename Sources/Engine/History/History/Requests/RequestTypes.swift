@@ -7,6 +7,6 @@ package enum RequestTypes {
         PortDigestRequest.self,
         SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self,
         PinRequest.self, CellsRequest.self, SampleRowsRequest.self, RestoredDatagramsRequest.self,
-        PayloadTiersRequest.self, LAGChangesRequest.self,
+        PayloadTiersRequest.self, LAGChangesRequest.self, MissingDatabasesRequest.self,
     ]
 }
