@@ -13,15 +13,16 @@ package struct MatchExpression: Sendable {
     }
 
     /// Each term with the operator that follows it.
-    private var parts: [(term: MatchTerm, symbol: String)] = []
+    private var parts: [(term: MatchTerm, symbol: SampleFilter.Symbol?)] = []
 
     /// The first version of the node protocol whose coordinators have `match`.
     package static let protocolVersion = 6
     private static let partsMax = 1_000
     /// Each is a search among all hosts.
     private static let namesMax = 32
-    private static let operators: [(spelling: [UInt8], symbol: String)] = [
-        ("&&", "&"), ("||", "|"), ("&", "&"), ("|", "|"), ("(", "("), (")", ")"), ("and", "&"), ("or", "|"),
+    private static let operators: [(spelling: [UInt8], symbol: SampleFilter.Symbol)] = [
+        ("&&", SampleFilter.Symbol.and), ("||", .or), ("&", .and), ("|", .or), ("(", .opening), (")", .closing),
+        ("and", .and), ("or", .or),
     ].map { (Array($0.utf8), $1) }
 
     package init(_ text: String) throws(DefinitionError) {
@@ -47,8 +48,8 @@ package struct MatchExpression: Sendable {
             index += length
             guard parts.count < Self.partsMax else { throw .match("at most \(Self.partsMax) terms are allowed") }
         }
-        parts.append((MatchTerm(bytes[start...]), ""))
-        for index in parts.indices.dropFirst() where parts[index - 1].symbol == "|" {
+        parts.append((MatchTerm(bytes[start...]), nil))
+        for index in parts.indices.dropFirst() where parts[index - 1].symbol == .or {
             let previous = parts[index - 1].term
             parts[index].term.inheritQualifiers(of: previous)
         }
@@ -62,16 +63,19 @@ package struct MatchExpression: Sendable {
     package func filter(
         referents: [String: Referent] = [:], _ warnings: inout [DefinitionWarning]
     ) throws(DefinitionError) -> String {
-        var filter = ""
+        var tokens: [SampleFilter.Token] = []
         for (term, symbol) in parts {
             let condition: String = try term.condition(referents).map(\.operandText) ?? term.text
             if warnings.count < DefinitionWarning.countMax {
                 warnings += try Self.check(condition, subject: term.citation)
             }
             // Without a condition, `not` applies to the parenthesis that follows it.
-            let negation: String = condition.isEmpty ? "!" : SampleFilter(written: condition).negated.text
-            filter += (term.isNegated ? negation : condition) + symbol
+            let negation: SampleFilter.Token =
+                condition.isEmpty ? .symbol(.not) : .operand(SampleFilter(written: condition).negated.text)
+            tokens.append(term.isNegated ? negation : .operand(condition))
+            if let symbol { tokens.append(.symbol(symbol)) }
         }
+        let filter: String = SampleFilter(written: tokens).text
         _ = try Self.check(filter, subject: "invalid filter")
         return filter
     }

@@ -40,6 +40,12 @@ package struct TableColumn: Hashable, Sendable {
     /// The column's title: the reference as in the query, without `null:` or `sort:`.
     package let name: String
     package let isOptional: Bool
+
+    package init(reference: MetricReference, name: String, isOptional: Bool) {
+        self.reference = reference
+        self.name = name
+        self.isOptional = isOptional
+    }
 }
 
 /// Sorts by the value of one column.
@@ -48,6 +54,12 @@ package struct RowOrder: Hashable, Sendable {
     package let isDescending: Bool
     /// Number of rows; nil for all.
     package let limit: Int?
+
+    package init(column: Int, isDescending: Bool, limit: Int?) {
+        self.column = column
+        self.isDescending = isDescending
+        self.limit = limit
+    }
 }
 
 /// The requested values of one data source.

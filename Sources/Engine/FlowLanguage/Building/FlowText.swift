@@ -90,4 +90,14 @@ enum FlowText {
     static func disjunction(_ operands: [String]) -> String { operands.joined(separator: "|") }
     static func negation(_ filter: String) -> String { "!" + parenthesized(filter) }
     static func parenthesized(_ filter: String) -> String { "(\(filter))" }
+
+    static func filter(_ tokens: [SampleFilter.Token]) -> String {
+        let texts: [String] = tokens.map { token in
+            switch token {
+            case .operand(let text): text
+            case .symbol(let symbol): symbol.rawValue
+            }
+        }
+        return texts.joined()
+    }
 }

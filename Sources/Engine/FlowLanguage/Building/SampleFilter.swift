@@ -43,6 +43,27 @@ package struct SampleFilter: Hashable, Sendable {
     package var parenthesized: SampleFilter { SampleFilter(FlowText.parenthesized(text), needsParentheses: false) }
 }
 
+// MARK: Translated filters
+
+extension SampleFilter {
+    package enum Symbol: String, Sendable {
+        case and = "&"
+        case or = "|"
+        case not = "!"
+        case opening = "("
+        case closing = ")"
+    }
+
+    package enum Token: Sendable {
+        /// A comparison in the flow language, or the `operandText` of a filter.
+        case operand(String)
+        case symbol(Symbol)
+    }
+
+    /// A filter with the structure that a user has written. It is checked when a definition with it is compiled.
+    package init(written tokens: [Token]) { self.init(written: FlowText.filter(tokens)) }
+}
+
 // MARK: Common conditions
 
 extension SampleFilter {

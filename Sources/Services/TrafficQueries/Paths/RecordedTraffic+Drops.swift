@@ -9,6 +9,13 @@ internal import Queries
 internal import QueryDistribution
 package import QueryScope
 
+/// The raw value is the index of its term or column in a query.
+private enum DiscardCounter: Int, CaseIterable {
+    case input, output
+
+    var metric: String { self == .input ? "ifindiscards" : "ifoutdiscards" }
+}
+
 /// Where and why the packets of a row were dropped.
 struct DropKey {
     fileprivate let input: SampledPort, output: SampledPort
@@ -106,13 +113,13 @@ extension RecordedTraffic {
     /// The means of the ports with the most input discards, and of those with the most output discards; nil without the
     /// history.
     package func discardRates(of agents: AgentSelector, count: Int) async throws -> [DiscardRates]? {
-        let terms = try ["ifindiscards", "ifoutdiscards"].map { try HistoryMetricsQuery.Term($0) }
+        let terms = try DiscardCounter.allCases.map { try HistoryMetricsQuery.Term($0.metric) }
         var query = HistoryMetricsQuery(terms, agents: agents, interval: interval, step: Int64(interval.count))
         query.count = count
         let series: [PortSeries]
         do { series = try await history.metrics(query).series } catch HistoryError.disabled { return nil }
         // A port that a full list lacks has at most the rate of its last one.
-        let unlisted = [0, 1].map { term -> Double? in
+        let unlisted = terms.indices.map { term -> Double? in
             let listed = series.filter { $0.term == term }
             return listed.count == count && listed.last?.mean == 0 ? 0 : nil
         }
@@ -127,7 +134,8 @@ extension RecordedTraffic {
         }
         return ports.map {
             DiscardRates(
-                agent: $0.agent, ifIndex: $0.ifIndex, input: $0.rates[0], output: $0.rates[1], seconds: $0.seconds)
+                agent: $0.agent, ifIndex: $0.ifIndex, input: $0.rates[DiscardCounter.input.rawValue],
+                output: $0.rates[DiscardCounter.output.rawValue], seconds: $0.seconds)
         }
     }
 }
@@ -151,18 +159,22 @@ extension TrafficService {
     package func latestDiscardRates(of agents: AgentSelector, count: Int) async throws -> [DiscardRates] {
         var found: [DiscardRates] = []
         let instant = queries.now
-        let count = max(count, 1)
-        for columns in [
-            "sort:ifindiscards:-\(count),null:ifoutdiscards", "null:ifindiscards,sort:ifoutdiscards:-\(count)",
-        ] {
-            var rows = try await queries.rows(
-                RowQuery.table(agents: agents, columns: columns, filter: RowFilter(conditions: [])), at: instant)
+        for ranked in DiscardCounter.allCases {
+            let columns: [TableColumn] = try DiscardCounter.allCases.map {
+                TableColumn(
+                    reference: try MetricReference($0.metric, in: .standard), name: $0.metric, isOptional: $0 != ranked)
+            }
+            let order = RowOrder(column: ranked.rawValue, isDescending: true, limit: max(count, 1))
+            let query = RowQuery(agents: agents, columns: .table(columns), filter: .none, order: order)
+            var rows = try await queries.rows(query, at: instant)
             while let row = try await rows.next() {
                 guard let ifIndex = row.place.ifIndex else { continue }
-                let rates = row.cells.map { cell in
-                    if case .number(let rate)? = cell?.reading.value { rate } else { Double?.none }
+                func rate(of counter: DiscardCounter) -> Double? {
+                    if case .number(let rate)? = row.cells[counter.rawValue]?.reading.value { rate } else { nil }
                 }
-                found.append(DiscardRates(agent: row.place.agent, ifIndex: ifIndex, input: rates[0], output: rates[1]))
+                found.append(
+                    DiscardRates(
+                        agent: row.place.agent, ifIndex: ifIndex, input: rate(of: .input), output: rate(of: .output)))
             }
         }
         return found
