@@ -81,7 +81,9 @@ enum StoredMembers {
         guard kind.canBelongToScripts, var object = stored.object else { return (stored, []) }
         var scripts: Set<String> = []
         if case .array(let names)? = object[owners] { for case .string(let name) in names { scripts.insert(name) } }
-        if let limit = object[routesMax] { object.set("maxRoutes", limit) }
+        // Any other value than the stored stand-in was set by a user.
+        let isStandIn = object["maxRoutes"] == .number(Double(DefinitionLimits.definitionsPerKind))
+        if isStandIn, let limit = object[routesMax] { object.set("maxRoutes", limit) }
         return (.object(object.without(owners).without(routesMax)), scripts)
     }
 }

@@ -144,6 +144,8 @@ def test_the_stored_form_of_a_route_limit(directory):
     with serving(*LOOPBACK, *BGP) as server:
         apply(server, text)
         equal("apply", server.json("/bgp/neighbor/edge/json")["maxRoutes"], 9000)
+        apply(server, json.dumps({"neighbors": {"edge": neighbor | {"maxRoutes": 100}}}))
+        equal("an edited limit", server.json("/bgp/neighbor/edge/json")["maxRoutes"], 100)
 
 
 def test_an_ended_mute_is_a_warning(directory):
