@@ -66,6 +66,10 @@ def test_a_switch_that_is_silent_since_a_restart(browser, directory):
         equal("a clean stop", server.terminate(), 0)
     with serving("--sflow-port", "0", *options) as server:
         console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
+        for text in "rack7", LEAF:
+            console.open()
+            console.search(text, leads_to="switch.html")
+            console.wait_text("#title", "rack7")
         # Only the ports 2 are linked.
         for agent, ifindex, switch, port in [
             (BARE, 1, "edge", "transit"),
