@@ -29,8 +29,7 @@ package struct DeviceQuery: GatheredQuery {
     package func answer(of shards: [Shard], at instant: Instant) -> Answer {
         var answer = Answer(shardCount: shards.count)
         shards.forEachView(of: agents, at: instant) { view, omittedPorts in
-            var device = view.deviceState(allPorts: true)
-            if !includesSeries { device.series = [] }
+            var device = view.deviceState(allPorts: true, withSeries: includesSeries)
             let omitted = Set(omittedPorts)
             for index in device.series.indices where omitted.contains(device.ports[index].ifIndex) {
                 device.series[index] = .empty

@@ -27,9 +27,7 @@ package struct PortChangesQuery: GatheredQuery {
         var answer = Answer()
         shards.forEachView(of: known, at: instant) { view, digests in
             if let changes = view.changes(since: digests) { return answer.changes.append(changes) }
-            var device = view.deviceState(allPorts: true)
-            device.series = []
-            answer.devices.append(device)
+            answer.devices.append(view.deviceState(allPorts: true, withSeries: false))
         }
         return answer
     }

@@ -33,6 +33,7 @@ extension Detector {
                     for track in host.enclosing ?? [] { track.prefetchSeries(hashes[index].vantage) }
                 }
             }
+            for index in group { hosts[index]?.with { $0.total?.prefetchSeries(hashes[index].vantage) } }
             for index in group { body(samples[first + index], hashes[index]) }
         }
     }

@@ -89,6 +89,7 @@ extension Detector {
     }
 
     private func evictSeries(of track: Track, upTo size: Double) {
+        track.series.prefetchFirstObjects()
         track.removeSeries { series in
             guard series.size <= size else { return false }
             spareSeries.add(series)
@@ -98,15 +99,18 @@ extension Detector {
 
     /// - Returns: if too many series remain, the size up to which they must be dropped.
     private func removeIdleSeries() -> Double? {
+        let isOverLimit: Bool = seriesCount > Detector.seriesMax
         var sizes: [Double] = []
+        if isOverLimit { sizes.reserveCapacity(seriesCount) }
         for track in tracks {
+            track.series.prefetchFirstObjects()
             track.removeSeries { series in
                 let idle = now - series.lastSample
                 let lifetime = Detector.lifetime
                 return idle > lifetime.usual
                     && (idle > lifetime.withEvidence || !series.excess.isAlive(track.thresholds, at: now))
             }
-            guard seriesCount > Detector.seriesMax else { continue }
+            guard isOverLimit else { continue }
             for series in track.series {
                 series.size = track.size(of: series)
                 sizes.append(series.size)

@@ -28,6 +28,11 @@ struct ObjectSet<Object: AnyObject>: Sequence {
     private var slots: [Slot] = []
     private(set) var count = 0
 
+    /// Unit: slots. Visiting so many takes longer than a cache miss.
+    private static var prefetchDistance: Int { 16 }
+    /// The part of a track or a series that a clean-up reads.
+    private static var prefetchedBytes: Int { 384 }
+
     var isEmpty: Bool { count == 0 }
 
     func makeIterator() -> Iterator { Iterator(slots: slots) }
@@ -62,10 +67,20 @@ struct ObjectSet<Object: AnyObject>: Sequence {
         if count != before { rebuild() }
     }
 
+    /// Before a loop over all objects, which itself prefetches only the later ones.
+    func prefetchFirstObjects() {
+        for index in 0..<Swift.min(Self.prefetchDistance, slots.count) { Self.prefetchObject(at: index, in: slots) }
+    }
+
     /// For loops over all objects, which are not in the cache.
     @inline(always)
     private static func prefetchObject(after index: Int, in slots: [Slot]) {
-        if index + 16 < slots.count { slots[index + 16].object.map(Uncounted.init)?.prefetch(byteCount: 384) }
+        if index + prefetchDistance < slots.count { prefetchObject(at: index + prefetchDistance, in: slots) }
+    }
+
+    @inline(always)
+    private static func prefetchObject(at index: Int, in slots: [Slot]) {
+        slots[index].object.map(Uncounted.init)?.prefetch(byteCount: prefetchedBytes)
     }
 
     private mutating func rebuild() {

@@ -8,7 +8,10 @@ extension AgentView {
     /// - Parameters:
     ///   - allPorts: false for only the ports with faults; an agent without any then has only its address and times.
     ///   - ifIndexes: omits all other ports, the adapters and the facts.
-    package func deviceState(allPorts: Bool, among ifIndexes: Set<UInt32>? = nil) -> DeviceState {
+    ///   - withSeries: false omits the packet counts, which are most of a port's state.
+    package func deviceState(allPorts: Bool, among ifIndexes: Set<UInt32>? = nil, withSeries: Bool = true)
+        -> DeviceState
+    {
         var state = DeviceState(
             agent: agent.address, firstArrival: agent.firstArrival, lastArrival: agent.lastArrival,
             pollingInterval: agent.fabric.pollingInterval)
@@ -23,8 +26,20 @@ extension AgentView {
         let table = agent.table(MetricName.speed.columns[0].table)
         var names: [String?] = []
         readInterfaceNames(into: &names)
+        if allPorts, ifIndexes == nil {
+            // These read the ports in the order of memory, and so fetch them for the loop below.
+            let frames = agent.fabric.frames
+            // Not an access, so the padding does not matter.
+            unsafe frames.span.bytes.prefetch()
+            state.adapters = agent.fabric.adapters
+            state.facts = facts(names: names)
+        }
         state.ports.reserveCapacity(min(ifIndexes?.count ?? .max, sources.count))
-        if allPorts { state.series.reserveCapacity(state.ports.capacity) }
+        let listsSeries = allPorts && withSeries
+        if listsSeries { state.series.reserveCapacity(state.ports.capacity) }
+        // Through the array, each access would copy a port's state and retain its series, which is not in the cache.
+        let allCounters = agent.fabric.counters
+        let counters = allCounters.span
         for source in sources {
             guard let ifIndex = ifIndex(ofSource: source), ifIndexes?.contains(ifIndex) != false else { continue }
             var port = PortState(name: names.isEmpty ? nil : names[source], ifIndex: ifIndex)
@@ -40,11 +55,12 @@ extension AgentView {
                 if named.node != state.node { node = named.node }
             }
             let row = table.flatMap { agent.tables[$0].row(ofSource: source) }
-            if let table, let row, source < agent.fabric.counters.count,
+            if let table, let row, source < counters.count,
                 agent.tables[table].isVisible(row, asOf: instant.nanoseconds, expiry: expiry)
             {
-                (port.counters, series) = (agent.fabric.counters[source].last, agent.fabric.counters[source].series)
-                if agent.fabric.counters[source].hasFaults { faults = agent.fabric.faults[source] }
+                port.counters = counters[source].last
+                if listsSeries { series = counters[source].series }
+                if counters[source].hasFaults { faults = agent.fabric.faults[source] }
             }
             let aggregation = hasLAGs ? aggregation(ofSource: source, polled: port.counters.polled) : nil
             let lldp = allPorts ? agent.fabric.lldp[source] : nil
@@ -57,13 +73,9 @@ extension AgentView {
             if allPorts {
                 port.isOutput = agent.inspectionSchedule.outputs.contains(ifIndex)
                 if source < agent.fabric.frames.count { port.frames = agent.fabric.frames[source] }
-                state.series.append(series)
             }
+            if listsSeries { state.series.append(series) }
             state.ports.append(port)
-        }
-        if allPorts, ifIndexes == nil {
-            state.adapters = agent.fabric.adapters
-            state.facts = facts(names: names)
         }
         return state
     }

@@ -24,9 +24,11 @@ extension AgentView {
         facts.samplesOnlyEgress = agent.sampledDirections == (false, true)
         facts.headerDefect = agent.fabric.headers?.defect(at: agent.lastArrival)
         facts.countsCapturedPackets = agent.fabric.interfacesInSample > 1
-        for port in agent.fabric.counters where port.series.start > 0 {
-            facts.octets &+= port.totals.sentOctets &+ port.totals.receivedOctets
-            facts.countersStart = max(facts.countersStart, port.series.start)
+        let allCounters = agent.fabric.counters
+        let counters = allCounters.span
+        for source in counters.indices where counters[source].series.start > 0 {
+            facts.octets &+= counters[source].totals.sentOctets &+ counters[source].totals.receivedOctets
+            facts.countersStart = max(facts.countersStart, counters[source].series.start)
         }
         forEachReading(of: InterfaceMedium.typeMetric) { source, reading in
             guard case .text(let type) = reading.value, let ifIndex = ifIndex(ofSource: source) else { return }

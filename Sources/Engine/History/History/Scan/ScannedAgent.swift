@@ -260,14 +260,16 @@ package struct ScannedAgents {
         func make(as owner: DatedAgent.Period?) -> ScannedAgent {
             let isInScope = isInScope(owner?.currentAddress ?? address)
             let pins = pins[address] ?? HistorySnapshot.AgentPins()
-            let makePeriod = { [context, selection] (start: Int64) -> ScannedAgent in
-                let agent = ScannedAgent(address, times: times, pins: pins, context, selection, as: owner, at: start)
-                agent.isInScope = isInScope
-                return agent
-            }
-            let agent = makePeriod(0)
+            let agent = ScannedAgent(address, times: times, pins: pins, context, selection, as: owner, at: 0)
+            agent.isInScope = isInScope
+            guard !factChanges.isEmpty else { return agent }
+            // Only now, because the closure copies the context.
             agent.factChanges = factChanges
-            if !factChanges.isEmpty { agent.makePeriod = makePeriod }
+            agent.makePeriod = { [context, selection] (start: Int64) -> ScannedAgent in
+                let later = ScannedAgent(address, times: times, pins: pins, context, selection, as: owner, at: start)
+                later.isInScope = isInScope
+                return later
+            }
             return agent
         }
 

@@ -7,6 +7,10 @@ internal import Synchronization
 extension HistoryStore {
     private var backlogBytesMax: Int { 2 * stagingBytes }
 
+    /// Choosing what to evict reads all layers, which are still in the cache for the next choice. So a large store
+    /// makes room for several blocks at once.
+    private var extraEvictedBytes: Int { min(bytesMax / 256 / memory.blockBytes, 16) * memory.blockBytes }
+
     /// While this holds, a compaction is running or has been requested, so other work can wait for its end.
     package var isCompactionDue: Bool { state.withLock { $0.stagedBytes } > stagingBytes }
 
@@ -96,7 +100,8 @@ extension HistoryStore {
         state.bytes += byteCount
         // The agents' names and coverage count as well, but must not displace everything else.
         state.bytesMax = bytesMax - workingBytes - min(state.profiles.byteCount + state.coverageBytes, bytesMax / 4)
-        while state.bytes > state.bytesMax, let layer = state.layerToShrink {
+        guard state.bytes > state.bytesMax else { return }
+        while state.bytes > state.bytesMax - extraEvictedBytes, let layer = state.layerToShrink {
             state.evict(from: layer)
         }
     }

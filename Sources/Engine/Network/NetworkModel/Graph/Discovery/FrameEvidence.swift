@@ -67,8 +67,7 @@ extension LinkDiscovery {
             let evidence = summary.ownAddressEvidence(in: frames, at: end)
             add(frames.pair, as: evidence == nil ? .only : .routed, needsRoutedPeer: evidence == .tunnel)
         }
-        found.sort { $0.pair.local < $1.pair.local }
-        return found
+        return found.sortedByLocalAddress()
     }
 
     private func linkEnd(of port: PortState, at device: Int) -> LinkEnd {
@@ -80,6 +79,19 @@ extension LinkDiscovery {
             isOutput: inventory[end]?.isOutput == true || members.contains(where: \.isOutput),
             portCount: members.count,
             isPointToPoint: members.allSatisfy { $0.frames.samples == 0 || $0.frames.isPointToPoint })
+    }
+}
+
+extension [Reception] {
+    /// Enough for two receptions at each port of a device, and a MAC address has the other 48.
+    private static let indexBits: UInt64 = 16
+
+    /// Stable. It sorts words, which is several times as fast: while links are being discovered, every poll does this.
+    fileprivate func sortedByLocalAddress() -> [Reception] {
+        guard count <= 1 << Self.indexBits else { return ordered { $0.pair.local < $1.pair.local } }
+        var words: [UInt64] = indices.map { self[$0].pair.local.bits << Self.indexBits | UInt64($0) }
+        words.sort()
+        return words.map { self[Int(UInt16(truncatingIfNeeded: $0))] }
     }
 }
 
