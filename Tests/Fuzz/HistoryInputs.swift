@@ -234,9 +234,11 @@ private struct HistoryFiles {
             store.beginOwnership([0], .original)
             if trial.includes(.reading) { body(store) }
             writer.mergePolicy.fileBytesMin = 0
-            if trial.includes(.merging), let merge = writer.nextMerge(), let outputs = try? merge.run() {
+            // Maintenance always follows the merge, so that a complete trial reproduces its failures.
+            guard trial.includes(.merging) || trial.includes(.maintenance) else { return }
+            if let merge = writer.nextMerge(), let outputs = try? merge.run() {
                 try writer.install(outputs, of: merge)
-                body(store)
+                if trial.includes(.merging) { body(store) }
             }
             guard trial.includes(.maintenance) else { return }
             let recorder = Recorder(store)
