@@ -1,6 +1,5 @@
 // @ts-check
-// Finds the pages for an address, a prefix, a pair of hosts, a filter, or the name of a host, job, workload, switch,
-// port, service or label.
+// Finds the pages for an address, a prefix, a pair of hosts, a filter, or a name.
 
 import { dateTime, natural } from '../format.js';
 import { segment } from '../server.js';
@@ -27,46 +26,25 @@ const labelSyntax = /^(?:label\.)?(\w+)=(.*)$/;
 /** A server reports itself and a few interfaces. */
 const serverSourcesMax = 5;
 
-/** @param {string} search @param {AbortSignal} signal @returns {Promise<Agent[]>} */
-async function reportingAgents(search, signal) {
-  const found = await getUnscoped('agents/json', { search, sort: 'relevance', limit: 4 * resultsMax }, signal);
-  return Object.entries(found).map(([address, agent]) => ({
+/** Exact matches first, with or without the domain. @param {string} text @param {AbortSignal} signal */
+async function matchingAgents(text, signal) {
+  const page = { search: text.slice(0, 60), limit: 4 * resultsMax };
+  const found = await getUnscoped('agents/json', { ...page, sort: 'relevance' }, signal);
+  // Only the inventory has silent switches.
+  const stored = Object.keys(found).length > resultsMax ? null : await lookUp('inventory/json', page, signal);
+  for (const { agent, name } of stored?.switches ?? []) found[agent] ??= { name, sFlowCounterDatasources: 0 };
+  const agents = Object.entries(found).map(([address, agent]) => ({
     address,
     name: agentName(agent) || address,
     hostName: agent.hostName ?? '',
     isNamed: Boolean(agent.name),
     isSwitch: agent.sFlowCounterDatasources > serverSourcesMax || agent.sFlowFlowDatasources > 2 ||
       agent.sFlowCounterDatasources === 0,
-  }));
-}
-
-/**
- * Only the inventory has the switches that have been silent for long, or since a restart.
- * @param {string} search @param {AbortSignal} signal @returns {Promise<Agent[]>}
- */
-async function knownSwitches(search, signal) {
-  /** @type {{agent: string, name?: string}[]} */
-  const known = (await lookUp('inventory/json', { search, limit: resultsMax }, signal))?.switches ?? [];
-  return known.map(({ agent: address, name }) => ({
-    address,
-    name: name || address,
-    hostName: '',
-    isNamed: false,
-    isSwitch: true,
-  }));
-}
-
-/** Exact matches first, with or without the domain. @param {string} text @param {AbortSignal} signal */
-async function matchingAgents(text, signal) {
-  const wanted = text.toLowerCase(), search = text.slice(0, 60);
+  })).sort((a, b) => natural.compare(a.name, b.name));
+  const wanted = text.toLowerCase();
   /** @param {Agent} agent */
   const isExact = ({ name, hostName, address }) =>
     [name, name.split('.')[0], hostName, address].some((known) => known.toLowerCase() === wanted);
-  const reporting = await reportingAgents(search, signal);
-  const isSufficient = reporting.length >= resultsMax || reporting.some(isExact);
-  const known = isSufficient ? [] : await knownSwitches(search, signal);
-  const silent = known.filter((one) => !reporting.some(({ address }) => address === one.address));
-  const agents = [...reporting, ...silent].sort((a, b) => natural.compare(a.name, b.name));
   const partial = isIP(text)
     ? []
     : agents.filter(({ name, hostName, address }) =>
@@ -104,8 +82,7 @@ function workloadResult({ name, start, end }) {
 
 /**
  * Ports by name or description. Metric filters are case-sensitive, so the usual spellings are tried.
- * @param {string} selector @param {string} text @param {AbortSignal} signal @returns
- *   {Promise<Result[]>}
+ * @param {string} selector @param {string} text @param {AbortSignal} signal @returns {Promise<Result[]>}
  */
 async function matchingPorts(selector, text, signal) {
   const word = literal(text), lower = word.toLowerCase();
