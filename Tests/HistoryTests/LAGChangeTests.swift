@@ -26,12 +26,13 @@ import Wire
     private func poll(_ runs: [(Poll, count: Int)]) {
         let polls: [Poll] = runs.flatMap { repeatElement($0, count: $1) }
         for (index, poll) in polls.enumerated() {
-            if case .lost = poll { continue }
+            // Another port keeps the agent from expiring.
+            let port: UInt32 = if case .lost = poll { 2 } else { 1 }
             let status: UInt64 = if case .down = poll { 1 } else { 3 }
-            var records: [Framed] = [.record("if_counters", ["ifIndex": 1, "ifType": 6, "ifStatus": status])]
+            var records = [Framed.record("if_counters", ["ifIndex": UInt64(port), "ifType": 6, "ifStatus": status])]
             if case .member(let lag) = poll { records.append(Self.record(of: lag)) }
             let number = UInt32(index + 1)
-            let sample: Framed = .counters(number, DataSource(classNumber: 0, index: 1), records)
+            let sample: Framed = .counters(number, DataSource(classNumber: 0, index: port), records)
             let datagram = Datagram(agent: Self.agent, sequence: number, uptime: 30_000 * number, [sample])
             history.ingest(datagram.bytes, at: start + Int64(index) * Self.interval)
         }

@@ -44,6 +44,8 @@ extension AgentView {
             digest.add(UInt64(index))
             add(shard.catalogue.storage(of: column), of: agent.tables[table], to: &digest)
         }
+        // A restart ends the LAG records of the ports that have been polled since.
+        forEachReading(of: .aggregate) { source, _ in digest.add(flag: aggregate(ofSource: source) != nil) }
         // A sum, because the adapters have no order.
         var owners: UInt64 = 0
         agent.adapters.owners.forEach(at: agent.lastArrival, lifetime: expiry.maximum) { mac, _ in

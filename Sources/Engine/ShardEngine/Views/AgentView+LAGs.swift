@@ -39,8 +39,7 @@ extension AgentView {
         // 0 means none (IEEE 802.1AX, aAggPortAttachedAggID).
         guard let lag = UInt32(exactly: number), lag != 0 else { return nil }
         // After a renumbering, the record of the port that had this ifIndex remains until it expires.
-        let restart: Int64 = agent.lastStart
-        let isOfFormerPort: Bool = reading.arrival < restart && restart <= polled
+        let isOfFormerPort: Bool = reading.arrival < polled && (reading.arrival + 1...polled).contains(agent.lastStart)
         return isOfFormerPort ? nil : LAGRecord(lag: lag, arrival: reading.arrival)
     }
 
