@@ -73,10 +73,15 @@ struct UsageScan: Sendable {
     }
 
     /// Calls `body` with the selected pieces of a port's hour.
-    func select(_ hour: PortHour, of agent: ScannedAgent, during read: Intervals, _ body: (UsagePiece) -> Void) {
+    /// - Parameter polled: a time at which the port had its ifIndex, if that is known better than the hour shows it.
+    func select(
+        _ hour: PortHour, polledAt polled: Int64? = nil, of agent: ScannedAgent, during read: Intervals,
+        _ body: (UsagePiece) -> Void
+    ) {
         guard let bounds = read.bounds else { return }
         guard let past = agent.past else { return emit(hour, of: agent, during: read, isGap: false, body) }
-        for period in past.times(of: hour.ifIndex, inHourAt: hour.coveredTime(inHourOf: bounds.lowerBound)) {
+        let covered: Int64 = polled ?? hour.coveredTime(inHourOf: bounds.lowerBound)
+        for period in past.times(of: hour.ifIndex, inHourAt: covered) {
             let isEntire: Bool = bounds.clamped(to: period) == bounds
             emit(hour, of: agent, during: isEntire ? read : read.clamped(to: period), isGap: false, body)
         }

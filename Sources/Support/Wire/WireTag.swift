@@ -88,4 +88,5 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case undividedHours = 243
     case forwardingSigns = 250
     case reportedPortNames = 280
+    case namesSince = 281
 }

@@ -88,6 +88,19 @@ class Operations:
         self.run(90)
         self.start(1)
 
+    def renumber(self):
+        for switch in self.network.switches:
+            self.network.renumber(switch)
+            self.network.send(switch, [], delay=2)
+
+    def renumber_without_a_worker(self):
+        self.stop(1)
+        self.run(30)
+        self.renumber()
+        self.run(60)
+        self.start(1)
+        self.run(30)
+
     def expect_bills_of_one_server(self):
         front = self.cluster.front
         with replayed(capture(self.directory / "all.pcap", self.sent)) as server:
@@ -113,6 +126,9 @@ def cluster_of(replicas):
     ("replicas", "names"),
     [
         (2, "rolling_restart"),
+        (2, "rolling_restart renumber"),
+        (2, "renumber_without_a_worker rolling_restart"),
+        pytest.param(2, "scale_out renumber rolling_restart", marks=pytest.mark.exhaustive),
         pytest.param(2, "scale_out kill scale_in rolling_restart", marks=pytest.mark.exhaustive),
     ],
 )
@@ -126,6 +142,31 @@ def test_bills_after_operations(directory, replicas, names):
             getattr(operations, name)()
         operations.run(600)
         operations.expect_bills_of_one_server()
+
+
+@pytest.mark.budget(10)
+def test_a_worker_misses_a_host_name_that_changes_back(directory):
+    """The others divide the hour at both changes, which must not cut off the polls after its return."""
+    with cluster_of(2) as cluster:
+        operations = Operations(cluster, directory)
+        network, names = operations.network, [switch.name for switch in operations.network.switches]
+        operations.start(1, 2, 3)
+        operations.run(1200)
+        operations.stop(1)
+        for suffix in "", "-new", "":
+            for switch, name in zip(network.switches, names):
+                switch.name = name + suffix
+            operations.run(180)
+        operations.start(1)
+        operations.rolling_restart()
+        operations.run(600)
+        path = f"/history/usage/ALL/json?n=1000&{between(MIDNIGHT + 600, network.now - 30)}"
+
+        def volume(node):
+            return sum(row["in"]["bytes"] for row in node.json(path)["rows"])
+
+        with replayed(capture(directory / "all.pcap", operations.sent)) as server:
+            wait_equal("the volume", lambda: volume(cluster.front), pytest.approx(volume(server), rel=1e-3))
 
 
 @mixed_with([release_of((0, 6))])

@@ -20,22 +20,40 @@ struct MergedHour {
         func isVirtual(_ ifIndex: UInt32) -> Bool { hasVirtualPort }
     }
 
+    private struct Ports: Hashable {
+        let current: PortID, recorded: PortID
+
+        init(of piece: SplitPiece) { (current, recorded) = (piece.key.port, piece.key.recorded) }
+    }
+
     let hour: Range<Int64>
     /// The current names of the ports.
     private(set) var names: [PortID: String] = [:]
     private var pieces: [SplitPiece] = []
     /// The positions of the pieces with polls.
     private var indices: [SplitPiece.Key: Int] = [:]
-    /// The times that pieces may have.
-    private let wanted: Range<Int64>
 
-    init(_ hour: Range<Int64>, wanted: Range<Int64>) {
+    /// Each host has at most one more than the numberings that it retains. An invalid response must not cost more.
+    private static let periodsPerPortMax: Int = 64
+
+    /// - Parameter wanted: the times that pieces may have.
+    init(_ hour: Range<Int64>, wanted: Range<Int64>, merging parts: [SplitPiece]) throws {
         self.hour = hour
-        self.wanted = wanted.clamped(to: hour)
+        let wanted: Range<Int64> = wanted.clamped(to: hour)
+        var periods: [Ports: [Range<Int64>]] = [:]
+        for part in parts {
+            guard part.key.times.clamped(to: wanted) == part.key.times else { throw HistoryError.invalidResponse }
+            guard case .polls = part.traffic, let period = part.read.bounds else { continue }
+            let known: [Range<Int64>] = periods[Ports(of: part)] ?? []
+            guard !known.contains(period), known.count < Self.periodsPerPortMax else { continue }
+            periods[Ports(of: part)] = known + [period]
+        }
+        for part in parts {
+            if let piece = part.limited(to: periods[Ports(of: part)] ?? []) { try add(piece) }
+        }
     }
 
-    mutating func add(_ piece: SplitPiece) throws {
-        guard piece.key.times.clamped(to: wanted) == piece.key.times else { throw HistoryError.invalidResponse }
+    private mutating func add(_ piece: SplitPiece) throws {
         names[piece.key.port] = Self.commonName(names[piece.key.port], piece.currentName)
         guard case .polls(var sums) = piece.traffic else { return pieces.append(piece) }
         guard sums.hour == hour else { throw HistoryError.invalidResponse }

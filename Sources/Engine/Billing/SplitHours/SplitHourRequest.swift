@@ -55,7 +55,8 @@ struct SplitHourRequest: HistoryRequest {
                 for index in 0..<count {
                     let (ifIndex, sums) = ports(index)
                     guard let hour = sums.unjudgedHour(as: ifIndex) else { continue }
-                    scan.select(hour, of: agent, during: read) { body($0, .polls(sums)) }
+                    let polled: Int64? = sums.polledTimes?.lowerBound
+                    scan.select(hour, polledAt: polled, of: agent, during: read) { body($0, .polls(sums)) }
                 }
             }
             unreadable.formUnion(damaged)

@@ -61,7 +61,7 @@ struct SplitHours {
         async throws -> (MergedHour, ScanReport)
     {
         let share: Int = max(Self.piecesPerHostMin, SplitHourRequest.piecesMax / hosts.count)
-        var merged = MergedHour(hour, wanted: wanted)
+        var pieces: [SplitPiece] = []
         var report = ScanReport()
         try await withThrowingTaskGroup(of: Scanned<[SplitPiece]>.self) { group in
             for (host, scan) in hosts {
@@ -73,10 +73,10 @@ struct SplitHours {
             }
             for try await response in group {
                 report.merge(response.report)
-                for piece in response.result { try merged.add(piece) }
+                pieces += response.result
             }
         }
-        return (merged, report)
+        return (try MergedHour(hour, wanted: wanted, merging: pieces), report)
     }
 
     /// Rates are rounded relative to the peak of these slots, so they must be those that a single server would use.

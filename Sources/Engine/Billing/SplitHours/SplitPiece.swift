@@ -6,12 +6,11 @@ internal import History
 internal import Wire
 
 struct SplitPiece: Sendable {
-    /// The parts of different hosts are merged if these are equal. They differ only if the port was renumbered, or its
-    /// switch changed its address, in the same hour. Each part then counts alone.
+    /// The parts of different hosts are merged if these are equal.
     struct Key: Hashable {
         /// With its current address and ifIndex, and with the recorded ones.
         let port: PortID, recorded: PortID
-        let times: Range<Int64>
+        var times: Range<Int64>
     }
 
     enum Traffic {
@@ -19,8 +18,9 @@ struct SplitPiece: Sendable {
         case gap(CounterGap)
     }
 
-    let key: Key
-    let read: Intervals
+    var key: Key
+    /// The times of the hour in which the port had the recorded address and ifIndex, as far as the host knows.
+    var read: Intervals
     var traffic: Traffic
     /// The port's name at that time, and now.
     var recordedName: String?, currentName: String?
@@ -28,6 +28,22 @@ struct SplitPiece: Sendable {
 }
 
 extension SplitPiece {
+    /// Only a host that has seen a renumbering knows its time. This applies what others know about the same port, as
+    /// far as that leaves out none of its polls.
+    /// - Parameter periods: the bounds of `read` in the pieces of all hosts with the same ports.
+    /// - Returns: nil if the port had another ifIndex during all its times.
+    func limited(to periods: [Range<Int64>]) -> SplitPiece? {
+        guard periods.count > 1, case .polls(let sums) = traffic, var bounds = read.bounds else { return self }
+        // The sums also have the slots beside those of the query.
+        guard let polled = sums.polledTimes?.clamped(to: bounds) else { return self }
+        for period in periods where polled.clamped(to: period) == polled { bounds = bounds.clamped(to: period) }
+        guard bounds.overlaps(key.times) else { return nil }
+        var piece: SplitPiece = self
+        piece.read = read.clamped(to: bounds)
+        piece.key.times = key.times.clamped(to: bounds)
+        return piece
+    }
+
     init(_ piece: UsagePiece, _ traffic: Traffic, currentName: String?) {
         let ifIndex: UInt32 = piece.hour.ifIndex
         let recorded = PortID(agent: piece.agent.address, ifIndex: ifIndex)

@@ -13,6 +13,14 @@ struct NameChanges: Sendable, BitwiseCopyable {
     /// Ports are polled one after the other, so changes within this time are one. Unit: nanoseconds.
     private static var durationMax: Int64 { 150_000_000_000 }
 
+    init() {}
+
+    /// After a snapshot. The history of this worker may lack the names, or have earlier ones, whose end it must know.
+    init(restoredSince since: Int64) {
+        self.since = since
+        isPending = true
+    }
+
     mutating func noteRestart(at arrival: Int64) { since = arrival }
 
     mutating func noteChange(at arrival: Int64) {

@@ -45,11 +45,12 @@ extension Shard {
         _ weight: UInt8, _ check: SequenceCheck, _ traffic: SampledTraffic,
         hasNotifications: Bool
     ) {
+        // Snapshots have this, so it must not depend on the history.
+        if check.verdict.isStart { agent.nameChanges.noteRestart(at: arrival) }
         guard let recording = memory.recording else { return }
         let exemptLevels = agent.activity.exemptLevels(at: arrival, hasNotifications: hasNotifications)
         let datagram = AcceptedDatagram(
             header: header, udpSource: udpSource, arrival: arrival, weight: weight, exemptLevels: exemptLevels)
-        if check.verdict.isStart { agent.nameChanges.noteRestart(at: arrival) }
         agent.meter(datagram, check, traffic, recording)
         if agent.isEstablished, agent.nameChanges.takePending(at: arrival) { recordProfile(of: agent, recording) }
         if !recording.ports.isEmpty { recordLAGChanges(of: agent, recording, at: arrival) }

@@ -50,6 +50,7 @@ extension Agent {
         guard form >= .third else { return }
         writer.write(inspectionSchedule)
         fabric.write(into: &writer)
+        writer.write(min(nameChanges.since, lastArrival), tag: .namesSince)
     }
 
     convenience init(
@@ -81,6 +82,9 @@ extension Agent {
             sampledPlace = shard.names.place(of: self, found: place.found, node: place.node, isEdge: place.isEdge, linksOfLAGs: links)
         }
         if form >= .third { (inspectionSchedule, fabric) = (try reader.value(), try FabricObservations(from: &reader, bounds)) }
+        let namesSince = try reader.value(Int64.self, tag: .namesSince) ?? min(max(0, lastStart), newest)
+        guard namesSince >= 0, namesSince <= newest else { throw reader.fault(.badValue) }
+        nameChanges = NameChanges(restoredSince: namesSince)
         for source in fabric.frames.indices { scheduleInspection(ofSource: source) }
     }
 

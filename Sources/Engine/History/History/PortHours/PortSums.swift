@@ -83,6 +83,22 @@ package struct PortSums: Sendable {
     /// Implied speeds differ by rounding.
     private static var speedTolerance: Float { 1e-3 }
 
+    /// From its first poll to its last, without the ends, which are rounded; nil if no poll has counted. A host's part
+    /// of a slot can have several gaps, for which the coverage of an hour has no position.
+    package var polledTimes: Range<Int64>? {
+        func hasPolls(_ slot: Int) -> Bool { slots[slot].seconds > 0 }
+        func time(_ seconds: Double, in slot: Int) -> Int64 {
+            hour.lowerBound + Int64(slot) * PortHour.slotLength + Int64(seconds * 1e9)
+        }
+
+        guard let first = PortHour.slots.first(where: hasPolls), let last = PortHour.slots.last(where: hasPolls)
+        else { return nil }
+        let start: Int64 = time(slots[first].first, in: first)
+        let end: Int64 = max(start, time(slots[last].last, in: last))
+        let margin: Int64 = min(second, (end - start) / 2)
+        return start + margin..<end - margin
+    }
+
     /// - Parameter other: has other polls of the same port and hour.
     package mutating func merge(_ other: PortSums) {
         for slot in PortHour.slots {
