@@ -11,6 +11,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
@@ -147,12 +148,18 @@ void csocket_retain_memory(int bytes) {
 
 void csocket_limit_heaps(int count) { mallopt(M_ARENA_MAX, count); }
 
-/* glibc makes a thread's heap of 64 MiB writable page by page, and does not undo that when the heap shrinks. */
+/* glibc makes a thread's heap of 64 MiB writable page by page, and does not undo that when the heap shrinks. The kernel uses a huge
+ * page only where nothing has been touched yet, so this takes one block, which must not get a mapping of its own. */
 void csocket_prepare_heap(void) {
-    enum { count = 56 };
-    void *volatile blocks[count];
-    for (int i = 0; i < count; i++) blocks[i] = malloc(1 << 20);
-    for (int i = 0; i < count; i++) free(blocks[i]);
+    enum { block_bytes = 56 << 20, huge_page_bytes = 2 << 20, default_mappings_max = 65536 };
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    pthread_mutex_lock(&lock);
+    mallopt(M_MMAP_MAX, 0);
+    void *block = aligned_alloc(huge_page_bytes, block_bytes);
+    mallopt(M_MMAP_MAX, default_mappings_max);
+    pthread_mutex_unlock(&lock);
+    if (block) (void)madvise(block, block_bytes, MADV_HUGEPAGE);
+    free(block);
 }
 
 static int64_t clock_ns(clockid_t clock) {

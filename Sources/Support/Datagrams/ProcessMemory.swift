@@ -20,6 +20,6 @@ package enum ProcessMemory {
     /// that the largest task needs.
     package static func shareHeaps() { csocket_limit_heaps(2) }
 
-    /// For a thread that will allocate much memory in small pieces: saves a system call for each page.
+    /// For a thread that will allocate much memory in small pieces: saves a system call for each page, and TLB misses.
     package static func prepareHeap() { csocket_prepare_heap() }
 }

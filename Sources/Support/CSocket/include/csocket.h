@@ -61,7 +61,7 @@ void csocket_limit_heaps(int count);
 /// Makes the allocator retain this much freed memory, and serve blocks of up to an eighth of it from there (mallopt).
 void csocket_retain_memory(int bytes);
 
-/// Lets the calling thread's heap grow without system calls. Takes address space, not memory.
+/// Lets the calling thread's heap grow without system calls, and in huge pages. Takes address space, not memory.
 void csocket_prepare_heap(void);
 
 /// Makes the kernel report its drops (SO_RXQ_OVFL). Returns 0 or -errno.

@@ -4,6 +4,7 @@ internal import AgentRecords
 internal import APISupport
 internal import Benchmarks
 internal import Clocks
+internal import Datagrams
 internal import EventLogs
 internal import FlowLanguage
 internal import Glibc
@@ -31,6 +32,7 @@ struct BenchServer: Sendable {
     init(_ load: BenchLoad, _ definitions: BenchDefinitions, history: HistoryService? = nil) async {
         history?.store.beginOwnershipOfAllShards()
         let cores = BenchServer.cores
+        ProcessMemory.retainFreed()
         pool = ExecutorPool(executors: cores, shards: cores, expiry: .standard, catalogue: .standard, history: history)
         await pool.setTopology(definitions.topology)
         await pool.setFlows(definitions.flows)
