@@ -9,7 +9,13 @@ extension HistoryStore {
 
     /// Choosing what to evict reads all layers, which are still in the cache for the next choice. So a large store
     /// makes room for several blocks at once.
-    private var extraEvictedBytes: Int { min(bytesMax / 256 / memory.blockBytes, 16) * memory.blockBytes }
+    private var extraEvictedBytes: Int {
+        let blocks: Int = bytesMax / memory.blockBytes / Self.blocksPerExtraEviction
+        return min(blocks, Self.extraEvictionsMax) * memory.blockBytes
+    }
+
+    private static var blocksPerExtraEviction: Int { 256 }
+    private static var extraEvictionsMax: Int { 16 }
 
     /// While this holds, a compaction is running or has been requested, so other work can wait for its end.
     package var isCompactionDue: Bool { state.withLock { $0.stagedBytes } > stagingBytes }
