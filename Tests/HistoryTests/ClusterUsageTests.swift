@@ -94,11 +94,27 @@ extension PolledCluster {
 
     /// Positional messages cannot list hours with polls, so they give the results of release 0.6.
     @Test(arguments: seeds(4)) func hoursWithoutPollsAreReadAsBefore(seed: UInt64) async throws {
-        let cluster = PolledCluster(seed: seed, replicas: 2, retainsPolls: false)
+        let cluster = PolledCluster(seed: seed, replicas: 2, releasedWorkers: 4)
         let query = UsageQuery(agents: .all, interval: origin..<cluster.now)
         let before: [UsageRow] = try await cluster.rows(query, of: cluster.workers, format: .positional)
         #expect(before.count == PolledCluster.agents.count * PolledCluster.ifIndexes.count)
         #expect(try await cluster.rows(query, of: cluster.workers).map(\.figures) == before.map(\.figures))
+    }
+
+    @Test func anHourThatCannotBeMergedHasAWarning() async throws {
+        var warnedCount = 0
+        for seed: UInt64 in 0..<4 {
+            let cluster = PolledCluster(seed: seed, replicas: 1, releasedWorkers: 1)
+            let query = UsageQuery(agents: .all, interval: origin..<origin + 2 * PortHour.length)
+            let expected: [UsageRow] = try await cluster.rows(query, of: [cluster.server])
+            for row in try await cluster.rows(query, of: cluster.workers) {
+                let isExact: Bool = expected.contains { $0.port == row.port && $0.figures == row.figures }
+                let hasWarning: Bool = row.details.warnings.contains(.approximateHour)
+                #expect(isExact || hasWarning, "seed \(seed)")
+                if hasWarning { warnedCount += 1 }
+            }
+        }
+        #expect(warnedCount > 0)
     }
 
     @Test func retainedPollsAreAnHourWithoutData() {

@@ -50,6 +50,10 @@ private struct UsageRun {
 
     mutating func result() async throws -> PortUsage {
         var result = try await query.isSum || query.groups != nil ? sums() : ports()
+        for (index, row) in result.rows.enumerated() {
+            guard let agent = row.agent, plan.hasApproximateHour(of: [agent], in: query.interval) else { continue }
+            result.rows[index].details.warnings.insert(.approximateHour)
+        }
         result.isTruncated = report.isTruncated
         result.gaps = plan.coverage(entire, unreadable: report.unreadable).gaps
         return result
@@ -103,6 +107,9 @@ private struct UsageRun {
         }
         var row = UsageRow(figures: figures, portCount: sum.portCount)
         row.details.warnings = sum.extras.warnings.union(expected?.lacksDevice == true ? .silentDevice : [])
+        if plan.hasApproximateHour(of: Set(sum.extras.ports.keys), in: query.interval) {
+            row.details.warnings.insert(.approximateHour)
+        }
         return row
     }
 

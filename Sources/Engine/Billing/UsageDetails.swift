@@ -10,7 +10,7 @@ package struct UsageDetails: Equatable, Sendable {
     package private(set) var periods = Intervals()
     /// The port's name and its agent's address at the last of its times.
     package private(set) var portName: String?, address: IPAddress?
-    private var lastTime: Int64 = 0
+    private(set) var lastTime: Int64 = 0
 
     /// Beyond this number, the shortest interruptions are not listed.
     private static let periodsMax = 100

@@ -25,6 +25,8 @@ struct UsagePiece {
     /// The times of the hour that are read, whatever the query selects of them.
     let read: Intervals
     var isGap = false
+    /// Whether another host's polls of the same times are a piece of their own.
+    var isUnmerged = false
     /// The index of its sum.
     var group = 0
     /// Whether the same bytes count at its LAG, or at its members.
@@ -37,6 +39,7 @@ struct UsagePiece {
     var warnings: UsageWarnings {
         var warnings: UsageWarnings = isAmbiguous ? .unknownLAGMembers : []
         guard !isRepeated else { return warnings }
+        if isUnmerged { warnings.insert(.approximateHour) }
         let capacity = hour.capacity ?? .infinity
         if hour.peak > capacity, !agent.isVirtual(hour.ifIndex) {
             forEachSlot { if max($0.input, $0.output) > capacity { warnings.insert(.beyondSpeed) } }

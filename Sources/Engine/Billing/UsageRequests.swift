@@ -13,6 +13,8 @@ struct PortTallies: Sendable {
         /// The indices of its tallies.
         let steps: Range<Int>
         var details = UsageDetails()
+
+        var latestName: LatestName { LatestName(name: name, time: details.lastTime) }
     }
 
     fileprivate var ports: [Port] = []
@@ -63,7 +65,9 @@ struct PortTallies: Sendable {
     static func scan(_ scan: UsageScan, _ merged: MergedHour, in partition: AgentPartition) -> Scanned<PortTallies> {
         let all: Scanned<PortTallies> = Self.scan(scan, .splitHour(merged), in: partition, bytesMax: scanBytesMax)
         var tallies: PortTallies = all.result
-        for index in tallies.ports.indices { tallies.ports[index].name = merged.names[tallies.ports[index].id] }
+        for index in tallies.ports.indices {
+            tallies.ports[index].name = merged.names[tallies.ports[index].id]?.name
+        }
         return Scanned(report: all.report, result: tallies)
     }
 
@@ -97,7 +101,7 @@ struct PortTallies: Sendable {
             guard port.steps.count == steps.count, let index = index(of: port.id, stepCount: steps.count) else {
                 throw HistoryError.invalidResponse
             }
-            ports[index].name = [ports[index].name, port.name].compactMap(\.self).min()
+            ports[index].name = ports[index].latestName.merged(with: port.latestName).name
             for (step, tally) in other.tallies[port.steps].enumerated() {
                 tallies[index * steps.count + step].merge(tally, of: steps[step])
             }

@@ -86,6 +86,8 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     case hoursWithPolls = 241
     case splitHours = 242
     case undividedHours = 243
+    case resumedPortName = 244
+    case hasOtherName = 245
     case forwardingSigns = 250
     case reportedPortNames = 280
     case namesSince = 281

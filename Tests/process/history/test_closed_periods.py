@@ -235,6 +235,27 @@ def test_a_port_does_not_inherit_the_lag_of_its_ifindex(directory):
         wait_equal("the volumes", lambda: volumes(cluster.front, interval), expected, 30)
 
 
+def test_a_restart_and_a_renumbering_in_the_first_slot(directory):
+    """The polls before the renumbering have a gap, and no neighboring slot shows when they were."""
+    network = Customers(random.Random(1), 10)
+    network.run(620)
+    network.sent.clear()
+    network.run(70)
+    options = "--history-dir", directory / "history"
+    with replayed(capture(directory / "a.pcap", network.sent), *options) as server:
+        equal("a clean stop", server.terminate(30), 0)
+    network.run(20)
+    network.sent.clear()
+    network.run(70)
+    network.renumber(network.switches[0])
+    network.send(network.switches[0], [], delay=2)
+    network.run(600)
+    with replayed(capture(directory / "b.pcap", network.sent), *options) as server:
+        rows = server.json(f"/history/usage/ALL/json?n=100&{between(MIDNIGHT, network.now)}")["rows"]
+        idle = [row["in"]["bytes"] for row in rows if row["ifname"].startswith("swp")]
+        equal("the volumes of the idle ports", idle, [0] * 15)
+
+
 def test_lag_membership_between_the_polls_of_the_leader(directory):
     """One port has its customer only from the LAG. Another has the same one, and must not count twice."""
     audit = Audit(1, HOUR)

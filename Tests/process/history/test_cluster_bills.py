@@ -101,6 +101,16 @@ class Operations:
         self.start(1)
         self.run(30)
 
+    def hand_over_during_an_outage(self):
+        """New workers get half of the shards, so none sees their ports under both names."""
+        for number in list(self.workers):
+            equal("the worker stops", self.workers.pop(number).terminate(60), 0)
+        self.network.run(900)
+        self.network.sent.clear()
+        for switch in self.network.switches:
+            self.network.reassign_port(switch)
+        self.start(1, 2, 3, 4, 5, 6)
+
     def expect_bills_of_one_server(self):
         front = self.cluster.front
         with replayed(capture(self.directory / "all.pcap", self.sent)) as server:
@@ -145,6 +155,31 @@ def test_bills_after_operations(directory, replicas, names):
 
 
 @pytest.mark.budget(10)
+def test_a_port_changes_its_customer_during_an_outage(directory):
+    """The traffic of the gap may be that of either customer."""
+    with cluster_of(1) as cluster:
+        operations = Operations(cluster, directory)
+        operations.start(1, 2, 3)
+        operations.run(1200)
+        operations.hand_over_during_an_outage()
+        operations.run(600)
+        path = f"/history/usage/ALL/json?n=1000&{between(MIDNIGHT, operations.network.now - 30)}"
+
+        def volumes(node):
+            wait_for_run(node, "counter-gaps")
+            return {(row["agent"], row["ifname"]): row["in"]["bytes"] for row in node.json(path)["rows"]}
+
+        def names_of_series(node):
+            series = node.json(path.replace("usage/ALL", "metric/ALL/ifinoctets").replace("n=1000", "n=100&step=5m"))
+            return {(one["agent"], one["dataSource"]): one["ifname"] for one in series["series"]}
+
+        with replayed(capture(directory / "all.pcap", operations.sent)) as server:
+            # The parts of the hour before and after the outage are rounded separately.
+            wait_equal("the volumes", lambda: volumes(cluster.front), pytest.approx(volumes(server), rel=1e-3))
+            equal("the names of the series", names_of_series(cluster.front), names_of_series(server))
+
+
+@pytest.mark.budget(10)
 def test_a_worker_misses_a_host_name_that_changes_back(directory):
     """The others divide the hour at both changes, which must not cut off the polls after its return."""
     with cluster_of(2) as cluster:
@@ -167,6 +202,10 @@ def test_a_worker_misses_a_host_name_that_changes_back(directory):
 
         with replayed(capture(directory / "all.pcap", operations.sent)) as server:
             wait_equal("the volume", lambda: volume(cluster.front), pytest.approx(volume(server), rel=1e-3))
+            expected = {(row["agent"], row["ifname"]): row["in"] for row in server.json(path)["rows"]}
+            exact = [row for row in cluster.front.json(path)["rows"] if "approximate" not in str(row["warnings"])]
+            wrong = [row for row in exact if row["in"] != expected[row["agent"], row["ifname"]]]
+            equal("inexact rows without a warning", wrong, [])
 
 
 @mixed_with([release_of((0, 6))])

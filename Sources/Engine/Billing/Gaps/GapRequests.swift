@@ -37,7 +37,8 @@ struct ResumptionsRequest: HistoryRequest {
                 port: port, counters: checkpoint.reading(arrival: arrival),
                 bootTime: checkpoint.bootTime(arrival: arrival),
                 rateMax: Double(checkpoint.gapRateMax), renamed: names.lastRenaming(of: port.ifIndex, before: arrival),
-                hostName: context.profiles[port.agent]?.hostName)
+                hostName: context.profiles[port.agent]?.hostName,
+                name: FullPortName(of: port, at: arrival - 1, context))
             found.append((stored, resumption))
             // The search for earlier counters reads the entire time of a batch.
             end = min(end, stored + PortHour.slotLength)
@@ -57,7 +58,7 @@ struct LastCountersRequest: HistoryRequest {
     static let number: UInt8 = 75
     static let protocolVersion = PastFacts.protocolVersion
 
-    func respond(_ context: ScanContext) -> Scanned<[CounterValue?]> {
+    func respond(_ context: ScanContext) -> Scanned<[LastCounters?]> {
         let snapshot = HistorySnapshot(context.store)
         let indices = Dictionary(grouping: resumptions.indices) { resumptions[$0].port }
         var checkpoints: [CounterValue?] = resumptions.map { _ in nil }
@@ -74,7 +75,10 @@ struct LastCountersRequest: HistoryRequest {
         let values = addingPolls(to: checkpoints, indices, snapshot, context, &report)
         // Polls without a checkpoint, as those of release 0.4, must not be taken for a gap. Neither must evicted ones.
         report.unreadable.formUnion(snapshot.timesWithoutCounters)
-        return Scanned(report: report, result: values)
+        let found: [LastCounters?] = zip(values, resumptions).map { value, resumption in
+            value.map { LastCounters($0, before: resumption, context) }
+        }
+        return Scanned(report: report, result: found)
     }
 
     private func addingPolls(

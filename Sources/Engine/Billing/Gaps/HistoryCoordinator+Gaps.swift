@@ -80,17 +80,18 @@ private struct GapSearch {
 
 extension ScanPlan {
     fileprivate func lastCounters(before resumptions: [Resumption], in window: Range<Int64>) async throws -> GapSearch {
-        var latest: [CounterValue?] = resumptions.map { _ in nil }
+        var latest: [LastCounters?] = resumptions.map { _ in nil }
         var search = GapSearch()
         let report = try await scan { _ in
             LastCountersRequest(resumptions: resumptions, window: window)
         } merge: { counters in
             guard counters.count == latest.count else { throw HistoryError.invalidResponse }
-            latest = zip(latest, counters).map { $0?.time ?? 0 < $1?.time ?? 0 ? $1 : $0 }
+            latest = zip(latest, counters).map(LastCounters.later)
         }
         for (last, resumption) in zip(latest, resumptions) {
             if last == nil { search.unknown.append(resumption) }
-            guard let last, let gap = CounterGap(from: last, to: resumption) else { continue }
+            guard let last, !last.hasOtherName else { continue }
+            guard let gap = CounterGap(from: last.value, to: resumption) else { continue }
             // Unreadable polls may have some of these bytes, and may be repaired.
             guard !report.unreadable.overlaps(gap.interval) else { continue }
             search.gaps[resumption.port.agent, default: []].append(gap)

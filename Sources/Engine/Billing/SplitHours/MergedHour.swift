@@ -28,10 +28,12 @@ struct MergedHour {
 
     let hour: Range<Int64>
     /// The current names of the ports.
-    private(set) var names: [PortID: String] = [:]
+    private(set) var names: [PortID: LatestName] = [:]
     private var pieces: [SplitPiece] = []
     /// The positions of the pieces with polls.
     private var indices: [SplitPiece.Key: Int] = [:]
+    /// The ports about whose changes the hosts disagree, so that their parts are ranked separately.
+    private var unmerged: Set<Ports> = []
 
     /// Each host has at most one more than the numberings that it retains. An invalid response must not cost more.
     private static let periodsPerPortMax: Int = 64
@@ -40,36 +42,44 @@ struct MergedHour {
     init(_ hour: Range<Int64>, wanted: Range<Int64>, merging parts: [SplitPiece]) throws {
         self.hour = hour
         let wanted: Range<Int64> = wanted.clamped(to: hour)
-        var periods: [Ports: [Range<Int64>]] = [:]
-        for part in parts {
-            guard part.key.times.clamped(to: wanted) == part.key.times else { throw HistoryError.invalidResponse }
-            guard case .polls = part.traffic, let period = part.read.bounds else { continue }
-            let known: [Range<Int64>] = periods[Ports(of: part)] ?? []
-            guard !known.contains(period), known.count < Self.periodsPerPortMax else { continue }
-            periods[Ports(of: part)] = known + [period]
-        }
+        let isInRange: Bool = parts.allSatisfy { $0.key.times.clamped(to: wanted) == $0.key.times }
+        guard isInRange else { throw HistoryError.invalidResponse }
+        let periods: [Ports: [Range<Int64>]] = Self.periods(of: parts)
         for part in parts {
             if let piece = part.limited(to: periods[Ports(of: part)] ?? []) { try add(piece) }
         }
+        unmerged = Set(Self.periods(of: pieces).filter { Self.haveOverlap($0.value) }.keys)
+    }
+
+    /// The distinct times in which the hosts believe that a port had its recorded address and ifIndex.
+    private static func periods(of pieces: [SplitPiece]) -> [Ports: [Range<Int64>]] {
+        var periods: [Ports: [Range<Int64>]] = [:]
+        for piece in pieces {
+            guard case .polls = piece.traffic, let period = piece.read.bounds else { continue }
+            let known: [Range<Int64>] = periods[Ports(of: piece)] ?? []
+            guard !known.contains(period), known.count < periodsPerPortMax else { continue }
+            periods[Ports(of: piece)] = known + [period]
+        }
+        return periods
+    }
+
+    private static func haveOverlap(_ periods: [Range<Int64>]) -> Bool {
+        periods.indices.contains { index in periods[..<index].contains { $0.overlaps(periods[index]) } }
     }
 
     private mutating func add(_ piece: SplitPiece) throws {
-        names[piece.key.port] = Self.commonName(names[piece.key.port], piece.currentName)
+        let name = LatestName(name: piece.currentName, time: piece.lastPoll)
+        names[piece.key.port] = names[piece.key.port]?.merged(with: name) ?? name
         guard case .polls(var sums) = piece.traffic else { return pieces.append(piece) }
         guard sums.hour == hour else { throw HistoryError.invalidResponse }
         guard let index = indices[piece.key], case .polls(let known) = pieces[index].traffic else {
             indices[piece.key] = pieces.count
             return pieces.append(piece)
         }
+        pieces[index].recordedName = pieces[index].latestName.merged(with: piece.latestName).name
         sums.merge(known)
         pieces[index].traffic = .polls(sums)
-        pieces[index].recordedName = Self.commonName(pieces[index].recordedName, piece.recordedName)
         if piece.isVirtual { pieces[index].isVirtual = true }
-    }
-
-    /// A host may not have learned a name. The choice must not depend on the order of the responses.
-    private static func commonName(_ first: String?, _ second: String?) -> String? {
-        [first, second].compactMap(\.self).min()
     }
 
     /// - Parameter agents: their recorded or current addresses; nil for all.
@@ -86,10 +96,12 @@ struct MergedHour {
                 isGap = true
             }
             let agent = MergedAgent(of: piece)
+            let isUnmerged: Bool = unmerged.contains(Ports(of: piece))
             for hour in hours {
                 body(
                     UsagePiece(
-                        port: key.port, agent: agent, hour: hour, times: key.times, read: piece.read, isGap: isGap))
+                        port: key.port, agent: agent, hour: hour, times: key.times, read: piece.read, isGap: isGap,
+                        isUnmerged: isUnmerged))
             }
         }
     }

@@ -25,6 +25,14 @@ struct SplitPiece: Sendable {
     /// The port's name at that time, and now.
     var recordedName: String?, currentName: String?
     var isVirtual: Bool
+
+    /// 0 if it has none.
+    var lastPoll: Int64 {
+        guard case .polls(let sums) = traffic else { return 0 }
+        return sums.polledTimes?.upperBound ?? 0
+    }
+
+    var latestName: LatestName { LatestName(name: recordedName, time: lastPoll) }
 }
 
 extension SplitPiece {

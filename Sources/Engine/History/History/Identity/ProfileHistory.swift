@@ -2,7 +2,7 @@
 // when an ifIndex has passed to another port.
 
 internal import AgentCoverage
-internal import AgentRecords
+package import AgentRecords
 
 package struct ProfileHistory {
     /// The replacement of one profile by the next.
@@ -29,7 +29,7 @@ package struct ProfileHistory {
         self.current = current
     }
 
-    func profile(at time: Int64) -> AgentProfile? { former.first { time < $0.until }?.profile ?? current }
+    package func profile(at time: Int64) -> AgentProfile? { former.first { time < $0.until }?.profile ?? current }
 
     /// In ascending order.
     var changeTimes: [Int64] { former.map(\.until) }

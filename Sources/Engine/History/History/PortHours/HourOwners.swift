@@ -12,6 +12,8 @@ struct HourOwners {
     private(set) var times: [Intervals]
     /// The hours in which each poll counts entirely, although it began before its host had the shard.
     private(set) var undividedHours = Intervals()
+    /// The hours that remain divided by time although some host has its polls, as during an upgrade.
+    private(set) var approximateHours = Intervals()
     private var splitHours = Intervals()
     private let surveys: Surveys
     /// In the order of preference.
@@ -41,7 +43,8 @@ struct HourOwners {
         let held: Intervals = readers.reduce(Intervals()) { $0.union(times[$1].clamped(to: arrivals)) }
         let overlapping: [ShardPreference.Candidate] = candidates.filter { $0.recorded.interval.overlaps(arrivals) }
         let complete: [Int] = overlapping.map(\.host).filter { has($0, all: held, among: overlapping) }
-        guard readers.allSatisfy({ complete.contains($0) || hasPolls($0, of: hour) }) else { return }
+        let hasAllPolls: Bool = readers.allSatisfy { complete.contains($0) || hasPolls($0, of: hour) }
+        guard hasAllPolls else { return approximateHours.insert(hour) }
         if let owner = complete.first {
             undividedHours.insert(hour)
             return give(held.clamped(to: hour), to: owner)
@@ -50,7 +53,7 @@ struct HourOwners {
         let usable: [ShardPreference.Candidate] = overlapping.filter {
             hasPolls($0.host, of: hour) && !avoidedTimes(of: $0.host).overlaps(arrivals)
         }
-        guard Set(readers).isSubset(of: usable.map(\.host)) else { return }
+        guard Set(readers).isSubset(of: usable.map(\.host)) else { return approximateHours.insert(hour) }
         divide(held.clamped(to: hour), among: usable)
         undividedHours.insert(hour)
         splitHours.insert(hour)

@@ -48,7 +48,7 @@ extension PortHour {
         let first = PortHour.slots.first { covers[$0].seconds > 0 } ?? 0
         let slot = PortHour.slots(overlapping: PortHour.interval(at: time))[first]
         if let known = covers[first].coveredTime(in: slot) { return known }
-        let isOnlyAtStart = first == 0 && covers[1].seconds == 0
+        let isOnlyAtStart = first == 0 && PortHour.slots.dropFirst().allSatisfy { covers[$0].seconds == 0 }
         return isOnlyAtStart ? start : start + Int64(first + 1) * PortHour.slotLength
     }
 }

@@ -28,9 +28,12 @@ struct PortHourBuilder {
         sum(interval, agents: agents, in: all, isCancelled: isCancelled) { address, count, ports in
             var hours: [PortHour] = []
             hours.reserveCapacity(count)
+            let isRenamed: Bool = self.ports.nameChanges(at: address).contains { interval.contains($0 + offset) }
             for index in 0..<count {
                 let (ifIndex, sums) = ports(index)
-                sums.finish(as: ifIndex, into: &hours) { profiles[address]?.isVirtual(ifIndex) ?? false }
+                sums.finish(as: ifIndex, isRenamed: isRenamed, into: &hours) {
+                    profiles[address]?.isVirtual(ifIndex) ?? false
+                }
             }
             body(address, hours)
         }

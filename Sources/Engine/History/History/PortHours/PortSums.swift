@@ -111,8 +111,12 @@ package struct PortSums: Sendable {
     }
 
     /// Appends an hour for each speed that the port has had.
-    package consuming func finish(as ifIndex: UInt32, into hours: inout [PortHour], isVirtual: () -> Bool) {
+    /// - Parameter isRenamed: whether the agent's names change in the hour.
+    package consuming func finish(
+        as ifIndex: UInt32, isRenamed: Bool = false, into hours: inout [PortHour], isVirtual: () -> Bool
+    ) {
         if !excessive.isEmpty { judgeExcessivePolls(isVirtual: isVirtual()) }
+        if isRenamed { closeGapsOfSingleSlot() }
         let megabits: InlineArray<12, Float> = activity.megabits
         var start: Int = 0
         var speed: Float = 0
@@ -124,6 +128,13 @@ package struct PortSums: Sendable {
             speed = megabits[slot]
         }
         append(start..<PortHour.slots.upperBound, as: ifIndex, megabits: speed, to: &hours)
+    }
+
+    /// Without a neighbor, only its position shows on which side of a renumbering a slot is.
+    private mutating func closeGapsOfSingleSlot() {
+        let polled: [Int] = PortHour.slots.filter { slots[$0].seconds.rounded() > 0 }
+        guard polled.count == 1, let only = polled.first, slots[only].coverageStart == nil else { return }
+        slots[only].last = slots[only].first + slots[only].seconds
     }
 
     private mutating func judgeExcessivePolls(isVirtual: Bool) {

@@ -157,9 +157,15 @@ struct PortScan: Sendable {
         guard other.points.count == points.count, other.names.count == names.count,
             other.totals.termCount == totals.termCount
         else { throw HistoryError.invalidResponse }
+        names = names.indices.map { latestName(of: $0).merged(with: other.latestName(of: $0)).name }
         points.merge(other.points)
-        names = zip(names, other.names).map { [$0, $1].compactMap(\.self).min() }
         totals.merge(other.totals)
+    }
+
+    private func latestName(of series: Int) -> LatestName {
+        let stepCount: Int = points.count / names.count
+        let last: Int? = points[(series * stepCount)...].prefix(stepCount).lastIndex { !$0.isEmpty }
+        return LatestName(name: names[series], time: Int64(last ?? -1))
     }
 }
 

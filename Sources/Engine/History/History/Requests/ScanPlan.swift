@@ -57,6 +57,8 @@ package struct ScanPlan: Sendable {
     private var plannedHosts: [Int: PlannedHost] = [:]
     /// By shard; see ``HourOwners/undividedHours``.
     package private(set) var undividedHours: [Int: Intervals] = [:]
+    /// By shard; see ``HourOwners/approximateHours``.
+    private var approximateHours: [Int: Intervals] = [:]
     /// By host, and then by shard; see ``Selection/splitHours``.
     private var splitHours: [Int: [Int: Intervals]] = [:]
     private let agents: AgentSelector
@@ -149,14 +151,23 @@ package struct ScanPlan: Sendable {
         return (times, shares.map { $0.read / max(1, $0.held) })
     }
 
+    package func hasApproximateHour(of agents: Set<IPAddress>, in times: Range<Int64>) -> Bool {
+        guard !approximateHours.isEmpty else { return false }
+        return identities.recordedAddresses(of: agents).contains { address in
+            approximateHours[Selection.shard(of: address, count: shardCount)]?.overlaps(times) ?? false
+        }
+    }
+
     /// Sets `splitHours`. Only the surveys for a query of usage list hours with polls.
     private mutating func assignHoursOfUsage(_ times: inout [[Intervals]], among all: [ShardPreference.Candidate]) {
         splitHours = [:]
         undividedHours = [:]
+        approximateHours = [:]
         guard surveys.count > 1, surveys.contains(where: { !$0.survey.hoursWithPolls.isEmpty }) else { return }
         for (shard, candidates) in Dictionary(grouping: all, by: \.recorded.shard) {
             let owners = HourOwners(times.map { $0[shard] }, candidates: candidates, surveys: surveys, in: interval)
             if !owners.undividedHours.isEmpty { undividedHours[shard] = owners.undividedHours }
+            if !owners.approximateHours.isEmpty { approximateHours[shard] = owners.approximateHours }
             for host in surveys.indices {
                 times[host][shard] = owners.times[host]
                 let hours: Intervals = owners.splitHours(of: host)
