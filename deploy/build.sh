@@ -36,7 +36,7 @@ with_progress() {
 }
 
 if [ ! -x "$program" ]; then
-    echo "Building weir and its dependencies. The first build takes 7 to 15 minutes on two cores."
+    echo "Building weir and its dependencies. The first build takes 7 to 20 minutes on two cores."
     build | with_progress
 
 elif [ -t 2 ]; then

@@ -1,6 +1,6 @@
 // The five weeks before the demo's recent past. A history is recorded in order of time, and the console must not wait
 // for weeks, so a second engine records them in the background. Its history then joins the queries as another host,
-// like that of a worker that has handed over its shards. It is only in memory, and no detector sees it being recorded.
+// like that of an earlier server. It is only in memory, and no detector sees it being recorded.
 
 internal import AgentRecords
 internal import Clocks
@@ -69,7 +69,7 @@ final class DemoHistory: Sendable {
         let memoryMax = min(Self.bytesMax, historyMemory(scenario.settings))
         let service = try HistoryService(
             HistoryService.Configuration(memoryMax: memoryMax, executors: 1), logger: logger)
-        service.store.beginOwnership([0], .next)
+        service.store.beginOwnershipOfAllShards()
         let pool = ExecutorPool(
             executors: 1, shards: 1, expiry: Expiry(minimum: Self.hour * Self.second, maximum: Self.hour * Self.second),
             catalogue: standardCatalogue(scenario.settings), history: service)
