@@ -159,6 +159,16 @@ extension Compiler {
         return try compileKey(part.text, at: part.position, role: .argument, reader)
     }
 
+    /// A key from which a function computes its result. Renaming a port must not change that.
+    private mutating func input(_ part: Term.Part, _ reader: TermReader) throws(FlowSyntaxError) -> Compiled {
+        let firstOp: Int = program.ops.count
+        let compiled: Compiled = try key(part, reader)
+        for index in firstOp..<program.ops.count where program.ops[index].code == .interfaceName {
+            program.ops[index].mode = Op.ownNameMode
+        }
+        return compiled
+    }
+
     private func text(_ part: Term.Part, _ what: String, _ reader: TermReader) throws(FlowSyntaxError) -> String {
         guard part.nested == nil else { throw reader.error("\(what), not a function", at: part.position) }
         return part.text
@@ -246,7 +256,7 @@ extension Compiler {
             return append(Op(code: .hostAddress), [address.place], form: address.form, readings: address.readings)
         default: break
         }
-        let operand = [try key(arguments[0], reader).place]
+        let operand = [try input(arguments[0], reader).place]
         let option = arguments.dropFirst().first
         switch function {
         case .group:
@@ -305,7 +315,8 @@ extension Compiler {
             return append(
                 Op(code: .or), compiled.map(\.place), form: forms.count == 1 ? compiled[0].form : nil, readings: union(compiled))
         case .eq:
-            return append(Op(code: .equal), try keys(arguments, &self, reader).map(\.place), form: .boolean, readings: [.boolean])
+            let compared: [Compiled] = [try input(arguments[0], reader), try input(arguments[1], reader)]
+            return append(Op(code: .equal), compared.map(\.place), form: .boolean, readings: [.boolean])
         case .concat:
             let delimiter = literal(try text(arguments[0], "a delimiter", reader))
             let compiled = try keys(arguments.dropFirst(), &self, reader)
@@ -318,7 +329,7 @@ extension Compiler {
                 Op(code: .null, table: literal(replacement)), [compiled.place], form: isNumber ? .number : nil,
                 readings: compiled.readings.union([.word(replacement)]))
         default:
-            let condition = try key(arguments[0], reader)
+            let condition = try input(arguments[0], reader)
             let value = try text(arguments[1], "a value to compare with", reader)
             let branches = try keys(arguments[2...3], &self, reader)
             let meant = spellings(of: value, at: arguments[1].position, comparedWith: condition, reader)
@@ -334,7 +345,7 @@ extension Compiler {
     private mutating func compileTextFunction(
         _ function: KeyFunction, _ arguments: [Term.Part], _ reader: TermReader
     ) throws(FlowSyntaxError) -> Compiled {
-        let operand = [try key(arguments[0], reader).place]
+        let operand = [try input(arguments[0], reader).place]
         if function == .uri {
             let words = URLPart.allCases.map(\.rawValue)
             let mode = try choice(arguments[1], words, reader) ?? 0

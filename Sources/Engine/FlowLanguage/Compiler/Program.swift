@@ -20,6 +20,8 @@ struct Op: BitwiseCopyable {
     var occurrence: UInt8 = 0
     /// Variant of the function: see ``Compiler``.
     var mode: UInt8 = 0
+    /// The mode of an `ifname:` that prefers a port's own name to its assigned one.
+    static let ownNameMode: UInt8 = 1
     var origin: KeyOrigin = .unknown
     /// The operands: `operandCount` indices in ``Program/operands``, starting at `firstOperand`.
     var firstOperand: Int32 = 0

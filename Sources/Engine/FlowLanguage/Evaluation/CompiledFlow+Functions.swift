@@ -84,7 +84,7 @@ extension CompiledFlow {
             let name: String? =
                 op.code == .link
                 ? environment.topology.linkName(agent: agent, ifIndex: index)
-                : portName(agent: agent, ifIndex: index, &scratch.choice)
+                : portName(op, agent: agent, ifIndex: index, &scratch.choice)
             return optional(name, &scratch.text)
         case .mask:
             guard let address = value.address else { return .null }
@@ -101,12 +101,14 @@ extension CompiledFlow {
     }
 
     /// A key has the assigned name. A filter also tests the port's own name, so that it still matches after a renaming.
-    private func portName(agent: IPAddress, ifIndex: UInt32, _ choice: inout LabelChoice) -> String? {
+    private func portName(_ op: Op, agent: IPAddress, ifIndex: UInt32, _ choice: inout LabelChoice) -> String? {
         let ownName: String? = environment.topology.interfaceName(agent: agent, ifIndex: ifIndex)
-        guard choice.number == 0 else { return ownName }
         guard let assigned = environment.topology.assignedName(agent: agent, ifIndex: ifIndex, ownName: ownName) else { return ownName }
-        choice.hasMore = true
-        return assigned
+        let isFirstChoice: Bool = choice.number == 0
+        // A batch shares one column between both modes, and leaves such ports to the interpreter.
+        if isFirstChoice { choice.hasMore = true }
+        if op.mode == Op.ownNameMode { return ownName ?? assigned }
+        return isFirstChoice ? assigned : ownName
     }
 
     private func optional(_ name: String?, _ text: inout FixedBytes) -> Value {
