@@ -32,7 +32,11 @@ struct FullPortName: Sendable {
 
     /// An unknown name may be any.
     func differs(from other: FullPortName) -> Bool {
-        [(host, other.host), (port, other.port)].contains { $0 != nil && $1 != nil && $0 != $1 }
+        func differ(_ one: String?, _ another: String?) -> Bool {
+            guard let one, let another else { return false }
+            return one != another
+        }
+        return differ(host, other.host) || differ(port, other.port)
     }
 }
 

@@ -16,6 +16,7 @@ package struct LatestName {
     package func merged(with other: LatestName) -> LatestName {
         guard let own = name else { return other }
         guard let others = other.name else { return self }
-        return time > other.time || time == other.time && own < others ? self : other
+        guard time == other.time else { return time > other.time ? self : other }
+        return own < others ? self : other
     }
 }
