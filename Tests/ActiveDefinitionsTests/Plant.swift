@@ -11,6 +11,7 @@ import DatagramBuilding
 import Definitions
 import EventLogs
 import FairWaiting
+import FlowLanguage
 import HTTPRouter
 import Ingest
 import Logging
@@ -71,10 +72,11 @@ final class Plant: Sendable {
         var queries = QueryCoordinator(hosts: { [pool] in pool.hosts }, clock: clock, catalogue: .standard)
         queries.definitions = { [service] in service.active }
         let resolver = AgentResolver(queries: queries, labels: LabelResolver(nil))
+        let flowResolver = FlowResolver(queries: queries, labels: resolver.labels, hosts: nil) { .databases }
         var traffic = TrafficService(queries)
         traffic.accuracy = AccuracyCache()
         let routes =
-            RestAPI.routes(queries: queries, resolver: resolver, traffic: traffic, indent: 0)
+            RestAPI.routes(queries: queries, resolver: resolver, flowResolver: flowResolver, traffic: traffic, indent: 0)
             + TopologyRoutes(queries: queries, resolver: resolver, traffic: traffic, definitions: service, indent: 0).routes
             + DefinitionRoutes.routes(
                 service, DefinitionRoutes.Configuration(indent: 0, bodyBytesMax: bodyBytesMax))

@@ -10,6 +10,7 @@ import ControlAPI
 import DatagramBuilding
 import Definitions
 import EventLogs
+import FlowLanguage
 import HTTPRouter
 import Ingest
 import Logging
@@ -84,6 +85,7 @@ func withAPI<Result>(
     var queries = QueryCoordinator(hosts: { [pool] in pool.hosts }, clock: clock, catalogue: .standard)
     queries.definitions = { definitions.active }
     let resolver = AgentResolver(queries: queries, labels: LabelResolver(nil))
+    let flowResolver = FlowResolver(queries: queries, labels: resolver.labels, hosts: nil) { .databases }
     var traffic = TrafficService(queries)
     traffic.accuracy = AccuracyCache()
     let version = "0.1-1", indent = configuration.indent, prometheus = configuration.prometheus
@@ -92,7 +94,7 @@ func withAPI<Result>(
     }
     let wallTime = SimulatedTime()
     let scraped = TemporaryFlows(definitions, namePrefix: "prometheus_", countMax: DefinitionLimits.scrapedFlows, clock: wallTime.clock)
-    var routes = RestAPI.routes(queries: queries, resolver: resolver, traffic: traffic, indent: indent)
+    var routes = RestAPI.routes(queries: queries, resolver: resolver, flowResolver: flowResolver, traffic: traffic, indent: indent)
     routes += ServerRoutes(statistics, indent: indent).routes
     routes += EventRoutes(queries: queries, resolver: resolver, log: events, fabricThresholds: nil, indent: indent).routes
     routes += PrometheusRoutes(queries: queries, resolver: resolver, configuration: prometheus).routes

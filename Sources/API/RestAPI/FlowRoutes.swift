@@ -20,6 +20,7 @@ internal import Transport
 struct FlowRoutes: Sendable {
     let queries: QueryCoordinator
     let resolver: AgentResolver
+    let flowResolver: FlowResolver
     let traffic: TrafficService
     let indent: Int
 
@@ -90,6 +91,9 @@ struct FlowRoutes: Sendable {
         ) { request in
             let query = try activeQuery(request, agents: try await resolver.agents(of: request))
             nameChecker.warnIfUnknown([query.flow], of: .flow, in: request)
+            if let definition = queries.definitions().flows[query.flow] {
+                await flowResolver.warnAboutMissingDatabases(of: definition, in: request)
+            }
             request.warn(about: await traffic.caveats(of: query))
             let instant = queries.now
             let answer = try await readingHistory { try await traffic.activeFlows(query, at: instant) }

@@ -7,10 +7,12 @@ package import QueryDistribution
 package import TrafficQueries
 
 package enum RestAPI {
-    package static func routes(queries: QueryCoordinator, resolver: AgentResolver, traffic: TrafficService, indent: Int) -> [Route] {
+    package static func routes(
+        queries: QueryCoordinator, resolver: AgentResolver, flowResolver: FlowResolver, traffic: TrafficService, indent: Int
+    ) -> [Route] {
         AgentRoutes(queries: queries, resolver: resolver, indent: indent).routes
             + MetricRoutes(queries: queries, resolver: resolver, traffic: traffic, indent: indent).routes
             + TableRoutes(queries: queries, resolver: resolver, traffic: traffic, indent: indent).routes
-            + FlowRoutes(queries: queries, resolver: resolver, traffic: traffic, indent: indent).routes
+            + FlowRoutes(queries: queries, resolver: resolver, flowResolver: flowResolver, traffic: traffic, indent: indent).routes
     }
 }

@@ -1,5 +1,6 @@
 """How the country and ASN databases are found, and the names of autonomous systems."""
 
+import json
 import pathlib
 import re
 import subprocess
@@ -19,6 +20,13 @@ def test_without_databases(server: Server) -> None:
     equal("that is no warning", [line for line in server.errors if "mmdb" in line], [])
     for text in "AS64496", "-1", "4294967296", "1.5", ",".join(["1"] * 501):
         equal(f"asn={text[:20]}", server.ask(f"/geo/json?asn={text}").status, 400)
+
+
+def test_live_flows_without_a_database(server: Server) -> None:
+    for name, keys, is_warned in ("countries", "country:ipsource", True), ("hosts", "ipsource", False):
+        server.ask(f"/flow/{name}/json", "PUT", body=json.dumps({"keys": keys, "value": "bytes"}))
+        warning = server.get(f"/activeflows/ALL/{name}/json").headers.get("warning", "")
+        equal(name, "no country database is loaded" in warning, is_warned)
 
 
 def test_files_of_geoipupdate(directory: pathlib.Path) -> None:

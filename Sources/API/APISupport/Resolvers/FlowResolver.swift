@@ -56,8 +56,12 @@ package struct FlowResolver: Sendable {
         for warning in labels.latestTable?.warnings(about: .flow(definition)) ?? [] {
             request.warnings.add(warning)
         }
-        for warning in await databaseWarnings(for: definition.inputs) { request.warnings.add(warning) }
+        await warnAboutMissingDatabases(of: definition, in: request)
         return definition
+    }
+
+    package func warnAboutMissingDatabases(of definition: FlowDefinition, in request: RouteRequest) async {
+        for warning in await databaseWarnings(for: definition.inputs) { request.warnings.add(warning) }
     }
 
     private func databaseWarnings(for inputs: DefinitionInputs) async -> [String] {

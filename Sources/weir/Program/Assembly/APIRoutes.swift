@@ -103,9 +103,10 @@ struct APIRoutes: Sendable {
     /// The routes of all features.
     var routes: [Route] {
         let groups: [[Route]] = [
-            RestAPI.routes(queries: queries, resolver: resolver, traffic: traffic, indent: indent), serverRoutes,
-            definitionRoutes, topologyRoutes, historyRoutes, workloadRoutes, labelRoutes, alertRoutes, protectionRoutes,
-            prometheusRoutes,
+            RestAPI.routes(
+                queries: queries, resolver: resolver, flowResolver: flowResolver, traffic: traffic, indent: indent),
+            serverRoutes, definitionRoutes, topologyRoutes, historyRoutes, workloadRoutes, labelRoutes, alertRoutes,
+            protectionRoutes, prometheusRoutes,
         ]
         let mayNameFlows: [Route] = groups.joined().map { $0.providingTrafficFlows(of: control.protector) }
         let snmp: Route = SNMPRoute.route(control.poller, queries: queries, resolver: resolver, indent: indent)

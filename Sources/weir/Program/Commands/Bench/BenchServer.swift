@@ -70,7 +70,8 @@ struct BenchServer: Sendable {
         let flowQueries = HistoryFlowResolver(
             queries: queries, resolver: resolver, flowResolver: flowResolver, traffic: traffic)
         let configuration = PrometheusRoutes.Configuration(prefix: "sflow_", showsTypes: false)
-        var routes: [Route] = RestAPI.routes(queries: queries, resolver: resolver, traffic: traffic, indent: indent)
+        var routes: [Route] = RestAPI.routes(
+            queries: queries, resolver: resolver, flowResolver: flowResolver, traffic: traffic, indent: indent)
         routes += ServerRoutes(statistics, indent: indent).routes
         routes += HistoryRoutes(queries: queries, resolver: resolver, indent: indent).routes
         routes +=
