@@ -29,6 +29,8 @@ extension DefinitionKind {
             let locations: [String] = body.hasValue(forAnyOf: ["switches", "ports"]) ? [] : ["switches", "ports"]
             return Self.rejectedInFiles(
                 body.empty(locations, selecting: "any switch") + body.empty(["kinds"], selecting: "any kind"))
+        case .flow:
+            return body.empty(["filter", "match"], selecting: "any packet")
         case .forwarding, .source:
             return body.empty(["agents"], selecting: "any agent")
         case .route:

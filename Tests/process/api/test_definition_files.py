@@ -96,6 +96,7 @@ def test_an_empty_selector_is_rejected_in_a_file_and_a_warning_in_a_request(dire
             ("/mute/a/json", mute, "switches: is empty, so it matches any switch"),
             ("/mute/json", {"b": mute}, "switches: is empty, so it matches any switch"),
             ("/protection/json", {"tunnels": [tunnel]}, "tunnels[0].key: is empty, so it matches any key"),
+            ("/flow/a/json", {"value": "bytes", "filter": ""}, "filter: is empty, so it matches any packet"),
             ("/mute/c/json", {"switches": "leaf1\nleaf2"}, "contains a line end"),
         ]:
             response = server.ask(path, "PUT", body=json.dumps(body))
