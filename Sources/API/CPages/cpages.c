@@ -281,6 +281,9 @@ static const unsigned char data_jobs_js[] = {
 static const unsigned char data_label_values_js[] = {
 #embed "../WebUI/Pages/data/label-values.js"
 };
+static const unsigned char data_last_polls_js[] = {
+#embed "../WebUI/Pages/data/last-polls.js"
+};
 static const unsigned char data_link_js[] = {
 #embed "../WebUI/Pages/data/link.js"
 };
@@ -679,6 +682,7 @@ static const struct cpages_file files[] = {
     FILE_OF("data/incidents.js", data_incidents_js),
     FILE_OF("data/jobs.js", data_jobs_js),
     FILE_OF("data/label-values.js", data_label_values_js),
+    FILE_OF("data/last-polls.js", data_last_polls_js),
     FILE_OF("data/link.js", data_link_js),
     FILE_OF("data/live-flows.js", data_live_flows_js),
     FILE_OF("data/names.js", data_names_js),

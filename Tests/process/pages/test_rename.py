@@ -66,7 +66,7 @@ def test_a_switch_that_is_silent_since_a_restart(browser, directory):
         equal("a clean stop", server.terminate(), 0)
     with serving("--sflow-port", "0", *options) as server:
         console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
-        for text in "rack7", LEAF:
+        for text in "rack7", "leaf", LEAF:
             console.open()
             console.search(text, leads_to="switch.html")
             console.wait_text("#title", "rack7")
@@ -76,7 +76,22 @@ def test_a_switch_that_is_silent_since_a_restart(browser, directory):
             (LEAF, 1, "rack7", "storage"),
             (LEAF, 2, "rack7", "uplink"),
         ]:
-            console.open(f"port.html?agent={agent}&ifindex={ifindex}")
+            console.open()
+            console.search(port, leads_to="port.html")
+            equal(port, (console.parameter("agent"), console.parameter("ifindex")), (agent, str(ifindex)))
             console.wait_text("#title", f"{switch} {port}")
             rename(console, f"former-{port}", "port.html")
             console.wait_text("#title", f"{switch} former-{port}")
+        expected = {"swp1": "former-storage", "swp2": "former-uplink"}
+        equal("each port still has one entry", server.json(f"/name/{LEAF}/json")["ports"], expected)
+
+
+def test_search_for_names_with_spaces_and_capitals(browser, directory):
+    with replayed(two_switches(directory)) as server:
+        ports = {"swp1": "NetApp-1", "swp2": "to core"}
+        put(server, "/name/json", {BARE: {"name": "tor1"}, LEAF: {"name": "Core A", "ports": ports}})
+        console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
+        for text, ifindex in ("netapp", "1"), ("to core", "2"), ("Core A swp2", "2"):
+            console.open()
+            console.search(text, leads_to="port.html")
+            equal(text, (console.parameter("agent"), console.parameter("ifindex")), (LEAF, ifindex))

@@ -5,6 +5,7 @@
 import { segment } from '../server.js';
 import { isIP } from '../data/addresses.js';
 import { getUnscoped, send, unlessMissing } from '../data/api.js';
+import { lastPolls } from '../data/last-polls.js';
 import { isPort, parameter, portURL } from '../data/urls.js';
 import { warningsOf } from '../data/warnings.js';
 import { change } from './actions.js';
@@ -78,6 +79,8 @@ async function loadPort(selector, ifindex) {
     getUnscoped(`table/${segment(agent)}/ifname/json`),
   ]);
   const shown = new Map(rows.map(([cell]) => [cell.dataSource, cell.metricValue]));
+  const lastName = rows.length === 0 && (await lastPolls(agent, { ifindex })).ports[0]?.ifname;
+  if (lastName) shown.set(ifindex, lastName);
   const key = keyOfPort(ifindex, shown, ports);
   return {
     assigned: Object.hasOwn(ports, key) ? ports[key] : undefined,

@@ -9,17 +9,18 @@ import { loadTranslation, narrowed, shortKeys } from './flow-language.js';
 import { addressesNamed, findHosts } from './hosts.js';
 import { findJobs } from './jobs.js';
 import { isSelectable, labelsInUse } from './label-values.js';
+import { lastPolls } from './last-polls.js';
 import { agentName, hostName, loadHostNames, lookUp } from './names.js';
 import { labelPrefix, literal } from './scope.js';
 import { portNumber } from './services.js';
 import { around, range } from './time-range.js';
-import { hostURL, jobURL, pageURL, pathURL, portURL, switchURL } from './urls.js';
+import { hostURL, isPort, jobURL, pageURL, pathURL, portURL, switchURL } from './urls.js';
 import { findWorkloads } from './workloads.js';
 
 /** @typedef {{kind: string, text: string, detail?: string, url: string}} Result */
 /** @typedef {{address: string, name: string, hostName: string, isSwitch: boolean, isNamed: boolean}} Agent */
 
-const resultsMax = 12, jobsMax = 6;
+const resultsMax = 12, jobsMax = 6, namedPortsMax = 4;
 const filterSyntax =
   /^(tcp|udp|icmp|arp|ip6)$|^(tcp|udp|src|dst|host|net|port|portrange|vlan|not)\s+\S|^\w+!?[=~]|\s(and|or)\s/i;
 const labelSyntax = /^(?:label\.)?(\w+)=(.*)$/;
@@ -32,7 +33,9 @@ async function matchingAgents(text, signal) {
   const found = await getUnscoped('agents/json', { ...page, sort: 'relevance' }, signal);
   // Only the inventory has silent switches.
   const stored = Object.keys(found).length > resultsMax ? null : await lookUp('inventory/json', page, signal);
-  for (const { agent, name } of stored?.switches ?? []) found[agent] ??= { name, sFlowCounterDatasources: 0 };
+  for (const { agent, name, hostName } of stored?.switches ?? []) {
+    found[agent] ??= { name, hostName, sFlowCounterDatasources: 0 };
+  }
   const agents = Object.entries(found).map(([address, agent]) => ({
     address,
     name: agentName(agent) || address,
@@ -102,6 +105,66 @@ async function matchingPorts(selector, text, signal) {
     detail: alias?.metricValue,
     url: portURL(agent, dataSource),
   }));
+}
+
+/**
+ * Loaded once, and not for each character.
+ * @type {Promise<Record<string, {name?: string, ports?: object}>> | undefined}
+ */
+let assignedNames;
+
+/**
+ * Ports by their assigned names, in any case, and also those of silent switches.
+ * @param {string} text @param {AbortSignal} signal @returns {Promise<Result[]>}
+ */
+async function namedPorts(text, signal) {
+  assignedNames ??= lookUp('name/json', {});
+  const switches = await assignedNames.catch(() => null), wanted = text.toLowerCase();
+  if (!switches) assignedNames = undefined;
+  const named = Object.entries(switches ?? {})
+    .flatMap(([agent, { ports = {} }]) => Object.entries(ports).map(([key, name]) => ({ agent, key, name })))
+    .filter(({ name }) => name.toLowerCase().includes(wanted))
+    .slice(0, namedPortsMax);
+  await loadHostNames(named.map(({ agent }) => agent));
+  const found = await Promise.all(named.map(async ({ agent, key, name }) => {
+    const ifindex = isPort(key) ? key : await ifindexOf(agent, name, signal);
+    const node = switches?.[agent].name ?? (hostName(agent) || agent);
+    return ifindex ? [{ kind: 'Port', text: `${node} ${name}`, url: portURL(agent, ifindex) }] : [];
+  }));
+  return found.flat();
+}
+
+/** @param {string} agent @param {string} name @param {AbortSignal} signal @returns {Promise<string | undefined>} */
+async function ifindexOf(agent, name, signal) {
+  const filter = { ifname: literal(name) };
+  const [row] = await getUnscoped(`table/${segment(agent)}/ifindex/json`, filter, signal);
+  const [port] = row ?? (await lastPolls(agent, filter, signal)).ports;
+  return port?.dataSource;
+}
+
+/** For `leaf1 swp2` or `leaf1:swp2`. @param {string} text @param {AbortSignal} signal */
+async function portsOfSwitch(text, signal) {
+  // Either name may have spaces.
+  for (const split of [/^([^\s:]+)[\s:]+(.+)$/, /^(\S+\s.*\S)[\s:]+([^\s:]+)$/]) {
+    const [, device, port] = text.match(split) ?? [];
+    const [owner] = device ? await matchingAgents(device, signal) : [];
+    const ports = owner ? await matchingPorts(owner.address, port, signal) : [];
+    if (ports.length > 0) return ports;
+  }
+  return [];
+}
+
+/** @param {string} text @param {AbortSignal} signal @returns {Promise<Result[]>} */
+async function findPorts(text, signal) {
+  const [ofSwitch, ofAll, named] = await Promise.all([
+    portsOfSwitch(text, signal),
+    matchingPorts('ALL', text, signal),
+    namedPorts(text, signal),
+  ]);
+  // These also have a description.
+  const described = [...ofSwitch, ...ofAll];
+  const urls = new Set(described.map(({ url }) => url));
+  return [...described, ...named.filter(({ url }) => !urls.has(url))];
 }
 
 /**
@@ -181,10 +244,8 @@ export async function search(text, signal) {
     const sharing = await sharingHosts(text, signal), hosts = sharing.length > 0 ? sharing : [host];
     return named[0]?.isSwitch ? [...exported, host, flows] : [...hosts, flows, ...exported, ...jobs];
   }
-  const [, device, port] = text.match(/^([^\s:]+)[\s:]+(.+)$/) ?? [],
-    owner = device ? (await matchingAgents(device, signal))[0] : undefined;
   const [ports, hosts, workloads, labels] = await Promise.all([
-    matchingPorts(owner?.address ?? 'ALL', owner ? port : text, signal),
+    findPorts(text, signal),
     findHosts(text, signal),
     findWorkloads({ search: text }, signal),
     matchingLabels(text, signal),

@@ -108,26 +108,22 @@ function showDirection(direction) {
   });
 }
 
-/** Longer than any usual polling interval. Unit: milliseconds. */
-const lastPollsLength = 600_000;
-
 /**
  * The port with its names if its agent has no metrics, as when it has been silent since Weir started.
  * @param {AbortSignal} signal @returns {Promise<Location>}
  */
 async function lastKnownPort(signal) {
-  const [assigned, inventory] = await Promise.all([
+  const { lastPolls } = await import('../data/last-polls.js');
+  const [assigned, polled] = await Promise.all([
     lookUp(`name/${segment(agent)}/json`, {}, signal),
-    lookUp('inventory/json', { search: agent }, signal),
+    lastPolls(agent, { ifindex }, signal),
   ]);
-  const known = inventory?.switches.find((/** @type {Location} */ one) => one.agent === agent);
-  const recorded = known && await lookUp(
-    `history/metric/${segment(agent)}/${ifindex}.ifoperstatus/json`,
-    { from: known.lastSeen - lastPollsLength, to: known.lastSeen + 1, step: lastPollsLength },
-    signal,
-  );
-  const names = new Map(Object.entries(assigned?.ports ?? {})), ifname = recorded?.series[0]?.ifname;
-  return { ...port, node: assigned?.name ?? known?.name, port: names.get(ifindex) ?? names.get(ifname) ?? ifname };
+  const names = new Map(Object.entries(assigned?.ports ?? {})), ifname = polled.ports[0]?.ifname;
+  return {
+    ...port,
+    node: assigned?.name ?? polled.node,
+    port: names.get(ifindex) ?? names.get(ifname ?? '') ?? ifname,
+  };
 }
 
 function showStatus() {

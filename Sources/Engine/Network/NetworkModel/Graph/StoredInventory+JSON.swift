@@ -171,6 +171,7 @@ extension StoredInventory {
         let switches = all.map { agent, record in
             JSONValue.members([
                 "agent": .string("\(agent)"), "name": .string(inventory.location(agent: agent, ifIndex: nil).node),
+                "hostName": inventory.assignedNames[agent]?.name == nil ? nil : record.hostName.map(JSONValue.string),
                 "state": .string(record.isSilent ? "silent" : isReporting(agent) ? "up" : "unknown"),
                 "firstSeen": .time(record.firstSeen), "lastSeen": .time(record.lastSeen),
                 "pollingSeconds": .number((Double(record.pollingInterval) / 1e9).rounded()),
