@@ -1,10 +1,11 @@
 // How a change of assigned names affects the other definitions.
 
 package import Bytes
+internal import FlowLanguage
 internal import Labels
 
 extension DefinitionSet {
-    /// Each of them is compared with all mutes and label rules.
+    /// Each of them is compared with all definitions that can name a port.
     private static let formerPortNamesMax: Int = 16
 
     /// Rejects a name that two switches would have: rules for one would also label the other. It is checked after all
@@ -22,7 +23,7 @@ extension DefinitionSet {
         }
     }
 
-    /// Warnings about the mutes and label rules that match a switch or its ports only by names that it no longer has.
+    /// Warnings about the definitions that match a switch or its ports only by names that it no longer has.
     /// - Parameter ownNames: the switch's names from sFlow, SNMP or the topology.
     package func warnings(aboutFormerNamesOf agent: IPAddress, ownNames: [String], in old: DefinitionSet) -> [String] {
         guard let former = old.assignedNames[agent] else { return [] }
@@ -46,7 +47,17 @@ extension DefinitionSet {
             guard rule.applies(to: renaming.before) else { return nil }
             return warning("label rule \(shown(name))", renaming.lostName(rule.ports, matchesSwitch: rule.applies))
         }
-        return ofMutes.ordered() + ofRules.ordered()
+        let ofThresholds: [String] = thresholds.compactMap { name, threshold in
+            warning("threshold \(shown(name))", renaming.lostPortName(isSelected: threshold.selects))
+        }
+        let ofFlows: [String] = flows.compactMap { name, flow in
+            warning("flow \(shown(name))", renaming.lostPortName(isSelected: flow.filters))
+        }
+        let ofTenants: [String] = tenants.compactMap { name, tenant in
+            let lostName = renaming.lostPortName { tenant.ifNames.contains(.init(agent: agent, key: $0)) }
+            return warning("tenant \(shown(name))", lostName)
+        }
+        return [ofMutes, ofRules, ofThresholds, ofFlows, ofTenants].flatMap { $0.ordered() }
     }
 }
 
@@ -64,5 +75,25 @@ private struct Renaming {
         return ports.first { port in
             former.contains { $0.matches(port.formerName) } && !current.contains { $0.matchesAny(of: port.names) }
         }?.formerName
+    }
+
+    /// A former name that selected a port, if none of the port's current names does.
+    func lostPortName(isSelected: (String) -> Bool) -> String? {
+        ports.first { isSelected($0.formerName) && !$0.names.contains(where: isSelected) }?.formerName
+    }
+}
+
+extension ThresholdDefinition {
+    fileprivate func selects(portNamed name: String) -> Bool {
+        filter.contains { $0.name == "ifname" && Wildcards($0.patterns).matches(name) }
+    }
+}
+
+extension FlowDefinition {
+    /// An estimate from the filter's text, which is enough for a warning.
+    fileprivate func filters(portNamed name: String) -> Bool {
+        guard let filter, filter.contains("ifname:") else { return false }
+        let isSyntax: (Character) -> Bool = { "=,&|()'\"".contains($0) }
+        return filter.split(whereSeparator: isSyntax).contains { String($0).trimmed == name }
     }
 }

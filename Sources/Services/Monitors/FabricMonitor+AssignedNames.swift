@@ -22,8 +22,10 @@ extension FabricMonitor {
         return changed.prefix(Self.checkedAgentsMax).flatMap { agent -> [String] in
             let device: DeviceState? = inventory.indexOfAgent[agent].map { inventory.devices[$0] }
             let names: AssignedNames = new.assignedNames[agent] ?? AssignedNames()
-            return new.warnings(aboutFormerNamesOf: agent, ownNames: device?.ownNames ?? [], in: old)
-                + inventory.namesakes(of: agent, named: names.name) + (device?.portNamesakes(among: names) ?? [])
+            let ofDefinitions = new.warnings(aboutFormerNamesOf: agent, ownNames: device?.ownNames ?? [], in: old)
+            let ofSwitch: [String] = ofDefinitions + inventory.namesakes(of: agent, named: names.name)
+            guard let device else { return ofSwitch }
+            return ofSwitch + device.portNamesakes(among: names) + device.portsNamedTwice(in: names)
         }
     }
 }
@@ -51,6 +53,16 @@ extension DeviceState {
             guard names.name(ofPort: port.ifIndex, ownNames: own) != name else { return nil }
             let quoted: String = JSONValue.quotedPrefix(of: name)
             return "ifIndex \(port.ifIndex) of \(agent) also has the name \(quoted), so it selects both ports"
+        }
+    }
+
+    fileprivate func portsNamedTwice(in names: AssignedNames) -> [String] {
+        ports.compactMap { port -> String? in
+            guard names.ports[String(port.ifIndex)] != nil else { return nil }
+            let own: [String?] = [reportedPortNames[port.ifIndex], port.name]
+            guard let ownName = names.key(among: own) else { return nil }
+            let quoted: String = JSONValue.quotedPrefix(of: ownName)
+            return "\(quoted) is ifIndex \(port.ifIndex) of \(agent), whose entry takes precedence; remove one of them"
         }
     }
 }

@@ -2,6 +2,8 @@
 
 import csv
 import json
+import re
+from urllib.parse import urlencode
 
 import pytest
 from alerts.test_causes import notifying
@@ -194,6 +196,61 @@ def test_filters_match_both_names(directory):
         equal("negated", [recorded(f"!%3D{name}") for name in names], [[], [], ["uplink"]])
 
 
+def test_functions_of_a_port_name_count_as_before(directory):
+    name = "[ifname:inputifindex]"
+    flows = {
+        "map": {"keys": f"map:{name}:roles"},
+        "filter": {"keys": "inputifindex", "filter": f"map:{name}:roles!=null"},
+        "prefix": {"keys": f"prefix:{name}:p:1"},
+        "first": {"keys": f"first:{name}:.:swp2"},
+        "if": {"keys": f"if:{name}:swp2:inputifindex:ipttl"},
+        "name": {"keys": f"null:{name}:none"},
+    }
+    expected = {"map": "fabric", "filter": "2", "prefix": "sw", "first": "swp2", "if": "2", "name": "uplink"}
+    definitions = {name: flow | {"value": "frames", "t": 600} for name, flow in flows.items()}
+    options = define(directory, names=NAMES, flows=definitions, maps={"roles": {"fabric": ["swp2"]}})
+    with replayed(two_switches(directory), *options) as server:
+        for name, flow in flows.items():
+            live = server.json(f"/activeflows/{LEAF}/{name}/json")
+            equal(f"live {name}", [row["key"] for row in live], [expected[name]])
+            recorded = server.json(f"/history/flows/{LEAF}/json?value=frames&aggMode=sum&{urlencode(flow)}")
+            equal(f"recorded {name}", [row["key"] for row in recorded["flows"]], [expected[name]])
+
+
+def test_warnings_about_other_definitions(directory):
+    def using(name):
+        return {
+            "thresholds": {"metric": "ifinoctets", "value": 1e12, "filter": {"ifname": [name]}},
+            "flows": {"value": "frames", "filter": f"ipprotocol=6&ifname:inputifindex=other,{name}"},
+            "tenants": {"collectorAddress": "127.0.0.1", "collectorPort": 9, "filters": {"ifname": [f"{LEAF}_{name}"]}},
+        }
+
+    definitions = {kind: {"assigned": body, "own": using("swp2")[kind]} for kind, body in using("uplink").items()}
+    with replayed(two_switches(directory), *define(directory, names=NAMES)) as server:
+        apply(server, json.dumps(definitions))
+        response = server.ask(f"/name/{LEAF}/json", "PUT", body=json.dumps({"ports": {"swp2": "peer"}}))
+        warned = re.findall(r'(\w+) \\"(\w+)\\" uses the former name', " ".join(response.headers.get_all("warning")))
+        equal("the definitions", warned, [("threshold", "assigned"), ("flow", "assigned"), ("tenant", "assigned")])
+
+
+def test_a_bill_warns_of_names_that_have_moved(directory):
+    times = f"from={1000 * CAPTURE_START}&to={1000 * (CAPTURE_START + 100)}"
+
+    def moved(agents, query=""):
+        warnings = server.get(f"/history/usage/{agents}/json?{times}&{query}").headers.get_all("warning") or []
+        return re.findall(r"named (.*?) in this interval", " ".join(warnings))
+
+    with replayed(two_switches(directory), *define(directory, names=NAMES)) as server:
+        check_named(server)
+        equal("unchanged names", moved("edge", "ifname=transit"), [])
+        put(server, f"/name/{BARE}/json", {"name": "edge", "ports": {"2": "transit"}})
+        equal("a port", moved("edge", "ifname=transit"), [f"port 1 of {BARE}"])
+        equal("a port of another switch", moved(LEAF, "ifname=transit"), [])
+        put(server, "/name/json", {BARE: {"name": "retired"}, LEAF: {"name": "edge"}})
+        equal("a switch", moved("edge"), [BARE])
+        equal("an address and an ifIndex", moved(BARE, "ifindex=1"), [])
+
+
 def test_warnings(directory):
     mutes = {"assigned": {"ports": ["edge:transit"]}, "own": {"ports": ["leaf:swp1"]}}
     rules = {"site": {"switches": ["rack7"], "labels": {"site": "ams"}}}
@@ -203,6 +260,7 @@ def test_warnings(directory):
             (BARE, {"name": "edge", "ports": {"1": "peer"}}, r"mute \"assigned\" uses the former name \"transit\""),
             (BARE, {"name": "leaf"}, f"{LEAF} also has the name"),
             (LEAF, {"name": "rack7", "ports": {"swp1": "swp2"}}, f"ifIndex 2 of {LEAF} also has the name"),
+            (LEAF, {"name": "rack7", "ports": {"swp1": "a", "1": "b"}}, f"is ifIndex 1 of {LEAF}, whose entry"),
         ]:
             warnings = put(server, f"/name/{agent}/json", body)
             check(expected, expected in warnings and "own" not in warnings, warnings)

@@ -91,11 +91,13 @@ package struct UsageRoutes: Sendable {
         let selection = try await UsageSelection(unlabeled, request, resolver)
         let result = try await queries.history.usage(selection.query)
         let table = resolver.labels.latestTable
+        let assignedNames: AssignedNameTable = queries.definitions().assignedNames
         let report = UsageReport(
-            result, selection, count: unlabeled.count, assignedNames: queries.definitions().assignedNames,
+            result, selection, count: unlabeled.count, assignedNames: assignedNames,
             currentName: { table?.devices[$0]?.name })
         request.warn(about: await traffic.caveats(of: selection.query))
         warn(about: report, in: request)
+        for warning in selection.warnings(aboutNamesChangedSinceThen: assignedNames) { request.warnings.add(warning) }
         if try request.count == nil, report.omitsRows, unlabeled.count < UsageQuery.countMax {
             request.warnings.add(
                 "only the first \(unlabeled.count) rows are listed by default; raise n to see any others")

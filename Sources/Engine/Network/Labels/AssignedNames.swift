@@ -28,10 +28,13 @@ package struct AssignedNames: Hashable, Sendable {
     package func name(ofPort ifIndex: UInt32, ownNames: [String?]) -> String? {
         guard !ports.isEmpty else { return nil }
         if let name = byIfIndex[ifIndex] { return name }
+        return key(among: ownNames).flatMap { ports[$0] }
+    }
+
+    /// The first of a port's own names that has an entry.
+    package func key(among ownNames: [String?]) -> String? {
         // Some switches name their ports by numbers, which need not be their ifIndexes.
-        for case let ownName? in ownNames {
-            if let name = ports[ownName], UInt32(ownName) == nil { return name }
-        }
+        for case let ownName? in ownNames where ports[ownName] != nil && UInt32(ownName) == nil { return ownName }
         return nil
     }
 }

@@ -122,6 +122,13 @@ package struct PastNetwork: Sendable {
 
     // MARK: Differences from the present
 
+    /// The assigned names that each device had at any time of the interval.
+    package var allAssignedNames: [IPAddress: [AssignedNames]] {
+        facts.log.subjects.filter { $0.value.has(.assignedName) }.mapValues { subject in
+            AssignedNames.timeline(of: subject[.assignedName]).clamped(to: interval).values
+        }
+    }
+
     package var links: [IPAddress: [UInt32: Dated<String?>]] {
         facts.log.subjects.filter { $0.value.has(.link) }.reduce(into: [:]) { all, device in
             let links = cache.links.value(for: device.key, device.value.only(.link)) {
