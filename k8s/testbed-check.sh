@@ -359,6 +359,8 @@ part_failures() {
     asked
     check "every response meanwhile was complete" all_were_whole
     same "API server restarted"
+    # The controllers' caches can stay stale for a minute, and they would then create pods of this part in the next part's namespace.
+    (cd "$testbed" && . ./lib.sh && . ./control-plane.sh && stop kube-controller-manager && start_controller_manager)
 }
 
 part_partition() {
