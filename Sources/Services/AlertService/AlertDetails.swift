@@ -6,6 +6,7 @@ internal import Definitions
 internal import FabricHealth
 internal import FlowLanguage
 internal import History
+internal import Labels
 internal import Queries
 internal import QueryDistribution
 internal import QueryScope
@@ -20,6 +21,7 @@ struct AlertDetails: Sendable {
     /// How long before an alert's start its flows are counted. Unit: nanoseconds.
     private static let flowWindow: Int64 = 20_000_000_000
     private static let topFlowsMax = 3
+    private static let textBytesMax: Int = 256
     /// The history lists a flow once without a tunnel, and once for each tunnel of its path.
     private static let rowsPerFlow = 4
     private static let floodKinds: [String] = ["bridging_loop", "broadcast_storm"]
@@ -42,8 +44,22 @@ struct AlertDetails: Sendable {
                 &alert, threshold, set.flows[threshold.metric],
                 await MetricRows(threshold.metric, at: locations, queries, at: instant, allowsPartial: true))
         }
+        if alert.rule.source == .attack { await nameEntry(of: &alert, in: set, at: instant) }
         if withFlows { alert.topFlows = await topFlows(of: alert, in: set, at: instant) }
         return alert
+    }
+
+    /// Names the switch and the port at which most of an attack arrives.
+    private func nameEntry(of attack: inout Incident, in set: DefinitionSet, at instant: Instant) async {
+        let entry: AlertLocation = attack.symptoms[0].condition.location
+        guard let agent = attack.labels["agent"].flatMap({ IPAddress($0) }) else { return }
+        let rows = await MetricRows("ifindex", at: [entry], queries, at: instant, allowsPartial: true)
+        let polled = rows?.row(at: entry)?.labels
+        // A router that sends no counters has no rows.
+        let assigned: AssignedNames? = set.assignedNames[agent]
+        let assignedPort: String? = entry.ifIndex.flatMap { assigned?.ports[$0] }
+        attack.labels["node"] = (polled?.hostName ?? assigned?.name)?.shortened(to: Self.textBytesMax)
+        attack.labels["port"] = (polled?.interfaceName ?? assignedPort)?.shortened(to: Self.textBytesMax)
     }
 
     /// Adds host names to the largest flows if people read the format. Programs get the keys unchanged.
@@ -77,7 +93,8 @@ struct AlertDetails: Sendable {
 
     private func scope(of threshold: ThresholdDefinition) -> String {
         let terms = threshold.filter.map { "\($0.name)=\($0.patterns.joined(separator: ","))" }
-        return terms.isEmpty ? "in the fabric" : "for " + terms.joined(separator: " and ").shortened(to: 256)
+        return terms.isEmpty
+            ? "in the fabric" : "for " + terms.joined(separator: " and ").shortened(to: Self.textBytesMax)
     }
 
     private func describe(
@@ -88,8 +105,8 @@ struct AlertDetails: Sendable {
         for index in alert.symptoms.indices.prefix(Incident.symptomsListedMax) {
             var condition = alert.symptoms[index].condition
             let row = rows?.row(at: condition.location)
-            condition.labels["node"] = row?.labels?.hostName?.shortened(to: 256)
-            condition.labels["port"] = row?.labels?.interfaceName?.shortened(to: 256)
+            condition.labels["node"] = row?.labels?.hostName?.shortened(to: Self.textBytesMax)
+            condition.labels["port"] = row?.labels?.interfaceName?.shortened(to: Self.textBytesMax)
             condition.value = condition.value ?? aggregates?[condition.labels["flowKey"]]
             // A row has the value of its largest flow only.
             if condition.value == nil, !threshold.byFlow {
