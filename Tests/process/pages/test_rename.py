@@ -4,8 +4,8 @@ import os
 import pathlib
 
 from fabric.test_assigned_names import BARE, LEAF, NAMES, two_switches
-from fabric.test_labels import put
-from weirtest import equal, serving
+from fabric.test_labels import define, put
+from weirtest import check, equal, serving
 from weirtest.console import Console
 from weirtest.switches import replayed
 
@@ -95,3 +95,13 @@ def test_search_for_names_with_spaces_and_capitals(browser, directory):
             console.open()
             console.search(text, leads_to="port.html")
             equal(text, (console.parameter("agent"), console.parameter("ifindex")), (LEAF, ifindex))
+
+
+def test_a_statement_has_no_warnings_about_the_previous_period(browser, directory):
+    rules = {"acme": {"ports": ["edge:transit"], "labels": {"customer": "acme"}}}
+    with replayed(two_switches(directory), *define(directory, names=NAMES, labels=rules)) as server:
+        console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
+        console.open("statement.html?by=customer&value=acme")
+        console.wait_text("#billed-ports", "edge transit")
+        text = console.text("body")
+        check("the name did not exist then", "selector matches no" not in text, text)

@@ -60,7 +60,9 @@ async function showTrend(chart, row, period, recorded, signal) {
   const current = await usage(recorded, { ...row.selection, step }, signal);
   const steps = drawnSteps(rowOf(current, row.labels));
   const previousStep = Math.max(step, stepFor(period.previous));
-  const previous = rowOf(await usage(period.previous, { ...row.selection, step: previousStep }, signal), row.labels);
+  // With a signal of its own, the warnings about the previous period do not appear as those of this bill.
+  const past = await usage(period.previous, { ...row.selection, step: previousStep }, AbortSignal.any([signal]));
+  const previous = rowOf(past, row.labels);
 
   const times = steps.map(({ time }) => time);
   const billed = (row.in.p95 ?? 0) >= (row.out.p95 ?? 0) ? 'in' : 'out';
