@@ -29,6 +29,9 @@ extension DefinitionKind {
             let locations: [String] = body.hasValue(forAnyOf: ["switches", "ports"]) ? [] : ["switches", "ports"]
             return Self.rejectedInFiles(
                 body.empty(locations, selecting: "any switch") + body.empty(["kinds"], selecting: "any kind"))
+                + Self.emptyPatterns(in: body)
+        case .threshold, .notification:
+            return Self.emptyPatterns(in: body)
         case .flow:
             return body.empty(["filter", "match"], selecting: "any packet")
         case .forwarding, .source:
@@ -50,6 +53,18 @@ extension DefinitionKind {
 
     private static func rejectedInFiles(_ selectors: [EmptySelector]) -> [EmptySelector] {
         selectors.map { EmptySelector(error: $0.error, isNull: $0.isNull, isRejectedInFiles: true) }
+    }
+
+    /// An empty pattern has a meaning of its own, so files may have it.
+    private static func emptyPatterns(in body: JSONValue) -> [EmptySelector] {
+        let terms = body.object?["filter"]?.object?.members ?? []
+        return terms.compactMap { term in
+            let patterns: [JSONValue] = if case .array(let elements) = term.value { elements } else { [term.value] }
+            guard patterns.contains(.string("")) else { return nil }
+            let message = "has an empty pattern, which matches everything that has no value for it"
+            let error = DefinitionError(.ambiguous, at: memberPlace("filter", term.name), message)
+            return EmptySelector(error: error, isNull: false, isRejectedInFiles: false)
+        }
     }
 
     private static func emptyTunnelKeys(in settings: JSONValue) -> [EmptySelector] {

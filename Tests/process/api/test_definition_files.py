@@ -90,6 +90,7 @@ def test_an_empty_selector_is_rejected_in_a_file_and_a_warning_in_a_request(dire
     check("null in JSON", done.returncode == 0 and "switches: is empty" in done.stderr, done.stderr)
 
     tunnel = {"source": "192.0.2.1", "destination": "192.0.2.2", "key": None}
+    threshold = {"metric": "ifinoctets", "value": 1, "filter": {"label.site": ["ams", ""]}}
     options = [*LOOPBACK, "--data-dir", directory / "data"]
     with serving(*options) as server:
         for path, body, warning in [
@@ -97,6 +98,8 @@ def test_an_empty_selector_is_rejected_in_a_file_and_a_warning_in_a_request(dire
             ("/mute/json", {"b": mute}, "switches: is empty, so it matches any switch"),
             ("/protection/json", {"tunnels": [tunnel]}, "tunnels[0].key: is empty, so it matches any key"),
             ("/flow/a/json", {"value": "bytes", "filter": ""}, "filter: is empty, so it matches any packet"),
+            ("/mute/d/json", {"filter": {"label.site": ""}}, "filter.label.site: has an empty pattern"),
+            ("/threshold/a/json", threshold, "filter.label.site: has an empty pattern"),
             ("/mute/c/json", {"switches": "leaf1\nleaf2"}, "contains a line end"),
         ]:
             response = server.ask(path, "PUT", body=json.dumps(body))
