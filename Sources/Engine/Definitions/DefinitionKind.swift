@@ -327,7 +327,8 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
                 category: .analytics, permission: .write, itemLimit: .init(DefinitionLimits.namedPorts, "named ports"),
                 group: "Agents", noun: "name assignment", example: "10.0.0.1",
                 details: """
-                    Names the switch whose agent address is the name of the definition. `name` replaces its host name. `ports` maps \
+                    Names the switch whose agent address is the name of the definition. `name` is shown instead of its host name, \
+                    which remains in the metric `host_name`. `ports` maps \
                     the name that the switch sends for a port, or an ifIndex, to the name that replaces it. Selectors match both the \
                     assigned and the original names. The topology and the identity of ports are unaffected.
                     """,

@@ -7,6 +7,8 @@ internal import Labels
 extension DefinitionSet {
     /// Each of them is compared with all definitions that can name a port.
     private static let formerPortNamesMax: Int = 16
+    /// Each of them is compared with all assigned names.
+    private static let checkedRulesMax: Int = 16
 
     /// Rejects a name that two switches would have: rules for one would also label the other. It is checked after all
     /// changes of a document, which may exchange two names.
@@ -44,8 +46,7 @@ extension DefinitionSet {
             return warning("mute \(shown(name))", lostName)
         }
         let ofRules: [String] = labelRules.compactMap { name, rule in
-            guard rule.applies(to: renaming.before) else { return nil }
-            return warning("label rule \(shown(name))", renaming.lostName(rule.ports, matchesSwitch: rule.applies))
+            warning("label rule \(shown(name))", rule.firstLostName(among: [renaming]))
         }
         let ofThresholds: [String] = thresholds.compactMap { name, threshold in
             warning("threshold \(shown(name))", renaming.lostPortName(isSelected: threshold.selects))
@@ -58,6 +59,25 @@ extension DefinitionSet {
             return warning("tenant \(shown(name))", lostName)
         }
         return [ofMutes, ofRules, ofThresholds, ofFlows, ofTenants].flatMap { $0.ordered() }
+    }
+
+    /// Warnings about the changed label rules that need an assigned name. A name does not apply to earlier times, so
+    /// a bill by their labels begins with it.
+    /// - Parameter ownNames: returns a switch's names from sFlow, SNMP or the topology.
+    package func warnings(aboutAssignedNamesInRulesChangedSince old: DefinitionSet, ownNames: (IPAddress) -> [String])
+        -> [String]
+    {
+        let changed: [String] = labelRules.changedKeys(since: old.labelRules).filter { labelRules[$0] != nil }
+        guard !changed.isEmpty else { return [] }
+        let namedAgents: [IPAddress] = assignedNames.changedAgents(since: .empty)
+        let removals: [Renaming] = namedAgents.ordered().map { agent in
+            Renaming(removing: assignedNames[agent] ?? AssignedNames(), from: agent, ownNames: ownNames(agent))
+        }
+        return changed.ordered().prefix(Self.checkedRulesMax).compactMap { name in
+            guard let rule = labelRules[name], let needed = rule.firstLostName(among: removals) else { return nil }
+            return "label rule \(shown(name)) labels nothing before the name \(shown(needed)) was assigned; "
+                + "to label that time too, use the address, the original name or the ifIndex"
+        }
     }
 }
 
@@ -80,6 +100,24 @@ private struct Renaming {
     /// A former name that selected a port, if none of the port's current names does.
     func lostPortName(isSelected: (String) -> Bool) -> String? {
         ports.first { isSelected($0.formerName) && !$0.names.contains(where: isSelected) }?.formerName
+    }
+}
+
+extension Renaming {
+    init(removing names: AssignedNames, from agent: IPAddress, ownNames: [String]) {
+        self.init(
+            before: LabeledDevice(agent: agent, names: ownNames, assignedName: names.name),
+            after: LabeledDevice(agent: agent, names: ownNames, assignedName: nil),
+            ports: names.ports.ordered { $0.key < $1.key }.map { (formerName: $0.value, names: [$0.key]) })
+    }
+}
+
+extension LabelRule {
+    fileprivate func firstLostName(among renamings: [Renaming]) -> String? {
+        for renaming in renamings where applies(to: renaming.before) {
+            if let name = renaming.lostName(ports, matchesSwitch: applies) { return name }
+        }
+        return nil
     }
 }
 

@@ -1,5 +1,5 @@
-// Finds probable mistakes in a change of assigned names. They are only warnings, because definitions must stay valid
-// whatever the switches report.
+// Finds probable mistakes in a change of assigned names, or of the rules that use them. They are only warnings, because
+// definitions must stay valid whatever the switches report.
 
 internal import AgentRecords
 internal import Bytes
@@ -17,16 +17,21 @@ extension FabricMonitor {
         -> [String]
     {
         let changed: [IPAddress] = new.assignedNames.changedAgents(since: old.assignedNames).ordered()
-        guard !changed.isEmpty else { return [] }
+        guard !changed.isEmpty || !new.assignedNames.isEmpty else { return [] }
         let inventory: Inventory = await report.survey.inventory
-        return changed.prefix(Self.checkedAgentsMax).flatMap { agent -> [String] in
-            let device: DeviceState? = inventory.indexOfAgent[agent].map { inventory.devices[$0] }
-            let names: AssignedNames = new.assignedNames[agent] ?? AssignedNames()
-            let ofDefinitions = new.warnings(aboutFormerNamesOf: agent, ownNames: device?.ownNames ?? [], in: old)
-            let ofSwitch: [String] = ofDefinitions + inventory.namesakes(of: agent, named: names.name)
-            guard let device else { return ofSwitch }
-            return ofSwitch + device.portNamesakes(among: names) + device.portsNamedTwice(in: names)
+        func state(of agent: IPAddress) -> DeviceState? { inventory.indexOfAgent[agent].map { inventory.devices[$0] } }
+        let ofRules: [String] = new.warnings(aboutAssignedNamesInRulesChangedSince: old) {
+            state(of: $0)?.ownNames ?? []
         }
+        return ofRules
+            + changed.prefix(Self.checkedAgentsMax).flatMap { agent -> [String] in
+                let device: DeviceState? = state(of: agent)
+                let names: AssignedNames = new.assignedNames[agent] ?? AssignedNames()
+                let ofDefinitions = new.warnings(aboutFormerNamesOf: agent, ownNames: device?.ownNames ?? [], in: old)
+                let ofSwitch: [String] = ofDefinitions + inventory.namesakes(of: agent, named: names.name)
+                guard let device else { return ofSwitch }
+                return ofSwitch + device.portNamesakes(among: names) + device.portsNamedTwice(in: names)
+            }
     }
 }
 

@@ -9,9 +9,20 @@ import pytest
 from alerts.test_causes import notifying
 from api.test_definition_files import apply, run
 from security.accounts import command
-from weirtest import CAPTURE_START, check, counters_sample, equal, host_description, port_name, serving, wait_equal
+from weirtest import (
+    CAPTURE_START,
+    check,
+    counters_sample,
+    equal,
+    host_description,
+    port_name,
+    serving,
+    wait_equal,
+    wait_until,
+)
 from weirtest.captures import replay
 from weirtest.clusters import Node, clustered
+from weirtest.floods import Flood, border
 from weirtest.releases import mixed_with, release_of
 from weirtest.switches import Network, interface, replayed
 
@@ -231,6 +242,31 @@ def test_warnings_about_other_definitions(directory):
         response = server.ask(f"/name/{LEAF}/json", "PUT", body=json.dumps({"ports": {"swp2": "peer"}}))
         warned = re.findall(r'(\w+) \\"(\w+)\\" uses the former name', " ".join(response.headers.get_all("warning")))
         equal("the definitions", warned, [("threshold", "assigned"), ("flow", "assigned"), ("tenant", "assigned")])
+
+
+def test_a_rule_by_an_assigned_name_warns_about_the_past(directory):
+    with replayed(two_switches(directory), *define(directory, names=NAMES)) as server:
+        check_named(server)
+        for selection, expected in [
+            ({"ports": ["leaf:storage"]}, ["storage"]),
+            ({"ports": ["edge:1"]}, ["edge"]),
+            ({"switches": ["rack*"]}, ["rack7"]),
+            ({"ports": ["leaf:swp1", "leaf:storage", f"{BARE}:1"]}, []),
+            ({"switches": ["*"]}, []),
+        ]:
+            warnings = put(server, "/label/a/json", selection | {"labels": {"customer": "acme"}})
+            equal(f"{selection}", re.findall(r'labels nothing before the name \\"(\w+)', warnings), expected)
+
+
+def test_an_attack_names_its_port():
+    def entries(server):
+        attacks = [one["labels"] for one in server.json("/incidents/json")["incidents"] if "target" in one["labels"]]
+        return [(labels.get("node"), labels.get("port")) for labels in attacks]
+
+    with serving("--sflow-port", "0", "--protect", "192.0.2.0/24") as server:
+        put(server, f"/name/{BARE}/json", NAMES[BARE])
+        with border(server.sflow, Flood("ntp", "192.0.2.7", 1_000_000), agent=BARE):
+            equal("its labels", wait_until("it is detected", lambda: entries(server), 60), [("edge", "transit")])
 
 
 def test_a_bill_warns_of_names_that_have_moved(directory):

@@ -253,7 +253,7 @@ private struct DefinitionResource: Sendable {
             pathParameters: named ? [Route.Parameter("name", "Name of the \(kind.noun).", example: kind.example)] : [],
             queryParameters: queryParameters, requestSchema: requestSchema, answer: answer, problems: problems,
             state: { audited($0, named: named) },
-            handler: kind == .assignedName && method != .get ? warningAboutNames(handler) : handler)
+            handler: [.assignedName, .label].contains(kind) && method != .get ? warningAboutNames(handler) : handler)
     }
 
     private func warningAboutNames(_ handler: @escaping Route.Handler) -> Route.Handler {
