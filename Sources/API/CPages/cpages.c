@@ -326,6 +326,9 @@ static const unsigned char data_switch_commands_js[] = {
 static const unsigned char data_time_range_js[] = {
 #embed "../WebUI/Pages/data/time-range.js"
 };
+static const unsigned char data_tunnels_js[] = {
+#embed "../WebUI/Pages/data/tunnels.js"
+};
 static const unsigned char data_urls_js[] = {
 #embed "../WebUI/Pages/data/urls.js"
 };
@@ -697,6 +700,7 @@ static const struct cpages_file files[] = {
     FILE_OF("data/storage.js", data_storage_js),
     FILE_OF("data/switch-commands.js", data_switch_commands_js),
     FILE_OF("data/time-range.js", data_time_range_js),
+    FILE_OF("data/tunnels.js", data_tunnels_js),
     FILE_OF("data/urls.js", data_urls_js),
     FILE_OF("data/usage.js", data_usage_js),
     FILE_OF("data/alert-url.js", data_alert_url_js),

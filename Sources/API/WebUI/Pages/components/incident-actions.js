@@ -3,7 +3,7 @@
 
 import { segment } from '../server.js';
 import { get, send, unlessMissing } from '../data/api.js';
-import { isOfJob } from '../data/jobs.js';
+import { isOfJob } from '../data/incidents.js';
 import { withTense } from '../data/past-tense.js';
 import { literal } from '../data/scope.js';
 import { isPort } from '../data/urls.js';

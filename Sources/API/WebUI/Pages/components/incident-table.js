@@ -129,3 +129,10 @@ export function showIncidentsInRange(section, scope) {
     list.show(incidents);
   }, { interval: 10_000 });
 }
+
+/** Why incidents may be missing; empty if none are. @param {import('../data/incidents.js').Events} events */
+export const incompleteness = ({ complete, count, incidents }) =>
+  [
+    !complete && 'Stored incidents could not be read, so some may be missing.',
+    count > incidents.length && `These are the ${incidents.length} most urgent of ${count} incidents.`,
+  ].filter(Boolean).join(' ');

@@ -2,7 +2,8 @@
 // The status of a GPU job, and whether the network is a suspect.
 
 import { counted, dateTime, scaled } from '../format.js';
-import { isOfJob, pathProblems } from '../data/jobs.js';
+import { isOfJob } from '../data/incidents.js';
+import { pathProblems } from '../data/jobs.js';
 import { range } from '../data/time-range.js';
 import { pageURL } from '../data/urls.js';
 import { badge, element, muted, sentence, verdict } from './elements.js';

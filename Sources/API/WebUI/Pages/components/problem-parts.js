@@ -2,7 +2,7 @@
 // How a problem or an incident is shown in any list: its kind, its severity, its page and its origin.
 
 import { jobURL, pageURL, portURL } from '../data/urls.js';
-import { isOfJob } from '../data/jobs.js';
+import { isOfJob } from '../data/incidents.js';
 import { badge, element } from './elements.js';
 import { locationLinks } from './mentions.js';
 

@@ -71,14 +71,8 @@ export function addressCondition(end, ...addresses) {
   );
 }
 
-/** The same for an IP packet that may be in a tunnel. @param {string} end @param {string[]} addresses */
-export function tenantCondition(end, ...addresses) {
-  const outer = addressCondition(end, ...addresses);
-  return anyOf([outer, outer.replaceAll(`${end}=`, `${end}.1=`)]);
-}
-
 /** @param {string[]} conditions */
-const anyOf = (conditions) => conditions.length > 1 ? `(${conditions.join('|')})` : conditions[0];
+export const anyOf = (conditions) => conditions.length > 1 ? `(${conditions.join('|')})` : conditions[0];
 
 /** @type {Map<string, {filter: string, time: number}>} */
 const translations = new Map();

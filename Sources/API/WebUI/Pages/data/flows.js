@@ -71,15 +71,8 @@ const endToEndKey =
 /** These can change on the way. A packet counts once in the row of each value that it has. */
 const countableKey = /^(tunnel|bgp)\w+$|\b(vlan(source|destination)?|(vxlan|geneve)vni|label)\b/;
 
-const tunnelKeys = [
-  'or:ipsource.tunnel:ip6source.tunnel',
-  'or:ipdestination.tunnel:ip6destination.tunnel',
-  'null:[or:vxlanvni:genevevni]:-',
-];
-const tunnelsMax = 3;
-
 /** @param {unknown} error */
-const needsUpgrade = (error) =>
+export const needsUpgrade = (error) =>
   error instanceof ServerError && error.status === 503 && error.message.includes('earlier release');
 
 /** The flow definition of a query. @param {FlowQuery} query */
@@ -138,7 +131,7 @@ function fewSteps() {
 }
 
 /** @param {FlowQuery} query @returns {[string, import('./api.js').Parameters]} */
-const request = (query) => [`flows/${segment(query.agents ?? 'ALL')}`, {
+export const request = (query) => [`flows/${segment(query.agents ?? 'ALL')}`, {
   ...definitionOf(query),
   ...labelsOf(query),
   aggMode: modeOf(query),
@@ -310,18 +303,6 @@ export const flowsThrough = (agents, query, signal) =>
       })),
     signal,
   );
-
-/**
- * The source, destination and VNI of the largest ones.
- * @param {Partial<FlowQuery>} query @param {AbortSignal} signal @returns {Promise<string[][]>}
- */
-export async function tunnelsOf(query, signal) {
-  const found = await queryHistory(
-    ...request({ ...query, keys: tunnelKeys, count: tunnelsMax, hasOneStep: true }),
-    signal,
-  ).catch((error) => needsUpgrade(error) ? null : Promise.reject(error));
-  return found?.flows.map((/** @type {Flow} */ flow) => flow.key.split(',')) ?? [];
-}
 
 /** Whether a key stands for a host with all its addresses, unlike `ipsource`. @param {string} key */
 export const isWholeHostKey = (key) =>

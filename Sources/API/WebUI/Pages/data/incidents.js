@@ -121,9 +121,5 @@ export function onBands(listener) {
   range.onChange(() => shared.poll?.again());
 }
 
-/** Why incidents may be missing; empty if none are. @param {Events} events */
-export const incompleteness = ({ complete, count, incidents }) =>
-  [
-    !complete && 'Stored incidents could not be read, so some may be missing.',
-    count > incidents.length && `These are the ${incidents.length} most urgent of ${count} incidents.`,
-  ].filter(Boolean).join(' ');
+/** The location of a GPU job's problem or incident is the job's ID. @param {{kind: string}} problem */
+export const isOfJob = ({ kind }) => kind === 'job_slowed' || kind === 'job_stalled';

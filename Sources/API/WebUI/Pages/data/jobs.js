@@ -2,9 +2,8 @@
 // GPU jobs. A value that the server does not know is null.
 
 import { segment } from '../server.js';
-import { addressText } from './addresses.js';
 import { withQuery } from './api.js';
-import { lookUp } from './names.js';
+import { isOfJob } from './incidents.js';
 import { range } from './time-range.js';
 
 /** @typedef {import('./names.js').Location} Location */
@@ -33,7 +32,6 @@ import { range } from './time-range.js';
 
 /** Unit: milliseconds. */
 const defaultLength = 300_000;
-const foundMax = 20;
 
 /**
  * The server has the default interval ready, and analyzes any other on request.
@@ -45,26 +43,8 @@ export const jobsPath = (id, selection) =>
     range.isLive && range.length === defaultLength ? { ...selection } : { ...selection, ...range.parameters },
   );
 
-/** The location of such a problem or incident is the job's ID. @param {{kind: string}} problem */
-export const isOfJob = ({ kind }) => kind === 'job_slowed' || kind === 'job_stalled';
-
 /** The IDs of the network problems on its paths. @param {Job} job */
 export const pathProblems = (job) => job.problems.filter((id) => !isOfJob({ kind: id.split(':')[0] }));
 
 /** A stalled job takes no steps, whatever was last measured. @param {Job} job */
 export const stepOf = (job) => job.status === 'stalled' ? null : job.stepSeconds;
-
-/**
- * The current jobs with this text in their ID, or with this host or address.
- * @param {string} text
- * @param {AbortSignal} signal
- */
-export async function findJobs(text, signal) {
-  /** @type {Job[]} */
-  const jobs = (await lookUp('jobs/json', { search: text, limit: foundMax }, signal))?.jobs ?? [];
-  const wanted = text.toLowerCase(), address = addressText(text);
-  return jobs.filter(({ id, hosts, addresses }) =>
-    id.toLowerCase().includes(wanted) || hosts.some((host) => host.toLowerCase() === wanted) ||
-    addresses.some((own) => addressText(own) === address)
-  );
-}

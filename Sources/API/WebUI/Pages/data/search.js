@@ -7,7 +7,6 @@ import { addressText, isIP, isMAC, isPrefix, withoutSegment } from './addresses.
 import { getUnscoped } from './api.js';
 import { loadTranslation, narrowed, shortKeys } from './flow-language.js';
 import { addressesNamed, findHosts } from './hosts.js';
-import { findJobs } from './jobs.js';
 import { isSelectable, labelsInUse } from './label-values.js';
 import { lastPolls } from './last-polls.js';
 import { agentName, hostName, loadHostNames, lookUp } from './names.js';
@@ -20,7 +19,7 @@ import { findWorkloads } from './workloads.js';
 /** @typedef {{kind: string, text: string, detail?: string, url: string}} Result */
 /** @typedef {{address: string, name: string, hostName: string, isSwitch: boolean, isNamed: boolean}} Agent */
 
-const resultsMax = 12, jobsMax = 6, namedPortsMax = 4;
+const resultsMax = 12, jobsMax = 6, jobsRequestedMax = 20, namedPortsMax = 4;
 const filterSyntax =
   /^(tcp|udp|icmp|arp|ip6)$|^(tcp|udp|src|dst|host|net|port|portrange|vlan|not)\s+\S|^\w+!?[=~]|\s(and|or)\s/i;
 const labelSyntax = /^(?:label\.)?(\w+)=(.*)$/;
@@ -206,6 +205,20 @@ async function sharingHosts(address, signal) {
     detail: one.replace(/.*@vlan/, 'VLAN '),
     url: hostURL(one),
   }));
+}
+
+/**
+ * The current jobs with this text in their ID, or with this host or address.
+ * @param {string} text @param {AbortSignal} signal
+ */
+async function findJobs(text, signal) {
+  /** @type {{id: string, status: string, hosts: string[], addresses: string[]}[]} */
+  const jobs = (await lookUp('jobs/json', { search: text, limit: jobsRequestedMax }, signal))?.jobs ?? [];
+  const wanted = text.toLowerCase(), address = addressText(text);
+  return jobs.filter(({ id, hosts, addresses }) =>
+    id.toLowerCase().includes(wanted) || hosts.some((host) => host.toLowerCase() === wanted) ||
+    addresses.some((own) => addressText(own) === address)
+  );
 }
 
 /** The best result first. @param {string} text @param {AbortSignal} signal @returns {Promise<Result[]>} */

@@ -7,11 +7,12 @@ import { showCurl } from '../frame.js';
 import { addressText, isIP, isMAC, withoutSegment } from '../data/addresses.js';
 import { get, withQuery } from '../data/api.js';
 import { keyOf } from '../data/fabric.js';
-import { addressCondition, innerKey, tenantCondition } from '../data/flow-language.js';
-import { flowsPath, flowsThrough, topFlows, tunnelsOf, withUnknownSilence } from '../data/flows.js';
+import { addressCondition, anyOf, innerKey } from '../data/flow-language.js';
+import { flowsPath, flowsThrough, topFlows, withUnknownSilence } from '../data/flows.js';
 import { hostOf, loadHosts, loadHostsOf, namesOf } from '../data/hosts.js';
 import { lastPortTowards } from '../data/neighbors.js';
 import { range } from '../data/time-range.js';
+import { tunnelsOf } from '../data/tunnels.js';
 import { pageURL, parameter, switchURL } from '../data/urls.js';
 import { locationColumn, table, timeColumn, viewColumn, wide } from '../components/columns.js';
 import { dropFlowTable } from '../components/drop-tables.js';
@@ -25,6 +26,12 @@ import { refresh } from '../components/refresh.js';
  * @typedef {{location: import('../data/fabric.js').Location, attached: boolean, mac?: string, address?: string, vlan?:
  *   number, name?: string, lastSeen?: number}} Observation
  */
+
+/** For an IP packet that may be in a tunnel. @param {string} end @param {string[]} addresses */
+function tenantCondition(end, ...addresses) {
+  const outer = addressCondition(end, ...addresses);
+  return anyOf([outer, outer.replaceAll(`${end}=`, `${end}.1=`)]);
+}
 
 /** With a VLAN, it is one of several hosts that use the address. */
 const host = parameter('address'), address = withoutSegment(host), isOneOfSeveral = host !== address;

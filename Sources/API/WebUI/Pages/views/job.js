@@ -6,7 +6,8 @@ import { showCurl } from '../frame.js';
 import { addressText } from '../data/addresses.js';
 import { get, unlessMissing } from '../data/api.js';
 import { currentProblems, keyOf, linksAround } from '../data/fabric.js';
-import { isOfJob, jobsPath, stepOf } from '../data/jobs.js';
+import { isOfJob } from '../data/incidents.js';
+import { jobsPath, stepOf } from '../data/jobs.js';
 import { hostURL, pageURL, parameter } from '../data/urls.js';
 import {
   locationColumn,
