@@ -468,6 +468,12 @@ part_secure() {
     scheme=http credentials=()
 }
 
+# A rollout ends before the previous pods do, and one of those may still lead.
+coordinators_are_replaced() {
+    kubectl -n weir rollout status deployment/weir-coordinator --timeout=1s &&
+        [ "$(kubectl -n weir get pod -l app.kubernetes.io/component=coordinator -o name | wc -l)" = 2 ]
+}
+
 part_upgrade() {
     title "Upgrade from the last release"
     [ -n "$released" ] || { said skip "--released names no program" && return; }
@@ -491,14 +497,14 @@ part_upgrade() {
 
     title "The coordinators are restarted"
     kubectl -n weir rollout restart deployment/weir-coordinator >/dev/null
-    check "both are replaced" soon 90 eval '[ "$(kubectl -n weir get pod -l app.kubernetes.io/component=coordinator -o name | wc -l)" = 2 ] &&
-        kubectl -n weir rollout status deployment/weir-coordinator --timeout=1s'
+    check "both are replaced" soon 90 coordinators_are_replaced
     asked
     check "every response meanwhile was complete" all_were_whole
 
     title "Rollback to the last release"
     apply "$(overlay_with hostnetwork cluster-identity-optional)"
-    check "the coordinators accept nodes without a cluster ID" kubectl -n weir rollout status deployment/weir-coordinator --timeout=180s
+    check "the coordinators accept nodes without a cluster ID" soon 180 coordinators_are_replaced
+    settle 2
     roll "rollback" hostnetwork "$work/k8s"
     check "no member runs the new version" eval 'cluster /cluster/json |
         jq -e --arg version "$(single /version)" "all(.members[]; .version != \$version)"'
