@@ -337,6 +337,14 @@ private func bounds(_ samples: [Sample], _ known: KnownPorts = KnownPorts()) -> 
         #expect(try CountingRules(wireBytes: rules.encoded(.tagged), .tagged) == rules)
     }
 
+    @Test func aRuleForAnUnknownTrafficClassIsRejected() {
+        for number in [-1, 0, TrafficClass.all.count - 1, TrafficClass.all.count] {
+            let selector = CountingRules.Selector(classNumber: number)
+            let decoded = try? CountingRules.Selector(wireBytes: selector.wireBytes)
+            #expect((decoded != nil) == TrafficClass.all.indices.contains(number))
+        }
+    }
+
     @Test func windowsFillTheTimesBetweenPeriods() {
         var schedule = CountingSchedule(always: CountingRules())
         schedule.periods = [CountingPeriod(10..<20, .countingAll), CountingPeriod(30..<40, .countingAll)]

@@ -122,6 +122,7 @@ extension CountingRules.Selector: WireCodable {
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(classNumber: try reader.value(), port: try reader.value(), source: try reader.value())
+        guard TrafficClass.all.indices.contains(classNumber) else { throw reader.fault(.badValue) }
     }
 }
 
