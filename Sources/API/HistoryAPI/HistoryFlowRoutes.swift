@@ -37,7 +37,10 @@ package struct HistoryFlowRoutes: Sendable {
         self.indent = indent
     }
 
-    private static let parameters: [Route.Parameter] = HistoryFlowResolver.parameters + [.layout]
+    private static let overlap = Route.Parameter(
+        "overlap", "With `dedup`, false counts a packet only in the row of the value that it has first (default true).",
+        example: "true")
+    private static let parameters: [Route.Parameter] = HistoryFlowResolver.parameters + [overlap, .layout]
 
     package var routes: [Route] {
         let json = Route(
@@ -114,7 +117,10 @@ package struct HistoryFlowRoutes: Sendable {
         if request.acceptedAgeSeconds >= OpenCharts.lifetimeSeconds {
             query.refreshableWithDefinitions = queries.definitions().version
         }
-        var found = try await readingHistory { try await traffic.flowsSeparatingHosts(query) }
+        let mayOverlap: Bool = try request.text(Self.overlap.name) == nil || request.isSet(Self.overlap.name)
+        var found = try await readingHistory {
+            try await traffic.flowsSeparatingHosts(query, separatesRows: mayOverlap)
+        }
         request.warn(about: found.caveats)
         request.warn(about: statistic?.apply(to: &found.result) ?? [])
         if statistic != nil, try request.wantsRows { found.result.replaceStepsByTotals() }

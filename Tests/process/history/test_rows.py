@@ -56,6 +56,8 @@ def test_routed_vlans(directory):
             equal("each VLAN has all three flows", counts(response), {"10": 3, "20": 3})
             equal("as its filter has", counts(flows(server, "filter=vlansource%3D20")), {"": 3})
             equal("the total has each once", (response["rowsOverlap"], response["whole"]["total"]), (True, 3000 * FLOW))
+            entering = flows(server, "keys=vlansource&overlap=false")
+            equal("only the first VLAN", (counts(entering), "rowsOverlap" in entering), ({"10": 2, "20": 1}, False))
             check("hosts do not overlap", "rowsOverlap" not in flows(server, "keys=hostsource"))
             table = server.get("/history/flows/ALL/csv?value=frames&aggMode=dedup&keys=vlansource")
             check("a table says so too", "more than the total" in table.headers["Warning"], table.headers)

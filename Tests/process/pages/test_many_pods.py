@@ -93,6 +93,10 @@ def test_six_pods_are_legible(browser, directory):
         console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
         console.open()
         console.wait_text("#traffic-note", "by source pod")
+        requests = console.page.value("performance.getEntriesByType('resource').map(request => request.name)")
+        [by_pod, *_] = [url for url in requests if "/history/flows/" in url and "pod" in url]
+        result = server.json(by_pod[by_pod.index("/history/") :])
+        check("each packet is in one pod", result["flows"] and "rowsOverlap" not in result, by_pod)
         console.open("topology.html")
         console.wait_text("#map-groups", "pod6")
         check("the cores have a name", "no pod" not in console.text("#map-groups"), console.text("#map-groups"))

@@ -34,9 +34,12 @@ extension TrafficService {
     }
 
     /// With a row for each host that shares its address. The live tables do not have the keys of those rows.
-    package func flowsSeparatingHosts(_ query: HistoryFlowsQuery) async throws -> TrafficResult {
+    /// - Parameter separatesRows: false counts each packet only in the row of the first port that matches.
+    package func flowsSeparatingHosts(_ query: HistoryFlowsQuery, separatesRows: Bool) async throws -> TrafficResult {
         let separates = await separatesSharedAddresses(during: query.interval)
-        var found = try await flows(query, separatesRows: true) { [separates ? $0.separatingSharedAddresses : $0] }[0]
+        var found = try await flows(query, separatesRows: separatesRows) {
+            [separates ? $0.separatingSharedAddresses : $0]
+        }[0]
         found.caveats += try await caveatsOfAcceptedDefault(in: query)
         found.caveats += await sharedAddressCaveats(in: found.result.flows.map(\.key), of: query)
         return found

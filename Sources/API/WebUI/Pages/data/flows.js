@@ -25,7 +25,7 @@ import { range as timeRange } from './time-range.js';
 /**
  * @typedef {{keys: string[], agents?: string, filter?: string, unit?: string, mode?: string, dropped?: boolean, count?:
  *   number, byHost?: boolean, isInner?: boolean, isOuter?: boolean, hasOneStep?: boolean, hasFewSteps?: boolean,
- *   from?: number, to?: number, endpoint?: string}} FlowQuery
+ *   from?: number, to?: number, endpoint?: string, overlap?: string}} FlowQuery
  *   It may also have label selectors, such as `label.site`.
  */
 /**
@@ -137,6 +137,7 @@ export const request = (query) => [`flows/${segment(query.agents ?? 'ALL')}`, {
   aggMode: modeOf(query),
   n: query.count ?? 30,
   endpoint: query.endpoint,
+  overlap: query.overlap,
   ...(query.hasFewSteps && fewSteps()),
   ...(timeRange.length >= summarizedLengthMin && { step: '' }),
   // A live range is somewhat longer than its length.

@@ -53,7 +53,7 @@ const pods = new FlowPanel({
   limit: 8,
 });
 /** A packet counts at the port where it enters, which is in the pod of its source. */
-const podsQuery = { keys: ['null:[label:inputifindex:pod]:-'], mode: 'dedup' };
+const podsQuery = { keys: ['null:[label:inputifindex:pod]:-'], mode: 'dedup', overlap: 'false' };
 /** With more traffic outside the listed sources, their chart is mostly grey. */
 const otherShareMax = 0.5;
 let showedSources = false;
