@@ -283,8 +283,7 @@ class Trial:
         with browsing() as browser:
             for name in sorted({file.stem for file in PAGES.glob("*.html")} - {"login"}):
                 url = f"{name}.html?{urllib.parse.urlencode(subjects.get(name, {}))}"
-                page = browser.page()
-                page.command("Network.enable")
+                page = browser.page(records_requests=True)
                 page.command("Network.setExtraHTTPHeaders", {"headers": {"Weir-Timing": "cpu"}})
                 start = time.monotonic()
                 page.go(f"http://127.0.0.1:{self.leader.http}/html/{url}")
