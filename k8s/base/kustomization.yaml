@@ -13,4 +13,4 @@ resources:
 images:
   # Where your nodes get the image from: newName and newTag are yours to change.
   - name: weir
-    newTag: "0.7"
+    newTag: "0.8"

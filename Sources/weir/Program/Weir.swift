@@ -11,7 +11,7 @@ internal import Synchronization
 enum Weir {
     /// `<major>.<minor>-<build>`: clients of sFlow-RT split the version at the hyphen. Change it with deploy/version.sh, which
     /// also updates the manifests.
-    static let version = "0.7-1"
+    static let version = "0.8-1"
 
     /// 0 for success, 1 for a failure, 2 for invalid arguments.
     enum ExitStatus { static let done = ExitCode.success.rawValue, failed = ExitCode.failure.rawValue, usage = ExitCode.usage.rawValue }

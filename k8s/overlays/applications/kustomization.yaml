@@ -9,7 +9,7 @@ patches:
     patch: |
       - op: replace
         path: /spec/template/spec/containers/0/image
-        value: weir-apps:0.7
+        value: weir-apps:0.8
       # Each script may have 512 MB (--apps-memory-max).
       - op: replace
         path: /spec/template/spec/containers/0/resources/limits/memory

@@ -42,4 +42,4 @@ patches:
             - { port: cluster }
 images:
   - name: weir
-    newTag: "0.7"
+    newTag: "0.8"

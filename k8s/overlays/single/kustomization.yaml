@@ -7,4 +7,4 @@ resources:
   - server.yaml
 images:
   - name: weir
-    newTag: "0.7"
+    newTag: "0.8"
