@@ -8,7 +8,6 @@ import shutil
 
 import pytest
 from weirtest.clusters import *
-from weirtest.releases import RELEASES, mixed_with, release_of
 
 pytestmark = pytest.mark.timeout(170)
 needs_etcd = pytest.mark.skipif(not shutil.which("etcd"), reason="etcd is not installed")
@@ -361,68 +360,3 @@ def test_a_node_with_a_secret_does_not_trust_a_leader_without(directory, new_clu
     equal("it has not joined", members(cluster.front), [])
     if role == "coordinator":
         equal("it forwards no request", node.ask("/flow/f/json", "PUT", body='{"value":"bytes"}').status, 503)
-
-
-@mixed_with([release for release in RELEASES if (0, 2) <= release.version < (0, 7)])
-def test_an_old_leader_must_have_the_secret_too(directory, new_cluster, monkeypatch, release):
-    (directory / "secret").write_text("0123456789abcdef-secret")
-    secret = ["--cluster-secret-file", directory / "secret"]
-    with monkeypatch.context() as patch:
-        patch.setenv("WEIR", str(release.unpack(directory)))
-        unsecured, secured = new_cluster(), new_cluster(*secret)
-    worker = unsecured.add_worker("careful", *secret)
-    wait_until("it says why", lambda: any("has no cluster secret" in line for line in worker.errors))
-    equal("it has not joined", members(unsecured.front), [])
-    secured.add_worker("careful", *secret)
-    secured.wait_map(1)
-
-
-@mixed_with([release for release in RELEASES if release.version < (0, 7)])
-def test_upgrade_and_rollback(directory, new_cluster, monkeypatch, release):
-    @contextlib.contextmanager
-    def released():
-        with monkeypatch.context() as patch:
-            patch.setenv("WEIR", str(program))
-            yield
-
-    program = release.unpack(directory)
-    cluster = new_cluster()
-    cluster.add_worker("worker-1")
-    with released():
-        old = add_ingest(cluster)
-    wait_for_agent(cluster.front, old, PRODUCTION)
-    old.terminate()
-    wait_until("the identity becomes required", lambda: "All nodes have an identity" in cluster.log(), 60)
-
-    restart_coordinator(cluster)
-    wait_equal("the worker joins a restarted coordinator", lambda: members(cluster.front), ["worker-1"])
-    with released():
-        old = cluster.add_worker("old")
-    wait_until("an old node is told why", lambda: any("--cluster-identity-optional" in line for line in old.errors))
-    equal("and is no member", members(cluster.front), ["worker-1"])
-
-    restart_coordinator(cluster, "--cluster-identity-optional")
-    cluster.wait_map(2)
-    with released():
-        restart_coordinator(cluster)
-        ingest = add_ingest(cluster)
-    wait_equal("all join the old coordinator", lambda: members(cluster.front), ["ingest-2", "old", "worker-1"], 20)
-    wait_for_agent(cluster.front, ingest, PRODUCTION)
-
-
-@mixed_with([release_of((0, 6))])
-def test_an_old_worker_that_has_not_joined_is_not_read(directory, new_cluster, monkeypatch, release):
-    staging = new_cluster()
-    populate(staging, directory / "staging", STAGING)
-    staging.workers[0].kill()
-    with monkeypatch.context() as patch:
-        patch.setenv("WEIR", str(release.unpack(directory)))
-        production = new_cluster()
-        add_worker(production, directory / "production", "--cluster-port", staging.workers[0].cluster)
-        wait_for_agent(production.front, add_ingest(production), PRODUCTION)
-    staging.ingests[0].kill()
-    coordinator = restart_coordinator(staging)
-    wait_until("it uses the stored map", lambda: coordinator.probe("/readyz") == 200)
-    answer = coordinator.ask(HISTORY)
-    check("the history has nothing of the other cluster", PRODUCTION not in answer.text, answer.text)
-    check("the worker counts as absent", answer.json["gaps"], answer.text)

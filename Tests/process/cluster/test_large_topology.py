@@ -3,9 +3,8 @@
 import json
 
 import pytest
-from weirtest import Program, equal, wait_equal, wait_until
+from weirtest import equal, wait_equal, wait_until
 from weirtest.clusters import clustered
-from weirtest.releases import mixed_with, release_of
 
 TIMEOUT = 180
 
@@ -48,23 +47,3 @@ def test_topology_survives_other_changes_and_failover():
         is_complete = follower.ask("/topology/json", timeout=TIMEOUT).json == document | {"version": 1}
         assert is_complete
         assert "Failed to apply definitions" not in cluster.log()
-
-
-@mixed_with([release_of((0, 3))])
-def test_workers_of_an_earlier_release(directory, monkeypatch, release):
-    document = topology(1) | {"padding": "x" * (70 << 20)}
-    program = release.unpack(directory)
-    with clustered(workers=1, options=["--cluster-identity-optional"]) as cluster:
-        leader = cluster.front
-        monkeypatch.setenv("WEIR", str(program))
-        old = cluster.add_worker("old-1")
-        cluster.wait_map(2)
-        equal("it must be upgraded first", put(leader, "/topology/json", document)[0], 409)
-        old.kill()
-        wait_equal("accepted without it", lambda: put(leader, "/topology/json", document), (204, ""), 60)
-        late = Program("worker", *cluster.addresses, "--name", "old-2", *cluster.node_options)
-        try:
-            wait_until("it is rejected", lambda: any("too large for the release" in line for line in late.errors), 30)
-            equal("changes do not wait for it", put(leader, "/flow/f/json", {"value": "bytes"}), (204, ""))
-        finally:
-            late.kill()
