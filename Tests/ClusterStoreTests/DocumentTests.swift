@@ -31,13 +31,22 @@ import Testing
         #expect(try await stored(in: store) == text(changed))
     }
 
-    @Test func theSingleValueFormatIsThatOfEarlierReleases() async throws {
+    /// As the 0.1 releases stored it.
+    @Test func aLargeSingleValueIsReadAndReplaced() async throws {
+        let store = MemoryStore()
+        _ = try await store.write("d", Compression.compress(text(document(0, 1, 2)), name: "d"), expecting: nil)
+        #expect(try await stored(in: store) == text(document(0, 1, 2)))
+        try await leader(of: store).write(document(0, 1, 3))
+        #expect(try await stored(in: store) == text(document(0, 1, 3)))
+    }
+
+    @Test func aSmallDocumentIsASingleValue() async throws {
         let store = MemoryStore()
         let writer = try await leader(of: store)
         try await writer.write(document(0, 1, 2))
-        #expect(try await writer.write(document(0, 1, 2), prefersSingleValue: true))
+        try await writer.write(document(0))
         let value = try #require(await store.read("d"))
-        #expect(try Compression.decompress(value.bytes, name: "d", bytesMax: 1 << 20) == text(document(0, 1, 2)))
+        #expect(try Compression.decompress(value.bytes, name: "d", bytesMax: 1 << 20) == text(document(0)))
         try await writer.collectGarbage()
         #expect(try await store.keys(withPrefix: "") == ["d"])
     }

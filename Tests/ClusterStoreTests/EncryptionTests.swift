@@ -38,7 +38,7 @@ import Testing
         func maintain(after seconds: Int) async throws {
             clock.skip(.seconds(seconds))
             _ = try await store.keyring?.current()
-            await definitions.convertFormat()
+            await definitions.updateEncryption()
         }
 
         func warnings() async -> String {
@@ -105,7 +105,7 @@ import Testing
         #expect(try await Coordinator(api).lead() == original)
         #expect(try DefinitionSet.empty.adding(text: try await Coordinator(api).definitions.read() ?? []) == original)
         #expect(await leader.warnings() == "")
-        // As the parser of earlier releases does.
+        // A copy of the stored text is not a valid file for `--define`.
         #expect(throws: DefinitionError.self) { try DefinitionSet.empty.adding(text) }
         // Only named definitions are encrypted.
         #expect(StoredSecrets.kinds.allSatisfy { !$0.isOnlyOne })
@@ -140,6 +140,18 @@ import Testing
         try await leader.maintain(after: 10)
         #expect(try await !leader.storedText().contains("s3cret"))
         #expect(await leader.warnings() == "")
+    }
+
+    @Test func aNewLeaderEncryptsSecretsThatAreInClearText() async throws {
+        let former = try Coordinator(api)
+        try await former.lead()
+        try await former.write(original)
+        try await api.putSecret(key: nil)
+        let leader = try Coordinator(api)
+        #expect(try await leader.lead() == original)
+        try await leader.maintain(after: 0)
+        #expect(try await !leader.storedText().contains("s3cret"))
+        #expect(try await Coordinator(api).lead() == original)
     }
 
     @Test func runningLeaderSavesSecretsFromADeletedKey() async throws {
@@ -202,7 +214,7 @@ import Testing
         let leader = try Coordinator(api)
         let text = Array(#"{"version":1,"notifications":{"noc":{"format":"unknown"}}}"#.utf8)
         let writer = DocumentWriter("definitions", in: leader.store, replacing: nil)
-        _ = try await writer.write([DocumentPart(text)], prefersSingleValue: true) { _ in }
+        try await writer.write([DocumentPart(text)])
         _ = try await leader.definitions.loadKept(reservedMetricNames: [])
         #expect(await leader.definitions.damage() == ["cluster store": 1])
     }

@@ -76,8 +76,8 @@ actor FileElection: Election {
 
     // MARK: Leases
 
-    /// What a leader writes into the locked file: its term, and a number that grows. Leaders of earlier versions write nothing, and what
-    /// an earlier leader has left there does not count.
+    /// What a leader writes into the locked file: its term, and a number that grows. What the leader of an
+    /// earlier term has left there does not count.
     fileprivate struct Lease: Hashable, Sendable {
         let term: Int64
         var number: Int64

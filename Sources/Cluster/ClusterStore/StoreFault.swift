@@ -50,7 +50,7 @@ package struct StoreFault: Error, Hashable, Sendable, CustomStringConvertible {
             case .tooLarge: .tooLarge
             case .diskFull: .full
             case .damaged: .damaged
-            case .notADirectory, .notFound, .inUse, .inUseElsewhere, .unusable, .unanswered, .needsUpgrade, .system: .rejected
+            case .notADirectory, .notFound, .inUse, .inUseElsewhere, .unusable, .unanswered, .system: .rejected
             }
         self.init(reason, error.message)
     }

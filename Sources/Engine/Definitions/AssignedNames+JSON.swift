@@ -6,9 +6,6 @@ package import JSON
 package import Labels
 
 extension AssignedNames: DefinitionValue {
-    /// The first version of the node protocol whose nodes can read these definitions.
-    package static let protocolVersion: Int = 9
-
     /// They separate the items of lists and selectors, or are wildcards there.
     private static let reservedCharacters: String = ",;*"
     /// In `{agents}`, these would select other agents.

@@ -28,7 +28,7 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
             KindDescriptor(
                 valueType: FlowDefinition.self, name: "flow", member: "flows", path: "/flow",
                 // A dot separates the data source from the metric.
-                namePunctuation: "", category: .analytics, isKnownToAllReleases: true, canBelongToScripts: true,
+                namePunctuation: "", category: .analytics, comesFromSFlowRT: true, canBelongToScripts: true,
                 permission: .writeOrProtect(if: "DDoS detection uses this flow") { _, _ in false },
                 group: "Flows", noun: "flow definition", example: "tcp",
                 details: """
@@ -58,7 +58,7 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
         case .threshold:
             KindDescriptor(
                 valueType: ThresholdDefinition.self, name: "threshold", member: "thresholds", path: "/threshold",
-                namePunctuation: ".", category: .analytics, isKnownToAllReleases: true, canBelongToScripts: true, permission: .write,
+                namePunctuation: ".", category: .analytics, comesFromSFlowRT: true, canBelongToScripts: true, permission: .write,
                 itemLimit: .init(DefinitionLimits.thresholdPatterns, "patterns across all thresholds"),
                 group: "Thresholds and events", noun: "threshold", example: "busy",
                 details: """
@@ -78,7 +78,7 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
         case .group:
             KindDescriptor(
                 valueType: AddressGroupDefinition.self, name: "group", member: "groups", path: "/group",
-                namePunctuation: ".", category: .analytics, isKnownToAllReleases: true,
+                namePunctuation: ".", category: .analytics, comesFromSFlowRT: true,
                 permission: .writeOrProtect(if: "this group lists the protected addresses") { $0.listsProtectedAddresses(group: $1) },
                 hasLongLists: true, itemLimit: .init(DefinitionLimits.groupPrefixes, "prefixes across all groups"),
                 group: "Groups and maps", noun: "address group", example: "site",
@@ -90,7 +90,7 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
         case .map:
             KindDescriptor(
                 valueType: ValueMapDefinition.self, name: "map", member: "maps", path: "/map",
-                namePunctuation: ".", category: .analytics, isKnownToAllReleases: true, permission: .write,
+                namePunctuation: ".", category: .analytics, comesFromSFlowRT: true, permission: .write,
                 hasLongLists: true, itemLimit: .init(DefinitionLimits.mapValues, "values across all maps"),
                 group: "Groups and maps", noun: "map", example: "services",
                 details: "Maps labels to values. `map:tcpdestinationport:NAME` returns the label of a value.",
@@ -100,7 +100,7 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
         case .topology:
             KindDescriptor(
                 valueType: Topology.self, name: "topology", member: "topology", path: "/topology",
-                emptyValue: Topology.empty, category: .analytics, isKnownToAllReleases: true,
+                emptyValue: Topology.empty, category: .analytics, comesFromSFlowRT: true,
                 permission: .writeOrProtect(if: "DDoS mitigation is enabled and depends on the topology") { set, _ in set.mitigates },
                 hasLongLists: true,
                 group: "Topology", noun: "topology",

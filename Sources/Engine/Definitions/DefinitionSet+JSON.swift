@@ -37,12 +37,11 @@ extension DefinitionSet {
         return .object(object)
     }
 
-    /// A document with `version` and the given kinds, including empty ones. Kinds that older versions do not know are left out when
-    /// there are none: those versions refuse the whole document otherwise.
+    /// A document with `version` and the given kinds. Of the empty kinds, it has only those of sFlow-RT.
     package func document(kinds: [DefinitionKind] = DefinitionKind.allCases) -> JSONValue {
         var object = JSONObject()
         object.set("version", .number(Double(version)))
-        for kind in kinds where kind.isKnownToAllReleases || count(of: kind) > 0 {
+        for kind in kinds where kind.comesFromSFlowRT || count(of: kind) > 0 {
             object.set(kind.member, all(of: kind) { storedJSON(of: kind, name: $0) })
         }
         return .object(object)

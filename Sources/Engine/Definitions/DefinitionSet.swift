@@ -204,11 +204,6 @@ package struct DefinitionSet: Sendable {
 
     // MARK: Storing
 
-    /// The version of the node protocol that the new and changed flows need.
-    package func protocolVersion(ofFlowsChangedSince old: DefinitionSet) -> Int {
-        flows.changedKeys(since: old.flows).compactMap { flows[$0]?.protocolVersion }.max() ?? 0
-    }
-
     /// The part that a cluster stores: everything except the server's temporary flows.
     package var kept: DefinitionSet {
         var set = self

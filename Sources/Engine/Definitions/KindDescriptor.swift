@@ -15,9 +15,9 @@ package struct KindDescriptor: Sendable {
     var emptyValue: (any DefinitionValue)?
 
     package let category: DefinitionCategory
-    /// Documents contain other kinds only when they have definitions, since earlier releases reject unknown members.
-    /// Other kinds also have a route for several definitions at once.
-    package var isKnownToAllReleases = false
+    /// Whether it is one of sFlow-RT's basic kinds, which documents contain even when they are empty. The other kinds have
+    /// a route for several definitions at once.
+    package var comesFromSFlowRT = false
     /// Otherwise it is data that users and scripts share, whoever has loaded it.
     package var canBelongToScripts = false
     /// Whether it has no effect without the BGP speaker.

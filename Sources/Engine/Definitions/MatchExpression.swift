@@ -15,8 +15,6 @@ package struct MatchExpression: Sendable {
     /// Each term with the operator that follows it.
     private var parts: [(term: MatchTerm, symbol: SampleFilter.Symbol?)] = []
 
-    /// The first version of the node protocol whose coordinators have `match`.
-    package static let protocolVersion = 6
     private static let partsMax = 1_000
     /// Each is a search among all hosts.
     private static let namesMax = 32

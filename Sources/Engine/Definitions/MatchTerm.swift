@@ -170,7 +170,7 @@ extension MatchTerm {
         .first(of: IPVersion.allCases.map { SampleKey.address(of: end, $0, in: header).workload })
     }
 
-    /// The headers of a switch's tunnel, the hosts, and their guests. All releases know them.
+    /// The headers of a switch's tunnel, the hosts, and their guests.
     private static let anyHeader: [HeaderPosition] = [.first, .second, .third]
 
     private static let protocols: [String: SampleFilter] = [

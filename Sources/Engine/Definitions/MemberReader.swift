@@ -84,7 +84,7 @@ struct MemberReader {
     }
 
     /// A list of texts, or one text. Each text is split at commas: see `splitList`.
-    /// - Parameter allowsNumbers: only for lists that are stored as parsed, since earlier releases reject numbers.
+    /// - Parameter allowsNumbers: for lists whose items may be written as numbers, such as AS numbers and ifIndexes.
     func list(_ name: String, countMax: Int, allowsNumbers: Bool = false) throws(DefinitionError) -> [String] {
         let place = place(of: name)
         var items: [String] = []

@@ -32,12 +32,6 @@ package struct MuteDefinition: DefinitionValue {
         "history_storage_failing", "netbox_failing",
         "bridging_loop", "broadcast_storm", "routing_loop", "black_hole",
     ]
-    /// For kinds that are newer than mutes: the first version of the node protocol whose coordinators accept them.
-    private static let protocolVersions = [
-        "workload_source_down": 6, "subagent_silent": 6, "sampling_stopped": 6, "counter_mismatch": 6,
-        "history_storage_failing": 6, "netbox_failing": 6,
-        "bridging_loop": 8, "broadcast_storm": 8, "routing_loop": 8, "black_hole": 8,
-    ]
 
     private static let listNames = ["switches", "ports", "kinds"]
     private static let members = listNames + ["filter", "start", "end", "comment"]
@@ -73,17 +67,6 @@ package struct MuteDefinition: DefinitionValue {
     /// Whether its names and patterns can match the switch with these names, or one of its ports.
     package func mayCover(switch names: [String]) -> Bool {
         !hasNames || switches.matchesAny(of: names) || !ports.patterns(forSwitch: names).isEmpty
-    }
-
-    /// What it has that releases before 0.4 reject or take literally, apart from kinds and labels.
-    package var newerSyntax: String? {
-        if start != nil { return "the start of mutes" }
-        return (switches.texts + ports.texts).contains(where: \.hasWildcard) ? "patterns in mutes" : nil
-    }
-
-    /// One of its kinds that coordinators before this version of the node protocol reject.
-    package func kind(addedSince protocolVersion: Int) -> String? {
-        kinds.filter { Self.protocolVersions[$0, default: 0] >= protocolVersion }.min()
     }
 
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {

@@ -63,9 +63,6 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
             }
         }
 
-        /// The first version of the node protocol whose coordinators can read it; 0 for all.
-        package var protocolVersion: Int { self == .teams || self == .email ? 6 : 0 }
-
         /// Programs read the other formats, and may route the alert of an effect by its own labels.
         fileprivate var mergesEffectsByDefault: Bool { [.slack, .teams, .email, .pagerduty].contains(self) }
     }

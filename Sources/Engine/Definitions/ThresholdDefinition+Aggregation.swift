@@ -9,9 +9,6 @@ extension ThresholdDefinition {
         case dedup, edge, core
         case med, q1, q2, q3, iqr, sdev, `var`
 
-        /// Earlier releases would ignore it, and test each data source.
-        package static let protocolVersion = 6
-
         /// Whether the result for some of the data sources is a lower bound.
         package var growsWithSources: Bool { [.sum, .max, .dedup, .edge, .core].contains(self) }
 

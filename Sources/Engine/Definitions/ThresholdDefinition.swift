@@ -77,7 +77,7 @@ extension ThresholdDefinition {
             byFlow: try members.flag("byFlow") ?? false, timeout: timeout > 0 ? timeout : nil)
         aggregation = try members.choice("aggMode")
         notify = try members.list("notify", countMax: 16, allowsNumbers: true)
-        // Earlier releases ignored these members, so scripts may use them for their own purposes.
+        // sFlow-RT ignores the remaining members, so its scripts may use them for their own purposes.
         guard !notify.isEmpty else { return }
         for name in notify {
             do throws(DefinitionError) { try DefinitionName.check(name, of: .notification) } catch {

@@ -92,7 +92,7 @@ extension Topology: DefinitionValue {
             ifIndex = number
         }
         let kind = try? members.text("kind")
-        // Only a warning: earlier releases accepted any value, which documents may use for their own purposes.
+        // Only a warning, because the topologies of other tools may use the member for their own purposes.
         if members.value("kind") != nil, !Port.kinds.contains(kind ?? ""), warnings.count < DefinitionWarning.countMax {
             let error = DefinitionError(
                 .badValue, at: members.place(of: "kind"), "ignored; expected one of \(Port.kinds.joined(separator: ", "))")
@@ -126,11 +126,4 @@ private func warnAboutMisspelt(_ members: MemberReader, _ known: [String], _ war
     var found: [DefinitionWarning] = []
     members.warnAboutOthers(than: known, &found)
     warnings += found.filter(\.isRefusal).prefix(DefinitionWarning.countMax - min(DefinitionWarning.countMax, warnings.count))
-}
-
-extension DefinitionSet {
-    /// Releases before 0.4 accept this number of nodes, and of links.
-    private static let formerTopologyItems = 100_000
-
-    package var topologyProtocolVersion: Int { max(topology.nodes.count, topology.links.count) > Self.formerTopologyItems ? 6 : 0 }
 }

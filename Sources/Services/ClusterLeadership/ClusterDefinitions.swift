@@ -1,11 +1,9 @@
 // The cluster's definitions in its store: one document, which the leading coordinator writes and the others follow.
 
 package import ActiveDefinitions
-internal import Bytes
 package import ClusterStore
 package import DataFiles
 package import Definitions
-internal import Labels
 package import Logging
 internal import Synchronization
 
@@ -15,37 +13,10 @@ package actor ClusterDefinitions: DefinitionKeeper {
         let writer: DocumentWriter
         /// The last definitions that were loaded or stored.
         var stored: DefinitionSections
-        /// Whether the stored format is the best that a coordinator of a 0.1 release can get.
-        var isFormatForOldRelease: Bool
         /// The encrypted form of `stored.secretParts`, so that other changes do not encrypt them again. Empty if nothing is encrypted.
         var encryptedParts: [DocumentPart]?
         /// False during the takeover, whose writes may use the reserve: rejecting them would leave the cluster without a leader.
         var enforcesReserve = false
-    }
-
-    /// The followers that cannot read a feature of the stored format, which is not used while there may be any.
-    private struct OldFollowers {
-        /// Time that a follower may need to connect to a new leader, or to reconnect.
-        private static let reconnectTime = Duration.seconds(5)
-
-        /// The first version of the node protocol whose coordinators can read the feature.
-        let supportedSince: Int
-        private(set) var count = 0
-        private var expectedUntil = ContinuousClock.now
-
-        init(supportedSince: Int) { self.supportedSince = supportedSince }
-
-        var mayExist: Bool { count > 0 || .now < expectedUntil }
-
-        func waitUntilCounted() async { if count == 0 { try? await Task.sleep(until: expectedUntil) } }
-
-        mutating func expect() { expectedUntil = .now + OldFollowers.reconnectTime }
-
-        mutating func add(_ difference: Int, protocolVersion: Int) {
-            guard protocolVersion < supportedSince else { return }
-            count += difference
-            expect()
-        }
     }
 
     private static let key = "definitions"
@@ -57,15 +28,6 @@ package actor ClusterDefinitions: DefinitionKeeper {
     private var term: Term?
     /// The last write that was started.
     private var writing: Task<Result<Void, StoreFault>, Never>?
-    /// Releases before 0.2 read only a single value, and those before 0.3 only clear text.
-    private var withoutChunks = OldFollowers(supportedSince: 4)
-    private var withoutEncryption = OldFollowers(supportedSince: 5)
-    /// Releases before 0.4 lack the destination formats `email` and `teams`, and a kind of incident that mutes can name.
-    private var withoutMail = OldFollowers(supportedSince: 6)
-    /// The number of connected nodes of any role, by their version of the node protocol.
-    private var nodeCounts: [Int: Int] = [:]
-    /// The last set that passed `checkFlowsAreSupported`, or was loaded.
-    private var checked = DefinitionSet.empty
     /// Of the last document that was read or written.
     private var secrets = StoredSecrets()
     /// The keys that were last tried on its unreadable secrets.
@@ -103,7 +65,7 @@ package actor ClusterDefinitions: DefinitionKeeper {
             triedKeys = keys
             if hasChanged, secrets.canRecover(with: keys) { return !Task.isCancelled }
             // After a rotation, the former key exists only in memory.
-            if hasChanged, term?.enforcesReserve == true { await convertFormat() }
+            if hasChanged, term?.enforcesReserve == true { await updateEncryption() }
             publish(warnings + [unreadableWarning].compactMap(\.self))
             guard (try? await Task.sleep(for: .seconds(1))) != nil else { return false }
         }
@@ -118,7 +80,7 @@ package actor ClusterDefinitions: DefinitionKeeper {
 
     /// The key for the next write, which never waits for the Secret.
     private var encryptionKey: EncryptionKey? {
-        get async { withoutEncryption.mayExist ? nil : await store.keyring?.state?.key }
+        get async { await store.keyring?.state?.key }
     }
 
     private func decrypt(_ stored: StoredDocument) async throws(StoreFault) -> [UInt8] {
@@ -180,18 +142,13 @@ package actor ClusterDefinitions: DefinitionKeeper {
         }
         var loaded: DefinitionStore.Loaded?
         if let document { loaded = try restore(document.text, reservedMetricNames: reservedMetricNames) }
-        checked = loaded?.set ?? .empty
-        withoutMail.expect()
         let stored = document?.stored
         // `write` admits all chunks of a change together, with the share of the reserve that its kind may use.
         let writer = DocumentWriter(ClusterDefinitions.key, in: store.usingReserve, replacing: stored)
         await store.maintenance.beginTerm(writer: writer)
-        term = Term(
-            writer: writer,
-            stored: DefinitionSections(loaded?.set ?? .empty), isFormatForOldRelease: stored?.isSingleValue ?? true)
-        if stored?.isSingleValue == true { withoutChunks.expect() }
+        term = Term(writer: writer, stored: DefinitionSections(loaded?.set ?? .empty))
         if let stored, let loaded, !StoredSecrets.isEncrypted(stored.text) {
-            withoutEncryption.expect()
+            // Notes the secrets that are in clear text, so that `updateEncryption` encrypts them.
             secrets = secrets.encrypting(loaded.set, with: nil).secrets
         }
         return loaded
@@ -200,20 +157,9 @@ package actor ClusterDefinitions: DefinitionKeeper {
     package nonisolated func damage() async -> [String: Int] { ["cluster store": skippedCount.load(ordering: .relaxed)] }
 
     package func keep(_ set: DefinitionSet, kinds: [DefinitionKind]) async throws(StoreError) {
-        try await checkAlertingIsSupported(set)
-        let addsMutes = kinds.contains(.mute) && !set.mutes.isEmpty
-        if addsMutes { await withoutEncryption.waitUntilCounted() }
         guard let term else { throw StoreError(.system, "this coordinator is not the leader") }
-        if addsMutes, withoutEncryption.count > 0 {
-            throw StoreError(.needsUpgrade, "a coordinator runs an earlier release, which cannot read mutes; upgrade it first")
-        }
-        try checkFlowsAreSupported(set)
-        if kinds.contains(.topology) { try checkTopologyIsSupported(set) }
         let sections = DefinitionSections(set.kept, changed: kinds, previous: term.stored)
         try sections.checkLimits()
-        guard sections.protocolVersion <= term.stored.protocolVersion || allNodesSupport(sections.protocolVersion) else {
-            throw StoreError(.needsUpgrade, "a node runs an earlier release, which rejects over 63 MiB of definitions; upgrade it first")
-        }
         do throws(StoreFault) {
             try await writeInTurn(sections)
         } catch {
@@ -229,55 +175,6 @@ package actor ClusterDefinitions: DefinitionKeeper {
         }
     }
 
-    /// A coordinator that cannot read a destination or a mute would stop following, and drop it when it leads.
-    private func checkAlertingIsSupported(_ set: DefinitionSet) async throws(StoreError) {
-        guard let feature = set.addedFeature(since: term?.stored.set ?? .empty, ofProtocol: withoutMail.supportedSince) else { return }
-        await withoutMail.waitUntilCounted()
-        guard withoutMail.count == 0 else {
-            throw StoreError(.needsUpgrade, "a coordinator runs an earlier release, which lacks \(feature); upgrade it first")
-        }
-    }
-
-    /// Only the leader knows the nodes.
-    package func allNodesSupport(_ protocolVersion: Int) -> Bool {
-        !nodeCounts.contains { version, count in version < protocolVersion && count > 0 }
-    }
-
-    private func checkTopologyIsSupported(_ set: DefinitionSet) throws(StoreError) {
-        if !allNodesSupport(set.topologyProtocolVersion) {
-            throw StoreError(.needsUpgrade, "a node runs an earlier release, which rejects a topology of this size; upgrade it first")
-        }
-    }
-
-    /// A node that cannot compile one flow would reject all definitions.
-    private func checkFlowsAreSupported(_ set: DefinitionSet) throws(StoreError) {
-        let required = set.protocolVersion(ofFlowsChangedSince: checked)
-        if !allNodesSupport(required) {
-            throw StoreError(.needsUpgrade, "a node runs an earlier release, which lacks a key or function of this flow; upgrade it first")
-        }
-        if !allNodesSupport(LabelSelector.protocolVersion), set.only(.threshold).usesLabels(since: checked) {
-            throw StoreError(.needsUpgrade, "a node runs an earlier release, which lacks labels in thresholds; upgrade it first")
-        }
-        if !allNodesSupport(NetworkSegment.protocolVersion), set.labelsSegments(since: checked) {
-            throw StoreError(.needsUpgrade, "a node runs an earlier release, which lacks vlans and vnis in rules; upgrade it first")
-        }
-        let addsAggregate = set.thresholds.changedKeys(since: checked.thresholds).contains { set.thresholds[$0]?.aggregation != nil }
-        if addsAggregate, !allNodesSupport(ThresholdDefinition.Aggregation.protocolVersion) {
-            throw StoreError(.needsUpgrade, "a node runs an earlier release, which lacks aggMode in thresholds; upgrade it first")
-        }
-        if !allNodesSupport(AssignedNames.protocolVersion), set.assignsNames(since: checked) {
-            throw StoreError(.needsUpgrade, "a node runs an earlier release, which lacks assigned names; upgrade it first")
-        }
-        checked = set
-    }
-
-    /// Rejects flows that a member does not support, while `serve` serves it.
-    func withMember(protocolVersion: Int, _ serve: @Sendable () async throws -> Void) async rethrows {
-        nodeCounts[protocolVersion, default: 0] += 1
-        defer { nodeCounts[protocolVersion, default: 0] -= 1 }
-        try await serve()
-    }
-
     /// What workers and ingest nodes need of a set, including its temporary flows. Reuses the text that was just stored.
     func memberDocuments(of set: DefinitionSet) -> (workers: WorkerDefinitions, ingestNodes: [UInt8]) {
         let sections = DefinitionSections(set, previous: term?.stored)
@@ -288,28 +185,13 @@ package actor ClusterDefinitions: DefinitionKeeper {
     func maintain(publish: @Sendable (StoreStatus) -> Void) async {
         term?.enforcesReserve = true
         while term != nil {
-            await convertFormat()
+            await updateEncryption()
             await store.maintenance.run()
             var status = await store.maintenance.status
             status.definitionBytes = term?.stored.byteCount(of: .analytics) ?? 0
             publish(status)
             guard (try? await Task.sleep(for: StoreMaintenance.interval)) != nil else { return }
         }
-    }
-
-    /// Stores the definitions in a format that a follower can read, while `serve` serves it.
-    func withFollower(protocolVersion: Int, _ serve: @Sendable () async -> Void) async {
-        nodeCounts[protocolVersion, default: 0] += 1
-        defer { nodeCounts[protocolVersion, default: 0] -= 1 }
-        withoutChunks.add(1, protocolVersion: protocolVersion)
-        withoutEncryption.add(1, protocolVersion: protocolVersion)
-        withoutMail.add(1, protocolVersion: protocolVersion)
-        async let converting: Void = convertFormat()
-        await serve()
-        await converting
-        withoutMail.add(-1, protocolVersion: protocolVersion)
-        withoutChunks.add(-1, protocolVersion: protocolVersion)
-        withoutEncryption.add(-1, protocolVersion: protocolVersion)
     }
 
     /// Returns when another process has written the document while this coordinator leads.
@@ -323,10 +205,10 @@ package actor ClusterDefinitions: DefinitionKeeper {
         await store.maintenance.endTerm()
     }
 
-    /// Rewrites the document if the followers or the encryption key require it. A failure is retried by the next maintenance pass.
-    func convertFormat() async {
+    /// Rewrites the document unless its secrets use the current key. A failure is retried by the next maintenance pass.
+    func updateEncryption() async {
         let key = await encryptionKey
-        guard !secrets.use(key) || withoutChunks.count > 0 && term?.isFormatForOldRelease == false else { return }
+        guard !secrets.use(key) else { return }
         try? await writeInTurn(nil)
     }
 
@@ -352,27 +234,21 @@ package actor ClusterDefinitions: DefinitionKeeper {
 
     private func write(_ sections: DefinitionSections, in term: Term) async throws(StoreFault) {
         let share = term.enforcesReserve ? sections.reserveShare(after: term.stored) : 0
-        let key = await encryptionKey, prefersSingleValue = withoutChunks.mayExist
+        let key = await encryptionKey
         let encrypted = encrypt(sections, with: key, in: term)
         let parts = encrypted.parts.isEmpty ? sections.parts : sections.parts(after: encrypted.parts)
-        let isSingleValue = try await term.writer.write(parts, prefersSingleValue: prefersSingleValue) {
-            byteCount async throws(StoreFault) in try await store.maintenance.admit(byteCount, reserveShare: share)
+        try await term.writer.write(parts) { byteCount async throws(StoreFault) in
+            try await store.maintenance.admit(byteCount, reserveShare: share)
         }
         await store.maintenance.noteWrite()
         guard self.term?.writer === term.writer else { return }
         self.term?.stored = sections
         self.term?.encryptedParts = encrypted.parts
-        self.term?.isFormatForOldRelease = isSingleValue || withoutChunks.count > 0 && prefersSingleValue
         if !secrets.use(key), key != nil { logger.notice("Encrypted the secrets of definitions with the current key") }
         if !secrets.use(key), key == nil {
-            logger.warning(
-                "Stored the secrets of definitions unencrypted",
-                metadata: ["reason": withoutEncryption.mayExist ? "a coordinator runs an earlier release" : "the key is unavailable"])
+            logger.warning("Stored the secrets of definitions unencrypted", metadata: ["reason": "the key is unavailable"])
         }
         secrets = encrypted.secrets
-        if !isSingleValue, prefersSingleValue, withoutChunks.count > 0 {
-            logger.warning("The definitions are too large for a coordinator of release 0.1, which can neither follow nor lead; upgrade it")
-        }
     }
 
     private func encrypt(

@@ -9,10 +9,7 @@ internal import NetworkTopology
 
 struct DefinitionSections: Sendable {
     /// Size limit of each category as JSON. Workers receive theirs in one message.
-    static func bytesMax(of category: DefinitionCategory) -> Int { category == .analytics ? 127 << 20 : formerBytesMax }
-
-    /// Before this protocol version, a message had at most 64 MiB.
-    private static let formerBytesMax = 63 << 20, largeMessagesVersion = 6
+    static func bytesMax(of category: DefinitionCategory) -> Int { category == .analytics ? 127 << 20 : 63 << 20 }
 
     let set: DefinitionSet
     private let sections: [DefinitionKind: [DocumentPart]]
@@ -51,12 +48,6 @@ struct DefinitionSections: Sendable {
 
     var workerDocument: [UInt8] { text(of: parts(of: .analytics)) }
 
-    /// The same for a worker of a release that would reject assigned names.
-    var documentWithoutNames: [UInt8] {
-        let kinds = DefinitionKind.allCases.filter { $0.category == .analytics && $0 != .assignedName }
-        return text(of: kinds.flatMap { sections[$0] ?? [] })
-    }
-
     /// The same for a worker that already has the topology.
     var documentWithTopologyVersion: [UInt8] {
         let kinds = DefinitionKind.allCases.filter { $0.category == .analytics && $0 != .topology }
@@ -79,9 +70,6 @@ struct DefinitionSections: Sendable {
                     + "\(Self.bytesMax(of: category))")
         }
     }
-
-    /// The earliest one with which a worker can receive its document.
-    var protocolVersion: Int { byteCount(of: .analytics) > Self.formerBytesMax ? Self.largeMessagesVersion : 0 }
 
     /// How much of the store's reserve the change from `previous` must leave free. Deletions may use half of it, so
     /// that users can make room.

@@ -4,8 +4,7 @@
 //     {"encryptedSecrets":{"neighbors":{"edge1":{"address":"…","password":{"ciphertext":"…"}}},"notifications":{…}},
 //     "version":7,"flows":{…},…}
 //
-// Secrets thus change atomically with the other definitions, and a lost key costs only the secrets. Earlier releases
-// reject the unknown member, and then neither lead nor overwrite the document.
+// Secrets thus change atomically with the other definitions, and a lost key costs only the secrets.
 
 internal import Bytes
 internal import ClusterStore

@@ -10,8 +10,6 @@ package struct StoreError: Error, Hashable, Sendable, CustomStringConvertible {
         case inUseElsewhere
         /// A remote store did not confirm that it has stored the data.
         case unanswered
-        /// A node of an earlier release could not read the data.
-        case needsUpgrade
         /// Any other error of the operating system.
         case system
     }

@@ -45,7 +45,6 @@ extension HTTPProblem {
                 the change is not active, but may have been stored for the next leader: send it again, or send the intended state; \
                 \(error.message)
                 """)
-        case .needsUpgrade: self.init(409, "nothing was changed: \(error.message)")
         case .diskFull, .tooLarge: self.init(507, "nothing was changed: \(error.message)")
         default: self.init(500, "nothing was changed: \(error.message)")
         }

@@ -82,7 +82,7 @@ package enum DefinitionRoutes {
     package static func routes(_ service: DefinitionService, _ configuration: Configuration) -> [Route] {
         DefinitionKind.allCases.flatMap { kind in
             let resource = DefinitionResource(kind: kind, service: service, configuration: configuration)
-            let several = kind.isKnownToAllReleases ? [] : [resource.several(.put), resource.several(.post)]
+            let several = kind.comesFromSFlowRT ? [] : [resource.several(.put), resource.several(.post)]
             return kind.isOnlyOne ? resource.onlyOne : [resource.list] + several + resource.named
         } + DocumentRoutes(service: service, configuration: configuration).routes
     }
@@ -241,7 +241,6 @@ private struct DefinitionResource: Sendable {
             ? (named ? [404: "definition not found"] : [:])
             : [
                 400: "invalid name or definition; see the message for details", 403: "changes are not allowed",
-                409: "a node runs an earlier release, which does not support the definition",
                 413: "the definition exceeds \(configuration.bytesMax(of: kind)) bytes",
                 500: "the change could not be persisted and is not active; the message says if it may have been stored anyway",
                 507: "insufficient storage; the change is not active",

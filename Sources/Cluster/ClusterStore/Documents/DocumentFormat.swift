@@ -1,11 +1,10 @@
 // The two formats of a document's value in the store. Both are gzip-compressed JSON.
 //
-//     single value    the document itself; the only format of the 0.1 releases
+//     single value    the document itself, if it is small; the 0.1 releases stored all documents like this
 //     manifest        {"newerStoreFormat":2,"parts":[{"text":"…"},{"chunk":"KEY-BASE-HASH"},…]}
 //
 // The document is the concatenation of a manifest's parts. A chunk is an immutable value: a compressed part, named
-// after its hash and after the *base*, the revision of the document that its writer was about to replace. The 0.1
-// releases reject a manifest because of its first member, and then neither lead nor overwrite it.
+// after its hash and after the *base*, the revision of the document that its writer was about to replace.
 
 private import COpenSSL
 internal import JSON
@@ -38,7 +37,7 @@ enum DocumentFormat {
     }
 
     static let documentBytesMax = 256 << 20
-    /// The 0.1 releases do not read a larger single value.
+    /// The largest single value that the 0.1 releases stored.
     static let singleValueBytesMax = 63 << 20
     private static let marker = "newerStoreFormat", version: Int64 = 2
     private static let hashDigits = 32, baseDigits = 12

@@ -3,7 +3,6 @@
 /// One revision of a document.
 package struct StoredDocument: Sendable {
     package let text: [UInt8]
-    package let isSingleValue: Bool
     /// The single value or the manifest.
     package let value: StoredValue
     /// By hash.
@@ -52,7 +51,7 @@ package actor DocumentReader {
         }
         guard let entries = try DocumentFormat.entries(ofManifest: text, key: key) else {
             cache = [:]
-            return StoredDocument(text: text, isSingleValue: true, value: value, chunks: [:])
+            return StoredDocument(text: text, value: value, chunks: [:])
         }
         let hashes = Set(
             entries.compactMap {
@@ -74,7 +73,7 @@ package actor DocumentReader {
                     .damaged, "the value \(key) describes more than \(DocumentFormat.documentBytesMax) bytes")
             }
         }
-        return StoredDocument(text: text, isSingleValue: false, value: value, chunks: chunks)
+        return StoredDocument(text: text, value: value, chunks: chunks)
     }
 
     private func chunk(_ name: String) async throws(StoreFault) -> (hash: String, compressed: [UInt8], part: [UInt8]) {

@@ -39,31 +39,25 @@ package actor DocumentWriter {
 
     /// Returns when the store has the document. Throws `.conflict` when another process has written. Calls must not
     /// overlap.
-    /// - Parameters:
-    ///   - prefersSingleValue: uses the format of the 0.1 releases if the document fits into one value.
-    ///   - admit: called with the number of bytes before they are written; throws to reject the write.
-    /// - Returns: whether the document was stored as a single value.
-    @discardableResult package func write(
-        _ parts: [DocumentPart], prefersSingleValue: Bool = false,
-        admit: @Sendable (Int) async throws(StoreFault) -> Void = { _ in }
-    ) async throws(StoreFault) -> Bool {
+    /// - Parameter admit: called with the number of bytes before they are written; throws to reject the write.
+    package func write(
+        _ parts: [DocumentPart], admit: @Sendable (Int) async throws(StoreFault) -> Void = { _ in }
+    ) async throws(StoreFault) {
         let size = parts.reduce(0) { $0 + $1.bytes.count }
         guard size <= DocumentFormat.documentBytesMax, parts.allSatisfy({ $0.bytes.count <= DocumentPart.bytesMax })
         else {
             throw StoreFault(.tooLarge, "\(key) is \(size) bytes; the limit is \(DocumentFormat.documentBytesMax)")
         }
-        if size <= (prefersSingleValue ? DocumentFormat.singleValueBytesMax : DocumentWriter.smallDocumentBytes) {
+        if size <= DocumentWriter.smallDocumentBytes {
             var text: [UInt8] = []
             for part in parts { text += part.bytes }
             let value = try Compression.compress(text, name: key)
             if value.count <= store.valueBytesMax {
                 try await admit(value.count)
-                try await replace { () throws(StoreFault) in (value, [:]) }
-                return true
+                return try await replace { () throws(StoreFault) in (value, [:]) }
             }
         }
         try await replace { () async throws(StoreFault) in try await writeChunks(of: parts, admit: admit) }
-        return false
     }
 
     /// Returns when a write has shown that another process has written, or when the task is cancelled. This process

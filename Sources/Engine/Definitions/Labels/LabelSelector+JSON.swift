@@ -47,10 +47,10 @@ extension Definition {
 extension DefinitionSet {
     package var labelRules: PersistentDictionary<String, LabelRule> { self[LabelRule.self] }
 
-    /// Whether a new or changed definition is a label rule or has a selector.
-    package func usesLabels(since old: DefinitionSet = .empty) -> Bool {
+    /// Whether a definition is a label rule or has a selector.
+    package func usesLabels() -> Bool {
         [DefinitionKind.label, .mute, .notification, .threshold].contains { kind in
-            changedNames(of: kind, since: old).contains { name in
+            changedNames(of: kind, since: .empty).contains { name in
                 definition(of: kind, name: name).map { kind == .label || !$0.labelSelector.isEmpty } ?? false
             }
         }

@@ -1,8 +1,6 @@
 // What protection must remember across restarts and failovers besides its rules: operators' decisions and tunnels.
 //
-// It is stored inside the baseline's document, in the form of a group with one hour. Older coordinators refuse
-// documents with unknown top-level members and protection settings with unknown members, but skip unknown members
-// there, so upgrades and downgrades are unaffected.
+// It is stored inside the baseline's document, in the form of a group with one hour.
 
 internal import Bytes
 internal import JSON
