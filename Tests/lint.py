@@ -49,7 +49,6 @@ QUERY_TEXT_OWNERS = (
     "Sources/Engine/FlowLanguage/Syntax/", "Sources/Engine/History/History/Flows/FlowScan.swift",
     "Sources/weir/Program/Commands/Bench/",
 )
-RELEASED_KEY_USERS = ("ReleasedKey.swift", "EndKey+Released.swift", "SummaryInputs.swift")
 KEY_FUNCTIONS = "null|or|if|first|range|mask|label|count|avg|workload|vlanhost|hostaddress"
 FLOW_KEYS = (
     r"(?:(?:in|out)putifindex|(?:ip6?|mac|vlan|tcp|udp)(?:source|destination|\\\([^)]*\))\w*|ip6?ttl|ipprotocol|is(?:uni|multi|broad)cast"
@@ -215,9 +214,6 @@ def check_queries(repository):
     for path, module, code in repository.sources():
         text = re.sub(r"(?m)^\s*//.*", lambda comment: re.sub(r"[^\n]", " ", comment[0]), repository.files[path])
         searches = []
-        if not path.endswith(RELEASED_KEY_USERS):
-            advice = "only released nodes receive this: use a `SampleKey`"
-            searches += [(code, r"\bReleasedKey\b", advice), (text, r"\bip6?(?:ttl|source|destination)\.99?\b", advice)]
         if not path.startswith(QUERY_TEXT_OWNERS):
             advice = "build keys and filters with `SampleKey` and `SampleFilter`"
             searches.append((text, QUERY_TEXT, advice))
@@ -418,8 +414,7 @@ def bad_repositories():
         'let filter = "ip\\(end)=\\(address)"', 'let filter = "(\\(one))&\\(other)"', 'let filter = all.joined(separator: "&")',
         'let filter = all.map { $0.text }.joined(separator: "|")', 'let filter = "\\(key)=\\(address)"',
         'let definition = FlowDefinition(\n    keys: keys, value: value)', "query.definition.keys = names",
-        "let fields = flow.key.split(separator: comma)", "let agent = flow.components[0]", 'let missing = "ipttl.9"',
-        "let key = ReleasedKey.source",
+        "let fields = flow.key.split(separator: comma)", "let agent = flow.components[0]",
     ]:
         yield "queries", 3, source("Sources/Services/Monitors/A.swift", f"import FlowLanguage\n{line}\n")
     yield "top level", 1, Repository({"Makefile": ""})
