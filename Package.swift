@@ -136,7 +136,7 @@ let package = Package(
         module("Support/Secrets", ["Bytes"], common + requests),
         module("Support/Supervision", ["Clocks", logging], common + requests),
         module("Support/Timestamps", [], pure + requests),
-        module("Support/YAML", ["CYAML", "JSON"], common + requests),
+        module("Support/YAML", ["Bytes", "CYAML", "JSON"], common + requests),
         module("Support/Vectors", ["CPrefetch", "CVectors"], pure + busy),
         module("Support/Wire", ["Bytes"], pure + busy),
         module("Support/ExactStatistics", ["Wire"], pure + busy),
@@ -144,13 +144,13 @@ let package = Package(
         module("Protocols/AddressDatabases", ["Bytes", "CAres", "CMaxMindDB", "DataFiles"], pure),
         module("Protocols/BGP", ["Bytes"], pure + busy),
         module("Protocols/Capture", ["Bytes", "DataFiles"], pure),
-        module("Protocols/OutboundHTTP", ["CCurl", "COpenSSL", "DataFiles", "Datagrams"], common + requests),
+        module("Protocols/OutboundHTTP", ["Bytes", "CCurl", "COpenSSL", "DataFiles", "Datagrams"], common + requests),
         module("Protocols/ObjectStorage", ["Bytes", "COpenSSL", "DataFiles", "JSON", "OutboundHTTP", "Timestamps"], common + requests),
         module("Protocols/Packets", ["Bytes"], pure + busy),
         module("Protocols/SFlow", ["Bytes"], pure + busy),
         module("Protocols/SNMP", ["Bytes", "Clocks", "CSNMP"], common + requests),
         module("Protocols/Simulator", ["Bytes", "Capture"], pure + busy),
-        module("Protocols/Transport", ["CNghttp2", "COpenSSL", "CZlib", "Resolver", nioCore, nioPosix, nioHTTP1, logging], pure),
+        module("Protocols/Transport", ["Bytes", "CNghttp2", "COpenSSL", "CZlib", "Resolver", nioCore, nioPosix, nioHTTP1, logging], pure),
 
         module("Engine/Network/Labels", ["Bytes", "Wire"], pure),
         module("Engine/Hosts/Workloads", ["Bytes", "Wire"], pure + busy),
@@ -238,7 +238,7 @@ let package = Package(
                 "Wire", nioCore, logging,
             ], common),
         module(
-            "Cluster/ClusterStore", ["Clocks", "COpenSSL", "CSocket", "CZlib", "DataFiles", "JSON", "OutboundHTTP", "Timestamps"],
+            "Cluster/ClusterStore", ["Bytes", "Clocks", "COpenSSL", "CSocket", "CZlib", "DataFiles", "JSON", "OutboundHTTP", "Timestamps"],
             common + requests),
 
         module(
@@ -301,7 +301,7 @@ let package = Package(
             "Services/TrafficQueries",
             [
                 "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Alerts", "BGP", "BGPSpeaker", "Billing", "Bytes", "Clocks",
-                "ClusterStore", "CountingAnalysis", "CountingScans", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History",
+                "CountingAnalysis", "CountingScans", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History",
                 "HostLocation", "HostScans", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel", "NetworkTopology",
                 "OutboundHTTP", "PacketCounting", "Queries", "QueryDistribution", "QueryScope", "RecordStorage", "SFlow", "ShardEngine",
                 "Supervision",
@@ -329,7 +329,7 @@ let package = Package(
             ], common + requests),
         module(
             "Services/Notifications",
-            ["Alerts", "Clocks", "DataFiles", "Definitions", "JSON", "OutboundHTTP", "Timestamps", "Transport", nioCore, logging],
+            ["Alerts", "Bytes", "Clocks", "DataFiles", "Definitions", "JSON", "OutboundHTTP", "Timestamps", "Transport", nioCore, logging],
             common + cold),
         module(
             "Services/WorkloadService",
@@ -443,7 +443,7 @@ let package = Package(
             ], common + requests),
         module("API/CPages"),
         module(
-            "API/WebUI", ["CMD4C", "CPages", "DataFiles", "HTTPRouter", "Transport", nioCore], common + cold,
+            "API/WebUI", ["Bytes", "CMD4C", "CPages", "DataFiles", "HTTPRouter", "Transport", nioCore], common + cold,
             exclude: ["Pages", "README.md", "Widgets", "libraries.txt"]),
 
         module("weir/Benchmarks", ["Bytes", "Capture", "NetworkTopology", "Packets", "SFlow", "ShardEngine"], common),
@@ -667,11 +667,11 @@ if isFuzzing {
     // module, which saves building the rest and NIO's networking.
     let excerpts: KeyValuePairs<String, [Target.Dependency]> = [
         "Access": ["Bytes", "CCrypt", "COpenSSL", "HTTPRouter"],
-        "ClusterStore": ["COpenSSL", "CZlib", "DataFiles", "JSON"],
+        "ClusterStore": ["Bytes", "COpenSSL", "CZlib", "DataFiles", "JSON"],
         "DatagramForwarding": ["Bytes", "Definitions", "Packets", "Queries", "SFlow", "ShardEngine"],
-        "HTTPRouter": [],
+        "HTTPRouter": ["Bytes"],
         "APISupport": ["History", "Timestamps"],
-        "Transport": ["CZlib", nioCore],
+        "Transport": ["Bytes", "CZlib", nioCore],
     ]
     for (name, dependencies) in excerpts {
         package.targets.removeAll { $0.name == name }

@@ -1,5 +1,6 @@
 // The users file, secrets and session cookies.
 
+import Bytes
 import HTTPRouter
 import Secrets
 import SeededRandom
@@ -28,14 +29,14 @@ func usersFile(_ credentials: Credential...) throws -> UsersFile {
         let user = try quickUser("zoë", password: "p", role: .protect)
         let (token, secret) = try Credential.newToken("zoë", role: .write)
         let text = "# Operators\r\n\r\n  \(user.line)\t\r\n\(token.line)"
-        let utf16: [UInt8] = ("\u{FEFF}" + text).utf16.flatMap { unit -> [UInt8] in
-            [UInt8(unit & 255), UInt8(unit >> 8)]
-        }
-        for bytes in [Array(text.utf8), Array("\u{FEFF}\(text)".utf8), utf16] {
+        for bytes in [Array(text.utf8), Array("\u{FEFF}\(text)".utf8)] {
             let file = try UsersFile(bytes)
             #expect(file.problems.isEmpty && file.user("zoë") == user && file.token(secret) == token)
             #expect(file.token(token.hash) == nil, "a hash from the file is no token")
         }
+        let codePage: [UInt8] = Array("\(token.line)\n# Zo".utf8) + [0xEB]
+        #expect(throws: TextEncodingError.self) { try UsersFile(codePage) }
+        #expect(throws: TextEncodingError.self) { try Secret.list(in: codePage) }
     }
 
     @Test func malformedLinesGrantNothingAndAreNotQuoted() throws {
@@ -97,15 +98,6 @@ func usersFile(_ credentials: Credential...) throws -> UsersFile {
             var changed = cookie
             changed.replaceSubrange(index...index, with: "9")
             #expect(SessionCookie.user(of: changed, in: users, now: 0, key: key) == nil, "\(changed)")
-        }
-    }
-
-    @Test func base64() {
-        let cases: [(Substring, String?)] = [
-            ("", ""), ("YQ==", "a"), ("YWI=", "ab"), ("YWJj", "abc"), ("YQ", nil), ("====", nil), ("Y!==", nil),
-        ]
-        for (text, decoded) in cases {
-            #expect(Cryptography.decodeBase64(text) == decoded.map { Array($0.utf8) }, "\(text)")
         }
     }
 }

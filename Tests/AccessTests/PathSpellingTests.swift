@@ -1,6 +1,7 @@
 // However a path is spelled, a handler runs only after its own permission was checked, and sees the parameters that the
 // check saw.
 
+import Bytes
 import Logging
 import NIOCore
 import SeededRandom

@@ -46,17 +46,19 @@ import Testing
         #expect(editDistance(Array(b.utf8), Array(a.utf8)) == distance)
     }
 
-    @Test func encodings() {
+    @Test func textIsUTF8() throws {
         let text = "{\"keys\":\"é😀\"}\r\n"
         let utf8 = Array(text.utf8)
-        let little = text.utf16.flatMap { [UInt8(truncatingIfNeeded: $0), UInt8($0 >> 8)] }
-        let big = text.utf16.flatMap { [UInt8($0 >> 8), UInt8(truncatingIfNeeded: $0)] }
-        for bytes in [utf8, [0xEF, 0xBB, 0xBF] + utf8, little, [0xFF, 0xFE] + little, big, [0xFE, 0xFF] + big] {
-            #expect(utf8Text(bytes) == utf8)
+        for bytes in [utf8, [0xEF, 0xBB, 0xBF] + utf8] { #expect(try utf8Text(bytes) == utf8) }
+        #expect(try utf8Text([]) == [])
+        let refused: [(bytes: [UInt8], line: Int)] = [
+            ([0xFF, 0xFE, 0x41, 0], 1), ([0x41, 0, 0x42, 0], 1), ([0, 0x41], 1), (utf8 + [0xE9, 0x41], 2),
+            ([0x0D, 0x0A, 0x0D, 0xC3], 3), ([0xEF, 0xBB, 0xBF, 0x0A, 0xED, 0xA0, 0x80], 2),
+        ]
+        for (bytes, line) in refused {
+            let error = #expect(throws: TextEncodingError.self) { try utf8Text(bytes) }
+            #expect(error?.description == "the file is not UTF-8 text (line \(line)); save it as UTF-8")
         }
-        #expect(utf8Text([0xFF, 0xFE] + little + [0x20]) == nil, "half a unit")
-        #expect(utf8Text([0xFF, 0xFE, 0x00, 0xD8, 0x20, 0x00]) == nil, "half a surrogate pair")
-        for bytes in [[], [0x41], [0xE9, 0x41], [0, 0]] as [[UInt8]] { #expect(utf8Text(bytes) == bytes) }
     }
 
     @Test(arguments: [

@@ -1,6 +1,7 @@
 // A real etcd that is paused, killed, disconnected and compacted.
 
 @testable import ClusterStore
+import Bytes
 import Clocks
 import FairWaiting
 import Foundation

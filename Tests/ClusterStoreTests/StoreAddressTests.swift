@@ -1,6 +1,5 @@
 @testable import ClusterStore
 import Foundation
-import SeededRandom
 import Testing
 
 @Suite struct StoreAddressTests {
@@ -61,18 +60,5 @@ import Testing
         await etcd.close()
         #expect(throws: StoreFault.self) { try StoreAddress("kubernetes").open(cluster: "test", environment: [:]) }
         #expect(throws: StoreFault.self) { try StoreAddress("file:x").open(cluster: "Te/st", environment: [:]) }
-    }
-
-    @Test func base64IsThatOfFoundation() {
-        var random = SeededGenerator(seed: 4)
-        for count in 0..<300 {
-            let bytes = random.bytes(count)
-            let text = Data(bytes).base64EncodedString()
-            #expect(Base64.text(bytes) == text)
-            #expect(Base64.bytes(text) == bytes)
-        }
-        for text in ["A", "AA", "AAA", "A===", "====", "AA=A", "AA==AA==", "A A=", "AAA\u{e4}", "-_AA"] {
-            #expect(Base64.bytes(text) == nil, "\(text)")
-        }
     }
 }

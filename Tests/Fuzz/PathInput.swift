@@ -1,6 +1,7 @@
 // Request targets. The route that a target reaches decides the permission, so it must be the route of the target
 // decoded once.
 
+import Bytes
 @testable import HTTPRouter
 @testable import Transport
 

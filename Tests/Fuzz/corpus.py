@@ -451,7 +451,7 @@ def topologies() -> Iterator[tuple[str, bytes]]:
     }
     for name, content in files.items():
         yield name, b"\0" + content.encode()
-    yield "utf-16", b"\0\xff\xfe" + files["csv"].encode("utf-16-le")
+    yield "windows", b"\0" + files["csv"].encode("utf-8-sig")
 
 
 TENANT = ('{"collectorAddress":"10.0.0.9","collectorPort":7343,"filters":'

@@ -110,13 +110,15 @@ import Testing
     }
 
     @Test func badUTF8IsNamed() {
-        #expect(problem([0x5B, 0x22, 0xFF, 0x22]) == "line 1, column 2: expected valid UTF-8")
-        #expect(problem([0x7B, 0xC3, 0x3A]) == "line 1, column 2: expected valid UTF-8")
+        let advice = "expected UTF-8 text; save the file or request body as UTF-8"
+        #expect(problem([0x5B, 0x22, 0xFF, 0x22]) == "line 1, column 3: \(advice)")
+        #expect(problem([0x7B, 0xC3, 0x3A]) == "line 1, column 2: \(advice)")
         // A surrogate and an overlong form in UTF-8.
-        #expect(problem([0x22, 0xED, 0xA0, 0x80, 0x22]) == "line 1, column 1: expected valid UTF-8")
-        #expect(problem([0x22, 0xC0, 0x80, 0x22]) == "line 1, column 1: expected valid UTF-8")
-        #expect(problem([0]) == "line 1, column 1: expected a value")
-        #expect(problem([0x31, 0x20, 0]) == "line 1, column 3: expected the end of the document")
+        #expect(problem([0x22, 0xED, 0xA0, 0x80, 0x22]) == "line 1, column 2: \(advice)")
+        #expect(problem([0x22, 0xC0, 0x80, 0x22]) == "line 1, column 2: \(advice)")
+        // UTF-16, with and without a byte order mark.
+        #expect(problem([0xFF, 0xFE, 0x31, 0]) == "line 1, column 1: \(advice)")
+        #expect(problem([0x31, 0]) == "line 1, column 2: \(advice)")
     }
 
     @Test func limitsHold() {

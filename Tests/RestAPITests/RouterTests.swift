@@ -1,5 +1,6 @@
 // Finding routes, decoding paths and queries, and converting errors to answers.
 
+import Bytes
 import Foundation
 import InMemoryLogging
 import Logging

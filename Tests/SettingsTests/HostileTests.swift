@@ -24,21 +24,12 @@ import Testing
         #expect(try resolve([], file: Array("http.cors = a=b = c".utf8)).settings.httpCors == "a=b = c")
     }
 
-    /// Encodings and line ends of PowerShell, Windows' editor and old Macs.
-    @Test func encodingsAndLineEnds() throws {
+    @Test func lineEnds() throws {
         let text = "# Größe\nhttp.port = 9\n\nhttp.cors = ü\n"
         for lineEnd in ["\n", "\r\n", "\r"] {
-            let text = text.replacing("\n", with: lineEnd)
-            let little = text.utf16.flatMap { [UInt8(truncatingIfNeeded: $0), UInt8($0 >> 8)] }
-            let big = text.utf16.flatMap { [UInt8($0 >> 8), UInt8(truncatingIfNeeded: $0)] }
-            for bytes in [Array(text.utf8), [0xFF, 0xFE] + little, [0xFE, 0xFF] + big, little, big] {
-                let settings = try resolve([], file: bytes).settings
-                #expect(settings.httpPort == 9 && settings.httpCors == "ü")
-            }
+            let settings = try resolve([], file: Array(text.replacing("\n", with: lineEnd).utf8)).settings
+            #expect(settings.httpPort == 9 && settings.httpCors == "ü")
         }
-        let codePage = Array("# Gr".utf8) + [0xF6, 0xDF] + Array("e\nhttp.port = 9".utf8)
-        #expect(try resolve([], file: codePage).settings.httpPort == 9)
-        #expect(problems([0xFF, 0xFE, 0x20]) == ["weir.conf line 1: invalid UTF-16: save the file as UTF-8"])
         #expect(problems(Array("a\rb\rhttp.port=x\r".utf8)).last?.contains("line 3") == true)
     }
 
@@ -51,12 +42,15 @@ import Testing
 
     @Test func badBytesAreNamedByLine() {
         #expect(
-            problems(Array("\nhttp.cors = a".utf8) + [0]) == [
-                "http.cors: a\\u{0} from weir.conf line 2: expected a string, or no, without control characters and at most "
+            problems(Array("\nhttp.cors = a".utf8) + [1]) == [
+                "http.cors: a\\u{1} from weir.conf line 2: expected a string, or no, without control characters and at most "
                     + "32768 bytes long"
             ])
-        #expect(problems(Array("http.cors = ".utf8) + [0xFF, 0xFE]) == ["weir.conf line 1: invalid UTF-8: save the file as UTF-8"])
-        #expect(problems([0]) == ["weir.conf line 1: expected name = value, found: \\u{0}"])
+        let advice = "not UTF-8 text; save the file as UTF-8"
+        #expect(problems(Array("http.port = 9\n# Gr".utf8) + [0xF6, 0xDF]) == ["weir.conf line 2: \(advice)"])
+        #expect(problems([0xFF, 0xFE, 0x23, 0]) == ["weir.conf line 1: \(advice)"])
+        #expect(problems([0x23, 0]) == ["weir.conf line 1: \(advice)"])
+        #expect(problems([1]) == ["weir.conf line 1: expected name = value, found: \\u{1}"])
         #expect(problems(Array("\u{1B}[31m = x".utf8)) == ["unknown setting \\u{1b}[31m from weir.conf line 1"])
     }
 

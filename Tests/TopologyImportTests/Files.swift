@@ -89,7 +89,7 @@ enum Files {
         "NetBox import": netBoxImport, "NetBox API": netBoxAPI, "lldpctl": lldp, "lldpctl json0": lldpJSON0,
         "lldpctl by device": #"{"leaf1":\#(lldp)}"#, "tabs": csv.replacing(",", with: "\t"),
         "pasted table": netBoxView.replacing(" ", with: "\u{A0}"),
-        "pasted YAML": "```yaml\n\(containerlab)```".replacing(" ", with: "\u{A0}"),
+        "pasted YAML": containerlab.replacing(" ", with: "\u{A0}"),
     ]
 
     static func neighbor(

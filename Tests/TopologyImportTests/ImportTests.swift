@@ -23,15 +23,13 @@ extension Topology {
 }
 
 enum Encoding: CaseIterable {
-    case utf8, utf8WithMark, utf16, latin1
+    case utf8, utf8WithMark, carriageReturns
 
     func bytes(of text: String) -> [UInt8] {
         switch self {
         case .utf8: Array(text.utf8)
         case .utf8WithMark: Array(("\u{FEFF}" + text.replacing("\n", with: "\r\n")).utf8)
-        case .utf16:
-            ("\u{FEFF}" + text.replacing("\n", with: "\r\n")).utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }
-        case .latin1: text.replacing("\n", with: "\r").unicodeScalars.map { UInt8($0.value) }
+        case .carriageReturns: Array(text.replacing("\n", with: "\r").utf8)
         }
     }
 }
@@ -59,7 +57,7 @@ private let malformed: [(text: String, error: String)] = [
     (#"{"links":{}}"#, "found no links"),
     (#"{"links":[]}"#, "links: expected an object"),
     (#"{"cables":{}}"#, "/topology/json"),
-    ("PK\u{3}\u{4}\0\0\0", "not text"),
+    ("PK\u{3}\u{4}\0\0\0", "save it as UTF-8, and a spreadsheet as CSV"),
     (Files.netBoxAPI.replacing(#""next": null"#, with: #""next": "page 2""#), "only one page"),
 ]
 

@@ -1,5 +1,6 @@
 // The responses to callers who lack a permission. Each says how to obtain it.
 
+internal import Bytes
 package import HTTPRouter
 internal import Transport
 

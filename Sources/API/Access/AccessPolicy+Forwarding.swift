@@ -2,6 +2,7 @@
 // names it in header fields of the stream, so credentials never cross the cluster network. The leader checks the
 // permission again, because only the leader knows the current definitions and scripts.
 
+internal import Bytes
 package import HTTPRouter
 package import Transport
 

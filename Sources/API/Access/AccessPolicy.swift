@@ -1,6 +1,7 @@
 // Authentication on the public port: finds out who makes a request and with which role. `Router` compares that role
 // with the route's permission.
 
+internal import Bytes
 internal import Clocks
 internal import ClusterStore
 internal import DataFiles
@@ -100,7 +101,9 @@ package final class AccessPolicy: AccessControl {
             logFailure(address: address, user: nil)
             throw unauthorized("invalid token", request)
         case "basic":
-            guard let pair = Cryptography.decodeBase64(value), let colon = pair.firstIndex(of: UInt8(ascii: ":")) else {
+            guard let pair = Base64.bytes(String(value), ignoresPadBits: true),
+                let colon = pair.firstIndex(of: UInt8(ascii: ":"))
+            else {
                 throw unauthorized("malformed Basic credentials", request)
             }
             let name = String(decoding: pair[..<colon], as: UTF8.self)

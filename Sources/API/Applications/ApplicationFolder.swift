@@ -72,7 +72,7 @@ package struct ApplicationFolder: Hashable, Sendable {
     private static func header(of file: String) -> [String: String] {
         guard let bytes = try? Descriptor.file(path: file).readAll(sizeMax: 4096) else { return [:] }
         var header: [String: String] = [:]
-        for line in String(decoding: utf8Text(bytes) ?? bytes, as: UTF8.self).split(whereSeparator: \.isNewline) {
+        for line in String(decoding: withoutByteOrderMark(bytes), as: UTF8.self).split(whereSeparator: \.isNewline) {
             guard line.hasPrefix("//") else { break }
             let parts = line.drop { $0 == "/" || $0 == " " }.split(separator: ":", maxSplits: 1)
             guard parts.count == 2 else { continue }

@@ -1,5 +1,6 @@
 // The files of an application's pages.
 
+internal import Bytes
 internal import DataFiles
 internal import Glibc
 internal import HTTPRouter

@@ -71,15 +71,7 @@ package final class FileScriptStore: ScriptStore {
     }
 
     /// The key with all that cannot be in a file's name as `%XX`.
-    static func fileName(_ key: String) -> String {
-        key.utf8.map { byte in
-            let isSafe =
-                (0x30...0x39).contains(byte) || (0x41...0x5A).contains(byte) || (0x61...0x7A).contains(byte)
-                || "-_".utf8.contains(byte)
-            return isSafe
-                ? String(UnicodeScalar(byte)) : "%" + (byte < 16 ? "0" : "") + String(byte, radix: 16, uppercase: true)
-        }.joined()
-    }
+    static func fileName(_ key: String) -> String { PercentCoding.encode(key, except: "-_") }
 
     /// The key itself, if it differs from its file name and cannot be the name of another file.
     private static func unescapedName(_ key: String) -> [String] {
@@ -88,15 +80,7 @@ package final class FileScriptStore: ScriptStore {
     }
 
     private static func key(_ fileName: String) -> String {
-        var bytes: [UInt8] = []
-        var rest = Array(fileName.utf8)[...]
-        while let byte = rest.popFirst() {
-            let code =
-                byte == UInt8(ascii: "%") ? UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16) : nil
-            if code != nil { rest = rest.dropFirst(2) }
-            bytes.append(code ?? byte)
-        }
-        return String(decoding: bytes, as: UTF8.self)
+        String(decoding: PercentCoding.decodeLeniently(Array(fileName.utf8)), as: UTF8.self)
     }
 }
 

@@ -1,6 +1,8 @@
 // Matches paths against patterns. The patterns are compiled into a tree of segments once; a look-up decodes each
 // segment of the path exactly once, and prefers a fixed name to a parameter.
 
+internal import Bytes
+
 /// A segment of a path is not properly percent-encoded.
 struct MalformedPath: Error {
     let segment: Substring

@@ -1,6 +1,7 @@
 // Former addresses: the `/html` forms of routes, which sFlow-RT served up to version 2, and pages of earlier releases.
 // They lead to the console page that shows the same.
 
+internal import Bytes
 internal import HTTPRouter
 internal import Transport
 

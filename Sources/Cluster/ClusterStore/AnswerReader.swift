@@ -1,5 +1,6 @@
 // Reads what a server answered, trusting nothing: a member of the wrong type is a fault with its name, never a trap.
 
+internal import Bytes
 internal import JSON
 
 struct AnswerReader {

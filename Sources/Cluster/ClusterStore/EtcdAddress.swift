@@ -1,6 +1,8 @@
 // The endpoints, credentials and options of an etcd store: `https://[USER:PASSWORD@]HOST:PORT[,…][?NAME=VALUE[&…]]`.
 // Error messages never quote text that may be part of a password.
 
+internal import Bytes
+
 /// The PEM files of a client certificate and its private key.
 package struct CertificateFiles: Hashable, Sendable {
     let path: String
@@ -123,7 +125,7 @@ package struct EtcdAddress: Hashable, Sendable {
         var user: User?
         if let at = authority.lastIndex(of: "@") {
             let parts = authority[..<at].split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(
-                percentDecoded)
+                PercentCoding.decodeExactly)
             guard parts.count == 2, let name = parts[0], let password = parts[1], !name.isEmpty, !password.isEmpty
             else { return nil }
             user = User(name: name, password: .text(password))
@@ -144,18 +146,5 @@ package struct EtcdAddress: Hashable, Sendable {
             }
         }
         return isHost ? (scheme + authority, user) : nil
-    }
-
-    private static func percentDecoded(_ text: Substring) -> String? {
-        let pieces = text.split(separator: "%", omittingEmptySubsequences: false)
-        var bytes = Array(pieces[0].utf8)
-        for piece in pieces.dropFirst() {
-            let digits = piece.prefix(2)
-            guard digits.count == 2, digits.allSatisfy(\.isHexDigit), let byte = UInt8(digits, radix: 16) else {
-                return nil
-            }
-            bytes += [byte] + piece.dropFirst(2).utf8
-        }
-        return String(validating: bytes, as: UTF8.self)
     }
 }

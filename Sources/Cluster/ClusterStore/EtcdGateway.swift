@@ -3,6 +3,7 @@
 // The gateway is protocol buffers by their JSON mapping (etcd documentation, "gRPC gateway"): 64-bit numbers are texts,
 // members with value zero are left out, bytes are Base64, and answers of streaming calls are wrapped in `result`.
 
+internal import Bytes
 internal import JSON
 
 struct EtcdEntry: Sendable {

@@ -2,6 +2,7 @@
 // "Authentication"). etcd does not say when a token expires, so it is replaced when a request is rejected because of
 // it.
 
+internal import Bytes
 internal import Clocks
 internal import DataFiles
 internal import JSON
@@ -89,12 +90,12 @@ actor EtcdLogin {
             } catch {
                 throw StoreFault(StoreError(cannot: "read the etcd password file \(path)", error))
             }
-            let line = bytes.prefix { $0 != UInt8(ascii: "\n") && $0 != UInt8(ascii: "\r") }
-            guard line.count <= passwordBytesMax, !line.isEmpty, let password = String(validating: line, as: UTF8.self)
-            else {
+            var line = Array(bytes.prefix { $0 != UInt8(ascii: "\n") && $0 != UInt8(ascii: "\r") })
+            do { line = try utf8Text(line) } catch { throw StoreFault(.rejected, "\(path): \(error)") }
+            guard line.count <= passwordBytesMax, !line.isEmpty else {
                 throw StoreFault(.rejected, "the first line of \(path) must be the etcd password")
             }
-            return password
+            return String(decoding: line, as: UTF8.self)
         }
     }
 }

@@ -1,6 +1,7 @@
 // The requests to the Kubernetes API that the store needs: objects of a kind in one namespace, as JSON.
 // (Kubernetes documentation, "Kubernetes API Concepts": resource versions, efficient detection of changes.)
 
+internal import Bytes
 internal import JSON
 
 struct KubernetesKind: Sendable {
@@ -95,7 +96,7 @@ struct KubernetesAPI: Sendable {
             let list = try await send(.get, kind, query, accept: "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1")
             for item in try list.objects("items") { names.append(try item.required("name", item.object("metadata")?.text("name"))) }
             guard let token = try list.object("metadata")?.text("continue"), !token.isEmpty else { break }
-            next = "&continue=" + percentEncoded(token)
+            next = "&continue=" + PercentCoding.encode(token)
         }
         return names
     }
@@ -109,7 +110,7 @@ struct KubernetesAPI: Sendable {
     /// Returns when the object may have changed after a position. Everything that a watch sends counts: an event, the error
     /// that the position is too old (410), or its end.
     func awaitChange(_ kind: KubernetesKind, _ name: String, after position: String) async throws(StoreFault) {
-        let query = "?watch=1&fieldSelector=metadata.name%3D\(name)&resourceVersion=\(percentEncoded(position))"
+        let query = "?watch=1&fieldSelector=metadata.name%3D\(name)&resourceVersion=\(PercentCoding.encode(position))"
         try await web.receive(request(.get, kind, query)) { !$0.isEmpty }
     }
 
@@ -145,16 +146,4 @@ struct KubernetesAPI: Sendable {
         default: return StoreFault(.rejected, message)
         }
     }
-}
-
-/// Percent-encoding for a query (RFC 3986, section 2.1).
-package func percentEncoded(_ text: String) -> String {
-    text.utf8.map { byte -> String in
-        switch byte {
-        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-            UInt8(ascii: "0")...UInt8(ascii: "9"):
-            String(UnicodeScalar(byte))
-        default: "%" + (byte < 16 ? "0" : "") + String(byte, radix: 16, uppercase: true)
-        }
-    }.joined()
 }

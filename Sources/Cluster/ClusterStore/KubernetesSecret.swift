@@ -1,6 +1,7 @@
 // One value in a Kubernetes Secret that coordinators generate. RBAC cannot limit `create` to a name, so the manifests
 // create the Secret empty, and the first coordinator fills it.
 
+internal import Bytes
 package import Clocks
 internal import JSON
 

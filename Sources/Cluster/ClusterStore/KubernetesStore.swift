@@ -2,6 +2,7 @@
 // object's resourceVersion. The service account may list, watch, create, update and delete ConfigMaps, and list,
 // create and update Leases, in its namespace. It may also get and update the Secret of the `Keyring`.
 
+internal import Bytes
 package import Clocks
 internal import JSON
 

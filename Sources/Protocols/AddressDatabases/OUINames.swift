@@ -11,12 +11,14 @@ package struct OUINames: Sendable {
 
     package init(path: String) throws(AddressDatabaseError) {
         file = try ReloadableFile(path: path) { (bytes, path) throws(AddressDatabaseError) in
+            let text = withoutByteOrderMark(bytes)
             // Any byte of an integer is initialised.
-            let names = OUILines.names(in: unsafe bytes.span.bytes)
+            let names = OUILines.names(in: unsafe text.span.bytes)
             guard !names.isEmpty else {
                 throw AddressDatabaseError(
                     reason: .wrongType, path: path,
-                    detail: "expected the IEEE oui.txt format, with lines such as \"00-00-0C   (hex)  Cisco Systems, Inc\"")
+                    detail: "expected the IEEE oui.txt format, with lines such as \"00-00-0C   (hex)  Cisco Systems, Inc\", "
+                        + "saved as UTF-8")
             }
             return names
         }

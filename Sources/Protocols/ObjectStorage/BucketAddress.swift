@@ -1,5 +1,7 @@
 // The path-style URLs of a bucket.
 
+internal import Bytes
+
 /// A URL in the form that is signed: parameters are sorted, and all but unreserved characters are percent-encoded.
 struct CanonicalURL {
     let scheme: String
@@ -23,7 +25,9 @@ package struct BucketAddress: Sendable {
         guard !url.utf8.contains(where: "@?#".utf8.contains) else { throw invalid }
         let path = try parts.dropFirst(2).map { part in
             // libcurl and some servers would resolve these as in a file system.
-            guard let name = decoded(part), name != ".", name != "..", !name.utf8.contains(UInt8(ascii: "/")) else {
+            guard let name = PercentCoding.decodeExactly(part), name != ".", name != "..",
+                !name.utf8.contains(UInt8(ascii: "/"))
+            else {
                 throw invalid
             }
             return name
@@ -31,13 +35,13 @@ package struct BucketAddress: Sendable {
         let scheme = String(parts[0].dropLast())
         let defaultPort = scheme == "https" ? ":443" : ":80"
         let host = parts[1].hasSuffix(defaultPort) ? String(parts[1].dropLast(defaultPort.count)) : parts[1]
-        bucketURL = CanonicalURL(scheme: scheme, host: host, path: "/" + encoded(path[0]))
+        bucketURL = CanonicalURL(scheme: scheme, host: host, path: "/" + PercentCoding.encode(path[0]))
         prefix = path.dropFirst().map { $0 + "/" }.joined()
     }
 
     func url(of key: String) -> CanonicalURL {
         var url = bucketURL
-        url.path += "/" + encoded(prefix + key, except: "/")
+        url.path += "/" + PercentCoding.encode(prefix + key, except: PercentCoding.unreservedPunctuation + "/")
         return url
     }
 
@@ -62,26 +66,5 @@ func isRegionName(_ text: String) -> Bool {
 }
 
 func canonicalQuery(_ parameters: [String: String]) -> String {
-    parameters.sorted { $0.key < $1.key }.map { "\($0.key)=\(encoded($0.value))" }.joined(separator: "&")
-}
-
-private func encoded(_ text: String, except literal: String = "") -> String {
-    text.utf8.map { byte in
-        let character = Character(Unicode.Scalar(byte))
-        let isAlphanumeric = character.isASCII && (character.isLetter || character.isNumber)
-        let isLiteral = isAlphanumeric || "-._~".contains(character) || literal.contains(character)
-        return isLiteral ? String(character) : "%" + hexadecimal([byte]).uppercased()
-    }.joined()
-}
-
-private func decoded(_ text: String) -> String? {
-    let parts = text.utf8.split(separator: UInt8(ascii: "%"), omittingEmptySubsequences: false)
-    var bytes = Array(parts[0])
-    for part in parts.dropFirst() {
-        guard part.count >= 2, let byte = UInt8(String(decoding: part.prefix(2), as: UTF8.self), radix: 16) else {
-            return nil
-        }
-        bytes += [byte] + part.dropFirst(2)
-    }
-    return String(validating: bytes, as: UTF8.self)
+    parameters.sorted { $0.key < $1.key }.map { "\($0.key)=\(PercentCoding.encode($0.value))" }.joined(separator: "&")
 }

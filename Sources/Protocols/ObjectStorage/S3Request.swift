@@ -1,6 +1,7 @@
 // A request and its AWS Signature Version 4. The signer of libcurl is not used, because versions 8.14 to 8.18 sign a
 // plus sign in a parameter as a space, and prefixes, keys and continuation tokens may all contain one.
 
+internal import Bytes
 internal import Timestamps
 
 struct S3Request {
@@ -16,7 +17,7 @@ struct S3Request {
     /// - Parameter time: seconds since the Unix epoch.
     func signedHeaders(key: S3Credentials, region: String, time: Int64) throws -> [(name: String, value: String)] {
         let timestamp = Timestamp.text(time * 1_000_000_000, decimals: 0).filter { !"-:.".contains($0) }
-        let bodyHash = hexadecimal(sha256(body))
+        let bodyHash = sha256(body).hexadecimal
         var headers: [(name: String, value: String)] = [
             ("host", url.host), ("x-amz-content-sha256", bodyHash), ("x-amz-date", timestamp),
         ]
@@ -27,14 +28,14 @@ struct S3Request {
         let names = headers.map(\.name).joined(separator: ";")
         let lines = headers.map { "\($0.name):\($0.value)\n" }.joined()
         let canonicalRequest = [method, url.path, url.query, lines, names, bodyHash].joined(separator: "\n")
-        let requestHash = hexadecimal(sha256(Array(canonicalRequest.utf8)))
+        let requestHash = sha256(Array(canonicalRequest.utf8)).hexadecimal
 
         let date = String(timestamp.prefix { $0 != "T" })
         let scopeParts = [date, region, "s3", "aws4_request"]
         let scope = scopeParts.joined(separator: "/")
         let signingKey = try scopeParts.reduce(Array("AWS4\(key.secretKey)".utf8), hmacSHA256)
         let stringToSign = [Self.algorithm, timestamp, scope, requestHash].joined(separator: "\n")
-        let signature = hexadecimal(try hmacSHA256(key: signingKey, text: stringToSign))
+        let signature = try hmacSHA256(key: signingKey, text: stringToSign).hexadecimal
         let parameters = "Credential=\(key.accessKey)/\(scope), SignedHeaders=\(names), Signature=\(signature)"
         // Not signed, because a caching proxy removes it.
         if let range { headers.append(("range", "bytes=\(range.lowerBound)-\(range.upperBound - 1)")) }

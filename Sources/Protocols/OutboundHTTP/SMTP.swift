@@ -1,6 +1,6 @@
 // E-mail through libcurl's SMTP client (RFC 5321). Its errors omit the server's reason, so the replies are read here.
 
-private import COpenSSL
+internal import Bytes
 
 /// libcurl sends the addresses as they are: the caller must have validated them.
 package struct MailEnvelope: Sendable {
@@ -20,16 +20,12 @@ package struct MailEnvelope: Sendable {
     /// The encodings in which a reply may quote the password: Base64 as sent for LOGIN and PLAIN, and hexadecimal.
     package var encodedPasswords: [[UInt8]] {
         guard let user, let password else { return [] }
-        let hexadecimal = password.utf8.flatMap { [$0 >> 4, $0 & 0xF] }.flatMap { String($0, radix: 16).utf8 }
+        let hexadecimal = Array(password.utf8.hexadecimal.utf8)
         return [Self.unpaddedBase64(password), Self.unpaddedBase64("\0\(user)\0\(password)"), hexadecimal]
     }
 
     private static func unpaddedBase64(_ text: String) -> [UInt8] {
-        let bytes = Array(text.utf8)
-        // OpenSSL appends a zero byte.
-        var encoded = [UInt8](repeating: 0, count: (bytes.count + 2) / 3 * 4 + 1)
-        EVP_EncodeBlock(&encoded, bytes, Int32(bytes.count))
-        return encoded.dropLast().filter { $0 != UInt8(ascii: "=") }
+        Base64.text(Array(text.utf8)).utf8.filter { $0 != UInt8(ascii: "=") }
     }
 }
 

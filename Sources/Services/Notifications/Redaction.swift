@@ -1,5 +1,7 @@
 // Removes a destination's secrets from its response. Error pages often quote the request's path, host or credentials.
 
+internal import Bytes
+
 struct Redaction {
     /// In lower case.
     private let secrets: Set<[UInt8]>
@@ -11,7 +13,7 @@ struct Redaction {
     init(url: String, token: String?, encodedTokens: [[UInt8]] = []) {
         let address = Array(url.utf8.drop { $0 != UInt8(ascii: ":") })
         let key = Array((token ?? "").utf8)
-        let texts = [address, Redaction.percentDecoded(address), key].map { $0.map(Redaction.lowercased) }
+        let texts = [address, PercentCoding.decodeLeniently(address), key].map { $0.map(Redaction.lowercased) }
         let parts = texts.flatMap { $0.split(whereSeparator: "/:@?&=#[]".utf8.contains) }
         // These remain recognizable however the receiver escapes the punctuation between them.
         let words = texts.flatMap { $0.split { !Redaction.isAlphanumeric($0) } }.filter {
@@ -45,15 +47,6 @@ struct Redaction {
     private static func fragments(of text: [UInt8]) -> [[UInt8]] {
         text.indices.dropLast(max(0, min(text.count, distinctiveLength) - 1)).map {
             Array(text[$0...].prefix(distinctiveLength))
-        }
-    }
-
-    private static func percentDecoded(_ text: [UInt8]) -> [UInt8] {
-        let pieces = text.split(separator: UInt8(ascii: "%"), omittingEmptySubsequences: false)
-        return pieces.dropFirst().reduce(into: Array(pieces[0])) { decoded, piece in
-            let byte = UInt8(String(decoding: piece.prefix(2), as: UTF8.self), radix: 16)
-            decoded.append(byte ?? UInt8(ascii: "%"))
-            decoded += piece.dropFirst(byte == nil ? 0 : 2)
         }
     }
 

@@ -107,7 +107,7 @@ package struct ScriptProcess {
             case .request:
                 services.isServingRestrictedCaller = message.status == ScriptMessage.restricted
                 defer { services.isServingRestrictedCaller = false }
-                answer(message, try call(engine, requestArguments(message)))
+                answer(message, try response(to: message, engine))
             case .response:
                 services.isCompleted(message.id)
                 _ = try call(
@@ -129,9 +129,11 @@ package struct ScriptProcess {
         return result
     }
 
-    private func requestArguments(_ message: ScriptMessage) -> [String] {
-        let (method, target) = message.head.splitOnce(at: " ")
-        return ["request", method, target, String(decoding: utf8Text(message.body) ?? message.body, as: UTF8.self)]
+    private func response(to request: ScriptMessage, _ engine: ScriptEngine) throws(ScriptEngine.Failure) -> String? {
+        let body: [UInt8]
+        do { body = try utf8Text(request.body) } catch { return "400 \n" + error.message(about: "the request body") }
+        let (method, target) = request.head.splitOnce(at: " ")
+        return try call(engine, ["request", method, target, String(decoding: body, as: UTF8.self)])
     }
 
     /// - Parameter text: `STATUS TYPE`, a line break, and the body.

@@ -99,7 +99,9 @@ final class ScriptServices {
         var bytes: [UInt8] = []
         var piece = [UInt8](repeating: 0, count: 1 << 16)
         while case let count = fread(&piece, 1, piece.count, file), count > 0 { bytes += piece[..<count] }
-        return String(decoding: utf8Text(bytes) ?? bytes, as: UTF8.self)
+        do { return String(decoding: try utf8Text(bytes), as: UTF8.self) } catch {
+            throw ScriptEngine.NativeError(message: "cannot read \(path): \(error)")
+        }
     }
 
     // MARK: Turns

@@ -1,4 +1,4 @@
-// Reads the cables from a file that another tool has written, whatever its format and encoding.
+// Reads the cables from a file that another tool has written, whatever its format.
 
 internal import Bytes
 internal import JSON
@@ -43,17 +43,14 @@ package struct TopologyFile: Sendable {
     ///   - format: nil to recognize it.
     ///   - node: the device that `lldpctl` ran on.
     package init(_ bytes: [UInt8], format: Format?, node: String?) throws {
-        guard let decoded = utf8Text(bytes), !decoded.contains(0) else {
-            throw ImportError(nil, "the file is not text; save a spreadsheet as CSV")
+        let unicode: String
+        do { unicode = String(decoding: try utf8Text(bytes), as: UTF8.self) } catch {
+            throw ImportError(nil, "\(error), and a spreadsheet as CSV UTF-8")
         }
-        // Spreadsheets on Windows write their code page, whose letters are those of Latin-1.
-        let unicode =
-            String(validating: decoded, as: UTF8.self)
-            ?? String(String.UnicodeScalarView(decoded.map { Unicode.Scalar($0) }))
         var text: [UInt8] = []
-        // Text that is copied from a web page has no-break spaces and code fences.
+        // Text that is copied from a web page has no-break spaces.
         for line in lines(of: unicode.unicodeScalars.flatMap { ($0 == "\u{A0}" ? " " : $0).utf8 }) {
-            text += (line.starts(with: "```".utf8) ? [] : line) + [.newline]
+            text += line + [.newline]
         }
         let firstBytes = lines(of: text).lazy.compactMap { line in line.first { $0 > 0x20 } }
         let isJSON = firstBytes.first { !"#/".utf8.contains($0) }.map { $0 == "{" || $0 == "[" } ?? false

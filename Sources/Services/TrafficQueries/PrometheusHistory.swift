@@ -5,7 +5,6 @@
 // Credentials in the URL are sent as Basic authentication, and no proxy is used.
 
 internal import Bytes
-internal import ClusterStore
 package import History
 internal import JSON
 internal import OutboundHTTP
@@ -211,7 +210,7 @@ package struct PrometheusHistory: Sendable {
         }
         // Without nocache, VictoriaMetrics aligns the steps differently.
         let target =
-            "/api/v1/query_range?query=\(percentEncoded(expression))&\(seconds.joined(separator: "&"))&nocache=1"
+            "/api/v1/query_range?query=\(PercentCoding.encode(expression))&\(seconds.joined(separator: "&"))&nocache=1"
         let timeout = max(1, ContinuousClock.now.duration(to: deadline) / .seconds(1))
         let response = try await client.send(
             OutboundRequest(

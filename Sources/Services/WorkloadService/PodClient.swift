@@ -1,5 +1,6 @@
 // Lists and watches the pods of all namespaces. (Kubernetes documentation, "Kubernetes API Concepts".)
 
+internal import Bytes
 package import ClusterStore
 internal import JSON
 internal import OutboundHTTP
@@ -50,7 +51,7 @@ package struct PodClient: Sendable {
             pages.append(pods)
             podCount += pods.count
             guard let token = metadata.text("continue"), !token.isEmpty else { return (pages, version) }
-            continuation = "&continue=" + percentEncoded(token)
+            continuation = "&continue=" + PercentCoding.encode(token)
             if body.count < PodClient.responseBytesMax / 4 { pageSize = min(2 * pageSize, PodClient.pageSizeMax) }
         }
         throw JobError("the list has more than \(PodClient.podsMax) pods or \(PodClient.requestsMax) pages")
@@ -63,7 +64,7 @@ package struct PodClient: Sendable {
         let seconds = isProbe ? 1 : PodClient.watchSeconds
         let (chunks, continuation) = AsyncThrowingStream.makeStream(of: [UInt8].self)
         let query =
-            "watch=1&allowWatchBookmarks=true&timeoutSeconds=\(seconds)&resourceVersion=\(percentEncoded(version))"
+            "watch=1&allowWatchBookmarks=true&timeoutSeconds=\(seconds)&resourceVersion=\(PercentCoding.encode(version))"
         let request = Task {
             let offsets = Mutex((delivered: 0, searched: 0))
             do {

@@ -17,8 +17,7 @@ package enum RelaxedJSON {
     /// Largest length of a number in bytes. A double cannot represent more digits anyway.
     static let numberBytesMax = 1024
 
-    /// Parses a complete document of at most `sizeMax` bytes, in UTF-8 or UTF-16. Time and memory are linear in its
-    /// size.
+    /// Parses a complete document of at most `sizeMax` bytes, in UTF-8. Time and memory are linear in its size.
     /// - Parameter warn: called for the first few names that an object has twice with different values. The last value
     ///   is used.
     package static func parse(
@@ -29,17 +28,13 @@ package enum RelaxedJSON {
 
     /// Also returns the text of each member at a depth, with its name. Those of the outermost object have depth 1.
     package static func parse(
-        _ bytes: [UInt8], sizeMax: Int, valuesMax: Int = RelaxedJSON.valuesMax, quotingMembersAtDepth depth: Int,
+        _ text: [UInt8], sizeMax: Int, valuesMax: Int = RelaxedJSON.valuesMax, quotingMembersAtDepth depth: Int,
         warn: ((String) -> Void)? = nil
     ) throws(JSONSyntaxError) -> (value: JSONValue, members: [[UInt8]]) {
-        guard bytes.count <= sizeMax else {
-            throw JSONSyntaxError(line: 1, column: 1, expected: "at most \(sizeMax) bytes, found \(bytes.count)")
+        guard text.count <= sizeMax else {
+            throw JSONSyntaxError(line: 1, column: 1, expected: "at most \(sizeMax) bytes, found \(text.count)")
         }
-        guard let bytes = utf8Text(bytes) else {
-            throw JSONSyntaxError(
-                line: 1, column: 1,
-                expected: "valid UTF-8 or UTF-16; the document starts as UTF-16 but is not valid UTF-16")
-        }
+        let bytes = withoutByteOrderMark(text)
         var parser = JSONParser(bytes, valuesMax: valuesMax)
         parser.locatedDepth = depth
         do {
@@ -55,6 +50,11 @@ package enum RelaxedJSON {
             }
             return (value, parser.memberRanges.map { Array(bytes[$0]) })
         } catch {
+            // The parser validates the strings, so a well-formed document needs no further pass.
+            do { _ = try utf8Text(text) } catch {
+                let expected = "UTF-8 text; save the file or request body as UTF-8"
+                throw JSONSyntaxError(at: error.offset, in: bytes, expected: expected)
+            }
             throw JSONSyntaxError(at: error.offset, in: bytes, expected: error.expected)
         }
     }
@@ -63,7 +63,7 @@ package enum RelaxedJSON {
     /// an array or object is empty. That identifies most documents of a wrong kind without parsing them.
     /// - Returns: nil if the bytes begin with anything else.
     package static func opening(of prefix: [UInt8]) -> JSONValue? {
-        var parser = JSONParser(utf8Text(prefix) ?? prefix, valuesMax: 1)
+        var parser = JSONParser(withoutByteOrderMark(prefix), valuesMax: 1)
         return try? parser.opening()
     }
 

@@ -14,11 +14,10 @@ package struct Secret: Sendable {
 
     package let text: String
 
-    /// The secrets of a file, one per line, in any encoding that editors use. Never empty.
-    package static func list(in file: [UInt8]) throws(Malformed) -> [Secret] {
-        guard let text = utf8Text(file) else { throw Malformed(description: "invalid UTF-16: save the file as UTF-8") }
+    /// The secrets of a file, one per line. Never empty.
+    package static func list(in file: [UInt8]) throws -> [Secret] {
         var secrets: [Secret] = []
-        for (index, line) in lines(of: text).enumerated() {
+        for (index, line) in lines(of: try utf8Text(file)).enumerated() {
             let words = String(decoding: line, as: UTF8.self).unicodeScalars.split(
                 whereSeparator: \.properties.isWhitespace)
             guard let word = words.first else { continue }

@@ -1,6 +1,7 @@
 // Converts the first document of a YAML file to JSON. libyaml parses it; this file resolves scalars, aliases and merge
 // keys.
 
+internal import Bytes
 internal import CYAML
 package import JSON
 
@@ -43,6 +44,7 @@ package struct YAMLReader {
     ///     ignoring a part of the file. It also drops the line end that `>` and `|` add to a value, which nobody means
     ///     in a password or a pattern.
     package static func parse(_ text: [UInt8], lineMember: String? = nil, isStrict: Bool = false) throws -> JSONValue {
+        let text = try utf8Text(text)
         guard !text.isEmpty else { return .null }
         return try reading(text) { reader in
             (reader.lineMember, reader.isStrict) = (lineMember, isStrict)

@@ -6,7 +6,7 @@ internal import Bytes
 ///
 /// The format is the subset of Java's properties that sFlow-RT's `conf.d` files use. A `#` inside a value belongs to the value,
 /// because flow filters may contain it. White space around name and value is ignored, and so are quotation marks around a
-/// value. All line ends and UTF-16 are accepted, and any code page in comments.
+/// value. All line ends are accepted.
 struct ConfigurationFile {
     struct Entry: Hashable {
         let name: String
@@ -30,8 +30,9 @@ struct ConfigurationFile {
     private(set) var faults: [Fault] = []
 
     init(_ bytes: [UInt8]) {
-        guard let text = utf8Text(bytes) else {
-            faults.append(Fault(line: 1, text: "invalid UTF-16: save the file as UTF-8"))
+        let text: [UInt8]
+        do { text = try utf8Text(bytes) } catch {
+            faults.append(Fault(line: error.line, text: "not UTF-8 text; save the file as UTF-8"))
             return
         }
         for (index, line) in lines(of: text).enumerated() {
@@ -48,12 +49,8 @@ struct ConfigurationFile {
         guard bytes.count <= ConfigurationFile.maximumLineBytes else {
             return fault("longer than \(ConfigurationFile.maximumLineBytes) bytes")
         }
-        let isComment = trimmed(String(decoding: bytes, as: UTF8.self)).utf8.first == UInt8(ascii: "#")
-        if isComment { return }
-        guard let line = String(validating: bytes, as: UTF8.self).map(trimmed) else {
-            return fault("invalid UTF-8: save the file as UTF-8")
-        }
-        if line.isEmpty { return }
+        let line = trimmed(String(decoding: bytes, as: UTF8.self))
+        if line.isEmpty || line.utf8.first == UInt8(ascii: "#") { return }
         guard let equals = line.utf8.firstIndex(of: UInt8(ascii: "=")) else {
             // Java's properties also allow a space or colon there, and the value may be a password.
             let name = String(line.unicodeScalars.prefix { $0 != ":" && !$0.properties.isWhitespace })

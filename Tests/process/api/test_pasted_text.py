@@ -22,7 +22,7 @@ def test_duplicate_names(directory):
 def test_tokens_and_settings(directory):
     token, settings = directory / "token", directory / "weir.conf"
     settings.write_text(f"\u00a0# pasted from a web page\n\u00a0\nadmin.token.file\u00a0=\u00a0{token}\u00a0\n")
-    for encoding in ["utf-8-sig", "utf-16"]:
+    for encoding in ["utf-8-sig", "utf-8"]:
         token.write_bytes(f"{TOKEN}\u00a0\r\n".encode(encoding))
         with serving(*LOOPBACK, "--config", settings) as server:
             statuses = [

@@ -32,7 +32,13 @@ def links(document):
 
 
 def test_import(server):
-    equal("a dry run in UTF-16", links(send(server, CSV.encode("utf-16"), "exclude=server*&dryRun=true").json), LINKS)
+    refusal = send(server, CSV.encode("utf-16"), "exclude=server*")
+    check("UTF-16 is refused", refusal.status == 400 and "save it as UTF-8" in refusal.text, refusal.text)
+    equal(
+        "a dry run with a byte order mark",
+        links(send(server, CSV.encode("utf-8-sig"), "exclude=server*&dryRun=true").json),
+        LINKS,
+    )
     equal("changes nothing", server.json("/topology/json"), {})
     warnings = send(server, CSV, "exclude=server*").headers.get_all("warning")
     check("skipped rows are reported", all(f"line {line}: skipped" in "".join(warnings) for line in [4, 5]), warnings)

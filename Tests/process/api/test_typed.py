@@ -1,4 +1,4 @@
-"""Input in the form in which users type it and programs save it: definitions and settings in UTF-16 with any line ends,
+"""Input in the form in which users type it and programs save it: definitions and settings with a byte order mark and any line ends,
 misspelt words, unknown names. What an earlier start accepted remains active, even if it would be refused now."""
 
 from __future__ import annotations
@@ -42,9 +42,9 @@ def test_earlier_definitions(directory: pathlib.Path) -> None:
         (data / name).write_text(json.dumps(content, indent=1) + "\n")
     before = {path.name: path.read_bytes() for path in data.iterdir()}
     config = directory / "weir.conf"
-    config.write_bytes('# Größe\rplugins.mailFrom = a@example.com\rflows.max = "77"\r'.encode("utf-16"))
+    config.write_bytes('# Größe\rplugins.mailFrom = a@example.com\rflows.max = "77"\r'.encode("utf-8-sig"))
     define = directory / "more.json"
-    define.write_bytes("{ // aus dem Editor\r\n flows: {more: {keys: 'vlna', value: 'bytes'}}}\r\n".encode("utf-16"))
+    define.write_bytes("{ // aus dem Editor\r\n flows: {more: {keys: 'vlna', value: 'bytes'}}}\r\n".encode("utf-8-sig"))
     with serving("--sflow-port", "0", "--data-dir", data, "--config", config, "--define", define) as server:
         equal("all flows are in force as they were", sorted(server.json("/flow/json")), ["good", "more", "typo"])
         equal("with their words", server.json("/flow/typo/json")["keys"], "ipsorce")
@@ -74,9 +74,11 @@ def test_earlier_definitions(directory: pathlib.Path) -> None:
 
 
 def answers(server: Server) -> None:
-    for encoding in ["utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"]:
-        body = "{keys:'ipsource',\r\n value:'bytes'}".encode(encoding)
-        equal(f"a body in {encoding}", server.ask("/flow/f/json", "PUT", body=body).status, 204)
+    body = "{keys:'ipsource',\r\n value:'bytes'}"
+    equal("a body with a byte order mark", server.ask("/flow/f/json", "PUT", body=body.encode("utf-8-sig")).status, 204)
+    for encoding in ["utf-16", "utf-16-le", "utf-16-be"]:
+        answer = server.ask("/flow/f/json", "PUT", body=body.encode(encoding))
+        check(f"{encoding} is refused", answer.status == 400 and "request body as UTF-8" in answer.text, answer.text)
     answer = server.ask("/activeflows/ALL/f/json?n=30")
     equal("an unknown parameter is ignored", (answer.status, answer.json), (200, []))
     warning = answer.headers["warning"]

@@ -40,11 +40,15 @@ def test_functions(directory):
           if (path[0] === 'reject') throw 'bad_request: not today';
           return [states, baselineStatistics('b').mean, accepted, getGroups('list'), body];
         });"""
-    with scripted(directory, source.encode("utf-16")) as server:
+    with scripted(directory, source.encode("utf-8-sig")) as server:
         equal(
-            "a script and a body in UTF-16",
-            server.ask(SCRIPT + "json", "PUT", body='"é"'.encode("utf-16")).json,
+            "a script and a body with a byte order mark",
+            server.ask(SCRIPT + "json", "PUT", body='"é"'.encode("utf-8-sig")).json,
             [["learning"] * 3, 20, True, {"bad": ["192.0.2.0/24", "198.51.100.0/24"]}, "é"],
+        )
+        response = server.ask(SCRIPT + "json", "PUT", body='"é"'.encode("latin-1"))
+        check(
+            "Latin-1 is refused", response.status == 400 and "request body is not UTF-8" in response.text, response.text
         )
         response = server.ask(SCRIPT + "reject/json")
         check("a status with a reason", response.status == 400 and "not today" in response.text, response.text)

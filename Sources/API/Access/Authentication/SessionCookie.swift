@@ -2,7 +2,7 @@
 // the user's password hash, so a new password ends all sessions, and neither the key nor the users file alone is enough
 // to forge one.
 
-internal import HTTPRouter
+internal import Bytes
 internal import Secrets
 internal import Transport
 

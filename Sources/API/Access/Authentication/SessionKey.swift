@@ -1,6 +1,7 @@
 // The key that signs session cookies. Coordinators share it through their store, so that a session is valid at all of
 // them.
 
+internal import Bytes
 package import ClusterStore
 internal import Synchronization
 

@@ -1,6 +1,7 @@
 // One line of the users file: `NAME:HASH[:ROLE]`. A user has a bcrypt hash, so the output of `htpasswd -B` is a valid
 // line. A token has 256 random bits, which nobody can guess, so a fast hash is enough.
 
+internal import Bytes
 package import HTTPRouter
 
 package struct Credential: Hashable, Sendable {

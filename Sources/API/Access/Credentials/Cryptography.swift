@@ -40,17 +40,4 @@ enum Cryptography {
             crypt_gensalt_rn("$2y$", cost, nil, 0, output.baseAddress, Int32(output.count)).map { String(cString: $0) }
         }
     }
-
-    static func decodeBase64(_ text: Substring) -> [UInt8]? {
-        let encoded = Array(text.utf8)
-        let padding = encoded.reversed().prefix { $0 == UInt8(ascii: "=") }.count
-        guard encoded.count.isMultiple(of: 4), padding <= 2 else { return nil }
-        var decoded = [UInt8](repeating: 0, count: encoded.count / 4 * 3 + 1)
-        let count = Int(EVP_DecodeBlock(&decoded, encoded, Int32(encoded.count)))
-        return count >= padding ? Array(decoded.prefix(count - padding)) : nil
-    }
-}
-
-extension Sequence<UInt8> {
-    var hexadecimal: String { map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined() }
 }

@@ -12,10 +12,9 @@ package struct UsersFile: Sendable {
     /// One message for each line that grants nothing because it is malformed.
     package private(set) var problems: [String] = []
 
-    package init(_ bytes: [UInt8]) throws(Credential.Invalid) {
-        guard let text = utf8Text(bytes) else { throw Credential.Invalid(description: "expected a text file") }
+    package init(_ bytes: [UInt8]) throws {
         var tokenNames: Set<String> = []
-        for (index, bytes) in lines(of: text).enumerated() {
+        for (index, bytes) in lines(of: try utf8Text(bytes)).enumerated() {
             let line = String(decoding: bytes, as: UTF8.self)
             let content = String(line.drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
             entries.append((line, nil))
@@ -63,7 +62,7 @@ package struct UsersFile: Sendable {
     package func bytes(replacing kind: Credential.Kind, named name: String, with replacement: Credential?) -> [UInt8] {
         let others = entries.filter { $0.credential?.kind != kind || $0.credential?.name != name }.map(\.line)
         let bytes = Array((others + [replacement?.line].compactMap { $0 }).map { $0 + "\n" }.joined().utf8)
-        // A malformed line that has become the first must not change how the file is decoded.
-        return utf8Text(bytes) == bytes ? bytes : Array("\u{FEFF}".utf8) + bytes
+        // A line that has become the first must not lose a character, and so grant something else.
+        return withoutByteOrderMark(bytes) == bytes ? bytes : Array("\n".utf8) + bytes
     }
 }

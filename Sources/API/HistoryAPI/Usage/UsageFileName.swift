@@ -1,5 +1,6 @@
 // The name of a downloaded usage report, which says whose usage it is and of which days.
 
+internal import Bytes
 internal import Labels
 internal import Timestamps
 
@@ -29,9 +30,6 @@ struct UsageFileName {
         let ascii: String = text.unicodeScalars.map { $0.isASCII ? String($0) : "_" }.joined()
         let header = "attachment; filename=\"\(ascii)\""
         guard ascii != text else { return header }
-        let encoded: [String] = text.utf8.map { byte in
-            byte < 0x80 ? String(Unicode.Scalar(byte)) : "%" + String(byte, radix: 16, uppercase: true)
-        }
-        return header + "; filename*=UTF-8''" + encoded.joined()
+        return header + "; filename*=UTF-8''" + PercentCoding.encode(text)
     }
 }

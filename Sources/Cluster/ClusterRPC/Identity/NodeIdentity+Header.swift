@@ -1,5 +1,6 @@
 // A node's identity in the header fields of a stream's request and of its response.
 
+internal import Bytes
 package import Membership
 package import Transport
 internal import Wire
@@ -10,18 +11,11 @@ extension NodeIdentity {
     /// In a request: the incarnation of the process for which it is meant, if the sender knows it.
     static let targetField = "weir-target"
 
-    private static let digits = Array("0123456789abcdef".utf8)
-
-    var fieldValue: String {
-        let text = encoded(.tagged).flatMap { [Self.digits[Int($0 >> 4)], Self.digits[Int($0 & 15)]] }
-        return String(decoding: text, as: UTF8.self)
-    }
+    var fieldValue: String { encoded(.tagged).hexadecimal }
 
     /// nil if the text is malformed.
     init?(fieldValue: String) {
-        let values = fieldValue.utf8.compactMap(Self.digits.firstIndex)
-        guard values.count == fieldValue.utf8.count, values.count.isMultiple(of: 2) else { return nil }
-        let bytes = stride(from: 0, to: values.count, by: 2).map { UInt8(values[$0] << 4 | values[$0 + 1]) }
+        guard let bytes = [UInt8](hexadecimal: fieldValue) else { return nil }
         try? self.init(wireBytes: bytes, .tagged)
     }
 }

@@ -6,6 +6,7 @@
 // The document is the concatenation of a manifest's parts. A chunk is an immutable value: a compressed part, named
 // after its hash and after the *base*, the revision of the document that its writer was about to replace.
 
+internal import Bytes
 private import COpenSSL
 internal import JSON
 
@@ -93,6 +94,6 @@ enum DocumentFormat {
     static func hash(_ bytes: [UInt8]) -> String {
         var digest = [UInt8](repeating: 0, count: 32)
         guard SHA256(bytes, bytes.count, &digest) != nil else { fatalError("BUG: OpenSSL has no SHA-256") }
-        return digest.prefix(hashDigits / 2).map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+        return digest.prefix(hashDigits / 2).hexadecimal
     }
 }

@@ -1,6 +1,7 @@
 // Authenticated encryption of short texts: AES-256-GCM with a random nonce. A ciphertext is the Base64 of nonce, data
 // and tag.
 
+internal import Bytes
 private import COpenSSL
 
 package struct EncryptionKey: Hashable, Sendable {

@@ -1,14 +1,15 @@
 // The credentials file of the AWS tools, or the same variables in a shell script.
 
+internal import Bytes
+
 extension S3Credentials {
-    private static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
     private static let quotes = "\"'"
     private static let typographicQuotes = "“”‘’"
     private static let commentMarks = "#;"
 
     /// Reads the lines `[export] NAME = VALUE` of the profile `default`, or outside any profile.
     package init(file: [UInt8]) throws {
-        let text = String(decoding: file.trimmingPrefix(Self.byteOrderMark), as: UTF8.self)
+        let text = String(decoding: try utf8Text(file), as: UTF8.self)
         let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
         var variables: [String: String] = [:]
         var isDefaultProfile = true

@@ -1,5 +1,7 @@
 // Splits a request target, alike for both protocols.
 
+internal import Bytes
+
 /// The path and the query of a request target (RFC 9112, section 3.2), both still percent-encoded, except for
 /// characters that need no encoding: limits that are chosen by path would otherwise miss `/%65vents/`, which is `/events/` (RFC 3986, section 6.2.2.2).
 struct RequestTarget: Equatable {
@@ -17,33 +19,8 @@ struct RequestTarget: Equatable {
         }
         rest = rest.prefix { $0 != "#" }
         let path = rest.prefix { $0 != "?" }
-        self.path = path.isEmpty ? "/" : Self.normalized(Substring(path))
-        query = path.endIndex < rest.endIndex ? Self.normalized(Substring(rest[path.endIndex...].dropFirst())) : nil
-    }
-
-    /// Text with a malformed escape is returned unchanged, and the router rejects it. Decoding around such an escape would
-    /// create a new one (`%%36%32` becomes `%62`), which the router would then decode a second time.
-    private static func normalized(_ text: Substring) -> String {
-        var result: [UInt8] = [], rest = text.utf8.makeIterator()
-        while let byte = rest.next() {
-            guard byte == UInt8(ascii: "%") else {
-                result.append(byte)
-                continue
-            }
-            guard let high = rest.next(), let low = rest.next(), let decoded = hexadecimal(high, low) else { return String(text) }
-            result += isUnreserved(decoded) ? [decoded] : [byte, high, low]
-        }
-        return String(decoding: result, as: UTF8.self)
-    }
-
-    private static func hexadecimal(_ high: UInt8, _ low: UInt8) -> UInt8? {
-        let digits = [high, low].compactMap { Character(UnicodeScalar($0)).hexDigitValue }
-        return digits.count == 2 ? UInt8(digits[0] << 4 | digits[1]) : nil
-    }
-
-    private static func isUnreserved(_ byte: UInt8) -> Bool {
-        let character = Character(UnicodeScalar(byte))
-        return character.isASCII && (character.isLetter || character.isNumber || "-._~".contains(character))
+        self.path = path.isEmpty ? "/" : PercentCoding.normalize(Substring(path))
+        query = path.endIndex < rest.endIndex ? PercentCoding.normalize(Substring(rest[path.endIndex...].dropFirst())) : nil
     }
 
     private static func afterScheme(_ target: Substring) -> Substring? {

@@ -20,7 +20,10 @@ package struct DefinitionText: Sendable {
 
     package init(_ text: [UInt8], sizeMax: Int, valuesMax: Int = .max) throws(DefinitionError) {
         try Self.checkOpening(of: text)
-        let bytes = utf8Text(text) ?? text
+        let bytes: [UInt8]
+        do { bytes = try utf8Text(text) } catch {
+            throw DefinitionError(.syntax, at: "", error.message(about: "the document"))
+        }
         self.bytes = bytes
         var duplicates: [String] = []
         let parsed: JSONValue
@@ -43,7 +46,7 @@ package struct DefinitionText: Sendable {
     /// take several times its size in memory.
     package static func checkOpening(of text: some Collection<UInt8>) throws(DefinitionError) {
         guard text.count > openingBytes else { return }
-        guard let prefix = utf8Text(Array(text.prefix(openingBytes))) else { return }
+        let prefix = withoutByteOrderMark(Array(text.prefix(openingBytes)))
         let opening = RelaxedJSON.opening(of: prefix) ?? (looksLikeJSON(prefix) ? nil : YAMLReader.opening(of: prefix))
         guard let opening else { return }
         do throws(DefinitionError) { _ = try DefinitionDocument(json: withoutExtensions(opening)) } catch {

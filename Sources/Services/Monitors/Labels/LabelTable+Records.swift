@@ -1,7 +1,6 @@
 // The stored form of the table: a record for each device and each prefix. Hosts are found again in the history.
 
 internal import Bytes
-internal import ClusterStore
 internal import JSON
 internal import Labels
 internal import Wire

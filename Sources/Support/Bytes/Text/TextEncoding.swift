@@ -1,30 +1,33 @@
-// Decodes text files and request bodies as programs write them: in UTF-8 or UTF-16, with or without a byte order mark,
-// with any line ends.
+// Text files and request bodies: UTF-8, with or without a byte order mark, and with any line ends.
 
-/// Converts a text to UTF-8 without a byte order mark; nil for invalid UTF-16. The caller checks whether UTF-8 is
-/// valid, because a comment in an old code page does no harm.
-///
-/// UTF-16 without a mark is recognised by the zero byte in its first character: the texts read here begin with an ASCII
-/// character, and contain no NUL.
-package func utf8Text(_ bytes: [UInt8]) -> [UInt8]? {
-    if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { return Array(bytes.dropFirst(3)) }
-    guard bytes.count >= 2 else { return bytes }
-    switch (bytes[0], bytes[1]) {
-    case (0xFF, 0xFE): return utf8Text(utf16: bytes.dropFirst(2), high: 1)
-    case (0xFE, 0xFF): return utf8Text(utf16: bytes.dropFirst(2), high: 0)
-    case (1..., 0): return utf8Text(utf16: bytes[...], high: 1)
-    case (0, 1...): return utf8Text(utf16: bytes[...], high: 0)
-    default: return bytes
+package struct TextEncodingError: Error, CustomStringConvertible {
+    /// Of the first invalid byte, after any byte order mark.
+    package let offset: Int
+    /// From 1.
+    package let line: Int
+
+    package var description: String { message(about: "the file") }
+
+    package func message(about subject: String) -> String {
+        "\(subject) is not UTF-8 text (line \(line)); save it as UTF-8"
     }
 }
 
-/// - Parameter high: index of the more significant byte in each unit.
-private func utf8Text(utf16 bytes: ArraySlice<UInt8>, high: Int) -> [UInt8]? {
-    guard bytes.count.isMultiple(of: 2) else { return nil }
-    let units = stride(from: bytes.startIndex, to: bytes.endIndex, by: 2).lazy.map {
-        UInt16(bytes[$0 + high]) << 8 | UInt16(bytes[$0 + 1 - high])
-    }
-    return String(validating: units, as: UTF16.self).map { Array($0.utf8) }
+/// The text without its byte order mark. It must be valid UTF-8 without NUL, which only other encodings and binary
+/// files contain.
+package func utf8Text(_ bytes: [UInt8]) throws(TextEncodingError) -> [UInt8] {
+    let text: [UInt8] = withoutByteOrderMark(bytes)
+    var offset: Int = text.firstIndex(of: 0) ?? text.count
+    // Unlike `String(validating:as:)`, this makes no copy of a large document.
+    do { _ = try UTF8Span(validating: text.span) } catch { offset = min(offset, error.byteOffsets.lowerBound) }
+    guard offset < text.count else { return text }
+    throw TextEncodingError(offset: offset, line: lines(of: Array(text[...offset])).count { _ in true })
+}
+
+/// For the prefix of a text, which may end within a character, and for parsers that validate what they use.
+package func withoutByteOrderMark(_ bytes: [UInt8]) -> [UInt8] {
+    let mark: String.UTF8View = "\u{FEFF}".utf8
+    return bytes.starts(with: mark) ? Array(bytes.dropFirst(mark.count)) : bytes
 }
 
 /// The lines of a text, which end with LF, CR LF or CR.

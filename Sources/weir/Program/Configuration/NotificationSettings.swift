@@ -17,11 +17,12 @@ struct NotificationSettings {
     init(_ settings: Settings) throws {
         template = try settings.notifyTemplate.flatMap { path in
             guard !settings.notify.isEmpty else { return nil }
-            do throws(SystemError) {
+            do {
                 let bytes = try Descriptor.file(path: path).readAll(sizeMax: 64 << 10)
-                return String(decoding: utf8Text(bytes) ?? bytes, as: UTF8.self)
+                return String(decoding: try utf8Text(bytes), as: UTF8.self)
             } catch {
-                throw CommandError("cannot read the template from \(path): \(error.text)")
+                let cause: String = (error as? SystemError)?.text ?? "\(error)"
+                throw CommandError("cannot read the template from \(path): \(cause)")
             }
         }
         guard settings.notifyCert != nil || settings.notifyKey == nil else {

@@ -83,10 +83,10 @@ struct CredentialCommand {
 
     private func readPassword() throws -> String {
         let input = try Descriptor(dup(STDIN_FILENO)).readAll(sizeMax: 4096)
-        let found = Array(lines(of: utf8Text(input) ?? [])).filter { !$0.isEmpty }
-        guard found.count == 1, let password = String(validating: found[0], as: UTF8.self) else {
+        let found = Array(lines(of: (try? utf8Text(input)) ?? [])).filter { !$0.isEmpty }
+        guard found.count == 1 else {
             throw CommandError("expected the password on standard input, as one line of UTF-8 text")
         }
-        return password
+        return String(decoding: found[0], as: UTF8.self)
     }
 }

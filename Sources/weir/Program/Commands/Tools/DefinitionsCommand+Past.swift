@@ -1,13 +1,13 @@
 // What `weir definitions` sends and prints about the labels of the past.
 
-internal import ClusterStore
+internal import Bytes
 internal import JSON
 internal import NetworkModel
 internal import Settings
 internal import Timestamps
 
 extension DefinitionsCommand {
-    var fromParameter: String { settings.rulesFrom.map { "&from=" + percentEncoded($0) } ?? "" }
+    var fromParameter: String { settings.rulesFrom.map { "&from=" + PercentCoding.encode($0) } ?? "" }
 
     func reportPastLabels(in response: JSONObject) {
         guard case .array(let effects)? = response["past"] else { return }

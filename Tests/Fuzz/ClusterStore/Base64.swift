@@ -1,1 +1,0 @@
-../../../Sources/Cluster/ClusterStore/Base64.swift

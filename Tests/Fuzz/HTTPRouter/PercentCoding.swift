@@ -1,1 +1,0 @@
-../../../Sources/API/HTTPRouter/PercentCoding.swift
