@@ -67,7 +67,7 @@ struct BuildingTests {
         #expect(isToPort.and(.isIngress).or(written).text.hasSuffix("&direction=ingress|(vlan=1|vlan=2)"))
     }
 
-    @Test func aRangeRetainsItsReleasedText() {
+    @Test func aRangeRetainsItsText() {
         #expect(SampleKey.transportPort(of: .source, .udp).isWithin(2...9).text == "range:[udpsourceport]:2:9=true")
     }
 
@@ -97,13 +97,6 @@ struct BuildingTests {
         for components: [PackedKey.Component] in [[], [.text("ten")], [.number(10), .number(10)]] {
             #expect(grouping.key(from: components) == nil)
         }
-    }
-
-    @Test func earlierReleasesGetTheFirstHeaders() throws {
-        let grouping = Grouping(.optional(.ttl(in: .tunnel)), .transportPort(of: .destination, in: .inner)) { ($0, $1) }
-        let definition: FlowDefinition = FlowDefinition(by: grouping).groupedWithoutTunnels
-        #expect(definition.protocolVersion == 0)
-        #expect(try Sample(packet: ethernet(0x0800, Self.tcpPacket)).evaluate(definition)?.key == "-,443")
     }
 
     @Test func theKeysOfAUserBecomeAValidFilter() throws {

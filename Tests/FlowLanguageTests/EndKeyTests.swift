@@ -96,8 +96,6 @@ struct EndKeyTests {
         var definition = FlowDefinition(keys: [name], value: "count:agent")
         definition.customFields = [name]
         #expect(try Sample(packet: ethernet(0x0800, Self.ofHost)).evaluate(definition) == nil)
-        #expect(definition.protocolVersion == 0)
-        #expect(definition.released(version: 7) == definition)
         for (field, key) in [(name, "cart"), ("other", nil)] {
             var sample = Sample()
             sample.named = NamedFlow(
@@ -117,21 +115,22 @@ struct EndKeyTests {
         #expect(try tunneled.evaluate(definition) == nil)
     }
 
-    @Test(arguments: [5, 6, 7]) func earlierReleasesGetWhatTheyKnow(_ version: Int) throws {
-        let names = EndKey.Level.allCases.flatMap { level in EndKey.Field.allCases.map { EndKey($0, at: level).name } }
-        for name in names where EndKey(name: name) != nil {
-            let definition = FlowDefinition(keys: [name], value: "bytes", filter: "null:\(name):x!=x")
-            let released = definition.released(version: version)
-            #expect(definition.protocolVersion == EndKey.protocolVersion)
-            #expect(released.protocolVersion <= version, "\(name)")
-            #expect(try CompiledFlow(released, environment: testEnvironment).warnings.isEmpty, "\(name)")
+    @Test func expansionsCompileWithoutWarnings() throws {
+        for (expansion, name) in EndKey.namesByExpansion {
+            let definition = FlowDefinition(keys: [expansion], value: "bytes")
+            #expect(try CompiledFlow(definition, environment: testEnvironment).warnings.isEmpty, "\(name)")
         }
-        let labeled = FlowDefinition(value: "bytes", filter: "label:agent:service=source")
-        #expect(labeled.released(version: version) == labeled)
     }
 
-    @Test func releasedExpressionsRetainTheirNames() {
-        let names = EndKey.namesOfReleasedExpressions
+    @Test func onlyTheSubjectsOfComparisonsAreExpanded() {
+        #expect(FlowDefinition.expandingShortKeys(of: "source=10.0.0.1") == "or:ipsource:ip6source:macsource=10.0.0.1")
+        for filter in ["label:agent:service=source", "null:source:x!=x", "hostsource=10.0.0.1"] {
+            #expect(FlowDefinition.expandingShortKeys(of: filter) == filter)
+        }
+    }
+
+    @Test func expansionsRetainTheirNames() {
+        let names: [String: String] = EndKey.namesByExpansion
         #expect(names.count == 16)
         #expect(names["or:ipsource:ip6source:macsource"] == "source")
         #expect(names["null:[or:ipprotocol.inner:ip6nexthdr.inner]:-"] == "transport.inner")

@@ -7,7 +7,7 @@ enum KeyColumnNames {
     static func of(_ keys: [String], besides others: [String]) -> [String] {
         var taken = Set(others)
         return keys.map { key in
-            var name = EndKey.namesOfReleasedExpressions[key] ?? key
+            var name = EndKey.namesByExpansion[key] ?? key
             while !taken.insert(name).inserted { name += "_key" }
             return name
         }

@@ -70,7 +70,7 @@ extension SampleFilter {
     var comparisons: [Comparison] { condition?.comparisons ?? [] }
 
     private func replacingKeys(_ replacement: (String) -> String?) -> SampleFilter {
-        FlowDefinition(where: self).replacingKeys { replacement($0.name) }.sampleFilter ?? self
+        SampleFilter(written: FlowDefinition.replacingKeys(inFilter: text) { replacement($0.name) })
     }
 }
 

@@ -24,8 +24,6 @@ enum LabelSubject: UInt8 {
 }
 
 extension Op {
-    var readsSegments: Bool { code == .vlanHost || labeledSegment != nil }
-
     /// nil unless it is the label of a VLAN or a VNI.
     fileprivate var labeledSegment: NetworkSegment.Kind? {
         guard code == .label else { return nil }

@@ -10,11 +10,10 @@ package struct SummaryInputs: Sendable {
     /// Summaries do not distinguish the ports from this one on, except as a service.
     package static let ephemeralPortMin: UInt16 = 32_768
 
+    private static let levels: [EndKey.Level] = [.outer, .inner]
     /// They read a port only where summaries retain it.
-    private static let services = [false, true].map { signature(of: ReleasedKey.service.required(readsTunnels: $0)) }
-    private static let sources = [false, true].map {
-        signature(of: ReleasedKey.source.required(readsTunnels: $0) + ":macsource")
-    }
+    private static let services: [[UInt8]?] = levels.map { signature(of: EndKey(.service, at: $0).servicePort) }
+    private static let sources: [[UInt8]?] = levels.map { EndKey(.source, at: $0).expansion.flatMap(signature) }
 
     private static func signature(of key: String) -> [UInt8]? {
         let program = try? Compiler.compile(FlowDefinition(keys: [key], value: "bytes"), seed: 0)

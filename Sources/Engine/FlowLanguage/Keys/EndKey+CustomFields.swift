@@ -1,5 +1,4 @@
-// A field of custom flows may have the name of an `EndKey`. Release 0.5 had no other meaning for such a name in a flow
-// definition, so `FlowDefinition.customFields` states which one is meant.
+// A field of custom flows may have the name of an `EndKey`. `FlowDefinition.customFields` states which one is meant.
 
 internal import Bytes
 

@@ -55,9 +55,6 @@ package struct EndKey: Hashable, Sendable {
     package var field: Field
     package var level: Level
 
-    /// The first version of the node protocol that has these keys.
-    package static let protocolVersion = 8
-
     /// An address has one owner at any level, so workloads need no prefix.
     static let all = Level.allCases.flatMap { level in
         Field.allCases.filter { !$0.isWorkload || level == .outer || level == .inner }.map { EndKey($0, at: level) }

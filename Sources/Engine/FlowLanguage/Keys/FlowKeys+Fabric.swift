@@ -9,9 +9,6 @@ enum FabricAttribute: UInt8, BitwiseCopyable {
 }
 
 extension FlowKeys {
-    /// The keys that nodes before protocol version 5 do not know.
-    package static let addedInProtocol5 = Set(fabric.map(\.name))
-
     @_optimize(none) static var fabric: [FlowKey] {
         func uet(_ name: String, _ form: FlowKey.Form, _ attribute: FabricAttribute, _ field: String) -> FlowKey {
             FlowKey(name, form, .fabric(attribute), from: "\(field) (Ultra Ethernet 1.0)")

@@ -69,8 +69,6 @@ package struct FlowKey: Sendable {
 package enum FlowKeys {
     /// The value of Weir's own keys for a packet that lacks the field.
     package static let absent = "-"
-    /// The first version of the node protocol with the suffixes `.inner` and `.tunnel`.
-    package static let tunnelsVersion = 7
 
     /// The parts are made once, here, and are not optimised: that would only make the build longer.
     package static let all: [FlowKey] = sections.flatMap(\.keys)

@@ -1,7 +1,7 @@
 // A filter may be written over several lines, as YAML's `>` and `|` do.
 
 /// The filter with a space for each line end or tab that is neither quoted nor escaped, and without those at its end.
-/// Positions do not change. Earlier releases take a line end as part of a value, so they must receive this form.
+/// Positions do not change.
 package func withUniformBlanks(filter: String) -> String {
     guard filter.utf8.contains(where: \.isLineEndOrTab) else { return filter }
     let written: [UInt8] = Array(filter.utf8)
