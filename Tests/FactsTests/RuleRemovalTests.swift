@@ -147,15 +147,5 @@ extension AppliedRule {
             try production.remove(foreign.customer)
         }
         #expect(production.allCustomers.map { $0.clamped(to: closed) } == bills)
-
-        // Release 0.6 ignores the field of a removal, and must still find the same versions at the same times.
-        for facts in production.recorder.log[.network][.rule].items.values {
-            let unmarked = facts.map { fact -> Fact in
-                var version = fact.ruleVersion
-                version?.removal = nil
-                return Fact(since: fact.since, value: version?.text)
-            }
-            #expect(RuleHistory(unmarked).timeline.map { $0?.json } == RuleHistory(facts).timeline.map { $0?.json })
-        }
     }
 }

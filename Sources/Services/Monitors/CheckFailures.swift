@@ -13,8 +13,8 @@ struct CheckFailures {
     {
         do {
             return try await read()
-        } catch HistoryError.disabled, HistoryError.unsupported {
-            // Without the history, or while a worker runs an earlier release, the counters alone decide.
+        } catch HistoryError.disabled {
+            // Without the history, the counters alone decide.
         } catch {
             messages.append("the check for \(check) could not read the history: \(error)")
         }

@@ -22,9 +22,7 @@ extension CountingMonitor {
         // The evidence has the ifIndexes that were sent.
         let renumbered = await queries.history.identities().renumbered(since: window.lowerBound)
         known.addLinks(of: graph, stored) { scope.agents.mayInclude($0) && !renumbered.contains($0) }
-        if await supportsTransitPorts {
-            known.addSamplingSwitches(of: graph, stored, during: window, among: isSelected)
-        }
+        known.addSamplingSwitches(of: graph, stored, during: window, among: isSelected)
         // In a part of the network, packets also enter at fabric ports.
         if scope == .network { known.statedKinds = graph.statedKinds.filter { !renumbered.contains($0.key) } }
         return known

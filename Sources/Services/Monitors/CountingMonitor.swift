@@ -91,32 +91,19 @@ package actor CountingMonitor: PersistentService {
         prepared.flatMap { (0..<CountingTimeline.epoch / 2).contains(dataTime - $0) ? $0 : nil }
     }
 
-    nonisolated var supportsTransitPorts: Bool {
-        get async { await queries.history.allNodesSupport(CountingRules.transitPortsVersion) }
-    }
-
-    /// Without the periods that a worker cannot apply, because it was rolled back to an earlier release.
-    private var usableTimeline: CountingTimeline {
-        get async {
-            await supportsTransitPorts
-                ? timeline : CountingTimeline(stored: timeline.periods.filter { !$0.rules.hasTransitPorts })
-        }
-    }
-
     // MARK: Queries
 
-    /// The rules for an interval, and the roles that replace them on workers of release 0.3.
+    /// The rules for an interval.
     /// - Parameter mayBeStale: whether the client accepts rules that lag behind the present.
     /// - Throws: `HistoryError`.
     package func schedule(
         for scope: CountingScope, in interval: Range<Int64>, mayBeStale: Bool = false
-    ) async throws -> (schedule: CountingSchedule, roles: PortRoles) {
+    ) async throws -> CountingSchedule {
         let now = now
         if scope == .network { try await updateTimeline(at: now) }
         let identities = await queries.history.identities()
-        let known = scope == .network ? await usableTimeline : CountingTimeline()
+        let known = scope == .network ? timeline : CountingTimeline()
         var schedule = CountingSchedule()
-        var roles = PortRoles()
         schedule.periods = known.periods.filter { $0.interval.overlaps(interval) }.map {
             $0.withCurrentAddresses(identities)
         }
@@ -131,9 +118,8 @@ package actor CountingMonitor: PersistentService {
             }
             let inference = try await inference(scope, window.evidence)
             schedule.windows += window.applicable(inference.rules.periods).filter { $0.interval.overlaps(interval) }
-            if inference.hasReleasedWorkers { inference.rules.roles?.update(&roles) }
         }
-        return (schedule, roles)
+        return schedule
     }
 
     /// Inferring the present all the time would cost a large fabric a twentieth of a core. So its first visitor gets
@@ -142,7 +128,7 @@ package actor CountingMonitor: PersistentService {
         guard window.upperBound == .max, await isLargeFabric else { return nil }
         guard let previous = known.periods.last, previous.interval.upperBound == window.lowerBound else { return nil }
         let request = await request(.network, window)
-        guard request.supportsTransitPorts, !inferences.isUsable(request) else { return nil }
+        guard !inferences.isUsable(request) else { return nil }
         Task { try? await refresh(request) }
         return previous.withCurrentAddresses(await queries.history.identities()).rules
     }
@@ -205,8 +191,7 @@ package actor CountingMonitor: PersistentService {
     private func request(_ scope: CountingScope, _ window: Range<Int64>) async -> Request {
         let moves = await queries.history.identities().filter { $0.hasMoved && $0.affects(window) }
         return Request(
-            scope: scope, window: window, topologyVersion: queries.definitions().topology.version, identities: moves,
-            supportsTransitPorts: await supportsTransitPorts)
+            scope: scope, window: window, topologyVersion: queries.definitions().topology.version, identities: moves)
     }
 
     private func refresh(_ request: Request) async throws {
@@ -226,9 +211,7 @@ package actor CountingMonitor: PersistentService {
         let isReusable = duration >= Self.reusedDurationMin && collected.gap == nil && collected.count > 0
         let lifetime = isReusable ? min(duration * reuse.factor, reuse.limit) : .zero
         await retain(
-            Inference(
-                request: request, rules: rules, hasReleasedWorkers: collected.hasReleasedWorkers,
-                expiry: .now + lifetime, usableUntil: .now + lifetime * 2))
+            Inference(request: request, rules: rules, expiry: .now + lifetime, usableUntil: .now + lifetime * 2))
     }
 
     private func retain(_ inference: Inference) { inferences.add(inference) }
@@ -245,7 +228,7 @@ package actor CountingMonitor: PersistentService {
             let isPresent = window.upperBound == .max
             var options = InferenceOptions()
             options.previousRules = previous
-            options.needsRoles = isPresent || collected.hasReleasedWorkers
+            options.needsRoles = isPresent
             if isPresent { options.unsampledPorts = await unsampledPorts(since: collected.start) }
             return (collected, try await queries.history.inferRules(of: window, collected, known, options))
         }
@@ -261,7 +244,7 @@ package actor CountingMonitor: PersistentService {
                     try await self.prepare()
                 }
             } catch is HistoryError {
-                // The history is disabled or busy, or a worker runs release 0.2. Queries report that.
+                // The history is disabled or busy. Queries report that.
             }
             if await self.persistence.isFailing { await self.writeBehind() }
             try await self.reportStoreFailure(on: clock)
@@ -335,7 +318,7 @@ package actor CountingMonitor: PersistentService {
         defer { if timeline.periods != stored { writeBehind() } }
         for epoch in unexaminedEpochs(at: now) {
             let identities = await queries.history.identities()
-            let previous = await usableTimeline.periods.last { $0.interval.upperBound == epoch.lowerBound }
+            let previous = timeline.periods.last { $0.interval.upperBound == epoch.lowerBound }
             let periods = try await lastingPeriods(
                 of: epoch, previous: previous?.withCurrentAddresses(identities).rules)
             // The evidence may have the addresses from before or after a move that was recognized meanwhile.
@@ -356,7 +339,7 @@ package actor CountingMonitor: PersistentService {
         of epoch: Range<Int64>, previous: CountingRules?
     ) async throws -> [CountingPeriod] {
         let (collected, rules) = try await inferRules(.network, epoch, previous: previous)
-        let isFinal = collected.count > 0 && collected.gap == nil && !collected.hasReleasedWorkers
+        let isFinal = collected.count > 0 && collected.gap == nil
         return isFinal ? rules.periods : []
     }
 

@@ -1,5 +1,4 @@
-// The stored form of counting rules. Release 0.4 wrote a text without tagged fields. It skips the present form, whose
-// transit ports it could not apply, and infers those rules again.
+// The stored form of counting rules. Release 0.4 stored a text without tagged fields, which is still read.
 
 internal import Bytes
 internal import ClusterStore

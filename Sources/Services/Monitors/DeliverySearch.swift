@@ -19,11 +19,6 @@ struct DeliverySearch {
     /// A port delivers to the end of a tunnel, so this is the outer address.
     private static let address: SampleKey<IPAddress> = .address(of: .destination, in: .first)
     private static let rowsMax = 64_000
-    /// What `unlabeledDeliveries` selects, for workers of earlier releases.
-    private static let isUnlabeled: SampleFilter = .all([
-        SampleKey.outputPort.label(ModelLabel.kind.rawValue).isIn(["host", "unknown"]),
-        address.label(ModelLabel.kind.rawValue).isMissing,
-    ])
     /// The time in which the destinations of a port are counted. Unit: nanoseconds.
     private static let window: Int64 = 300_000_000_000
     /// Those of an MLAG.
@@ -31,19 +26,14 @@ struct DeliverySearch {
 
     /// The latest first.
     func attachments(of address: IPAddress, in interval: Range<Int64>) async throws -> [HostAttachment] {
-        let found: [Delivery] = try await deliveries(where: Self.address.equals(address), in: interval)
+        let found: [Delivery] = try await deliveries(to: address, in: interval)
         return try await attachments(among: found, until: interval.upperBound)
     }
 
     /// The attachments of the hosts without labels, the latest first.
     /// - Parameter located: the hosts that have a port, whose labels may not have reached the workers yet.
     func unlabeledAttachments(in interval: Range<Int64>, except located: AccessPorts) async throws -> [HostAttachment] {
-        let found: [Delivery]
-        do {
-            found = try await history.unlabeledDeliveries(in: interval)
-        } catch HistoryError.unsupported {
-            found = try await deliveries(where: Self.isUnlabeled, in: interval)
-        }
+        let found: [Delivery] = try await history.unlabeledDeliveries(in: interval)
         return try await attachments(among: found.filter { located[$0.address] == nil }, until: interval.upperBound)
     }
 
@@ -71,9 +61,9 @@ struct DeliverySearch {
         return Set(ports).subtracting(crowded.map(\.key))
     }
 
-    private func deliveries(where filter: SampleFilter, in interval: Range<Int64>) async throws -> [Delivery] {
+    private func deliveries(to address: IPAddress, in interval: Range<Int64>) async throws -> [Delivery] {
         let grouping = Grouping(Self.address).followed(by: .switchPort(.outputPort)) { (address: $0, port: $1) }
-        var query = GroupedQuery(by: grouping, where: filter, in: interval)
+        var query = GroupedQuery(by: grouping, where: Self.address.equals(address), in: interval)
         query.usesCurrentPorts = true
         query.mode = .sum
         query.countMax = Self.rowsMax

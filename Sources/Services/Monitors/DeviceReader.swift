@@ -8,11 +8,8 @@ internal import QueryDistribution
 internal import ShardEngine
 
 struct DeviceReader {
-    enum Page {
-        case listed([IPAddress])
-        /// A part of all agents. Workers of release 0.3 and earlier support no other.
-        case hashed(FabricQuery)
-    }
+    /// The agents of one request.
+    typealias Page = [IPAddress]
 
     let queries: QueryCoordinator
     /// All agents, with only their faulty ports.
@@ -26,19 +23,11 @@ struct DeviceReader {
     private static let concurrentPagesMax = 8
     private static let pagesMax = 1_000
 
-    var hasRevisions: Bool { summary.devices.allSatisfy { $0.revision != nil } }
-
     /// The ports of a batch are in memory twice, until they have replaced the former ones.
     var allPagesInBatches: [[Page]] {
-        let pages = allPages
+        let pages: [Page] = pages(of: summary.devices.map(\.agent))
         let starts = stride(from: 0, to: pages.count, by: Self.concurrentPagesMax)
         return starts.map { Array(pages[$0...].prefix(Self.concurrentPagesMax)) }
-    }
-
-    private var allPages: [Page] {
-        if hasRevisions { return pages(of: summary.devices.map(\.agent)) }
-        let count = UInt32(min(summary.sourceCount / DeviceReader.pageSize + 1, DeviceReader.pagesMax))
-        return (0..<count).map { .hashed(FabricQuery(allPorts: true, page: $0, pageCount: count)) }
     }
 
     /// Neighboring addresses often have equally many ports, so they go to different pages.
@@ -49,9 +38,7 @@ struct DeviceReader {
         return (0..<count).map { stride(from: $0, to: agents.count, by: count).map { agents[$0] } }
     }
 
-    private func pages(of agents: [IPAddress]) -> [Page] {
-        groups(of: agents, portsMax: Self.pageSize).map(Page.listed)
-    }
+    private func pages(of agents: [IPAddress]) -> [Page] { groups(of: agents, portsMax: Self.pageSize) }
 
     /// The ports that differ from some digests.
     func readChanges(since known: [IPAddress: PortDigests]) async throws -> [PortChangesQuery.Answer] {
@@ -66,7 +53,7 @@ struct DeviceReader {
     }
 
     func read(pages: [Page], uncompared: [IPAddress: [UInt32]]?) async throws -> [FabricQuery.Answer] {
-        try await concurrently(pages) { try await read($0, uncompared: uncompared) }
+        try await concurrently(pages) { try await read(page: $0, uncompared: uncompared) }
     }
 
     /// Each query waits for the datagrams that are queued before it, and concurrent ones share that wait.
@@ -86,15 +73,9 @@ struct DeviceReader {
     }
 
     /// - Parameter uncompared: the ports of an agent whose packet counts are not needed; nil if none are.
-    private func read(_ page: Page, uncompared: [IPAddress: [UInt32]]?) async throws -> FabricQuery.Answer {
+    private func read(page: Page, uncompared: [IPAddress: [UInt32]]?) async throws -> FabricQuery.Answer {
         try Task.checkCancellation()
-        switch page {
-        case .hashed(let query):
-            return try await queries.gather(query, at: instant)
-        case .listed(let agents):
-            let selected = Dictionary(agents.map { ($0, uncompared?[$0] ?? []) }) { first, _ in first }
-            return try await queries.gather(
-                DeviceQuery(agents: selected, includesSeries: uncompared != nil), at: instant)
-        }
+        let selected = Dictionary(page.map { ($0, uncompared?[$0] ?? []) }) { first, _ in first }
+        return try await queries.gather(DeviceQuery(agents: selected, includesSeries: uncompared != nil), at: instant)
     }
 }

@@ -41,7 +41,7 @@ extension FabricMonitor {
     ) async throws -> (reading: FabricReading, shardCount: Int) {
         let faults = try await queries.gather(FabricQuery(allPorts: false), at: instant)
         let reader = DeviceReader(queries: queries, summary: faults, instant: instant)
-        takesTurns = reader.hasRevisions && max(faults.sourceCount, report.survey.portCount) > DeviceReader.pageSize
+        takesTurns = max(faults.sourceCount, report.survey.portCount) > DeviceReader.pageSize
         let isHuge = takesTurns && faults.sourceCount > FabricMonitor.hugeFabric
         if evaluation.surveys, !isHuge || isSurveyOutdated(at: instant) {
             return try await readAll(reader, includesCounts: !isHuge)

@@ -45,8 +45,8 @@ extension FabricMonitor {
             }
             // After a failure, the same agents have the next turn.
             samplingRotation = rotation
-        } catch HistoryError.disabled, HistoryError.unsupported {
-            // Without the history, or while a worker runs an earlier release, nothing is known.
+        } catch HistoryError.disabled {
+            // Without the history, nothing is known.
         } catch {
             try Task.checkCancellation()
             throw JobError("failed to read the history: \(error)")

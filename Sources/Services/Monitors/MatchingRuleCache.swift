@@ -105,7 +105,7 @@ package actor MatchingRuleCache {
         var rules = MatchingRules()
         let times: Range<Int64> = request.window.times.clamped(to: collected.start..<collected.end)
         if collected.count > 0, !times.isEmpty {
-            let usual: CountingSchedule = try await counting.schedule(for: match.scope, in: times).schedule
+            let usual: CountingSchedule = try await counting.schedule(for: match.scope, in: times)
             let network: KnownPorts = await counting.knownPorts(in: .network, during: request.window.evidence)
             rules = try collected.matchingRules(
                 of: request.window.times, defaults: match.defaults, hasAllRows: match.hasAllRows, usual: usual,

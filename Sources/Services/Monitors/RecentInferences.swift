@@ -10,16 +10,14 @@ struct RecentInferences {
         let window: Range<Int64>
         let topologyVersion: UInt64
         let identities: IdentityHistory
-        let supportsTransitPorts: Bool
 
         var includesPresent: Bool { window.upperBound == .max }
     }
 
     struct Inference {
         let request: Request
-        /// Has the uplinks and roles of the present, and the roles for workers of release 0.3.
+        /// Has the uplinks and roles of the present.
         let rules: InferredRules
-        let hasReleasedWorkers: Bool
         let expiry: ContinuousClock.Instant
         /// After its expiry, it serves queries until this time while the next one is made.
         let usableUntil: ContinuousClock.Instant

@@ -231,7 +231,6 @@ extension Workload {
     }
 
     var record: JSONValue {
-        // Release 0.3 rejects records with other members than its own.
         var object = json.without("shared")
         if !instance.isEmpty { object.set("instance", .string(instance)) }
         if isSharedOrEndInferred { object.set("endInferred", .bool(true)) }

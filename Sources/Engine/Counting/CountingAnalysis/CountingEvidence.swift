@@ -80,10 +80,6 @@ package struct CountingEvidence: Sendable {
     /// Only while samples are added. Hashing all evidence again to merge it would take longer than the scan.
     private var indexOfPoint: [ObservationPoint: Int] = [:]
     private var indexOfObservation: [FlowObservation: Int] = [:]
-    /// The agents whose samples have AS numbers. Only coordinators up to release 0.5 use it, in a rolling upgrade.
-    package var bgpAgents: Set<IPAddress> = []
-    /// Whether a part is from release 0.3, and so lacks networks and output ports.
-    package private(set) var hasReleasedWorkers = false
 
     /// Whether a part is from summaries that left rows out. Not part of the encoding.
     package var hasDrawnRows = false
@@ -92,9 +88,8 @@ package struct CountingEvidence: Sendable {
     /// Set for the slots in which a switch may have stopped or resumed sampling.
     var isNearInterruption = false
 
-    /// Just below a size at which the dictionary doubles. Release 0.3 recognizes only `releasedLimit`.
+    /// Just below a size at which the dictionary doubles.
     package static let observationsMax = 390_000
-    package static let releasedLimit = 1 << 19
 
     package init() {}
 
@@ -131,15 +126,6 @@ package struct CountingEvidence: Sendable {
         return IngressPort(source: point.source, isIngress: point.isIngress, input: observation.input)
     }
 
-    /// The ifIndexes whose neighbors a coordinator of release 0.4 looks up, in ascending order.
-    package var inputPorts: [IPAddress: [UInt32]] {
-        var found: [IPAddress: Set<UInt32>] = [:]
-        for (one, _) in observations {
-            if let ifIndex = ingressPort(of: one).ifIndex { found[agent(of: one), default: []].insert(ifIndex) }
-        }
-        return found.mapValues { $0.ordered() }
-    }
-
     /// Frees the memory that only adding samples needs. None may be added afterwards, or after merging or decoding.
     package mutating func seal() {
         indexOfPoint = [:]
@@ -165,8 +151,6 @@ package struct CountingEvidence: Sendable {
             return
         }
         guard !isOverLimit else { return }
-        hasReleasedWorkers = hasReleasedWorkers || other.hasReleasedWorkers
-        bgpAgents.formUnion(other.bgpAgents)
         // Only the agents of shards that have moved can be in both.
         let shared = agents.intersection(other.agents)
         restoreIndexes(of: shared)
@@ -214,44 +198,6 @@ package struct CountingEvidence: Sendable {
 }
 
 extension CountingEvidence: WireCodable {
-    /// What release 0.3 does not know about an observation.
-    private struct Details: WireCodable {
-        let networks: UInt64
-        let sourceSubnet: UInt32
-        let destinationMAC: UInt32
-        let output: UInt32
-        /// The bits in which it differs from the source, which are usually none.
-        let sender: UInt32
-        let packets: UInt64
-
-        init(_ observation: FlowObservation, _ amount: Amount) {
-            networks = UInt64(observation.packet.sourceNetwork) << 32 | UInt64(observation.packet.destinationNetwork)
-            sourceSubnet = observation.packet.sourceSubnet
-            destinationMAC = observation.packet.destinationMAC
-            output = observation.output
-            sender = observation.packet.sender ^ observation.packet.source
-            packets = amount.packets
-        }
-
-        func encode(into writer: inout WireWriter) {
-            writer.write(word: networks)
-            writer.write(sourceSubnet)
-            writer.write(destinationMAC)
-            writer.write(output)
-            writer.write(sender)
-            writer.write(packets)
-        }
-
-        init(from reader: inout WireReader) throws(WireError) {
-            networks = try reader.word()
-            sourceSubnet = try reader.word32()
-            destinationMAC = try reader.word32()
-            output = try reader.word32()
-            sender = try reader.word32()
-            packets = try reader.unsigned()
-        }
-    }
-
     package func encode(into writer: inout WireWriter) {
         writer.write(unsigned: UInt64(points.count))
         for point in points {
@@ -261,16 +207,24 @@ extension CountingEvidence: WireCodable {
             writer.write(point.scale)
         }
         writer.write(unsigned: UInt64(observations.count))
-        writer.write(observations.map(Details.init), tag: .evidenceDetails)
-        writer.write(bgpAgents.ordered(), tag: .evidenceBGPAgents)
-        writer.write((0..<count).filter { observations[$0].observation.packet.isTruncated }, tag: .truncatedRows)
-        for (one, amount) in observations {
-            writer.write(word: UInt64(one.packet.source) << 32 | UInt64(one.packet.destination))
-            writer.write(word: UInt64(one.packet.flow) << 32 | UInt64(one.packet.sourceMAC))
-            for number in [one.point, one.packet.position.rawValue, one.input, one.slot, amount.samples] {
-                writer.write(unsigned: UInt64(number))
-            }
+        for (one, amount) in observations { Self.write(one, amount, into: &writer) }
+    }
+
+    private static func write(_ one: FlowObservation, _ amount: Amount, into writer: inout WireWriter) {
+        let packet: PacketIdentity = one.packet
+        writer.write(word: UInt64(packet.source) << 32 | UInt64(packet.destination))
+        writer.write(word: UInt64(packet.sourceNetwork) << 32 | UInt64(packet.destinationNetwork))
+        writer.write(word: UInt64(packet.flow) << 32 | UInt64(packet.sourceMAC))
+        writer.write(packet.destinationMAC)
+        writer.write(packet.sourceSubnet)
+        // The sender is usually the source, and then takes one byte.
+        writer.write(packet.sender ^ packet.source)
+        writer.write(packet.position.rawValue)
+        writer.write(packet.isTruncated)
+        for number in [one.point, one.input, one.output, one.slot, amount.samples] {
+            writer.write(unsigned: UInt64(number))
         }
+        writer.write(unsigned: amount.packets)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -283,37 +237,30 @@ extension CountingEvidence: WireCodable {
             point.scale = max(1, try reader.value())
             points.append(point)
         }
-        let count = try reader.count(minimumBytes: 20)
-        let details = try reader.value([Details].self, tag: .evidenceDetails)
-        bgpAgents = Set(try reader.value([IPAddress].self, tag: .evidenceBGPAgents) ?? [])
-        let truncated = try reader.value([Int].self, tag: .truncatedRows) ?? []
-        hasReleasedWorkers = details == nil && count > 0
-        guard details?.count ?? count == count else { throw reader.fault(.badValue) }
+        let count = try reader.count(minimumBytes: 35)
         observations.reserveCapacity(min(count, Self.observationsMax))
-        for number in 0..<count { try readObservation(from: &reader, details?[number]) }
-        for row in truncated where (0..<count).contains(row) { observations[row].observation.packet.isTruncated = true }
+        for _ in 0..<count { try readObservation(from: &reader) }
     }
 
-    private mutating func readObservation(from reader: inout WireReader, _ details: Details?) throws(WireError) {
+    private mutating func readObservation(from reader: inout WireReader) throws(WireError) {
         func halves(_ word: UInt64) -> (UInt32, UInt32) { (UInt32(word >> 32), UInt32(truncatingIfNeeded: word)) }
         var one = FlowObservation()
         (one.packet.source, one.packet.destination) = halves(try reader.word())
+        (one.packet.sourceNetwork, one.packet.destinationNetwork) = halves(try reader.word())
         (one.packet.flow, one.packet.sourceMAC) = halves(try reader.word())
-        one.point = try reader.word32()
+        one.packet.destinationMAC = try reader.word32()
+        one.packet.sourceSubnet = try reader.word32()
+        one.packet.sender = try reader.word32() ^ one.packet.source
         one.packet.position = PathPosition(rawValue: try reader.word32())
+        one.packet.isTruncated = try Bool(from: &reader)
+        one.point = try reader.word32()
         one.input = try reader.word32()
+        one.output = try reader.word32()
         one.slot = try reader.word32()
-        let samples = try reader.word32()
         guard one.point < points.count, one.packet.position.rawValue < PathPosition.rawValueLimit else {
             throw reader.fault(.badValue)
         }
-        (one.packet.sourceNetwork, one.packet.destinationNetwork) = halves(details?.networks ?? 0)
-        one.packet.sourceSubnet = details?.sourceSubnet ?? 0
-        one.packet.destinationMAC = details?.destinationMAC ?? 0
-        one.output = details?.output ?? 0
-        one.packet.sender = one.packet.source ^ (details?.sender ?? 0)
-        let packets = details?.packets ?? UInt64(samples) &* UInt64(points[Int(one.point)].scale)
-        observations.append((one, Amount(samples: samples, packets: packets)))
+        observations.append((one, Amount(samples: try reader.word32(), packets: try reader.unsigned())))
     }
 }
 

@@ -30,8 +30,8 @@ extension KnownPorts: WireCodable {
         }
         writer.write(statedKinds.mapValues { $0.mapValues(\.rawValue) })
         writer.write(isSubset)
-        writer.write(monitoredPorts, tag: .samplingSwitches)
-        writer.write(unlinkedLAGs, tag: .unlinkedLAGs)
+        writer.write(monitoredPorts)
+        writer.write(unlinkedLAGs)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -42,7 +42,7 @@ extension KnownPorts: WireCodable {
         let kinds: [IPAddress: [UInt32: String]] = try reader.value()
         statedKinds = kinds.mapValues { $0.compactMapValues(PortKind.init(rawValue:)) }
         isSubset = try reader.value()
-        monitoredPorts = try reader.value(PortsByAgent.self, tag: .samplingSwitches) ?? PortsByAgent()
-        unlinkedLAGs = try reader.value([IPAddress: [UInt32: UInt32]].self, tag: .unlinkedLAGs) ?? [:]
+        monitoredPorts = try reader.value()
+        unlinkedLAGs = try reader.value()
     }
 }

@@ -41,7 +41,7 @@ package struct UplinkEvidence: Sendable {
 
     /// - Parameter ports: the ifIndexes in question.
     package init(_ evidence: CountingEvidence, _ slots: TimeSlots, ports: [IPAddress: Set<UInt32>]) {
-        guard !ports.isEmpty, evidence.count > 0, !evidence.hasReleasedWorkers, !evidence.isOverLimit else { return }
+        guard !ports.isEmpty, evidence.count > 0, !evidence.isOverLimit else { return }
         seconds = Double(slots.interval.count) / 1e9
         for point in evidence.points where ports[point.id.agent] != nil {
             scales[point.id.agent] = max(point.scale, scales[point.id.agent] ?? 1)

@@ -1,7 +1,6 @@
 // The evidence for counting rules on its way from all hosts to the one that evaluates it. The coordinator between them
-// reads only a header of each part.
+// reads only the size of each part.
 
-internal import Bytes
 package import CountingAnalysis
 package import History
 package import PacketCounting
@@ -21,7 +20,6 @@ package struct CollectedEvidence: Sendable {
     package private(set) var count = 0
     package var start: Int64 { slots.interval.lowerBound }
     package var end: Int64 { slots.interval.upperBound }
-    package var hasReleasedWorkers: Bool { parts.contains(where: \.isFromReleasedWorker) }
     var isOverLimit: Bool { count > CountingEvidence.observationsMax }
 
     mutating func add(_ part: EvidencePart) {
@@ -56,15 +54,13 @@ package struct CollectedEvidence: Sendable {
         return evidence
     }
 
-    /// Encodes the evidence without the gap and the input ports, which only the coordinator needs.
+    /// Encodes the evidence without the gap, which only the coordinator needs.
     func encode(into writer: inout WireWriter) {
-        var parts = parts
-        for index in parts.indices { parts[index].inputPorts = [:] }
         writer.write(parts)
         writer.write(interval: slots.interval)
         writer.write(number: lostShare)
         writer.write(hasDrawnRows)
-        writer.write(flag: isDownsampled, tag: .evidenceIsDownsampled)
+        writer.write(isDownsampled)
     }
 }
 
@@ -75,7 +71,7 @@ extension CollectedEvidence {
         slots = TimeSlots(covering: try reader.interval().clamped(to: 0..<historyTimeMax))
         lostShare = try reader.finiteNumber()
         hasDrawnRows = try reader.value()
-        isDownsampled = try reader.flag(tag: .evidenceIsDownsampled)
+        isDownsampled = try reader.value()
     }
 }
 
@@ -89,17 +85,10 @@ struct EvidencePart: Sendable {
     let count: Int
     /// The key of its samples, if a scan has divided them. Not part of the encoding.
     var row = RowKey([])
-    /// Only for a coordinator of release 0.5, which reads it from this header during a rolling upgrade.
-    private let bgpAgents: [IPAddress]
-    fileprivate(set) var inputPorts: [IPAddress: [UInt32]]
-    private(set) var isFromReleasedWorker = false
     private let body: Body
 
     init(_ evidence: CountingEvidence) {
         count = evidence.count
-        bgpAgents = evidence.bgpAgents.ordered()
-        inputPorts = evidence.inputPorts
-        isFromReleasedWorker = evidence.hasReleasedWorkers
         body = .decoded(evidence)
     }
 
@@ -111,28 +100,17 @@ struct EvidencePart: Sendable {
     }
 }
 
-// Release 0.3 sends and expects the evidence without a header.
 extension EvidencePart: WireCodable {
     func encode(into writer: inout WireWriter) {
-        if writer.format == .positional, case .decoded(let evidence) = body { return writer.write(evidence) }
         writer.write(quantities: count)
-        writer.write(bgpAgents)
-        writer.write(inputPorts)
         switch body {
-        case .decoded(let evidence):
-            writer.write(EncodedMessage(evidence, isFromReleasedWorker ? .positional : .tagged))
+        case .decoded(let evidence): writer.write(EncodedMessage(evidence, .tagged))
         case .encoded(let message): writer.write(message)
         }
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        guard reader.format == .tagged else {
-            self = EvidencePart(try reader.value())
-            return
-        }
         count = try reader.quantity()
-        bgpAgents = try reader.value()
-        inputPorts = try reader.value()
         body = .encoded(try reader.value())
     }
 }

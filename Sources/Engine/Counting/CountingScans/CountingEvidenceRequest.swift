@@ -17,11 +17,8 @@ struct CountingEvidenceRequest: HistoryRequest {
     let source: SourceName?
     /// See `FlowObservation.slot`. Unit: nanoseconds.
     let slotLength: Int
-    /// The scan ends beyond the number of observations at which the coordinator discards them.
-    var observationsMax = CountingEvidence.observationsMax
 
     static let number: UInt8 = 6
-    static let protocolVersion = 5
 
     func respond(_ context: ScanContext) -> Scanned<EvidencePart> {
         var collector = EvidenceCollector(self, context.topology)
@@ -48,7 +45,6 @@ extension CountingEvidenceRequest {
     init(from reader: inout WireReader) throws(WireError) {
         self.init(
             selection: try reader.value(), source: try reader.value(), slotLength: try reader.integer(in: 1...Int.max))
-        if reader.format == .positional { observationsMax = CountingEvidence.releasedLimit }
     }
 }
 
@@ -76,7 +72,7 @@ private struct EvidenceCollector: FlowSampleVisitor {
     }
 
     mutating func add(_ entry: Entry, _ payload: RawSpan, of agent: ScannedAgent, weight: Int) {
-        guard evidence.count <= request.observationsMax else { return }
+        guard !evidence.isOverLimit else { return }
         let bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
         guard let header = try? DatagramHeader(bytes, udpSource: entry.agent) else { return }
         begin(agent, at: entry.arrival, weight: weight)
@@ -85,14 +81,12 @@ private struct EvidenceCollector: FlowSampleVisitor {
     }
 
     mutating func add(_ columns: SampleColumns) throws {
-        guard evidence.count <= request.observationsMax else { return }
+        guard !evidence.isOverLimit else { return }
         let (samples, packets) = (try columns.samples(), try columns.packets())
-        let hasGateway = try columns.hasRecord(.extendedGateway)
         columns.forEachDatagram { datagram, rows in
-            guard evidence.count <= request.observationsMax else { return }
+            guard !evidence.isOverLimit else { return }
             begin(datagram.agent, at: datagram.entry.arrival, weight: datagram.weight)
             for row in rows where select(samples[row]) {
-                if hasGateway[row] { evidence.bgpAgents.insert(datagram.agent.currentAddress) }
                 observation.packet = packets[row]
                 addObservation()
             }
@@ -151,7 +145,6 @@ private struct EvidenceCollector: FlowSampleVisitor {
     }
 
     mutating func flowRecord(_ layout: FlowLayoutID, at body: Range<Int>, in datagram: RawSpan) {
-        if layout == .extendedGateway, let agent { evidence.bgpAgents.insert(agent.currentAddress) }
         guard layout == .sampledHeader, !observation.packet.hasHeader else { return }
         observation.packet = stack.identify(sampledHeader: datagram.extracting(body))
     }

@@ -35,7 +35,7 @@ extension HistoryCoordinator {
         let request = InferenceRequest(window, collected, known, options)
         let workers = hosts().filter { $0.nodeName != nil && !$0.isDeparting }
         let isDelegated = collected.count >= Self.delegatedObservationsMin && !collected.isOverLimit
-        // A worker may be busy, or run an earlier release.
+        // A worker may be busy.
         let response = isDelegated ? try? await workers.randomElement()?.respond(to: request) : nil
         try Task.checkCancellation()
         var result = try response ?? request.infer()
@@ -51,7 +51,6 @@ struct InferenceRequest: HistoryRequest {
     private var options = InferenceOptions()
 
     static let number: UInt8 = 111
-    static let protocolVersion = 6
 
     init(_ window: Range<Int64>, _ collected: CollectedEvidence, _ known: KnownPorts, _ options: InferenceOptions) {
         self.window = window

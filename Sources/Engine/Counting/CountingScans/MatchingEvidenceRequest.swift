@@ -14,8 +14,6 @@ struct MatchingEvidenceRequest: HistoryRequest {
     let slotLength: Int
 
     static let number: UInt8 = 120
-    static let protocolVersion = RowRules.protocolVersion
-    var contentVersion: Int { match.protocolVersion }
 
     func respond(_ context: ScanContext) throws -> Scanned<[RowKey: EvidencePart]> {
         let collector = RowEvidenceCollector(slotLength: Int64(slotLength))

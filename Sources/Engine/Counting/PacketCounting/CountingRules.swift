@@ -60,9 +60,6 @@ package struct CountingRules: Equatable, Sendable {
     /// A smaller share of uncertain packets gets no rule of its own.
     package static let resolution = 0.015
 
-    /// The first version of the node protocol with transit ports. Earlier releases would ignore the transit ports.
-    package static let transitPortsVersion = 7
-
     package init() {}
 
     package var hasTransitPorts: Bool { !transitPorts.ifIndexes.isEmpty }
@@ -126,6 +123,7 @@ extension CountingRules.Selector: WireCodable {
     }
 }
 
+// This encoding is stored, with its tags.
 extension CountingRules: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(localNetworks.ordered())

@@ -95,7 +95,7 @@ package struct CountingSchedule: Sendable {
     package var windows: [CountingPeriod] = []
     /// See `CoverageSummary.excessLoss`.
     package var excessLoss: [IPAddress: Double] = [:]
-    /// nil if all rows of the query have the same rules. A scan encodes them apart, for released workers.
+    /// nil if all rows of the query have the same rules.
     package var rows: RowRules?
 
     package init() {}
@@ -140,12 +140,14 @@ extension CountingSchedule: WireCodable {
         writer.write(periods)
         writer.write(windows)
         writer.write(excessLoss)
+        writer.write(rows)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         periods = try reader.value()
         windows = try reader.value()
         excessLoss = try reader.value()
+        rows = try reader.value(RowRules?.self)
         guard excessLoss.values.allSatisfy({ $0 >= 0 && $0 <= SubAgentCoverage.amountMax }) else {
             throw reader.fault(.badValue)
         }

@@ -180,7 +180,7 @@ package struct PacketIdentity: Equatable, Sendable, BitwiseCopyable {
         return address.isIPv6 ? digest(address.high >> 16, 6) : digest(address.low >> 16, 4)
     }
 
-    /// Never 0. Stored rules and the nodes of release 0.3 depend on its values.
+    /// Never 0. Stored rules depend on its values.
     private func digest(_ a: UInt64, _ b: UInt64 = 0) -> UInt32 {
         max(1, UInt32(truncatingIfNeeded: IPAddress(v6High: a, low: b).stableHash))
     }

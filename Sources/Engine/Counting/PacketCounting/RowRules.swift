@@ -33,8 +33,6 @@ package struct RowRules: Sendable {
 
     /// The limit of `byRow` for one window.
     package static let rowsMax = 256
-    /// The first version of the node protocol that has them.
-    package static let protocolVersion = 9
 
     package init(positions: [Int], defaults: RowKey) {
         self.positions = positions

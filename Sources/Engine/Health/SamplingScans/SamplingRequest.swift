@@ -37,7 +37,6 @@ struct SamplingRequest: HistoryRequest {
     let selection: Selection
 
     static let number: UInt8 = 7
-    static let protocolVersion = 5
 
     func respond(_ context: ScanContext) -> Scanned<[SamplingVerdict]> {
         var collector = SampleCollector()

@@ -53,7 +53,6 @@ struct DeliveriesRequest: HistoryRequest {
     let selection: Selection
 
     static let number: UInt8 = 27
-    static let protocolVersion = 7
 
     func respond(_ context: ScanContext) throws -> Scanned<[Delivery]> {
         guard let labels = context.labels else { throw HistoryError.labelsNotLoaded }

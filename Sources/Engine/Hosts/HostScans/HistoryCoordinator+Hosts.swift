@@ -42,27 +42,19 @@ extension HistoryCoordinator {
     ) async throws -> RecordedObservations {
         let survey = SurveyRequest(agents: .all, interval: interval, reading: .datagrams)
         let macs = serverMACs.map(\.bits)
-        do {
-            // The directory runs one scan at a time, and must neither take the slot of a user's query nor wait for one.
-            let plan = try await plan(survey, isExact: false, costMax: max(bytesMax, ScanPlan.costMax))
-            var result = RecordedObservations()
-            let report = try await plan.scan {
-                HostObservationsRequest(selection: $0, counted: counted, serverMACs: macs)
-            } merge: {
-                result.all += $0
-                if $0.count == HostObservationsRequest.countMax { result.hasFullResponse = true }
-            }
-            result.gaps = plan.unrecorded(in: interval, unreadable: report.unreadable)
-            result.oneIn = max(1, report.coarsest)
-            result.isTruncated = report.isTruncated
-            return result
-        } catch HistoryError.unsupported {
-            // Earlier releases have only queries for flows.
-            let isUnrouted: SampleFilter = SampleKey.ttl(in: .first).isIn(InitialTTL.values.map(Int.init))
-            var result = try await observations(where: isUnrouted, in: interval)
-            result.merge(try await hostObservations(.adapters(serverMACs), in: interval))
-            return result
+        // The directory runs one scan at a time, and must neither take the slot of a user's query nor wait for one.
+        let plan = try await plan(survey, isExact: false, costMax: max(bytesMax, ScanPlan.costMax))
+        var result = RecordedObservations()
+        let report = try await plan.scan {
+            HostObservationsRequest(selection: $0, counted: counted, serverMACs: macs)
+        } merge: {
+            result.all += $0
+            if $0.count == HostObservationsRequest.countMax { result.hasFullResponse = true }
         }
+        result.gaps = plan.unrecorded(in: interval, unreadable: report.unreadable)
+        result.oneIn = max(1, report.coarsest)
+        result.isTruncated = report.isTruncated
+        return result
     }
 
     /// Only what is known about the interval, without a scan.
@@ -103,7 +95,7 @@ extension HistoryCoordinator {
             key = .first(of: [key, .arpSender])
         }
         let found = try await observations(where: isSender.and(.isIngress), address: key, in: interval)
-        guard found.all.isEmpty, await readsTunnels else { return found }
+        guard found.all.isEmpty else { return found }
         // A guest whose hypervisor adds the tunnel.
         let inner: SampleKey<IPAddress> = .address(of: .source, in: .inner)
         return try await observations(where: inner.equals(address).and(.isIngress), address: inner, in: interval)

@@ -17,7 +17,6 @@ struct HostObservationsRequest: HistoryRequest {
     let serverMACs: [UInt64]
 
     static let number: UInt8 = 25
-    static let protocolVersion = 6
     /// Keeps a response below the size limit of messages.
     static let countMax = 500_000
 

@@ -49,7 +49,6 @@ struct PrimaryAddressesRequest: HistoryRequest {
     let version: UInt64
 
     static let number: UInt8 = 26
-    static let protocolVersion = 6
     static let needsMemory = false
 
     func respond(_ context: ScanContext) -> Bool {

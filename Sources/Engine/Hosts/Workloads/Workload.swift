@@ -78,7 +78,7 @@ package final class Workload: Sendable {
             labels: labels)
     }
 
-    /// The store and the node protocol have one flag for both, which release 0.3 ignores unless there is an end.
+    /// Records and messages have one flag for both: whether there is an end decides which one it means.
     package var isSharedOrEndInferred: Bool { isShared || isEndInferred }
 
     /// An estimate of its memory, including its entries in a table.

@@ -16,8 +16,6 @@ package struct LabelSelector: Hashable, Sendable {
     package private(set) var conditions: [Condition] = []
 
     package static let prefix = "label."
-    /// The first version of the node protocol that has labels.
-    package static let protocolVersion = 6
     private static let valuesMax = 1_000
     private static let wildcardsMax = 32
 

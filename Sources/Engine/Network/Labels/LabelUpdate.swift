@@ -66,25 +66,22 @@ package struct LabelUpdate: Sendable {
 extension LabelUpdate: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(devices)
-        // Release 0.4 has the former addresses of switches here.
-        writer.write([IPAddress: IPAddress?]())
         writer.write(hosts)
+        writer.write(hostVLANs)
+        writer.write(sharedAddresses)
         writer.write(prefixes)
+        writer.write(segments)
         writer.write(isLast)
-        writer.write(segments, tag: .segmentLabels)
-        writer.write(hostVLANs.isEmpty ? nil : hostVLANs, tag: .hostVLANs)
-        writer.write(sharedAddresses.isEmpty ? nil : sharedAddresses, tag: .sharedAddresses)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         devices = try reader.value()
-        _ = try reader.value([IPAddress: IPAddress?].self)
         hosts = try reader.value()
+        hostVLANs = try reader.value()
+        sharedAddresses = try reader.value()
         prefixes = try reader.value(PrefixLabels?.self)
+        segments = try reader.value([NetworkSegment: LabelSet]?.self)
         isLast = try reader.value()
-        segments = try reader.value([NetworkSegment: LabelSet].self, tag: .segmentLabels)
-        hostVLANs = try reader.value([IPAddress: NetworkSegment?].self, tag: .hostVLANs) ?? [:]
-        sharedAddresses = try reader.value([IPAddress: [VLANHost]?].self, tag: .sharedAddresses) ?? [:]
     }
 }
 

@@ -14,9 +14,6 @@ package struct NetworkSegment: Hashable, Comparable, Sendable, CustomStringConve
     package let kind: Kind
     package let id: UInt32
 
-    /// The first version of the node protocol that has segments.
-    package static let protocolVersion = 8
-
     package init?(_ kind: Kind, _ id: some BinaryInteger) {
         guard let id = UInt32(exactly: id), kind.ids.contains(id) else { return nil }
         self.kind = kind

@@ -1,7 +1,7 @@
 // Patterns for names, in which `*` stands for any text, and `\*` for a star.
 //
-// Earlier releases have no escape, and a stored `CORP\*` must still match `CORP\alice`. A pattern with `\*` therefore
-// has two readings, and matches what either matches.
+// A backslash is also an ordinary character, and `CORP\*` must match `CORP\alice`. A pattern with `\*` therefore has
+// two readings, and matches what either matches.
 
 package struct Wildcards: Hashable, Sendable {
     /// As the user wrote them.

@@ -164,9 +164,7 @@ package actor FactMonitor {
 
     /// The next run tries again.
     private func unlessUnavailable(_ body: () async throws -> Void) async throws {
-        do { try await body() } catch HistoryError.disabled, HistoryError.busy, HistoryError.unsupported,
-            is HostUnavailable
-        {}
+        do { try await body() } catch HistoryError.disabled, HistoryError.busy, is HostUnavailable {}
     }
 
     // MARK: Loading

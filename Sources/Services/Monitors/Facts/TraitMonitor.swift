@@ -63,12 +63,11 @@ package actor TraitMonitor {
 
     // MARK: Queries
 
-    /// Those that some definitions read; nil if they read none, or if a node cannot apply them.
+    /// Those that some definitions read; nil if they read none.
     /// - Throws: `HistoryError`.
     package func traits(for definitions: [FlowDefinition], in interval: Range<Int64>) async throws -> TrafficTraits? {
         let inputs: DefinitionInputs = definitions.reduce([]) { $0.union($1.inputs) }
         guard !inputs.isDisjoint(with: [.switchEndpoints, .servicePorts]) else { return nil }
-        guard await history.allNodesSupport(EndKey.protocolVersion) else { return nil }
         if labels.facts.loaded == nil { await labels.loadFacts() }
         var traits = TrafficTraits()
         if inputs.contains(.switchEndpoints) {
@@ -167,7 +166,7 @@ package actor TraitMonitor {
         // The time of a fast replay runs ahead of its workers until it stands still.
         let isSteady: Bool = abs(now - exchange(&previousRun, with: now)) < CountingTimeline.epoch
         guard isSteady, !labels.facts.isLoading, !counting.fabric.yieldsToIngest else { return [] }
-        guard await counting.fabric.hasPolled, await history.allNodesSupport(EndKey.protocolVersion) else { return [] }
+        guard await counting.fabric.hasPolled else { return [] }
         let end: Int64? = Self.boundaries(at: now).last
         return Trait.allCases.filter { storedUntil[$0] != end }
     }

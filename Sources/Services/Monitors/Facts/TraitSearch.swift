@@ -150,9 +150,7 @@ struct TraitSearch {
     {
         var query: GroupedQuery<Key> = probe(by: grouping, where: filter, Self.endpointsMax)
         query.mode = .dedup
-        let (schedule, roles) = try await counting.schedule(for: .network, in: window)
-        query.schedule = schedule
-        query.roles = roles
+        query.schedule = try await counting.schedule(for: .network, in: window)
         return query
     }
 

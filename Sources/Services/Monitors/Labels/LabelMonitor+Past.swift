@@ -25,9 +25,6 @@ extension LabelMonitor {
 
     package nonisolated func past(during interval: Range<Int64>) async -> Past {
         guard queries.now.nanoseconds > 0 else { return .current }
-        guard await queries.history.allNodesSupport(PastFacts.protocolVersion) else {
-            return Past(warning: "the current labels, links and hosts are used until all nodes are upgraded")
-        }
         await waitForFacts()
         guard let table = latest?.table, let loaded = facts.loaded else {
             return Past(warning: "the current labels, links and hosts are used, because earlier ones are not loaded")
@@ -45,7 +42,7 @@ extension LabelMonitor {
     /// The current table, and in it also the addresses that were shared during an interval.
     package nonisolated func table(withSharedAddressesDuring interval: Range<Int64>) async -> LabelTable? {
         let isStarting = facts.loaded == nil || latest == nil
-        if isStarting, await queries.history.allNodesSupport(PastFacts.protocolVersion) { await loadFacts() }
+        if isStarting { await loadFacts() }
         var table = latest?.table
         for (address, hosts) in facts.loaded?.recorder.sharedAddresses(during: interval) ?? [:] {
             table?.sharedAddresses[address] = hosts

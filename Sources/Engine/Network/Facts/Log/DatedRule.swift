@@ -9,11 +9,11 @@ internal import Labels
 struct RuleVersion {
     /// Unit: nanoseconds since the Unix epoch.
     var start: Int64
-    /// Whether it only fills missing values before the rule's creation. Release 0.5 ignores this field.
+    /// Whether it only fills missing values before the rule's creation.
     var onlyFills = false
     /// Whether it replaces the previous fact, which created the rule without a start.
     var limitsCreation = false
-    /// Set if it restates a part of the timeline. Release 0.6 ignores this field, and reads the fact as a correction.
+    /// Set if it restates a part of the timeline.
     var removal: RuleRemoval?
     /// nil if the rule was deleted.
     let json: String?

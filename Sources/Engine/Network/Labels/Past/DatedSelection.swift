@@ -32,11 +32,11 @@ package struct DatedSelection: Hashable, Sendable {
 extension DatedSelection: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(ports)
-        writer.write(changes.isEmpty ? nil : changes, tag: .selectionChanges)
+        writer.write(changes)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         ports = try reader.value()
-        changes = try reader.value([IPAddress: PortTimelines<Bool>].self, tag: .selectionChanges) ?? [:]
+        changes = try reader.value()
     }
 }

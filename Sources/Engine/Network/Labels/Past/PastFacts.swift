@@ -15,9 +15,6 @@ package struct PastFacts: Sendable {
     /// The names of the configured links, by agent and ifIndex. The ifIndex 0 has the name of the node.
     package var links: [IPAddress: [UInt32: Dated<String?>]] = [:]
 
-    /// The first version of the node protocol that has dated facts.
-    package static let protocolVersion = 7
-
     package init() {}
 
     package var isEmpty: Bool {
@@ -106,7 +103,7 @@ extension PastFacts: WireCodable {
         writer.write(accessPorts)
         writer.write(primaryAddresses)
         writer.write(links)
-        writer.write(sharedAddresses.isEmpty ? nil : sharedAddresses, tag: .pastSharedAddresses)
+        writer.write(sharedAddresses)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -114,7 +111,7 @@ extension PastFacts: WireCodable {
         accessPorts = try reader.value()
         primaryAddresses = try reader.value()
         links = try reader.value()
-        sharedAddresses = try reader.value([IPAddress: [VLANHost]].self, tag: .pastSharedAddresses) ?? [:]
+        sharedAddresses = try reader.value()
     }
 }
 
@@ -122,12 +119,12 @@ extension DatedLabel: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(devices)
         writer.write(prefixes)
-        writer.write(segments, tag: .datedSegmentLabels)
+        writer.write(segments)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         devices = try reader.value()
         prefixes = try reader.value([Int: [IPAddress: Dated<String?>]]?.self)
-        segments = try reader.value([NetworkSegment: Dated<String?>].self, tag: .datedSegmentLabels)
+        segments = try reader.value([NetworkSegment: Dated<String?>]?.self)
     }
 }
