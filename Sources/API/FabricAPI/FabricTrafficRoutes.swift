@@ -85,7 +85,7 @@ package struct FabricTrafficRoutes: Sendable {
             let node = request.text("node")
             let survey = await monitor.current().survey
             let found = survey.groups(of: node, try await resolver.labels.page(of: request, size: limit))
-            var traffic = await RecordedTraffic(
+            var traffic = RecordedTraffic(
                 trafficService, try request.interval(now: queries.now, default: 30))
             var groups: [JSONValue] = []
             for group in found.listed {
@@ -126,7 +126,7 @@ package struct FabricTrafficRoutes: Sendable {
             let named: AgentSelector = listed.isEmpty ? .all : .listed(addresses: listed, names: [])
             let interval = try request.interval(now: queries.now, default: 60)
             let agents = try await resolver.restrict(named, toLabelsOf: request, during: interval)
-            var traffic = await RecordedTraffic(trafficService, interval)
+            var traffic = RecordedTraffic(trafficService, interval)
             // All pages must rank the same ports.
             let isPaged = page.hasSearch || request.text("offset") != nil
             let neededRows = isPaged ? Self.dropRowsMax : page.positions.count
@@ -161,7 +161,7 @@ package struct FabricTrafficRoutes: Sendable {
             guard let filter = try await trafficFilter(of: request) else {
                 throw HTTPProblem.badRequest("missing parameter: add source=…, destination=… or filter=…")
             }
-            var traffic = await RecordedTraffic(
+            var traffic = RecordedTraffic(
                 trafficService, try request.interval(now: queries.now, default: 30))
             traffic.branchesMax = try request.branchesMax()
             let addresses = ["source", "destination"].compactMap { request.text($0).flatMap { IPAddress($0) } }
@@ -188,9 +188,11 @@ package struct FabricTrafficRoutes: Sendable {
             return .has([text], at: end)
         }
         if let given = request.text("filter") {
-            let filter = await trafficService.pathFilter(
-                SampleFilter(written: given), from: [request.text("source")].compactMap(\.self),
-                to: [request.text("destination")].compactMap(\.self))
+            let networks: [PacketEnd: [String]] = [
+                .source: [request.text("source")].compactMap(\.self),
+                .destination: [request.text("destination")].compactMap(\.self),
+            ]
+            let filter: SampleFilter = SampleFilter(written: given).followingTunnels(between: networks)
             guard !terms.isEmpty else { return filter }
             terms.append(filter)
         }

@@ -77,7 +77,7 @@ package struct HostRoutes: Sendable {
                 }
             await hosts.directory.catchUp()
             let survey = try await fabric.survey(of: await monitor.current(), for: request)
-            var traffic = await RecordedTraffic(
+            var traffic = RecordedTraffic(
                 trafficService, try request.interval(now: queries.now, default: 300))
             var found = try await traffic.locations(of: host, in: hosts.directory, survey)
             if found.isEmpty, request.text("to") == nil {

@@ -103,7 +103,7 @@ package struct SetupRoute: Sendable {
         }
     }
 
-    /// - Parameter listener: nil for an ingest node of an earlier release.
+    /// - Parameter listener: nil until an ingest node has reported it.
     private func json(_ listener: SFlowListener?, node: String?) -> JSONValue {
         .members([
             "node": node.map(JSONValue.string), "port": listener.map { .count($0.port) },

@@ -1,4 +1,4 @@
-// Lists that are too large for a coordinator to gather. Workers of release 0.3 can only send everything.
+// Lists that are too large for a coordinator to gather.
 
 internal import Bytes
 internal import Labels
@@ -14,14 +14,7 @@ extension QueryCoordinator {
         -> (items: ArraySlice<List.Item>, count: Int)
     {
         let instant = now
-        func matches(at agents: AgentSelector) async throws -> [List.Item] {
-            try await gather(List(agents: agents), at: instant).filter { page.matches($0.searchedTexts) }
-        }
-        let counting = MatchCountQuery(List(agents: agents), matching: page.words)
-        guard let counts = try await gatherIfSupported(counting, at: instant) else {
-            let all = try await matches(at: agents)
-            return (page.part(of: all), all.count)
-        }
+        let counts = try await gather(MatchCountQuery(List(agents: agents), matching: page.words), at: instant)
         var total = 0
         var skipped = 0
         var needed: [IPAddress: PortSet] = [:]
@@ -33,7 +26,8 @@ extension QueryCoordinator {
         }
         guard !needed.isEmpty else { return ([], total) }
         let needsAll = needed.count == counts.count && !page.hasSearch
-        let found = try await matches(at: needsAll ? agents : agents.restricted(to: PortRestriction(ports: needed)))
+        let selected: AgentSelector = needsAll ? agents : agents.restricted(to: PortRestriction(ports: needed))
+        let found = try await gather(List(agents: selected), at: instant).filter { page.matches($0.searchedTexts) }
         return (found.dropFirst(page.positions.lowerBound - skipped).prefix(page.positions.count), total)
     }
 }

@@ -2,7 +2,6 @@
 
 internal import Definitions
 package import Facts
-internal import History
 package import HTTPRouter
 package import Labels
 internal import Monitors
@@ -48,11 +47,7 @@ package struct AgentResolver: Sendable {
     package func restrict(_ agents: AgentSelector, toLabelsOf request: RouteRequest) async throws -> AgentSelector {
         let scope = try await labels.scope(of: request)
         guard let ports = scope.ports else { return agents }
-        let restricted = agents.restricted(to: PortRestriction(ports: ports))
-        guard await queries.history.allNodesSupport(restricted.protocolVersion) else {
-            throw HTTPProblem(503, "a node runs an earlier release, which cannot select ports by labels; upgrade it")
-        }
-        return restricted
+        return agents.restricted(to: PortRestriction(ports: ports))
     }
 
     /// Selects each port for the times at which its labels matched.
@@ -71,16 +66,12 @@ package struct AgentResolver: Sendable {
 
     /// Divides a list with a row for each port among several requests. Unlike an offset, a part has the same agents in
     /// each request, however the rows change meanwhile.
-    package func restrict(_ agents: AgentSelector, toPart text: String?) async throws -> AgentSelector {
+    package func restrict(_ agents: AgentSelector, toPart text: String?) throws -> AgentSelector {
         guard let text else { return agents }
         guard let part = AgentPart(text) else {
             throw HTTPProblem.badRequest(
                 "part=\(text): use 3/8 for the third of eight parts, with at most \(AgentPart.countMax) parts")
         }
-        let restricted = agents.restricted(to: PortRestriction(part: part))
-        guard await queries.history.allNodesSupport(restricted.protocolVersion) else {
-            throw HTTPProblem(503, "a node runs an earlier release, which does not support part; upgrade it")
-        }
-        return restricted
+        return agents.restricted(to: PortRestriction(part: part))
     }
 }

@@ -4,7 +4,6 @@ package import APISupport
 internal import Bytes
 internal import Definitions
 internal import FlowLanguage
-internal import History
 internal import HostLocation
 package import HTTPRouter
 internal import JSON
@@ -76,15 +75,6 @@ package struct MatchTranslation: Sendable {
             isChanged = true
         }
         if await flowResolver.noteCustomFields(in: &definition) { isChanged = true }
-        // The console defines flows with its keys, also during a rolling upgrade.
-        var warnings: [DefinitionWarning] = []
-        if await !queries.history.allNodesSupport(EndKey.protocolVersion),
-            let typed = try? FlowDefinition(json: .object(definition), &warnings), !typed.endKeyNames.isEmpty,
-            let keys = await queries.history.portable(typed).json.object?["keys"]
-        {
-            definition.set("keys", keys)
-            isChanged = true
-        }
         guard isChanged else { return request }
         var translated = request
         translated.http.body = ByteBuffer(bytes: JSONValue.object(definition).bytes(indent: 0))
@@ -104,12 +94,11 @@ package struct MatchTranslation: Sendable {
         }
     }
 
-    /// The translation of a match expression in terms that mean the same to all nodes, and beside custom fields.
+    /// The translation of a match expression in terms that mean the same beside custom fields.
     private func unambiguous(_ filter: String) async -> String {
-        var definition = FlowDefinition(where: SampleFilter(written: filter))
-        definition.customFields = await flowResolver.customFields(of: definition)
-        if !definition.customFields.isEmpty { definition.filter = FlowDefinition.expandingShortKeys(of: filter) }
-        return await queries.history.portable(definition).filter ?? filter
+        let definition = FlowDefinition(where: SampleFilter(written: filter))
+        let hasCustomFields: Bool = await !flowResolver.customFields(of: definition).isEmpty
+        return hasCustomFields ? FlowDefinition.expandingShortKeys(of: filter) : definition.filter ?? filter
     }
 
     private func referents(of names: Set<String>) async throws -> [String: MatchExpression.Referent] {

@@ -78,7 +78,8 @@ extension TopologyRoutes {
     {
         let instant = queries.now
         let vendors = await definitions.vendorNames
-        let (all, count) = try await locations(query, matching: words, at: instant)
+        let matches = try await queries.gather(HostSearchQuery(query, matching: words), at: instant)
+        let all: [HostLocation] = matches.first
         if all.count == query.hostsMax, all.count == HostQuery.hostsMaxMax || request.text("maxHosts") == nil {
             request.warnings.add("only the first \(all.count) hosts are listed; continue with minMac")
         }
@@ -88,17 +89,6 @@ extension TopologyRoutes {
                 for location in found { json.element { write(location, vendors, instant, &$0) } }
             }
         }
-        return count.map(response.counting) ?? response
-    }
-
-    /// - Returns: also the number of all that match; nil while a worker runs an earlier release.
-    private func locations(_ query: HostQuery, matching words: SearchWords, at instant: Instant) async throws -> ([HostLocation], Int?) {
-        if let found = try await queries.gatherIfSupported(HostSearchQuery(query, matching: words), at: instant) {
-            return (found.first, found.count)
-        }
-        guard words.isEmpty, query.lowestMAC == nil else {
-            throw HTTPProblem(503, "a node runs an earlier release, which does not support minMac and search; upgrade it")
-        }
-        return (try await queries.gather(query, at: instant), nil)
+        return response.counting(matches.count)
     }
 }

@@ -29,7 +29,6 @@ package enum Caveat: Sendable {
     case repeatedPackets
     case translatedPackets
     case defaultTooHigh
-    case firstValuesOnly
     case roughRows
     case missingPorts(cause: String)
     case unreadData(reason: String)
@@ -102,8 +101,6 @@ package enum Caveat: Sendable {
         case .roughRows:
             "values may be too low or too high: sources are too rarely sampled to follow a value along their paths; "
                 + "for the traffic of some switches, use a label selector"
-        case .firstValuesOnly:
-            "values may be too low until all workers are upgraded: a packet counts only for the first value that it has"
         case .missingPorts(let cause): "aggregations may lack some ports: \(cause)"
         case .unreadData(let reason): "a part of the history was not read: \(reason)"
         case .sharedAddress(let address):

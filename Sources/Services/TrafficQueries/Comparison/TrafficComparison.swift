@@ -36,11 +36,10 @@ package struct TrafficComparison {
     {
         // The lists of a selected host must not be those of its guests, or they would lack its own tunnels.
         let selectsHosts = query.definition.sampleFilter?.selectsHosts ?? false
-        let readsTunnels = await traffic.history.readsTunnels && !selectsHosts
-        let level: EndKey.Level = readsTunnels ? .inner : .host
+        let level: EndKey.Level = selectsHosts ? .host : .inner
         let all = TrafficDimension.allCases
             .filter { $0 != .keys || !query.definition.keys.isEmpty }
-            .filter { $0 != .tunnels || readsTunnels }
+            .filter { $0 != .tunnels || !selectsHosts }
         func variants(of query: HistoryFlowsQuery) -> [HistoryFlowsQuery] {
             all.map { $0.applied(to: query, groupsByHost: groupsByHost, at: level) }
         }

@@ -42,7 +42,7 @@ extension TrafficService {
             places.allSatisfy { $0.ifIndex != nil } ? PortSet(places.compactMap(\.ifIndex)) : PortSet.all
         }
         matching.agents = query.agents.restricted(to: PortRestriction(ports: ports))
-        return await history.allNodesSupport(matching.agents.protocolVersion) ? matching : nil
+        return matching
     }
 
     /// Whether the rules for the matching ports find more packets than exist. They have less evidence than the usual
@@ -51,10 +51,9 @@ extension TrafficService {
     func countsRepeats(_ restricted: HistoryFlowsQuery, ofPacketsIn usual: HistoryFlowsQuery) async throws -> Bool {
         func packets(of query: HistoryFlowsQuery, where filter: SampleFilter?) async throws -> HistoryFlows {
             var probe: HistoryFlowsQuery = query
-            var definition = FlowDefinition(counting: .frames, where: filter)
-            definition.traits = query.definition.traits
-            definition.customFields = query.definition.customFields
-            probe.definition = await history.portable(definition)
+            probe.definition = FlowDefinition(counting: .frames, where: filter)
+            probe.definition.traits = query.definition.traits
+            probe.definition.customFields = query.definition.customFields
             probe.step = nil
             probe.isProbe = true
             probe.refreshableWithDefinitions = nil

@@ -56,7 +56,6 @@ extension TrafficService {
         var counted = total.counted
         counted.definition = query.definition
         counted.definition.traits = try await traits(for: [query.definition], in: query.interval)
-        counted.definition = await history.portable(counted.definition)
         let export = try await history.samples(
             of: counted, total: total.result, since: baseline, as: format, columns: columns)
         return (export, total)
@@ -91,9 +90,7 @@ extension TrafficService {
         return try await followingChangedValues(chosen, giving: results, separatesRows: separatesRows, runVariants)
     }
 
-    private func run(_ given: [HistoryFlowsQuery]) async throws -> [TrafficResult] {
-        var queries = given
-        for index in given.indices { queries[index].definition = await history.portable(given[index].definition) }
+    private func run(_ queries: [HistoryFlowsQuery]) async throws -> [TrafficResult] {
         var results: [TrafficResult] = []
         for query in queries.count > 1 ? history.sharingScan(queries) : queries {
             var result = try await history.flows(query)
@@ -121,18 +118,15 @@ extension TrafficService {
 
     func withCountingRules(_ query: HistoryFlowsQuery) async throws -> HistoryFlowsQuery {
         guard query.mode == .dedup else { return query }
-        let counting = try countingMonitor()
         var query = query
         // A packet is dropped only once, so the sum counts it once.
         guard !query.definition.dropped else {
-            // This fails if a worker does not support the mode.
-            _ = try await counting.roles(in: CountingScope(agents: query.agents))
             query.schedule = CountingSchedule(always: .countingAll)
-            query.roles = PortRoles(unlisted: .edge)
             return query
         }
+        let counting = try countingMonitor()
         let scope = CountingScope(agents: query.agents, source: query.source)
-        (query.schedule, query.roles) = try await counting.schedule(
+        query.schedule = try await counting.schedule(
             for: scope, in: query.interval, mayBeStale: query.refreshableWithDefinitions != nil && !query.isExact)
         if query.source == nil { query.unsampled = try await unsampledTraffic(of: query, counting) }
         return query

@@ -19,11 +19,7 @@ extension TrafficService {
     ) async throws -> [TrafficResult] {
         guard usual[0].result.hasRepeats else { return usual }
         let keys: [ChangingKey] = separatesRows ? query.definition.changingKeys : []
-        guard let rules = try await matchingRules(for: query, keys: keys) else {
-            let isAffected: Bool = !keys.isEmpty || query.definition.hasChangingFilter
-            guard isAffected, await !history.allNodesSupport(RowRules.protocolVersion) else { return usual }
-            return usual.map { $0.adding(.firstValuesOnly) }
-        }
+        guard let rules = try await matchingRules(for: query, keys: keys) else { return usual }
         let results: [TrafficResult] = try await recount(query, by: rules, of: keys, giving: usual, run)
         return rules.isRough ? results.map { $0.adding(.roughRows) } : results
     }
@@ -73,12 +69,11 @@ extension TrafficService {
         return hasLaterValues ? [.defaultTooHigh] : []
     }
 
-    /// nil if the query's counting rules suffice, or a worker could not apply others.
+    /// nil if the query's counting rules suffice.
     /// - Parameter keys: those of the query whose rows may get rules of their own.
     func matchingRules(for query: HistoryFlowsQuery, keys: [ChangingKey]) async throws -> MatchingRules? {
         guard query.mode == .dedup, !query.definition.dropped else { return nil }
         guard !keys.isEmpty || query.definition.hasChangingFilter else { return nil }
-        guard await history.allNodesSupport(RowRules.protocolVersion) else { return nil }
         let counting: CountingMonitor = try countingMonitor()
         let rules: MatchingRules = try await counting.matchingRules.rules(
             for: CountingMatch(query, keys: keys), in: query.interval, counting)

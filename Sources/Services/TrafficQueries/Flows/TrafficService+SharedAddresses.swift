@@ -11,8 +11,7 @@ extension TrafficService {
     /// Separating hosts reads a further column, so networks without shared addresses are spared it.
     func separatesSharedAddresses(during interval: Range<Int64>) async -> Bool {
         let table = await labels?.table(withSharedAddressesDuring: interval)
-        guard table?.sharedAddresses.isEmpty == false else { return false }
-        return await history.allNodesSupport(NetworkSegment.protocolVersion)
+        return table?.sharedAddresses.isEmpty == false
     }
 
     /// - Parameter keys: those that a response lists.

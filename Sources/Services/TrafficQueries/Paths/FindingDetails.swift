@@ -43,7 +43,7 @@ struct FindingDetails {
     /// The VLANs in which either end has received the traffic; none for a link, all of whose traffic counts.
     private func vlans(onLinkOf finding: FabricProblem) async throws -> Set<Int> {
         guard let filter else { return [] }
-        let traffic = await RecordedTraffic(service, interval)
+        let traffic = RecordedTraffic(service, interval)
         var vlans: Set<Int> = []
         for end in [finding.location, finding.peer] {
             guard let agent = end?.agent, let ifIndex = end?.ifIndex else { continue }
@@ -94,7 +94,7 @@ struct FindingDetails {
         }
         guard finding.congestedPort != nil, !worst.isEmpty else { return }
         if finding.kind == .discards {
-            var traffic = await RecordedTraffic(service, worst)
+            var traffic = RecordedTraffic(service, worst)
             let agents: AgentSelector = .listed(addresses: [port.agent], names: [])
             finding.explain(by: try await traffic.drops(filter: nil, agents: agents))
         }
@@ -113,7 +113,7 @@ struct FindingDetails {
         -> [FlowRate]?
     {
         guard !period.isEmpty else { return nil }
-        var traffic = await RecordedTraffic(service, period)
+        var traffic = RecordedTraffic(service, period)
         return try await traffic.largeFlows(
             at: port.agent, survey.ifIndexesInSamples(of: port), isOutput: port.isOutput, byPackets: byPackets,
             count: Self.flowsMax)
@@ -167,7 +167,7 @@ struct FindingDetails {
             all = all.and(SampleKey.port(isOutput: port.isOutput).orUnnamed.isIn(ports))
         }
         let (aligned, step) = steps(covering: whole)
-        let traffic = await RecordedTraffic(service, aligned)
+        let traffic = RecordedTraffic(service, aligned)
         func time(_ index: Int) -> Int64 { aligned.lowerBound + Int64(index) * step }
         for areNotifications in [true, false] {
             func rates(_ filter: SampleFilter) async throws -> [Double] {

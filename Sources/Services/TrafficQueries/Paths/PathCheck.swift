@@ -58,7 +58,7 @@ package struct PathCheck {
     package init(_ ports: PortCheck, _ directory: HostMonitor) async {
         self.ports = ports
         self.directory = directory
-        traffic = await RecordedTraffic(ports.service, ports.interval)
+        traffic = RecordedTraffic(ports.service, ports.interval)
     }
 
     private var service: TrafficService { ports.service }
@@ -70,7 +70,7 @@ package struct PathCheck {
     ) {
         var filter = filter
         if let given = filter {
-            filter = await service.pathFilter(given, from: source.addresses, to: destination.addresses)
+            filter = given.followingTunnels(between: [.source: source.addresses, .destination: destination.addresses])
         }
         return try await checkOneTenant(from: try await located(source), to: try await located(destination), filter)
     }
@@ -98,7 +98,7 @@ package struct PathCheck {
     /// Includes the five minutes before the interval, in case the host has been cut off since.
     private func located(_ end: PathEnd) async throws -> PathEnd {
         var end = end
-        var traffic = await RecordedTraffic(
+        var traffic = RecordedTraffic(
             service, max(0, interval.lowerBound - 300_000_000_000)..<interval.upperBound)
         let addresses = end.addresses.compactMap { IPAddress($0) }
         let sampled = await directory.read { table in
@@ -144,15 +144,5 @@ package struct PathCheck {
         case (.unknown, .ok): (.unknown, "\(forward.summary); no loss or congestion found on the return path")
         default: (forward.status, forward.summary)
         }
-    }
-}
-
-extension TrafficService {
-    /// The filter for the whole path of the packets that a user's filter selects.
-    package func pathFilter(_ filter: SampleFilter, from sources: [String], to destinations: [String]) async
-        -> SampleFilter
-    {
-        guard await history.readsTunnels else { return filter }
-        return filter.followingTunnels(between: [.source: sources, .destination: destinations])
     }
 }

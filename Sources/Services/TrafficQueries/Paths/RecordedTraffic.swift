@@ -18,7 +18,6 @@ internal import SFlow
 package struct RecordedTraffic {
     private let service: TrafficService
     let interval: Range<Int64>
-    private let readsTunnels: Bool
     package private(set) var isDisabled = false
     var isTruncated = false
     /// nil before the first query.
@@ -40,9 +39,8 @@ package struct RecordedTraffic {
 
     private static let tunnelsPerPortMax = 8, largeFlowRows = 40
 
-    package init(_ traffic: TrafficService, _ interval: Range<Int64>) async {
+    package init(_ traffic: TrafficService, _ interval: Range<Int64>) {
         service = traffic
-        readsTunnels = await traffic.history.readsTunnels
         self.interval = interval
     }
 
@@ -101,7 +99,7 @@ package struct RecordedTraffic {
 
     /// Empty without the history. What the result lacks does not affect the `status`.
     func rows<Key>(of query: GroupedQuery<Key>) async throws -> [FlowRow<Key>] {
-        try await run(query.flowsQuery(readsTunnels: readsTunnels)).map(query.rows) ?? []
+        try await run(query.flowsQuery).map(query.rows) ?? []
     }
 
     /// One row for each key and port, largest first.
@@ -112,7 +110,7 @@ package struct RecordedTraffic {
     ) async throws -> [(key: Key, place: Place, flow: HistoryFlow)] {
         var grouped = query(by: grouping, counting: value, where: filter, dropped: dropped, at: agents)
         grouped.count = count ?? HistoryFlowsQuery.countMax
-        let query: HistoryFlowsQuery = grouped.flowsQuery(readsTunnels: readsTunnels)
+        let query: HistoryFlowsQuery = grouped.flowsQuery
         var result = agents == .all ? scanned.first { $0.definition == query.definition }?.result : nil
         if result == nil { result = try await run(query) }
         guard let result else {
@@ -134,7 +132,7 @@ package struct RecordedTraffic {
     mutating func scanPaths(filters: [SampleFilter]) async throws {
         var queries: [HistoryFlowsQuery] = []
         func add<Key>(_ grouped: GroupedQuery<Key>, count: Int? = nil) {
-            var query: HistoryFlowsQuery = grouped.flowsQuery(readsTunnels: readsTunnels)
+            var query: HistoryFlowsQuery = grouped.flowsQuery
             query.count = count ?? HistoryFlowsQuery.countMax
             queries.append(query)
         }
@@ -282,7 +280,7 @@ package struct RecordedTraffic {
     package func overlays(of host: IPAddress, at agents: Set<IPAddress>) async throws -> [(
         endpoint: IPAddress, vni: Int?
     )] {
-        guard readsTunnels, (1...QueryLimits.agentsMax).contains(agents.count) else { return [] }
+        guard (1...QueryLimits.agentsMax).contains(agents.count) else { return [] }
         // A leaf that samples on ingress sees only the tunnels that end there.
         for end in [PacketEnd.destination, .source] {
             let grouping = Grouping(.address(of: end, in: .tunnel), .optional(.vni)) { (endpoint: $0, vni: $1) }
