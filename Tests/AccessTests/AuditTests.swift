@@ -89,25 +89,16 @@ import Transport
     }
 
     @Test func forwardedCallers() throws {
-        func role(_ path: String, _ headers: HTTPHeaderFields, hasUsers: Bool) throws -> Role? {
-            try policy(hasUsers: hasUsers).caller(
-                ofForwarded: HTTPRequest(method: "PUT", path: path), headers: headers, follower: nil
-            ).role
+        func role(_ headers: HTTPHeaderFields, hasUsers: Bool) throws -> Role? {
+            try policy(hasUsers: hasUsers).caller(ofForwarded: headers, follower: nil).role
         }
-        // From a follower of version 0.1, whose own check could be bypassed by encoding the path twice.
-        #expect(try role("/bgp/route/a/json", [:], hasUsers: false) == .protect)
-        #expect(try role("/%62gp/route/a/json", [:], hasUsers: false) == .write)
-        #expect(try role("/bgp/route/a/json", [:], hasUsers: true) == nil)
-        #expect(
-            try role(
-                "/flow/a/json", AccessPolicy.forwardingHeaders(for: .anonymous(role: .admin, address: nil)),
-                hasUsers: true) == nil)
+        #expect(try role([:], hasUsers: false) == nil)
+        #expect(try role([:], hasUsers: true) == nil)
+        let anonymous = AccessPolicy.forwardingHeaders(for: .anonymous(role: .admin, address: nil))
+        #expect(try role(anonymous, hasUsers: true) == nil)
 
         let caller = Caller(name: "zoë 100%", role: .write, authentication: .session, address: "2001:db8::1")
         let headers = AccessPolicy.forwardingHeaders(for: caller)
-        #expect(
-            try policy(hasUsers: true).caller(
-                ofForwarded: HTTPRequest(method: "PUT", path: "/"), headers: headers, follower: nil) == caller
-        )
+        #expect(try policy(hasUsers: true).caller(ofForwarded: headers, follower: nil) == caller)
     }
 }

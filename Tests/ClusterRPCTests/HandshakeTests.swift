@@ -6,16 +6,13 @@ import Testing
 @Suite struct HandshakeTests {
     private static let first = ClusterID("00000000000000a1"), second = ClusterID("ffffffffffffffff")
 
-    private static func node(
-        _ role: NodeIdentity.Role, id: ClusterID? = first, name: String? = "weir", isRequired: Bool = false
-    ) -> NodeIdentity {
+    private static func node(_ role: NodeIdentity.Role, id: ClusterID? = first, name: String? = "weir") -> NodeIdentity {
         var node = NodeIdentity(role: role, incarnation: 7, cluster: ClusterIdentity(id: id, name: name))
         node.name = "node-\(role.rawValue)"
-        node.cluster.setRequired(isRequired)
         return node
     }
 
-    private static func mismatch(_ client: NodeIdentity?, _ server: NodeIdentity?, target: UInt64? = nil)
+    private static func mismatch(_ client: NodeIdentity, _ server: NodeIdentity, target: UInt64? = nil)
         -> RefusedPeer.Reason?
     {
         Handshake(client: client, server: server, target: target).mismatch
@@ -28,13 +25,6 @@ import Testing
         #expect(Self.mismatch(Self.node(.worker, id: Self.second), server, target: 8) == .otherCluster)
         #expect(Self.mismatch(Self.node(.worker, id: nil, name: "staging"), server) == .otherCluster)
         #expect(Self.mismatch(Self.node(.worker), server, target: 8) == .otherNode)
-    }
-
-    @Test(arguments: [false, true]) func eitherEndMayRequireAnIdentity(isRequired: Bool) {
-        let node = Self.node(.worker, isRequired: isRequired)
-        let expected: RefusedPeer.Reason? = isRequired ? .unidentified : nil
-        #expect(Self.mismatch(node, nil, target: 8) == expected)
-        #expect(Self.mismatch(nil, node) == expected)
     }
 
     @Test func onlyAWorkerWithAnotherIDIsAdvisedToAdopt() {
@@ -70,25 +60,6 @@ import Testing
             worker.follow(leader)
             #expect(worker.sharesLeader(with: isolated) == (term <= ClusterIdentity.tokensMax))
         }
-    }
-
-    @Test func theTokenOfAnEarlierReleaseEndsWithTheUpgrade() {
-        var worker = ClusterIdentity()
-        var follower = ClusterIdentity()
-        var leader = ClusterIdentity()
-        worker.follow(nil)
-        follower.follow(nil)
-        #expect(worker.sharesLeader(with: follower))
-        leader.beginTerm()
-        leader.setRequired(true)
-        worker.follow(leader)
-        #expect(!worker.sharesLeader(with: follower))
-    }
-
-    @Test func anOptionalIdentityIsNeverRequired() {
-        let identity = LocalIdentity(.coordinator, isOptional: true)
-        identity.update { $0.setRequired(true) }
-        #expect(!identity.cluster.isRequired)
     }
 
     @Test(arguments: ["", "a1", "+00000000000000a", "00000000000000a1 ", "0x000000000000a1", "000000000000000a1"])

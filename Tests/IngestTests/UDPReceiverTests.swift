@@ -41,6 +41,22 @@ import Testing
         #expect(received.map(\.arrival) == received.map(\.arrival).sorted())
     }
 
+    @Test(arguments: [1, 3]) func aClosedPortIsFreeAndOpensAgain(sockets: Int) async throws {
+        let running = try started { $0.sockets = sockets }
+        let receiver = running.receiver
+        let samePort = UDPReceiver.Configuration(port: receiver.port)
+        #expect(throws: IngestError.self) { try UDPReceiver.check(samePort) }
+        #expect(try receiver.setPort(open: false))
+        try await waitUntil("the port is free") { (try? UDPReceiver.check(samePort)) != nil }
+        try LoopbackSender(.ipv4).send(datagram(1), to: receiver.port)
+        #expect(try receiver.setPort(open: true))
+        try LoopbackSender(.ipv4).send(datagram(2), to: receiver.port)
+        try await waitUntil("it arrives") { running.sink.count == 1 }
+        receiver.stop()
+        #expect(running.sink.received.map(\.bytes) == [datagram(2)])
+        #expect(try !receiver.setPort(open: true), "a stopped receiver has no descriptors")
+    }
+
     /// The receiver only listens on the requested address.
     @Test func oneAddress() async throws {
         let running = try started { $0.address = IPAddress("127.0.0.1") }

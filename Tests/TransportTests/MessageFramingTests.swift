@@ -94,12 +94,12 @@ private func decode(_ pieces: [ByteBuffer], messageBytesMax: Int = 1 << 20) thro
 }
 
 @Suite struct PeerRulesTests {
-    @Test func versions() throws {
-        #expect(try PeerProtocol.choose(offered: "1", spoken: [1]) == 1)
-        #expect(try PeerProtocol.choose(offered: " 3,1 ,2, 9", spoken: [1, 2]) == 2)
-        for offered in [nil, "", "x", "2", "-1", "99999999999999999999", String(repeating: "9,", count: 100_000)] {
-            #expect(throws: StreamRefusal.self) { try PeerProtocol.choose(offered: offered, spoken: [1]) }
+    @Test func aClientRecognizesARefusalOfItsProtocol() {
+        func isMismatch(_ status: Int, _ headers: HTTPHeaderFields) -> Bool {
+            PeerResponse(status: status, headers: headers).protocolMismatch != nil
         }
+        #expect(isMismatch(400, [:]) && isMismatch(400, ["weir-protocol": "11"]))
+        #expect(!isMismatch(400, ["weir-protocol": PeerProtocol.version]) && !isMismatch(503, [:]))
     }
 
     private func ticks(_ liveness: inout PeerLiveness, _ count: Int) -> [PeerLiveness.Action] {

@@ -94,14 +94,10 @@ import Testing
         }
     }
 
-    @Test func headersAndVersion() async throws {
-        try await withPeers {
-            $0.messageStreams.protocolVersions = [1, 2, 3]
-        } client: {
-            $0.limits.protocolVersions = [2, 3, 4]
-        } _: { peers in
+    @Test func headers() async throws {
+        try await withPeers { peers in
             let stream = try await peers.client.open("/test/greeting", headers: ["x-name": "worker 7"])
-            #expect(stream.headers["x-greeting"] == "hello worker 7" && stream.protocolVersion == 3)
+            #expect(stream.headers["x-greeting"] == "hello worker 7")
             #expect(stream.remoteAddress == "127.0.0.1" && stream.path == "/test/greeting")
             stream.finish()
             #expect(try await stream.receive() == nil)

@@ -5,8 +5,6 @@ import SeededRandom
 import Testing
 @testable import Transport
 
-private let spokenVersions = PeerProtocol.list(PeerProtocol.versions)
-
 private func send(_ message: ByteBuffer, on stream: MessageStream) async -> PeerError? {
     await peerError { () async throws(PeerError) in try await stream.send(message) }
 }
@@ -117,17 +115,18 @@ private func expectAlive(_ peers: TestPeers) async throws {
         }
     }
 
-    @Test func noCommonVersion() async throws {
-        try await withPeers {
-            $0.messageStreams.protocolVersions = [98, 99]
-        } _: { peers in
-            let error = await open("/test/echo", by: peers.client)
-            let message = "no common protocol version: this node supports 98, 99, the peer \(spokenVersions)"
-            #expect(error == PeerError(.refused, message, status: 400))
+    @Test(arguments: [
+        (nil, "header weir-protocol is missing"), ("7, 8, 9", "protocol 10, and the other 9;"), ("11", "the other 11;"),
+        ("9, 10", "one node speaks protocol"), ("<b>", "the other another one;"),
+    ])
+    func anotherProtocolIsRefused(version: String?, message: String) async throws {
+        try await withPeers { peers in
             let client = try await RawClient.connect(port: peers.server.port)
-            try await client.send(H2.preface + H2.settings() + H2.post(stream: 1, path: "/test/echo"))
+            let field = version.map { H2.field("weir-protocol", $0) } ?? []
+            let fields = H2.requestFields(method: "POST", path: "/test/echo") + field
+            try await client.send(H2.preface + H2.settings() + H2.frame(.headers, flags: H2.endHeaders, stream: 1, fields))
             let received = try await client.receive { H2.count(.data, in: $0) > 0 }
-            #expect(occurrences(of: "header weir-protocol is missing", in: received) == 1)
+            #expect(occurrences(of: message, in: received) == 1)
             await client.close()
         }
     }
@@ -198,7 +197,7 @@ private func expectAlive(_ peers: TestPeers) async throws {
             let client = try await RawClient.connect(port: peers.server.port)
             let head = H2.frame(
                 .headers, flags: H2.endHeaders, stream: 1,
-                H2.requestFields(method: "POST", path: "/test/echo") + H2.field("weir-protocol", spokenVersions))
+                H2.requestFields(method: "POST", path: "/test/echo") + H2.field("weir-protocol", PeerProtocol.version))
             try await client.send(H2.preface + H2.settings() + head + H2.frame(.data, flags: H2.endStream, stream: 1, bytes))
             let received = try await client.receive { H2.count(.reset, in: $0) == 1 }
             #expect(H2.frames(received).first { $0.kind == H2.Kind.reset.rawValue }?.payload == [0, 0, 0, code])
@@ -222,7 +221,7 @@ private func expectAlive(_ peers: TestPeers) async throws {
                     await client.sendIgnoringErrors(
                         H2.frame(
                             .headers, flags: H2.endHeaders, stream: stream * 2 + 1,
-                            H2.requestFields(method: "POST", path: path) + H2.field("weir-protocol", spokenVersions)))
+                            H2.requestFields(method: "POST", path: path) + H2.field("weir-protocol", PeerProtocol.version)))
                 }
                 for _ in 0..<Int.random(in: 1...8, using: &random) {
                     let kind: H2.Kind =

@@ -18,15 +18,10 @@ extension AccessPolicy {
     }
 
     /// - Parameter follower: the address of the coordinator that has forwarded the request.
-    package func caller(ofForwarded request: HTTPRequest, headers: HTTPHeaderFields, follower: String?) -> Caller {
+    package func caller(ofForwarded headers: HTTPHeaderFields, follower: String?) -> Caller {
         guard let name = headers[AccessPolicy.user].flatMap({ PercentCoding.decode($0) }),
             let authentication = headers[AccessPolicy.authentication].flatMap(Caller.Authentication.init)
-        else {
-            // Version 0.1 names no caller. It has checked the admin token only for paths that begin exactly like this.
-            let wasChecked = ["/bgp/", "/protection/"].contains(where: request.path.hasPrefix)
-            return .anonymous(
-                role: configuration.hasUsers ? anonymousRole : wasChecked ? .protect : .write, address: follower)
-        }
+        else { return .anonymous(role: nil, address: follower) }
         let address = headers[AccessPolicy.client].flatMap { $0.isEmpty ? nil : $0 }
         // A follower that does not have the users file yet must not open the leader to everybody.
         if authentication == .anonymous, configuration.hasUsers {

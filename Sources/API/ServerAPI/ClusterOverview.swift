@@ -46,7 +46,7 @@ struct ClusterOverview: Sendable {
 extension CoordinatorStatus {
     fileprivate var json: JSONValue {
         .members([
-            "name": .string(name), "address": .string(address), "version": version.map(JSONValue.string),
+            "name": .string(name), "address": .string(address), "version": .string(version),
             "state": .string(state.rawValue), "lastSeenMs": silence.map(milliseconds),
         ])
     }

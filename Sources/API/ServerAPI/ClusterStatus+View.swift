@@ -53,7 +53,7 @@ extension ShardMap {
 extension ClusterStatus.Member {
     fileprivate init(_ member: ClusterSnapshot.Member, in map: ShardMap?) {
         self.init(name: member.join.name, role: member.join.role.name, address: member.address, version: member.join.version)
-        (protocolVersion, aheadMilliseconds) = (member.protocolVersion, member.aheadMilliseconds)
+        aheadMilliseconds = member.aheadMilliseconds
         state = member.state.rawValue
         lastSeenMilliseconds = Int(clamping: member.silenceMilliseconds)
         if let map, let worker = map.workers.first(where: { $0.incarnation == member.join.incarnation }) {

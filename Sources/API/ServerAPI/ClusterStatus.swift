@@ -27,8 +27,6 @@ package struct ClusterStatus: Sendable {
         /// Empty when the member has no cluster port.
         package var address = ""
         package var version: String
-        /// Version of the nodes' protocol that it speaks with the leader.
-        package var protocolVersion: Int?
         /// How far the time of its datagrams is ahead of the leader's; nil when they agree.
         package var aheadMilliseconds: Int?
         /// `up`, `late`, `draining` or `gone`.
@@ -136,7 +134,6 @@ extension ClusterStatus.Member {
             json.member("role", role)
             json.member("address", address)
             json.member("version", version)
-            if let protocolVersion { json.member("protocol", protocolVersion) }
             if let aheadMilliseconds { json.member("aheadMs", aheadMilliseconds) }
             json.member("state", state)
             json.member("lastSeenMs", lastSeenMilliseconds)

@@ -36,12 +36,6 @@ package final class ClusterSecret: Sendable {
         headers.add(ClusterSecret.headerName, ClusterSecret.scheme + (file.value.first?.text ?? ""))
     }
 
-    /// A node without an identity is too old to confirm the secret, so it has to refuse a wrong one instead.
-    func wrongCredentials(for response: PeerResponse) -> HTTPHeaderFields? {
-        guard !isOptional, response.headers[NodeIdentity.field] == nil else { return nil }
-        return [ClusterSecret.headerName: ClusterSecret.scheme + "-"]
-    }
-
     /// Refuses a server that has no secret.
     func verify(_ response: PeerResponse, from server: NodeIdentity) throws(PeerError) {
         guard !isOptional, response.headers[ClusterSecret.confirmationField] == nil else { return }
@@ -54,14 +48,19 @@ package final class ClusterSecret: Sendable {
         Guarded(secret: self, streams: streams)
     }
 
+    private func isPresented(in headers: HTTPHeaderFields) -> Bool {
+        guard let given = headers[ClusterSecret.headerName]?.dropFirst(ClusterSecret.scheme.count) else { return false }
+        return file.value.contains { $0.matches(given) }
+    }
+
     private func check(_ stream: MessageStream) throws(StreamRefusal) {
-        let given = stream.headers[ClusterSecret.headerName]?.dropFirst(ClusterSecret.scheme.count)
-        if let given, file.value.contains(where: { $0.matches(given) }) {
+        if isPresented(in: stream.headers) {
             return stream.addResponseHeaders([ClusterSecret.confirmationField: "true"])
         }
-        let isAccepted = given == nil && isOptional
+        let isMissing = stream.headers[ClusterSecret.headerName] == nil
+        let isAccepted = isMissing && isOptional
         let peer = stream.remoteAddress ?? "unknown"
-        let reason = given == nil ? "the cluster secret is missing" : "the cluster secret is wrong"
+        let reason = isMissing ? "the cluster secret is missing" : "the cluster secret is wrong"
         log(
             isAccepted ? "Accepted a node without the cluster secret" : "Rejected a connection to the cluster port",
             peer: peer, reason: reason)
@@ -85,6 +84,11 @@ package final class ClusterSecret: Sendable {
         func serve(_ stream: MessageStream) async throws {
             try secret.check(stream)
             try await streams.serve(stream)
+        }
+
+        /// A stranger must not be able to raise an alert about refused nodes.
+        func note(_ mismatch: ProtocolMismatch) {
+            if secret.isOptional || secret.isPresented(in: mismatch.headers) { streams.note(mismatch) }
         }
     }
 }

@@ -15,7 +15,7 @@ package enum LeaderTime {
         await JobClock.machine.every(pause) { await read(leader) }
     }
 
-    /// Reads the leader's clock once. Leaders of earlier versions do not tell it.
+    /// Reads the leader's clock once.
     package static func read(_ leader: PeerClient) async {
         await withTaskGroup(of: Void.self) { group in
             group.addTask {

@@ -30,7 +30,7 @@ package enum ClusterPath {
     /// beginning of its text if it knows the leader.
     package static let notLeadingStatus = 421
     package static let leaderPrefix = "the leader is "
-    /// Header field of that refusal: the leader's incarnation, if it has an identity.
+    /// Header field of that refusal: the leader's incarnation.
     package static let leaderField = "weir-leader"
 
     /// From following coordinators to the leader: events down, confirmations up.
@@ -46,10 +46,8 @@ package enum ClusterPath {
 }
 
 extension MessageStream {
-    private var wireFormat: WireFormat { WireFormat(protocolVersion: protocolVersion) }
-
     package func send(_ value: some WireCodable, compress: Bool = false) async throws(PeerError) {
-        try await send(ByteBuffer(bytes: value.encoded(wireFormat)), compress: compress)
+        try await send(ByteBuffer(bytes: value.encoded(.tagged)), compress: compress)
     }
 
     /// The next message, decoded; nil at the end.
@@ -57,7 +55,7 @@ extension MessageStream {
     package func receive<Value: WireCodable>(_ type: Value.Type = Value.self) async throws(PeerError) -> Value? {
         guard let message = try await receive() else { return nil }
         do throws(WireError) {
-            return try Value(wireBytes: Array(buffer: message), wireFormat)
+            return try Value(wireBytes: Array(buffer: message), .tagged)
         } catch {
             cancel()
             throw PeerError(.protocolError, "unexpected message from the peer: \(error)")

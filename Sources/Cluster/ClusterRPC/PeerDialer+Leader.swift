@@ -16,8 +16,7 @@ extension PeerDialer {
             do { try await body(try await client.open(path)) } catch { failure = error as? PeerError ?? failure }
             let pause = search.failed(failure, afterSeconds: (.now - start) / .seconds(1), using: &random)
             await client.close()
-            // A coordinator of an earlier release does not have the path.
-            try? await Task.sleep(for: .seconds(failure.status == 404 ? 2 : pause ?? 0.05))
+            try? await Task.sleep(for: .seconds(pause ?? 0.05))
         }
     }
 }

@@ -32,9 +32,9 @@ package struct PeerDialer: Sendable {
     package func client(to target: PeerTarget) -> PeerClient { client(to: { target }) { _ in } }
 
     /// A client for a node whose address is fixed, but whose incarnation may become known later.
-    /// - Parameter onAccepted: called with the node whenever it accepts a stream; with nil if it has no identity.
+    /// - Parameter onAccepted: called with the node whenever it accepts a stream.
     package func client(
-        to target: @escaping @Sendable () -> PeerTarget, onAccepted: @escaping @Sendable (NodeIdentity?) -> Void
+        to target: @escaping @Sendable () -> PeerTarget, onAccepted: @escaping @Sendable (NodeIdentity) -> Void
     ) -> PeerClient {
         PeerClient(configuration(for: target, onAccepted: onAccepted), group: group, logger: logger)
     }
@@ -55,7 +55,7 @@ package struct PeerDialer: Sendable {
 
     private func configuration(
         for target: @escaping @Sendable () -> PeerTarget,
-        onAccepted: @escaping @Sendable (NodeIdentity?) -> Void = { _ in }
+        onAccepted: @escaping @Sendable (NodeIdentity) -> Void = { _ in }
     ) -> PeerClient.Configuration {
         let address = target().address
         var configuration = PeerClient.Configuration(host: address.host, port: address.port)
@@ -66,10 +66,9 @@ package struct PeerDialer: Sendable {
             secret?.authorize(&headers)
             return headers
         }
-        configuration.wrongCredentials = { [secret] in secret?.wrongCredentials(for: $0) }
         configuration.verify = { [secret, gate] response throws(PeerError) in
-            let node = try gate.verify(response, from: target())
-            if let node { try secret?.verify(response, from: node) }
+            guard let node = try gate.verify(response, from: target()) else { return }
+            try secret?.verify(response, from: node)
             if response.isAccepted { onAccepted(node) }
         }
         return configuration

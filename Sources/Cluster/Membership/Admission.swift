@@ -24,8 +24,6 @@ package struct Admission: Hashable, Sendable {
         }
     }
 
-    /// The first version of the node protocol with this report.
-    package static let protocolVersion = 4
     /// Number of devices that are named; the totals count all.
     package static let rejectionsMax = 32
 

@@ -32,15 +32,9 @@ package struct ClusterIdentity: Hashable, Sendable {
     package var name: String?
     /// The random tokens of the latest leader terms, oldest first. They are never stored, so a copy has none of them.
     package private(set) var tokens: [UInt64] = []
-    /// Whether nodes without an identity, those of release 0.6 and earlier, are refused.
-    package private(set) var isRequired = false
 
-    /// The first version of the node protocol with identities.
-    package static let protocolVersion = 9
     /// A node that is cut off from the leaders can still reach the workers for this many terms.
     package static let tokensMax = 16
-    /// The token of every leader that has no identity.
-    private static let unidentifiedToken: UInt64 = 0
 
     package init(id: ClusterID? = nil, name: String? = nil) {
         self.id = id
@@ -60,24 +54,16 @@ package struct ClusterIdentity: Hashable, Sendable {
     package mutating func beginTerm() { add([.random(in: 1 ... .max)]) }
 
     /// Adopts the identity of the leader that has admitted this node.
-    /// - Parameter leader: nil if the leader has none.
-    package mutating func follow(_ leader: ClusterIdentity?) {
-        guard let leader else { return add([Self.unidentifiedToken]) }
+    package mutating func follow(_ leader: ClusterIdentity) {
         id = id ?? leader.id
         name = name ?? leader.name
         add(leader.tokens)
-        setRequired(leader.isRequired)
     }
 
     /// Like `follow`, for a member. If the leader knows none of its tokens, it stops serving those who know only these.
-    package mutating func join(_ leader: ClusterIdentity?) {
-        if let leader, !sharesLeader(with: leader) { tokens = [] }
+    package mutating func join(_ leader: ClusterIdentity) {
+        if !sharesLeader(with: leader) { tokens = [] }
         follow(leader)
-    }
-
-    package mutating func setRequired(_ isRequired: Bool) {
-        self.isRequired = isRequired
-        if isRequired { tokens.removeAll { $0 == Self.unidentifiedToken } }
     }
 
     private mutating func add(_ new: [UInt64]) {
@@ -96,14 +82,12 @@ extension ClusterIdentity: WireCodable {
         writer.write(id)
         writer.write(name)
         writer.write(tokens)
-        writer.write(isRequired)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         id = try reader.value()
         name = try reader.value()
         tokens = try reader.value()
-        isRequired = try reader.value()
         guard tokens.count <= Self.tokensMax, name?.utf8.count ?? 0 <= ClusterLimits.nameBytesMax else {
             throw reader.fault(.badValue)
         }

@@ -19,9 +19,6 @@ package struct ForwardingStatistics: Hashable, Sendable {
     /// The latest failure, if it is recent.
     package var error: String?
 
-    /// The first version of the node protocol with forwarding.
-    package static let protocolVersion = 4
-
     package init(name: String, isTenant: Bool) { (self.name, self.isTenant) = (name, isTenant) }
 
     /// The sum of the reports about one collector.

@@ -131,9 +131,6 @@ extension Duration {
 package typealias ConnectedIngestNodes = [UInt64: String]
 
 package enum MemberReport: Sendable {
-    /// The first protocol version with `ingestNodes`.
-    package static let ingestNodesVersion = 5
-
     case join(Join)
     case heartbeat(Heartbeat)
     /// Encoded events and flow records, numbered since the worker joined.

@@ -9,8 +9,6 @@ package struct SFlowListener: Hashable, Sendable {
     package let addresses: [IPAddress]
     package let port: Int
 
-    /// The first version of the node protocol with this report.
-    package static let protocolVersion = 5
     private static let addressesMax = 16
 
     package init(addresses: [IPAddress], port: Int) {

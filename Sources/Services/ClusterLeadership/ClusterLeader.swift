@@ -81,7 +81,6 @@ package actor ClusterLeader {
         self.logger = logger
         self.onDemo = onDemo
         self.identity = identity
-        view.note(joined: [])
         if let map, identity.isColdStart {
             withheldMap = (map, .now + .nanoseconds(configuration.rejoinTime))
         } else if let map {
@@ -108,19 +107,15 @@ package actor ClusterLeader {
         guard case .join(let join)? = try await stream.receive(MemberReport.self) else {
             throw PeerError(.protocolError, "the first message from a member must be a join request")
         }
-        let identityRefusal = await identity.admit(stream.headers.sender)
+        let identityRefusal = await identity.admit(try stream.peer)
         guard !hasEnded else { throw PeerError(.closed, "this coordinator is no longer the leader") }
         func reject(_ reason: String) async throws {
             logger.warning("Rejected a member's join request", metadata: ["member": "\(join.name)", "error": "\(reason)"])
             try await stream.send(MemberOrder.refused(reason))
         }
         if let identityRefusal { return try await reject(identityRefusal) }
-        // Each change of the definitions would wait for it forever.
-        if join.role == .worker, let definitions, stream.protocolVersion < definitions.protocolVersion {
-            return try await reject("the definitions are too large for the release of this worker; upgrade it")
-        }
         lastConnection += 1
-        let session = MemberSession(connection: lastConnection, role: join.role, protocolVersion: stream.protocolVersion)
+        let session = MemberSession(connection: lastConnection, role: join.role)
         do {
             try membership.join(join, host: stream.remoteAddress ?? "", connection: session.connection, now: monotonicNow)
         } catch {
@@ -128,7 +123,6 @@ package actor ClusterLeader {
         }
         sessions[join.name]?.end()
         sessions[join.name] = session
-        publishJoined()
         logger.notice(
             "Member joined", metadata: ["name": "\(join.name)", "role": "\(join.role.name)", "from": "\(stream.remoteAddress ?? "?")"])
         greet(session)
@@ -158,12 +152,7 @@ package actor ClusterLeader {
     private func left(_ name: String, _ session: MemberSession) {
         membership.disconnected(name, connection: session.connection)
         if sessions[name]?.connection == session.connection { sessions[name] = nil }
-        publishJoined()
         logger.notice("Member disconnected", metadata: ["name": "\(name)"])
-    }
-
-    private func publishJoined() {
-        if !hasEnded { view.note(joined: Set(membership.members.values.filter(\.isConnected).map(\.join.incarnation))) }
     }
 
     /// - Returns: false when the stream must end.
@@ -241,7 +230,6 @@ package actor ClusterLeader {
             do { try await identity.drawID() } catch { logWriteFailure("Failed to persist the cluster ID", "\(error)") }
         }
         identity.noteInheritedID()
-        if !membership.isFrozen { identity.requireOnceUpgraded() }
         let cluster = identity.cluster
         for session in sessions.values { session.sendIdentity(cluster) }
     }
@@ -349,7 +337,7 @@ package actor ClusterLeader {
     func spreadForwarding(version: UInt64, document: [UInt8]) async {
         guard publish(.forwarding(version: version, document: document)) else { return }
         await reviews.wait(atMost: .seconds(3)) {
-            !membership.members.contains { sessions[$0]?.forwards == true && $1.heartbeat.definitionsVersion < version }
+            !membership.members.contains { sessions[$0]?.role == .ingest && $1.heartbeat.definitionsVersion < version }
         }
     }
 
@@ -374,7 +362,6 @@ package actor ClusterLeader {
                 ClusterSnapshot.Member(
                     join: member.join, address: member.address, state: membership.state(of: member, now: now),
                     silenceMilliseconds: max(0, now - member.lastSeen) / 1_000_000, heartbeat: member.heartbeat,
-                    protocolVersion: sessions[member.join.name]?.protocolVersion,
                     admission: sessions[member.join.name]?.admission.withLock { $0 },
                     listener: sessions[member.join.name]?.listener.withLock { $0 },
                     forwarding: sessions[member.join.name]?.forwarding.withLock { $0 } ?? [],

@@ -31,7 +31,7 @@ package struct ClusterStreams: StreamAcceptor {
         guard let node = node() else { throw StreamRefusal(status: 503, message: "this coordinator is still starting") }
         guard let leader = await node.leader else { throw referral(to: await node.confirmedLeader, on: stream) }
         if stream.path == ClusterPath.admission {
-            if let reason = await leader.identity.admit(stream.headers.sender) { throw StreamRefusal(status: 403, message: reason) }
+            if let reason = await leader.identity.admit(try stream.peer) { throw StreamRefusal(status: 403, message: reason) }
             return stream.accept()
         }
         if stream.path == ClusterPath.time { return LeaderTime.tell(stream) }
@@ -39,16 +39,9 @@ package struct ClusterStreams: StreamAcceptor {
         if stream.path == ClusterPath.labels { return try await replicateLabels(stream) }
         if stream.path == LossReport.path { return try await LossReport.receive(stream, into: leader.sequencer) }
         if stream.path == ClusterPath.events {
-            // Every follower holds this stream open, so its version shows which store formats the follower can read.
-            return await node.keptDefinitions.withFollower(protocolVersion: stream.protocolVersion) {
-                await node.roster.withFollower(stream.headers.sender, address: stream.remoteAddress ?? "unknown") {
-                    await leader.sequencer.serve(stream)
-                }
-            }
+            return await node.roster.withFollower(try stream.peer.incarnation) { await leader.sequencer.serve(stream) }
         }
-        guard stream.path == ClusterPath.forward else {
-            return try await node.keptDefinitions.withMember(protocolVersion: stream.protocolVersion) { try await leader.serve(stream) }
-        }
+        guard stream.path == ClusterPath.forward else { return try await leader.serve(stream) }
         guard let forwarded: ForwardedRequest = try await stream.receive() else { return }
         let response = await respond(forwarded.request, stream)
         if stream.headers[ForwardedDownload.field] != nil { return try await ForwardedDownload.send(response, on: stream) }

@@ -24,8 +24,6 @@ package struct ClusterSnapshot: Sendable {
         package let state: Membership.State
         package let silenceMilliseconds: Int64
         package let heartbeat: Heartbeat
-        /// Version of the nodes' protocol on the member's stream; nil while it has none.
-        package let protocolVersion: Int?
         /// What the allow lists of an ingest node have rejected; nil until it has reported.
         package let admission: Admission?
         package let listener: SFlowListener?
@@ -72,8 +70,6 @@ package final class ClusterView: Sendable {
         var newest: ShardMap?
         var hosts = HostSet(hosts: [], shardCount: 0)
         var clients: [ShardMap.Worker: PeerClient] = [:]
-        /// The incarnations of the members that are connected to this leader; nil unless this coordinator leads.
-        var joined: Set<UInt64>?
         /// By address.
         var departing: [String: DepartingHistoryHost] = [:]
         var snapshot: ClusterSnapshot?
@@ -87,9 +83,7 @@ package final class ClusterView: Sendable {
         var warmingTime = ClusterView.warmingTimeMin
 
         func historyHost(_ worker: ShardMap.Worker) -> RemoteHistoryHost? {
-            clients[worker].map {
-                RemoteHistoryHost(client: $0, name: worker.name, acceptsUnidentified: joined?.contains(worker.incarnation) ?? true)
-            }
+            clients[worker].map { RemoteHistoryHost(client: $0, name: worker.name) }
         }
     }
 
@@ -169,9 +163,6 @@ package final class ClusterView: Sendable {
     }
 
     func note(newest map: ShardMap) { state.withLock { $0.newest = map } }
-
-    /// - Parameter joined: nil when this coordinator no longer leads.
-    func note(joined: Set<UInt64>?) { state.withLock { $0.joined = joined } }
 
     func note(_ snapshot: ClusterSnapshot?) {
         let isReplaying = snapshot?.members.contains { $0.join.isDemo || $0.admission?.isReplay == true } ?? false

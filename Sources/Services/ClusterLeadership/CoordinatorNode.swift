@@ -47,7 +47,7 @@ package actor CoordinatorNode {
     private let configuration: Configuration
     private let store: ReservingStore
     private let definitions: DefinitionService
-    let keptDefinitions: ClusterDefinitions
+    private let keptDefinitions: ClusterDefinitions
     private let events: EventLog
     private let follower: EventFollower
     private let view: ClusterView
@@ -229,7 +229,7 @@ package actor CoordinatorNode {
                 logger.notice("Deferring leader election: another coordinator may have newer events")
                 return false
             }
-            let identity = TermIdentity(registry: registry, peers: peers, sequencer: sequencer, logger: logger)
+            let identity = TermIdentity(registry: registry, peers: peers, sequencer: sequencer)
             let leader = try ClusterLeader(
                 name: configuration.candidate.name, configuration.membership, terms: configuration.terms, store: store.usingReserve,
                 kept: try await store.read(ClusterLeader.mapKey), sequencer: sequencer, identity: identity, view: view, logger: logger
@@ -350,7 +350,6 @@ package actor CoordinatorNode {
         await work?.value
         work = nil
         view.note(nil as ClusterSnapshot?)
-        view.note(joined: nil)
         roster.setLeading(false)
         view.storeStatus = nil
     }

@@ -64,7 +64,7 @@ package struct LeaderAbsence: Sendable {
         }
     }
 
-    /// The message of the status 503. It begins as in earlier releases, because clients may match it.
+    /// The message of the status 503. Clients may match its beginning.
     package var errorMessage: String {
         if case .leaderUnresponsive(let leader, let error) = cause {
             return "the leader is not responding: \(error) (\(leader.name) at \(leader.address))"

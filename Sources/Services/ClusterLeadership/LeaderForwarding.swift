@@ -2,24 +2,19 @@
 // permission check, and decides by the route, not by the spelling of the path.
 
 internal import ClusterRPC
-internal import Definitions
-internal import Labels
 package import Transport
 
 package struct LeaderForwarding: Sendable {
     private let node: @Sendable () -> CoordinatorNode?
     private let election: ElectionMonitor
-    private let errorResponse: @Sendable (_ status: Int, _ message: String) -> HTTPResponse
     private let leaderlessResponse: @Sendable (_ route: String, LeaderAbsence) -> HTTPResponse
 
     package init(
         node: @escaping @Sendable () -> CoordinatorNode?, election: ElectionMonitor,
-        errorResponse: @escaping @Sendable (_ status: Int, _ message: String) -> HTTPResponse,
         leaderlessResponse: @escaping @Sendable (_ route: String, LeaderAbsence) -> HTTPResponse
     ) {
         self.node = node
         self.election = election
-        self.errorResponse = errorResponse
         self.leaderlessResponse = leaderlessResponse
     }
 
@@ -57,15 +52,6 @@ package struct LeaderForwarding: Sendable {
         if isDownload { headers.add(ForwardedDownload.field, "true") }
         do {
             let stream = try await client.open(ClusterPath.forward, headers: headers)
-            if usesLabels, stream.protocolVersion < LabelSelector.protocolVersion {
-                stream.finish()
-                return errorResponse(503, "the leader runs an earlier release, which has no labels; upgrade it")
-            }
-            if usesMatch, stream.protocolVersion < MatchExpression.protocolVersion {
-                stream.finish()
-                guard isLeaderRequired else { return nil }
-                return errorResponse(503, "the leader runs an earlier release, which ignores match; upgrade it")
-            }
             try await stream.send(ForwardedRequest(request))
             stream.finish()
             guard let answer: ForwardedResponse = try await stream.receive() else {

@@ -9,7 +9,7 @@ enum LossReport {
     /// An `Outbox` without records up, a confirmation down.
     static let path = "/weir/losses"
 
-    /// Tries once, so that nothing is counted twice. Leaders before 0.3 reject the stream.
+    /// Tries once, so that nothing is counted twice.
     static func send(_ losses: Outbox, to leader: PeerClient) async {
         guard let stream = try? await leader.open(path) else { return }
         try? await stream.send(losses)

@@ -1,10 +1,8 @@
-// What the leader distributes besides shard maps and the workers' definitions. Members of released versions do not get
-// it.
+// What the leader distributes besides shard maps and the workers' definitions.
 
 internal import AgentRecords
 internal import Bytes
 internal import Membership
-internal import Queries
 internal import Wire
 
 struct MemberFeeds {
@@ -22,8 +20,9 @@ struct MemberFeeds {
 
     /// Sent directly after the welcome; an ingest node waits for the first of these orders before it takes datagrams.
     func greet(_ session: MemberSession) {
-        if session.takesNames { send(updates(changed: deviceNames, prunes: areNamesComplete), to: [session]) }
-        guard session.forwards else { return }
+        guard session.role == .ingest else {
+            return send(updates(changed: deviceNames, prunes: areNamesComplete), to: [session])
+        }
         session.send(.definitions(version: forwarding.version, document: forwarding.document))
         if let tenantPorts { session.send(.tenantPorts(tenantPorts)) }
     }
@@ -44,10 +43,10 @@ struct MemberFeeds {
             let prunes = isComplete && (!areNamesComplete || deviceNames.keys.contains { names[$0] == nil })
             (deviceNames, areNamesComplete) = (names, isComplete)
             let updates = updates(changed: changed, prunes: prunes)
-            send(updates, to: sessions.filter(\.takesNames))
+            send(updates, to: sessions.filter { $0.role == .worker })
             return !updates.isEmpty
         }
-        for session in sessions where session.forwards { session.send(order) }
+        for session in sessions where session.role == .ingest { session.send(order) }
         return true
     }
 
@@ -69,17 +68,8 @@ struct MemberFeeds {
         return updates
     }
 
-    /// The positional values of device names differ between the formats, so they are encoded for each.
     private func send(_ updates: [DeviceDirectoryUpdate], to sessions: [MemberSession]) {
-        let sessionsByFormat = Dictionary(grouping: sessions) { WireFormat(protocolVersion: $0.protocolVersion) }
-        for (format, sessions) in sessionsByFormat {
-            let orders = updates.map { MemberOrder.deviceNames(EncodedMessage($0, format)) }
-            for session in sessions { orders.forEach(session.send) }
-        }
+        let orders = updates.map { MemberOrder.deviceNames(EncodedMessage($0, .tagged)) }
+        for session in sessions { orders.forEach(session.send) }
     }
-}
-
-extension MemberSession {
-    var forwards: Bool { role == .ingest && protocolVersion >= ForwardingStatistics.protocolVersion }
-    fileprivate var takesNames: Bool { role == .worker && protocolVersion >= NamingQuery.protocolVersion }
 }

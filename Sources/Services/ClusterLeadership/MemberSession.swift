@@ -6,10 +6,9 @@ internal import Synchronization
 final class MemberSession: Sendable {
     let connection: UInt64
     let role: MemberRole
-    let protocolVersion: Int
     let orders: AsyncStream<MemberOrder>
-    /// The latest report of an ingest node. Older versions have no allow lists and send none.
-    let admission: Mutex<Admission?>
+    /// The latest report of an ingest node.
+    let admission = Mutex<Admission?>(nil)
     let listener = Mutex<SFlowListener?>(nil)
     let forwarding = Mutex<[ForwardingStatistics]>([])
     private let queue: AsyncStream<MemberOrder>.Continuation
@@ -22,11 +21,9 @@ final class MemberSession: Sendable {
         var identity: ClusterIdentity?
     }
 
-    init(connection: UInt64, role: MemberRole, protocolVersion: Int) {
+    init(connection: UInt64, role: MemberRole) {
         self.connection = connection
         self.role = role
-        admission = Mutex(role == .ingest && protocolVersion < Admission.protocolVersion ? Admission(isOpen: true) : nil)
-        self.protocolVersion = protocolVersion
         (orders, queue) = AsyncStream.makeStream(of: MemberOrder.self)
     }
 
@@ -37,9 +34,8 @@ final class MemberSession: Sendable {
         if isNew(map.epoch, \.map) { queue.yield(.map(map)) }
     }
 
-    /// Sends the leader's identity unless it was sent before, or the member's release does not know it.
+    /// Sends the leader's identity unless it was sent before.
     func sendIdentity(_ identity: ClusterIdentity) {
-        guard protocolVersion >= ClusterIdentity.protocolVersion else { return }
         let isNew = sent.withLock { exchange(&$0.identity, with: identity) != identity }
         if isNew { queue.yield(.identity(identity)) }
     }

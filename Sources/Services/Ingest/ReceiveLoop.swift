@@ -131,7 +131,8 @@ struct ReceiveLoop {
         batch.releasesMemory = largest > QueueLength.jumboBytes
         fillEnvelopes(of: batch, from: UnsafeRawBufferPointer(batch.writableBytes), count: count)
         let drops = csocket_batch_kernel_drops(slots)
-        counters.noteKernelDrops(drops &- kernelDrops)
+        // A port that was opened again counts from 0.
+        counters.noteKernelDrops(drops < kernelDrops ? drops : drops - kernelDrops)
         kernelDrops = drops
         if batch.envelopes.isEmpty { pool.giveBack(batch) } else { received.append(batch) }
         return count

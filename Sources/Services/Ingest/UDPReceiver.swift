@@ -32,9 +32,12 @@ package final class UDPReceiver: DatagramSource, Sendable {
         }
     }
 
+    private enum PortState { case open, closed, stopped }
+
     package let port: Int
+    private let configuration: Configuration
+    private let portState = Mutex(PortState.open)
     package let listener: DatagramForwarder.Listener?
-    private let forwarder: DatagramForwarder?
     package let receiveBufferBytes: Int
     private let stopSignal = StopSignal()
     private let finished = Semaphore()
@@ -49,14 +52,14 @@ package final class UDPReceiver: DatagramSource, Sendable {
 
     /// Opens the sockets; datagrams that arrive before `start` wait in the kernel.
     package init(_ configuration: Configuration, counters: IngestCounters) throws(IngestError) {
-        sockets = try UDPReceiver.open(configuration)
+        sockets = try UDPReceiver.open(configuration, port: configuration.port)
         positions = Mutex(sockets.map(\.opened.sinceBoot))
         port = sockets[0].port
         listener = DatagramForwarder.Listener(address: configuration.address, port: port)
         receiveBufferBytes = sockets[0].receiveBufferBytes
         self.counters = counters
         if !sockets.allSatisfy(\.countsDrops) { counters.noteUncountedKernelDrops() }
-        forwarder = configuration.forwarder
+        self.configuration = configuration
         pool = ReceiveLoop.makePool(bytesMax: configuration.queueBytesMax)
     }
 
@@ -64,7 +67,7 @@ package final class UDPReceiver: DatagramSource, Sendable {
         for (index, socket) in sockets.enumerated() {
             startThread(named: "weir-udp-\(index)") { [self] in
                 var loop = ReceiveLoop(socket: socket, sink: sink, pool: pool, counters: counters)
-                (loop.forwarder, loop.trimsPool) = (forwarder, index == 0)
+                (loop.forwarder, loop.trimsPool) = (configuration.forwarder, index == 0)
                 while !stopSignal.isStopping {
                     loop.receive()
                     positions.withLock { $0[index] = loop.arrivals.readUntil }
@@ -75,15 +78,39 @@ package final class UDPReceiver: DatagramSource, Sendable {
         }
     }
 
+    /// Throws if the port is in use or not permitted. A shared one is not tried, which would take datagrams from others.
+    package static func check(_ configuration: Configuration) throws(IngestError) {
+        guard !configuration.sharesPort else { return }
+        for socket in try open(configuration, port: configuration.port) { close(socket.descriptor) }
+    }
+
+    package var isPortOpen: Bool { portState.withLock { $0 == .open } }
+
+    /// Closes the port, so that other processes that share it get its datagrams, or opens it again.
+    /// - Returns: whether that was a change.
+    package func setPort(open isOpen: Bool) throws(IngestError) -> Bool {
+        try portState.withLock { state throws(IngestError) in
+            guard state == (isOpen ? .closed : .open) else { return false }
+            if isOpen {
+                for (socket, new) in zip(sockets, try UDPReceiver.open(configuration, port: port)) { socket.take(new.descriptor) }
+            } else {
+                for socket in sockets { try socket.unbind() }
+            }
+            state = isOpen ? .open : .closed
+            return true
+        }
+    }
+
     package func stop() {
+        portState.withLock { $0 = .stopped }
         stopSignal.request()
         for _ in sockets { finished.wait() }
     }
 
     /// Opens sockets that share one port. Unless sharing is allowed, the first one is opened exclusively, to detect that
     /// another process uses the port.
-    private static func open(_ configuration: Configuration) throws(IngestError) -> [UDPSocket] {
-        var port = configuration.port
+    private static func open(_ configuration: Configuration, port: Int) throws(IngestError) -> [UDPSocket] {
+        var port = port
         if !configuration.sharesPort {
             let first = try UDPSocket(
                 address: configuration.address, port: port, isShared: false,

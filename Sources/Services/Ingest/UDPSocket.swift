@@ -23,15 +23,11 @@ struct UDPSocket: Sendable {
     ///   - isShared: whether other sockets may use the same port (SO_REUSEPORT); the kernel then distributes the senders.
     init(address: IPAddress?, port: Int, isShared: Bool, receiveBufferBytes: Int) throws(IngestError) {
         let family = UDPSocket.family(address)
-        let descriptor = socket(family, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-        guard descriptor >= 0 else { throw IngestError(description: "cannot create a UDP socket: \(SystemError.last.text)") }
+        let descriptor = try UDPSocket.unbound(family)
         var succeeded = false
         defer { if !succeeded { close(descriptor) } }
         UDPSocket.set(descriptor, IPPROTO_IPV6, IPV6_V6ONLY, 0)
         if isShared { UDPSocket.set(descriptor, Int(SOL_SOCKET), SO_REUSEPORT, 1) }
-        // Return regularly, so that the receiving thread can be stopped.
-        var timeout = timeval(tv_sec: 0, tv_usec: 200_000)
-        setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
         countsDrops = csocket_count_drops(descriptor) == 0
         hasTimestamps = csocket_enable_timestamps(descriptor) == 0
         let granted = csocket_set_receive_buffer(descriptor, Int32(clamping: receiveBufferBytes))
@@ -40,6 +36,25 @@ struct UDPSocket: Sendable {
         self.port = UDPSocket.boundPort(descriptor)
         self.receiveBufferBytes = max(0, Int(granted))
         succeeded = true
+    }
+
+    /// Frees the port. The descriptor remains valid, so a thread can go on reading it, and receives nothing.
+    func unbind() throws(IngestError) { take(try UDPSocket.unbound(AF_INET)) }
+
+    /// Moves another socket to this one's descriptor, and closes the one that was there.
+    func take(_ other: Int32) {
+        dup2(other, descriptor)
+        _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
+        close(other)
+    }
+
+    private static func unbound(_ family: Int32) throws(IngestError) -> Int32 {
+        let descriptor = socket(family, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+        guard descriptor >= 0 else { throw IngestError(description: "cannot create a UDP socket: \(SystemError.last.text)") }
+        // Return regularly, so that the receiving thread can be stopped.
+        var timeout = timeval(tv_sec: 0, tv_usec: 200_000)
+        setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
+        return descriptor
     }
 
     private static func family(_ address: IPAddress?) -> Int32 {

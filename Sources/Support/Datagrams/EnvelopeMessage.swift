@@ -6,7 +6,7 @@
 //  1  epoch         8 bytes   of the map that the sender went by
 //  9  number        8 bytes   counted by the sender from 1 over all workers: what one batch has for each of them has the same
 // 17  time          8 bytes   of kind 2: nothing that arrived earlier follows; nanoseconds since the Unix epoch
-//                            of kind 1: 1 if the worker may defer the datagrams, else 0; earlier versions send 0 and ignore it
+//                            of kind 1: 1 if the worker may defer the datagrams, else 0
 // 25  count         4 bytes   datagrams
 // 29  datagrams     each: shard (2), weight (1), arrival (8), family of the UDP source (1: 4 or 6), source (4 or 16), length (4), bytes
 // ```

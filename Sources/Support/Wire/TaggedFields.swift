@@ -7,15 +7,10 @@
 // The distance is the number of positional bytes since the previous field. Fields ascend by position, then by tag.
 
 package enum WireFormat: CaseIterable, Sendable {
-    /// Without tagged fields: for stored data, and for the nodes of releases up to 0.3.
+    /// Without tagged fields, as most stored data is.
     case positional
+    /// The format of all messages between nodes.
     case tagged
-
-    private static let firstTaggedVersion = 6
-
-    package init(protocolVersion: Int) {
-        self = protocolVersion >= WireFormat.firstTaggedVersion ? .tagged : .positional
-    }
 }
 
 /// The tagged fields of a message that is being written.

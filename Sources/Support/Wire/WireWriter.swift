@@ -1,5 +1,5 @@
 // The format of values in messages between the nodes of a cluster: the fields of a type in order, without names or tags. The
-// protocol version that two nodes have agreed on determines these fields. Optional ones are in TaggedFields.swift.
+// node protocol's version determines these fields. Optional ones are in TaggedFields.swift.
 //
 //     unsigned   1–10 bytes   seven bits a byte, lowest first, the high bit says that more follow (LEB128)
 //     signed     1–10 bytes   zigzag: 0, -1, 1, -2 … as unsigned 0, 1, 2, 3 …

@@ -26,7 +26,7 @@ extension ServerJudgement {
     }
 
     /// These are hints, because a firewall or a network policy may protect the port.
-    /// - Parameter security: the body of `/cluster/security/json`; nil for a single server or an earlier release.
+    /// - Parameter security: the body of `/cluster/security/json`; nil for a single server.
     package static func clusterPortFindings(security: JSONValue?) -> [Finding] {
         let risk = "anyone who reaches it can join the cluster, and change definitions and BGP announcements."
         switch security?["clusterPort"]?.text {

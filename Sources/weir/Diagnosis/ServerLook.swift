@@ -1,5 +1,5 @@
 // A server's description of itself and its agents at one moment, parsed leniently from its REST API. Missing members count as
-// 0, so that older servers and sFlow-RT work as well.
+// 0, so that sFlow-RT works as well.
 
 package import JSON
 

@@ -81,7 +81,7 @@ const epochs = new DataTable(at('epochs'), {
   label: 'Epochs', key: row => `${row.role} ${row.name}`, sort: {column: 0, isDescending: false},
   columns: [
     named('Name', row => row.name), number('Epoch', row => row.epoch, count),
-    number('Definitions version', row => row.definitionsVersion, count), number('Protocol', row => row.protocol, count),
+    number('Definitions version', row => row.definitionsVersion, count),
   ],
 });
 

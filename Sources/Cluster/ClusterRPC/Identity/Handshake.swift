@@ -3,16 +3,13 @@
 internal import Membership
 
 struct Handshake {
-    /// The node that opens the stream, and the one that it has reached; nil for a node without an identity.
-    let client: NodeIdentity?, server: NodeIdentity?
+    /// The node that opens the stream, and the one that it has reached.
+    let client: NodeIdentity, server: NodeIdentity
     /// The incarnation that the client means to reach, if it knows one.
     let target: UInt64?
 
     /// The mismatch that either end can determine. Only the server knows which clients need a leader's token.
     var mismatch: RefusedPeer.Reason? {
-        guard let client, let server else {
-            return (client ?? server)?.cluster.isRequired == true ? .unidentified : nil
-        }
         if client.cluster.differs(from: server.cluster) { return .otherCluster }
         if let target, target != server.incarnation { return .otherNode }
         return nil
@@ -20,8 +17,7 @@ struct Handshake {
 
     /// Names both ends, and says what to do.
     func message(for reason: RefusedPeer.Reason) -> String {
-        let names = [client, server].map { $0?.description ?? "a node of release 0.6 or earlier" }
-        return "\(names[0]) has reached \(names[1]), \(explanation(of: reason))"
+        "\(client) has reached \(server), \(explanation(of: reason))"
     }
 
     private func explanation(of reason: RefusedPeer.Reason) -> String {
@@ -31,16 +27,14 @@ struct Handshake {
         case .otherLeader:
             "but they have not joined the same leader; if this persists although the cluster has a leader, one of them "
                 + "belongs to a copy of the cluster"
-        case .unidentified:
-            "but this cluster requires an identity; for a rollback, start its coordinators with "
-                + "--cluster-identity-optional"
+        case .otherProtocol: "which speaks another protocol"
         }
     }
 
     private var adviceForMember: String {
-        guard let client, client.role != .coordinator, server?.role == .coordinator else { return "" }
+        guard client.role != .coordinator, server.role == .coordinator else { return "" }
         let addressAdvice = "; check --coordinator and --cluster-name"
-        guard let id = client.cluster.id, id != server?.cluster.id else { return addressAdvice }
+        guard let id = client.cluster.id, id != server.cluster.id else { return addressAdvice }
         guard client.role == .worker else {
             return addressAdvice + ". If that cluster has replaced its own, restart the ingest node"
         }

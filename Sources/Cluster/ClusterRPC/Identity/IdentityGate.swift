@@ -2,7 +2,6 @@
 
 package import Logging
 package import Membership
-internal import Synchronization
 package import Transport
 
 package final class IdentityGate: Sendable {
@@ -11,7 +10,6 @@ package final class IdentityGate: Sendable {
 
     private let identity: LocalIdentity
     private let refusals: RefusalLog
-    private let unidentified = Mutex<(streamCount: Int, lastEnd: ContinuousClock.Instant?)>((0, nil))
 
     /// RFC 9110, section 15.5.10, Conflict.
     private static let refusalStatus = 409
@@ -25,11 +23,6 @@ package final class IdentityGate: Sendable {
 
     package var refusedPeers: [RefusedPeer] { refusals.recent }
 
-    /// When a node without an identity last had a stream to this one; nil if none ever had.
-    package var lastUnidentifiedStream: ContinuousClock.Instant? {
-        unidentified.withLock { $0.streamCount > 0 ? .now : $0.lastEnd }
-    }
-
     // MARK: As the client
 
     func requestHeaders(target: UInt64?) -> HTTPHeaderFields {
@@ -38,21 +31,22 @@ package final class IdentityGate: Sendable {
         return headers
     }
 
-    /// - Returns: the node that has responded; nil if it has no identity.
+    /// - Returns: the node that has responded; nil for a refusal that has no identity, such as that of a wrong secret.
     func verify(_ response: PeerResponse, from target: PeerTarget) throws(PeerError) -> NodeIdentity? {
-        let server = response.headers.sender
-        if server == nil, response.headers[NodeIdentity.field] != nil {
-            throw PeerError(.protocolError, "\(target.address) has sent a malformed identity")
+        if let message = response.protocolMismatch {
+            refusals.add(.otherProtocol, name: nil, address: "\(target.address)", message: message)
+            throw PeerError(.refused, message, status: response.status)
         }
-        // A refusal says enough, and one for a wrong secret has no identity.
-        if server == nil, !response.isAccepted { return nil }
+        if !response.isAccepted, response.headers[NodeIdentity.field] == nil { return nil }
+        guard let server = response.headers.sender else {
+            throw PeerError(.protocolError, "\(target.address) has sent no valid identity")
+        }
         let handshake = Handshake(client: identity.node, server: server, target: target.incarnation)
         var reason = handshake.mismatch
-        if server == nil, target.hasIdentity { reason = .otherNode }
         if response.status == Self.refusalStatus { reason = reason ?? .otherLeader }
         guard let reason else { return server }
         let message = handshake.message(for: reason)
-        refusals.add(reason, name: server?.name, address: "\(target.address)", message: message)
+        refusals.add(reason, name: server.name, address: "\(target.address)", message: message)
         throw PeerError(.identity, message, status: Self.refusalStatus, headers: response.headers)
     }
 
@@ -66,21 +60,20 @@ package final class IdentityGate: Sendable {
     }
 
     private func admit(_ stream: MessageStream, isRegistered: RegistrationCheck) async throws(StreamRefusal) {
-        let client = stream.headers.sender
         let targetText = stream.headers[NodeIdentity.targetField]
         let target = targetText.flatMap { UInt64($0) }
-        guard client != nil || !stream.isPeerIdentified, target != nil || targetText == nil else {
-            throw StreamRefusal(status: 400, message: "malformed \(NodeIdentity.field) or \(NodeIdentity.targetField)")
+        guard let client = stream.headers.sender, target != nil || targetText == nil else {
+            throw StreamRefusal(status: 400, message: "invalid \(NodeIdentity.field) or \(NodeIdentity.targetField)")
         }
         let handshake = Handshake(client: client, server: identity.node, target: target)
         var reason = handshake.mismatch
-        if reason == nil, let client, await !hasSameLeader(client, path: stream.path, isRegistered: isRegistered) {
+        if reason == nil, await !hasSameLeader(client, path: stream.path, isRegistered: isRegistered) {
             reason = .otherLeader
         }
         stream.addResponseHeaders([NodeIdentity.field: identity.fieldValue])
         guard let reason else { return }
         let message = handshake.message(for: reason)
-        refusals.add(reason, name: client?.name, address: stream.remoteAddress ?? "unknown", message: message)
+        refusals.add(reason, name: client.name, address: stream.remoteAddress ?? "unknown", message: message)
         throw StreamRefusal(status: Self.refusalStatus, message: message, reason: .identity)
     }
 
@@ -89,13 +82,6 @@ package final class IdentityGate: Sendable {
         if identity.cluster.sharesLeader(with: client.cluster) { return true }
         // A new follower has no token yet. One that was started on a copy of the store has registered only there.
         return client.role == .coordinator ? await isRegistered(client) : false
-    }
-
-    private func countingUnidentified(_ stream: MessageStream, serve: () async throws -> Void) async throws {
-        if stream.isPeerIdentified { return try await serve() }
-        unidentified.withLock { $0.streamCount += 1 }
-        defer { unidentified.withLock { $0 = ($0.streamCount - 1, .now) } }
-        try await serve()
     }
 
     private struct Guarded: StreamAcceptor {
@@ -111,7 +97,12 @@ package final class IdentityGate: Sendable {
             guard let streams, streams.accepts(path: stream.path) else {
                 throw StreamRefusal(status: 404, message: "no message stream endpoint at \(stream.path)")
             }
-            try await gate.countingUnidentified(stream) { try await streams.serve(stream) }
+            try await streams.serve(stream)
+        }
+
+        func note(_ mismatch: ProtocolMismatch) {
+            let address = mismatch.remoteAddress ?? "unknown"
+            gate.refusals.add(.otherProtocol, name: nil, address: address, message: mismatch.message)
         }
     }
 }

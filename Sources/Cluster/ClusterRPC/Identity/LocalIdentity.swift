@@ -8,13 +8,10 @@ package final class LocalIdentity: Sendable {
     package let incarnation: UInt64
     /// Notified when `cluster` has changed.
     package let changes = ChangeSignal()
-    /// Whether nodes without an identity are always accepted, as a rollback requires.
-    private let isOptional: Bool
     private let state: Mutex<(node: NodeIdentity, fieldValue: String)>
 
-    package init(_ role: NodeIdentity.Role, cluster: ClusterIdentity = ClusterIdentity(), isOptional: Bool = false) {
+    package init(_ role: NodeIdentity.Role, cluster: ClusterIdentity = ClusterIdentity()) {
         incarnation = .random(in: 1 ... .max)
-        self.isOptional = isOptional
         let node = NodeIdentity(role: role, incarnation: incarnation, cluster: cluster)
         state = Mutex((node, node.fieldValue))
     }
@@ -33,7 +30,6 @@ package final class LocalIdentity: Sendable {
         let hasChanged = state.withLock { state in
             var node = state.node
             change(&node)
-            if isOptional { node.cluster.setRequired(false) }
             guard node != state.node else { return false }
             state = (node, node.fieldValue)
             return true

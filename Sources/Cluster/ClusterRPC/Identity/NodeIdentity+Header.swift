@@ -21,11 +21,16 @@ extension NodeIdentity {
 }
 
 extension HTTPHeaderFields {
-    /// The node that has sent these fields; nil if it runs release 0.6 or earlier.
+    /// The node that has sent these fields; nil if they have no valid identity.
     package var sender: NodeIdentity? { self[NodeIdentity.field].flatMap(NodeIdentity.init(fieldValue:)) }
 }
 
 extension MessageStream {
-    /// Whether the peer has an identity, which has then been verified.
-    package var isPeerIdentified: Bool { headers[NodeIdentity.field] != nil }
+    /// The node at the other end, which `IdentityGate` has verified.
+    package var peer: NodeIdentity {
+        get throws(PeerError) {
+            guard let node = headers.sender else { throw PeerError(.protocolError, "the peer has sent no identity") }
+            return node
+        }
+    }
 }

@@ -5,8 +5,8 @@ internal import Transport
 
 package enum ProbeResult: Sendable {
     case noResponse
-    /// The node runs release 0.6 or earlier, or does not accept this one's secret or certificate.
-    case unidentified
+    /// The node does not accept this one's protocol, secret or certificate, and so does not say who it is.
+    case refused
     /// `hasLeader`: whether it is a coordinator that leads or has been admitted by a leader.
     case node(NodeIdentity, hasLeader: Bool)
 
@@ -14,7 +14,7 @@ package enum ProbeResult: Sendable {
     package func mayBe(_ incarnation: UInt64) -> Bool {
         switch self {
         case .noResponse: false
-        case .unidentified: true
+        case .refused: true
         case .node(let node, _): node.incarnation == incarnation
         }
     }
@@ -38,12 +38,12 @@ extension PeerDialer {
         defer { Task { await client.close() } }
         do throws(PeerError) {
             let stream = try await client.open(ClusterPath.member)
-            return stream.headers.sender.map { .node($0, hasLeader: true) } ?? .unidentified
+            return .node(try stream.peer, hasLeader: true)
         } catch {
             if let node = error.headers.sender {
                 return .node(node, hasLeader: error.status == ClusterPath.notLeadingStatus)
             }
-            return error.status != nil || error.reason == .tls ? .unidentified : .noResponse
+            return error.status != nil || error.reason == .tls ? .refused : .noResponse
         }
     }
 }

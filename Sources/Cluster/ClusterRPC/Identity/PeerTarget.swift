@@ -6,13 +6,10 @@ package struct PeerTarget: Hashable, Sendable {
     package let address: PeerAddress
     /// nil if any process at the address will do, as for the value of `--coordinator`.
     package let incarnation: UInt64?
-    /// Whether the process is known to have an identity, so that one without must be another process.
-    package let hasIdentity: Bool
 
-    package init(_ address: PeerAddress, incarnation: UInt64? = nil, hasIdentity: Bool = false) {
+    package init(_ address: PeerAddress, incarnation: UInt64? = nil) {
         self.address = address
         self.incarnation = incarnation
-        self.hasIdentity = hasIdentity
     }
 
     /// nil if the worker's address is malformed.

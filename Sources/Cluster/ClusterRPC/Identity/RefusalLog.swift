@@ -1,4 +1,4 @@
-// Logs the streams that were refused for their identity, and lists the recent ones for users.
+// Logs the streams that were refused for their identity or protocol, and lists the recent ones for users.
 
 internal import Logging
 internal import NIOCore
@@ -25,7 +25,7 @@ final class RefusalLog: Sendable {
         peers.withLock { $0.values.filter(Self.isRecent) }.sorted { $0.first < $1.first }
     }
 
-    /// - Parameter name: nil for a peer without an identity.
+    /// - Parameter name: nil if it is unknown.
     func add(_ reason: RefusedPeer.Reason, name: String?, address: String, message: String) {
         let key = Key(name: name ?? address, address: address, reason: reason)
         peers.withLock { peers in
@@ -39,8 +39,9 @@ final class RefusalLog: Sendable {
         let now = Double(NIODeadline.now().uptimeNanoseconds) / 1e9
         guard let suppressed = throttle.withLock({ $0.admit("\(reason) \(key.name)", nowSeconds: now) }) else { return }
         let occursInRestarts = reason == .otherNode || reason == .otherLeader
+        let cause = reason == .otherProtocol ? "protocol" : "identity"
         logger.log(
-            level: occursInRestarts ? .notice : .warning, "Refused a stream: node identity mismatch",
+            level: occursInRestarts ? .notice : .warning, "Refused a stream: node \(cause) mismatch",
             metadata: [
                 "peer": "\(address)", "reason": "\(reason.rawValue)", "error": "\(message)",
                 "suppressed": "\(suppressed)",

@@ -9,11 +9,11 @@ package struct RefusedPeer: Hashable, Sendable {
         /// The two nodes have not joined the same leader, as in a copy of the cluster. That is normal for a moment
         /// after all coordinators have restarted.
         case otherLeader = "other_leader"
-        /// It runs release 0.6 or earlier, and the cluster no longer accepts nodes without an identity.
-        case unidentified
+        /// It runs a release that speaks another node protocol.
+        case otherProtocol = "other_protocol"
     }
 
-    /// The node's name, or its address if it has not sent a name.
+    /// The node's name, or its address if it speaks another protocol.
     package let name: String
     package let address: String
     package let reason: Reason

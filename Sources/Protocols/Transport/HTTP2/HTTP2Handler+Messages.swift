@@ -23,19 +23,15 @@ extension HTTP2Handler {
         guard case .admitted(let ticket) = server.admit(path: request.path, query: nil, on: place) else {
             return refuse(503, stream: id)
         }
-        let limits = server.configuration.messageStreams
-        let version: Int
-        do throws(StreamRefusal) {
-            version = try PeerProtocol.choose(offered: request.headers[PeerProtocol.headerName], spoken: limits.protocolVersions)
-        } catch {
-            return refuse(error, stream: id)
+        guard PeerProtocol.isSpoken(in: request.headers) else {
+            return refuseProtocol(of: request.headers, stream: id, acceptor)
         }
         let endpoint = MessageEndpoint(
-            driver: driver, stream: id, limits: limits, head: ["server": "weir", PeerProtocol.headerName: "\(version)"],
+            driver: driver, stream: id, limits: server.configuration.messageStreams,
+            head: ["server": "weir", PeerProtocol.headerName: PeerProtocol.version],
             counters: server.configuration.peerCounters, path: request.path)
         let stream = MessageStream(
-            endpoint, eventLoop: context.eventLoop, path: request.path, headers: request.headers, remoteAddress: remoteAddress,
-            protocolVersion: version)
+            endpoint, eventLoop: context.eventLoop, path: request.path, headers: request.headers, remoteAddress: remoteAddress)
         session.takeTurns(stream: id)
         let handler = NIOLoopBound(self, eventLoop: context.eventLoop)
         let task = Task {
@@ -45,6 +41,15 @@ extension HTTP2Handler {
             }
         }
         streams[id]?.phase = .messages(endpoint, task)
+    }
+
+    private func refuseProtocol(of headers: HTTPHeaderFields, stream id: Int32, _ acceptor: any StreamAcceptor) {
+        var message = "header \(PeerProtocol.headerName) is missing: the client is not a Weir node"
+        if headers[PeerProtocol.headerName] != nil {
+            message = PeerProtocol.mismatch(with: headers)
+            acceptor.note(ProtocolMismatch(headers: headers, remoteAddress: remoteAddress, message: message))
+        }
+        refuse(StreamRefusal(status: PeerProtocol.refusalStatus, message: message), stream: id)
     }
 
     func responseSent(stream id: Int32) {
@@ -86,6 +91,7 @@ extension HTTP2Handler {
     private func refuse(_ refusal: StreamRefusal, stream id: Int32) {
         let body = ByteBuffer(string: refusal.message)
         var headers: HTTPHeaderFields = ["server": "weir", "content-type": "text/plain", "content-length": "\(body.readableBytes)"]
+        headers.add(PeerProtocol.headerName, PeerProtocol.version)
         if case .messages(let messages, _)? = streams[id]?.phase {
             for field in messages.responseHeaders.fields { headers.add(field.name, field.value) }
             messages.endRefused(refusal.reason)

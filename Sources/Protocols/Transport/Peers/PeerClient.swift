@@ -11,11 +11,6 @@ package final class PeerClient: Sendable {
     private struct Link: Sendable {
         var connection: NIOLoopBound<PeerConnection>
         var availability: PeerConnection.Availability
-        let trust = Trust()
-    }
-
-    private final class Trust: Sendable {
-        let hasRefusedWrongCredentials = Atomic(false)
     }
 
     private enum State {
@@ -64,9 +59,7 @@ package final class PeerClient: Sendable {
                 switch await open(path, headers, on: link) {
                 case .opened(let stream):
                     // After an error, dropping the stream cancels it.
-                    let response = PeerResponse(status: 200, headers: stream.headers)
-                    if let wrong = configuration.wrongCredentials(response) { try await expectRefusal(of: wrong, path, on: link) }
-                    try configuration.verify(response)
+                    try configuration.verify(PeerResponse(status: 200, headers: stream.headers))
                     return stream
                 case .failed(let error):
                     if let status = error.status { try configuration.verify(PeerResponse(status: status, headers: error.headers)) }
@@ -90,15 +83,6 @@ package final class PeerClient: Sendable {
         } onCancel: {
             call.cancel()
             connection.eventLoop.execute { connection.value.giveUp(call) }
-        }
-    }
-
-    private func expectRefusal(of credentials: HTTPHeaderFields, _ path: String, on link: Link) async throws(PeerError) {
-        if link.trust.hasRefusedWrongCredentials.load(ordering: .relaxed) { return }
-        switch await open(path, credentials, on: link) {
-        case .opened: throw PeerError(.refused, "\(configuration.name) has no cluster secret, but this node requires one", status: 401)
-        case .failed(let error) where error.status == 401: link.trust.hasRefusedWrongCredentials.store(true, ordering: .relaxed)
-        case .failed(let error), .retry(let error): throw error
         }
     }
 

@@ -20,9 +20,6 @@ extension PeerClient {
         package var credentials: @Sendable () -> HTTPHeaderFields = { [:] }
         /// Checks who has responded to a new stream. An error ends the stream before any message, or replaces a refusal.
         package var verify: @Sendable (PeerResponse) throws(PeerError) -> Void = { _ in }
-        /// Wrong credentials, if the response does not show that the peer checks any. It is then trusted only if it
-        /// refuses these, which is tried once per connection.
-        package var wrongCredentials: @Sendable (PeerResponse) -> HTTPHeaderFields? = { _ in nil }
 
         package init(host: String, port: Int) {
             self.host = host

@@ -34,7 +34,7 @@ extension PeerConnection {
         var fields: [HTTPHeaderFields.Field] = [
             .init(name: ":method", value: "POST"), .init(name: ":scheme", value: configuration.scheme),
             .init(name: ":authority", value: configuration.name), .init(name: ":path", value: path),
-            .init(name: PeerProtocol.headerName, value: PeerProtocol.list(configuration.limits.protocolVersions)),
+            .init(name: PeerProtocol.headerName, value: PeerProtocol.version),
         ]
         fields += headers.fields
         guard availability.isUp, !driver.isClosing, let context = driver.context,
@@ -79,10 +79,7 @@ extension PeerConnection {
             streams[id] = .opening(opening)
             return
         }
-        let offered = configuration.limits.protocolVersions
-        guard !isOversized, let version = fields[PeerProtocol.headerName].flatMap(Int.init), offered.contains(version),
-            let context = driver.context
-        else {
+        guard !isOversized, PeerProtocol.isSpoken(in: fields), let context = driver.context else {
             let message = "\(configuration.name) accepted \(opening.path) without a protocol version that this node supports"
             return giveUp(stream: id, PeerError(.protocolError, message))
         }
@@ -92,8 +89,7 @@ extension PeerConnection {
         var headers = HTTPHeaderFields()
         for field in fields.fields where !field.name.hasPrefix(":") { headers.add(field.name, field.value) }
         let stream = MessageStream(
-            endpoint, eventLoop: context.eventLoop, path: opening.path, headers: headers, remoteAddress: remoteAddress,
-            protocolVersion: version)
+            endpoint, eventLoop: context.eventLoop, path: opening.path, headers: headers, remoteAddress: remoteAddress)
         streams[id] = .open(endpoint)
         opening.deadline.cancel()
         opening.continuation.resume(returning: .opened(stream))

@@ -13,23 +13,17 @@ package final class MessageStream: Sendable {
     package let headers: HTTPHeaderFields
     /// Address of the peer without port.
     package let remoteAddress: String?
-    /// The highest version that both sides speak.
-    package let protocolVersion: Int
 
     private let endpoint: NIOLoopBound<MessageEndpoint>
     private let outcome: StreamOutcome
     private let messageBytesMax: Int
 
     /// Called on the endpoint's event loop.
-    init(
-        _ endpoint: MessageEndpoint, eventLoop: any EventLoop, path: String, headers: HTTPHeaderFields, remoteAddress: String?,
-        protocolVersion: Int
-    ) {
+    init(_ endpoint: MessageEndpoint, eventLoop: any EventLoop, path: String, headers: HTTPHeaderFields, remoteAddress: String?) {
         self.endpoint = NIOLoopBound(endpoint, eventLoop: eventLoop)
         self.path = path
         self.headers = headers
         self.remoteAddress = remoteAddress
-        self.protocolVersion = protocolVersion
         outcome = endpoint.outcome
         messageBytesMax = endpoint.limits.messageBytesMax
     }

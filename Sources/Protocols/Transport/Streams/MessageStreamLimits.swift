@@ -13,8 +13,6 @@ package struct MessageStreamLimits: Sendable {
     package var pingIntervalSeconds = 1.0
     /// … and the time without an answer after which it is considered gone.
     package var pingTimeoutSeconds = 3.0
-    /// Protocol versions that this side speaks.
-    package var protocolVersions = PeerProtocol.versions
 
     package init() {}
 }

@@ -11,6 +11,21 @@ package protocol StreamAcceptor: Sendable {
     /// A ``StreamRefusal`` can be thrown until the stream is accepted: by ``MessageStream/accept(headers:)``, by the first
     /// `send`, or by the first `receive`, since the client waits for the response before it sends.
     func serve(_ stream: MessageStream) async throws
+
+    /// Called on the network thread when the server has refused a client that speaks another protocol.
+    func note(_ mismatch: ProtocolMismatch)
+}
+
+extension StreamAcceptor {
+    package func note(_ mismatch: ProtocolMismatch) {}
+}
+
+/// A request for a stream from a node that speaks another protocol.
+package struct ProtocolMismatch: Sendable {
+    package let headers: HTTPHeaderFields
+    package let remoteAddress: String?
+    /// Names both versions, and says what to do.
+    package let message: String
 }
 
 /// Refuses a stream: the client's ``PeerClient/open(_:headers:)`` throws ``PeerError`` `refused` with the same message.

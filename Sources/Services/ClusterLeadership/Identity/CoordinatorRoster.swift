@@ -2,7 +2,6 @@
 
 internal import Bytes
 internal import ClusterStore
-internal import Membership
 internal import Synchronization
 
 final class CoordinatorRoster: Sendable {
@@ -14,8 +13,6 @@ final class CoordinatorRoster: Sendable {
         var streamCounts: [UInt64: Int] = [:]
         /// When each registered coordinator was first listed, or last connected.
         var lastSeen: [UInt64: ContinuousClock.Instant] = [:]
-        /// The addresses of the connected followers that have no identity.
-        var unidentified: [String] = []
         /// The coordinators that were gone when this one last led.
         var lastGone: Set<UInt64> = []
     }
@@ -55,14 +52,7 @@ final class CoordinatorRoster: Sendable {
     }
 
     /// Counts a follower as connected while `serve` serves it.
-    func withFollower(_ follower: NodeIdentity?, address: String, serve: () async -> Void) async {
-        guard let incarnation = follower?.incarnation else {
-            state.withLock { $0.unidentified.append(address) }
-            await serve()
-            return state.withLock { state in
-                if let index = state.unidentified.firstIndex(of: address) { state.unidentified.remove(at: index) }
-            }
-        }
+    func withFollower(_ incarnation: UInt64, serve: () async -> Void) async {
         state.withLock { $0.streamCounts[incarnation, default: 0] += 1 }
         await serve()
         state.withLock { state in
@@ -74,11 +64,7 @@ final class CoordinatorRoster: Sendable {
 
     var statuses: [CoordinatorStatus] {
         state.withLock { state in
-            let registered = state.record.coordinators.map { status(of: $0, in: state) }
-            let unidentified = state.unidentified.map {
-                CoordinatorStatus(name: $0, address: $0, version: nil, state: .up, silence: nil)
-            }
-            return (registered + unidentified).ordered { $0.name < $1.name }
+            state.record.coordinators.map { status(of: $0, in: state) }.ordered { $0.name < $1.name }
         }
     }
 

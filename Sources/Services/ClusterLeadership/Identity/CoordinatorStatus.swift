@@ -10,10 +10,10 @@ package struct CoordinatorStatus: Hashable, Sendable {
     }
 
     package let name: String
-    /// The address of its cluster port; only the host for a coordinator of release 0.6 or earlier.
+    /// The address of its cluster port.
     package let address: String
-    /// The program's version; nil for release 0.6 and earlier.
-    package let version: String?
+    /// The program's version.
+    package let version: String
     package let state: State
     /// The time for which the leader has had no connection from it; nil if it has one, and on other coordinators.
     package let silence: Duration?

@@ -18,16 +18,14 @@ final class LeaderConnection: Sendable {
 
     init(to leader: Candidate, at address: PeerAddress, roster: CoordinatorRoster, peers: PeerDialer) {
         client = peers.client { [confirmation] in
-            // A leader of release 0.6 or earlier has not registered.
             let registration = roster.record.coordinators.last { $0.candidate == leader }
             return confirmation.registeredIncarnation.withLock { incarnation in
                 incarnation = registration?.incarnation ?? incarnation
                 return PeerTarget(address, incarnation: incarnation)
             }
         } onAccepted: { [confirmation] node in
-            peers.identity.update { $0.follow(node?.cluster) }
-            let target = PeerTarget(address, incarnation: node?.incarnation, hasIdentity: node != nil)
-            confirmation.leader.withLock { $0 = target }
+            peers.identity.update { $0.follow(node.cluster) }
+            confirmation.leader.withLock { $0 = PeerTarget(address, incarnation: node.incarnation) }
         }
     }
 

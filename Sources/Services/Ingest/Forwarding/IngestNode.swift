@@ -22,6 +22,8 @@ package final class IngestNode: MemberDuties {
         var waiting: CheckedContinuation<ClusterTerms?, Never>?
         var isStopped = false
         var forwarder: ShardForwarder?
+        /// nil for a capture or the simulator.
+        var port: SFlowPort?
         var map: ShardMap?
         var watermark: Int64 = 0
         var isLeaving = false
@@ -39,7 +41,8 @@ package final class IngestNode: MemberDuties {
 
     /// The forwarder, once it has been started.
     package var forwarder: ShardForwarder? { state.withLock { $0.forwarder } }
-    package var isForwarding: Bool { forwarder?.epoch ?? 0 > 0 }
+    package var isForwarding: Bool { forwarder?.epoch ?? 0 > 0 && port?.isOpen != false }
+    private var port: SFlowPort? { state.withLock { $0.port } }
 
     /// The cluster's settings; waits until they have arrived. nil after `stopWaiting`.
     package var terms: ClusterTerms? {
@@ -64,9 +67,10 @@ package final class IngestNode: MemberDuties {
         waiting?.resume(returning: nil)
     }
 
-    package func begin(_ forwarder: ShardForwarder) {
+    package func begin(_ forwarder: ShardForwarder, port: SFlowPort?) {
         let map = state.withLock { state in
             state.forwarder = forwarder
+            state.port = port
             return state.map
         }
         if let map { forwarder.adopt(map) }
@@ -88,6 +92,7 @@ package final class IngestNode: MemberDuties {
                 return state.waiting
             }
             waiting?.resume(returning: terms)
+            port?.open()
         case .map(let map):
             let forwarder = state.withLock { state in
                 state.map = map
@@ -100,6 +105,12 @@ package final class IngestNode: MemberDuties {
         case .tenantPorts(let message): if let ports = try? message.decode([TenantPort].self) { collectors.set(ports) }
         case .taken, .heard, .settled, .released, .refused, .deviceNames, .identity: break
         }
+    }
+
+    /// A refused node gets no further maps. It loses nothing for as long as it reaches every worker of its last one, so a
+    /// foreign coordinator at a reused address does not interrupt it.
+    package func noteRefusal() {
+        if forwarder?.reachesAllWorkers == false { port?.close() }
     }
 
     /// - Returns: the first error; the other definitions are active.

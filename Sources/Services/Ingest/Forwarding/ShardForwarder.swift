@@ -224,6 +224,12 @@ package final class ShardForwarder: DatagramSink, Sendable {
     /// Age of the oldest copy that waits for a worker, which is the delay of the slowest worker. Zero when none waits.
     package var lag: Duration { links.compactMap(\.waitingSince).min().map { $0.duration(to: .now) } ?? .zero }
 
+    /// False without a map.
+    var reachesAllWorkers: Bool {
+        let links = links
+        return !links.isEmpty && links.allSatisfy(\.isConnected)
+    }
+
     private var links: [WorkerLink] { state.withLock { $0.routing?.links ?? [] } }
 
     /// Waits until the workers have processed everything.

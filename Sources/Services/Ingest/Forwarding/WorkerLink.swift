@@ -76,6 +76,8 @@ final class WorkerLink: Sendable {
 
     /// Number of datagrams that wait to be sent or confirmed.
     var waitingCount: Int { state.withLock { $0.queue.datagramCount } }
+    /// Whether the worker has accepted the current stream.
+    var isConnected: Bool { state.withLock { $0.wake != nil } }
     /// The time at which the oldest unconfirmed message was queued; nil when there is none.
     var waitingSince: ContinuousClock.Instant? { state.withLock { $0.queue.waitingSince } }
 
@@ -206,6 +208,7 @@ final class WorkerLink: Sendable {
             state.wake = wake
             return state.takeWaiting()
         }
+        defer { state.withLock { $0.wake = nil } }
         resume(waiting)
         wake.yield()
         try await withThrowingTaskGroup(of: Void.self) { group in

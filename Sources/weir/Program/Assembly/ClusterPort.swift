@@ -81,7 +81,7 @@ func peerDialer(_ settings: Settings, role: NodeIdentity.Role, logger: Logger) t
     let cluster = ClusterIdentity(name: role == .coordinator ? clusterName(settings) : settings.clusterName)
     return PeerDialer(
         group: MultiThreadedEventLoopGroup(numberOfThreads: 1), tls: peerTLS(settings), secret: secret,
-        identity: LocalIdentity(role, cluster: cluster, isOptional: settings.clusterIdentityOptional), logger: logger)
+        identity: LocalIdentity(role, cluster: cluster), logger: logger)
 }
 
 /// A coordinator's `cluster.name`, which is the prefix of its keys in the store.

@@ -62,7 +62,6 @@ struct ControlPlane: Sendable {
         var workloads = CurrentWorkloads()
         /// Passes labels to the executors of a single server.
         var deliverLabels: @Sendable (LabelTable) async -> Void = { _ in }
-        var allNodesSupport: @Sendable (_ protocolVersion: Int) async -> Bool = { _ in true }
     }
 
     let node: Node
@@ -93,7 +92,6 @@ struct ControlPlane: Sendable {
         let definitions = node.definitions
         var queries = QueryCoordinator(hosts: node.hosts, clock: node.clock, catalogue: standardCatalogue(settings))
         queries.history = HistoryCoordinator(hosts: node.historyHosts) { node.clock.now }
-        queries.history.allNodesSupport = node.allNodesSupport
         queries.definitions = { definitions.active }
         if let cluster = node.cluster { queries.hostChanges = cluster.mapChanges }
         self.queries = queries

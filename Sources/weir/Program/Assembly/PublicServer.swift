@@ -135,7 +135,7 @@ final class PublicServer: Sendable {
 
     /// Serves a request that a following coordinator has forwarded.
     @Sendable func respondToForwarded(_ request: HTTPRequest, on stream: MessageStream) async -> HTTPResponse {
-        let caller = access.caller(ofForwarded: request, headers: stream.headers, follower: stream.remoteAddress)
+        let caller = access.caller(ofForwarded: stream.headers, follower: stream.remoteAddress)
         return await localRouter.dispatch(request, as: caller).response
     }
 

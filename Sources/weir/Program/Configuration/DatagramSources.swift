@@ -42,13 +42,8 @@ struct DatagramSources {
             let start = SteadyClock.now - Int64(demo.recentSeconds) * 1_000_000_000
             return (DemoSource(try demo.networks(start: start), start: start, counters: counters), "none")
         }
-        var configuration = UDPReceiver.Configuration(
-            address: try settings.sflowAddress.map(listeningAddress), port: settings.sflowPort)
-        configuration.sockets = settings.sflowSockets
+        var configuration = try receiverConfiguration()
         configuration.forwarder = collectors
-        configuration.sharesPort = settings.sflowPortShared
-        configuration.receiveBufferBytes = settings.sflowRcvbuf
-        configuration.queueBytesMax = memoryMax(settings) / 16
         let receiver = try UDPReceiver(configuration, counters: counters)
         if receiver.receiveBufferBytes < settings.sflowRcvbuf {
             logger.warning(
@@ -61,6 +56,19 @@ struct DatagramSources {
         counters.listener = SFlowListener(addresses: localAddresses(boundTo: configuration.address), port: receiver.port)
         logger.notice("Listening, sFlow port \(receiver.port)")
         return (receiver, "\(receiver.port)")
+    }
+
+    /// Whether the datagrams come from the network.
+    var isLive: Bool { settings.replay == nil && demo == nil }
+
+    func receiverConfiguration() throws -> UDPReceiver.Configuration {
+        var configuration = UDPReceiver.Configuration(
+            address: try settings.sflowAddress.map(listeningAddress), port: settings.sflowPort)
+        configuration.sockets = settings.sflowSockets
+        configuration.sharesPort = settings.sflowPortShared
+        configuration.receiveBufferBytes = settings.sflowRcvbuf
+        configuration.queueBytesMax = memoryMax(settings) / 16
+        return configuration
     }
 
     /// Advances the time of the shards while no datagrams arrive, because logged flows end by time. A fast replay needs no job for that.

@@ -68,7 +68,6 @@ func historyDirectory(_ settings: Settings) -> String? {
     return settings.historyDir ?? (hasUnknownRoom ? nil : settings.dataDir.map { $0 + "/history" })
 }
 
-/// In 0.2, history.dir was the way to request payload on disk.
 private func writesPayload(_ settings: Settings) -> Bool { settings.historyPayload ?? (settings.historyDir != nil) }
 
 /// nil without a bucket. It sends no request.

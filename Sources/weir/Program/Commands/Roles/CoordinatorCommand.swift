@@ -81,13 +81,12 @@ struct CoordinatorCommand {
                 priorityRecords: .cluster(store.usingHalfOfReserve) { await supervisor.leader.isLeader }, cluster: view,
                 speaker: speaker, logEvents: { await late.node?.log($0) }, publishTenantPorts: { await late.node?.publish($0) },
                 publishDeviceNames: { await late.node?.publish($0, isComplete: $1) },
-                followerLosses: { await late.node?.followerLosses ?? 0 },
-                allNodesSupport: { await keptDefinitions.allNodesSupport($0) }),
+                followerLosses: { await late.node?.followerLosses ?? 0 }),
             supervisor: supervisor, logger: logger)
         let http = try PublicServer(
             settings, control, access: access, logger: logger,
             forwarding: LeaderForwarding(
-                node: { late.node }, election: view.election, errorResponse: { HTTPProblem($0, $1).response },
+                node: { late.node }, election: view.election,
                 leaderlessResponse: { ClusterRoutes.leaderless(view, route: $0, $1) }),
             scriptStore: SharedScriptStore(store, forDeletions: store.usingHalfOfReserve)
         ) { _, _ in [ClusterRoutes.federated(view, indent: settings.httpJsonIndent), ClusterRoute.route(view)] }

@@ -20,6 +20,9 @@ struct IngestCommand {
     private static let drainSeconds = 5.0
     /// Time that the leader may then take to answer the node's last heartbeat. Unit: seconds.
     private static let goodbyeSeconds = 2.0
+    /// How long a service manager waits for the sFlow port before it restarts the node that shares it. Without a limit, the
+    /// service would fail to start whenever the cluster has no leader.
+    private static let startTimeMax: Duration = .seconds(10)
 
     init(_ settings: Settings) {
         self.settings = settings
@@ -47,14 +50,21 @@ struct IngestCommand {
         let link = MemberLink(
             MemberLink.Configuration(coordinators: settings.coordinator.map { PeerAddress(host: $0.host, port: $0.port) }, join: join),
             peers: peers, logger: logger)
-        // The sockets are opened before a leader is known: their buffers hold the datagrams that agents send until then.
         let sources = DatagramSources(settings, demo: try DemoScenario(settings), logger: logger)
-        let (source, sflow) = try sources.open(
-            clock: clock, counters: node.counters, collectors: collectors
-        ) { report in
-            Task { await finish(report, node, link, ends) }
+        func openSource() throws -> (any DatagramSource, String) {
+            let opened = try sources.open(clock: clock, counters: node.counters, collectors: collectors) { report in
+                Task { await finish(report, node, link, ends) }
+            }
+            tellServiceManagerReady()
+            return opened
         }
-        tellServiceManagerReady()
+        // The sFlow port opens only after joining, but mistakes in the settings are reported at once.
+        if sources.isLive { try UDPReceiver.check(try sources.receiverConfiguration()) }
+        let recording = sources.isLive ? nil : try openSource()
+        Task {
+            await JobClock.machine.sleep(IngestCommand.startTimeMax)
+            tellServiceManagerReady()
+        }
         let membership = ends.stay(link, node)
         defer { membership.cancel() }
 
@@ -71,15 +81,19 @@ struct IngestCommand {
             await membership.value
             return await cluster.stop()
         }
+        let (source, sflow) = try recording ?? openSource()
+        let sflowPort = (source as? UDPReceiver).map { receiver in
+            SFlowPort(receiver, logger: logger) { ends.end(EndReason(description: $0.description, error: $0)) }
+        }
         let forwarder = ShardForwarder(
             shardCount: terms.shardCount, name: name, incarnation: incarnation,
             queue: settings.workerQueue.map { .bytes($0) } ?? .time(memory: availableMemory / 4),
-            waitsForRoom: isReplay || settings.demo != .no,
+            waitsForRoom: !sources.isLive,
             peers: peers, logger: logger, onSettled: link.beat)
-        node.begin(forwarder)
+        node.begin(forwarder, port: sflowPort)
         link.beat()
         say("ready role=ingest name=\(name) cluster=\(port) sflow=\(sflow)\n")
-        let buffer = isReplay || settings.demo != .no ? nil : ForwardingBuffer(before: forwarder)
+        let buffer = sources.isLive ? ForwardingBuffer(before: forwarder) : nil
         source.start(into: collectors.start(before: buffer ?? forwarder, listener: source.listener))
         let supervisor = Supervisor(logger: logger)
         supervisor.start(sources.idleTimeJobs(of: source) { forwarder.advance(to: $0) })

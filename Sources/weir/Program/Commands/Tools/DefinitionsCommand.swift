@@ -43,10 +43,8 @@ struct DefinitionsCommand {
 
     /// Prints the changes, and returns their number.
     private func submit(_ method: String, _ path: String) async throws -> Int {
-        // Weir 0.5 does not know this parameter.
-        let resume = settings.resumeMitigation ? "&resumeMitigation=true" : ""
-        let response = try await request(
-            method, "\(path)?prune=\(settings.prune)\(resume)\(fromParameter)", body: contentsOfFile())
+        let parameters = "prune=\(settings.prune)&resumeMitigation=\(settings.resumeMitigation)\(fromParameter)"
+        let response = try await request(method, "\(path)?\(parameters)", body: contentsOfFile())
         guard case .array(let changes)? = response["changes"] else {
             throw CommandError("\(settings.server) has sent an unexpected response")
         }
@@ -94,7 +92,7 @@ struct DefinitionsCommand {
         switch response.status {
         case 400: throw CommandError("\(file): \(message)")
         case 401: throw CommandError("\(settings.server) requires a valid token: use --token-file FILE")
-        case 404: throw CommandError("\(settings.server) has no /definitions endpoint; it needs Weir 0.5 or later")
+        case 404: throw CommandError("\(settings.server) has no /definitions endpoint; check --server")
         default: throw CommandError("\(settings.server): \(message)")
         }
     }
