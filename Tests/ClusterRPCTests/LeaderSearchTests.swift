@@ -50,6 +50,52 @@ import Transport
         #expect(search.connectTimeoutSeconds == 0.2)
     }
 
+    private static let rejections: [PeerError] = [
+        PeerError(.unreachable, "connection refused"), PeerError(.refused, "another protocol", status: 400),
+        PeerError(.identity, "another cluster"),
+    ]
+
+    @Test(arguments: rejections) mutating func aMemberIsRejectedAfterThreeSeconds(error: PeerError) {
+        for _ in 0..<100 where !search.isRejected { fail(error, after: 0) }
+        #expect((3...3.5).contains(seconds))
+        search.joined()
+        #expect(!search.isRejected)
+    }
+
+    @Test mutating func aLeaderCanRejectAMemberThatAFollowerRefers() {
+        for _ in 0..<30 {
+            refer()
+            fail(PeerError(.refused, "the name is in use"), after: 0)
+        }
+        #expect(search.isRejected)
+    }
+
+    @Test mutating func aMemberIsNotRejectedBeforeItHasTriedAllCoordinators() {
+        search = LeaderSearch((1...40).map { PeerAddress(host: "192.0.2.\($0)", port: 7343) })
+        for _ in 0..<40 {
+            #expect(!search.isRejected)
+            fail(Self.rejections[0], after: 0)
+        }
+        #expect(search.isRejected)
+    }
+
+    /// The failed leader refuses connections, while a follower first names it and then knows no leader.
+    @Test(arguments: rejections) mutating func aFailoverIsNoRejection(error: PeerError) {
+        for round in 0..<60 {
+            if round < 30 { refer() } else { fail(PeerError(.refused, "no leader", status: 503), after: 0) }
+            fail(round < 30 ? Self.rejections[0] : error, after: 0)
+            #expect(!search.isRejected)
+        }
+    }
+
+    @Test mutating func aTimeoutIsNoRejection() {
+        for round in 0..<60 {
+            fail(Self.rejections[0], after: 0)
+            if round < 30 { timeOut() } else { fail(PeerError(.timeout, "stopped responding"), after: 5) }
+            #expect(!search.isRejected)
+        }
+    }
+
     @Test mutating func aSlowReferralLengthensTheFirstAttemptAtTheLeader() {
         refer(after: 0.6)
         #expect(search.address == Self.leader && search.connectTimeoutSeconds == 0.75)

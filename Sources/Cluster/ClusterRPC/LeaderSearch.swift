@@ -11,6 +11,8 @@ struct LeaderSearch {
     /// Unit: seconds.
     private static let timeoutMin = 0.2, timeoutMax = 3.0
     private static let timeoutGrowth = 1.25
+    /// Long enough for a coordinator to restart, or for a load balancer to choose another one. Unit: seconds.
+    private static let rejectedSecondsMax: Double = 3
 
     private let coordinators: [PeerAddress]
     private var index = 0
@@ -18,6 +20,8 @@ struct LeaderSearch {
     private var referral: PeerTarget?
     private var timeouts: [PeerAddress: Double] = [:]
     private var delay = ReconnectDelay(firstSeconds: 0.05, maxSeconds: 0.5)
+    /// The attempts in a row that found no coordinator or were refused, and the pauses after them.
+    private var rejections: (count: Int, seconds: Double) = (0, 0)
 
     /// - Parameter coordinators: at least one.
     init(_ coordinators: [PeerAddress]) { self.coordinators = coordinators }
@@ -26,7 +30,15 @@ struct LeaderSearch {
     var address: PeerAddress { target.address }
     var connectTimeoutSeconds: Double { timeouts[address] ?? LeaderSearch.timeoutMin }
 
-    mutating func joined() { delay.reset() }
+    /// Whether all coordinators have stopped, or refuse this member. False during a failover, and while attempts time out.
+    var isRejected: Bool {
+        rejections.count >= coordinators.count && rejections.seconds >= LeaderSearch.rejectedSecondsMax
+    }
+
+    mutating func joined() {
+        delay.reset()
+        rejections = (0, 0)
+    }
 
     /// Selects the next address after an attempt, or the stream that it opened, has ended.
     /// - Returns: the pause before the next attempt, in seconds; nil if the coordinator has named the leader.
@@ -49,13 +61,21 @@ struct LeaderSearch {
             timeouts = timeouts.filter { $0.key == leader || coordinators.contains($0.key) }
             return nil
         }
+        // A follower names the former leader until its lease has expired.
+        let hasLeaderFailed: Bool = referral != nil && error.reason != .refused
+        let mayFindLeader: Bool = hasLeaderFailed || hasTimedOut || error.reason == .timeout || error.awaitsLeader
+        let pause: Double = hasTimedOut ? 0 : delay.next(using: &random)
+        rejections = mayFindLeader ? (0, 0) : (rejections.count + 1, rejections.seconds + pause)
         referral = nil
         index = (index + 1) % coordinators.count
-        return hasTimedOut ? 0 : delay.next(using: &random)
+        return pause
     }
 }
 
 extension PeerError {
+    /// Whether a coordinator is running, and only does not lead.
+    fileprivate var awaitsLeader: Bool { status == 503 || status == ClusterPath.notLeadingStatus }
+
     /// The leader's address, which a following coordinator gives when it refuses.
     fileprivate var leader: PeerAddress? {
         guard status == ClusterPath.notLeadingStatus, message.hasPrefix(ClusterPath.leaderPrefix) else { return nil }

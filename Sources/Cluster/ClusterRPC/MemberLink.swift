@@ -52,11 +52,12 @@ package final class MemberLink: Sendable {
     private let leaderCheck: LeaderCheck
     private let logger: Logger
     private let state = Mutex(State())
-    private let confirmations = ChangeSignal()
+    private let progress = ChangeSignal()
 
     private struct State {
         /// Whether this member has left the cluster for good.
         var hasEnded = false
+        var isRejected = false
         /// The cluster's number of shards when this member first joined.
         var shardCount: Int?
         /// Wakes the sender on the current stream.
@@ -104,9 +105,17 @@ package final class MemberLink: Sendable {
         beat()
     }
 
-    /// Returns when the leader has confirmed all reports, or the limit has passed.
+    /// Whether all coordinators have stopped, or refuse this member.
+    package var isRejected: Bool { state.withLock { $0.isRejected } }
+
+    /// Waits until the leader's orders have made a condition true, but not if there can be no leader for this member.
+    package func waitForLeader(atMost limit: Duration, until isDone: () -> Bool) async {
+        await progress.wait(atMost: limit) { isDone() || isRejected }
+    }
+
+    /// Waits until the leader has confirmed all reports.
     package func waitUntilReported(atMost limit: Duration) async {
-        await confirmations.wait(atMost: limit) { state.withLock { $0.reports.isEmpty } }
+        await waitForLeader(atMost: limit) { state.withLock { $0.reports.isEmpty } }
     }
 
     package var reportsLost: UInt64 { state.withLock { $0.reports.lost } }
@@ -148,6 +157,7 @@ package final class MemberLink: Sendable {
             let client = peers.client(to: search.target, connectTimeoutSeconds: search.connectTimeoutSeconds)
             let error = await stay(with: address, client, duties) {
                 search.joined()
+                state.withLock { $0.isRejected = false }
                 logged = []
             }
             if Task.isCancelled { return }
@@ -163,6 +173,8 @@ package final class MemberLink: Sendable {
         var random = SystemRandomNumberGenerator()
         let address = search.address
         guard let pause = search.failed(error, afterSeconds: start.duration(to: .now) / .seconds(1), using: &random) else { return }
+        state.withLock { $0.isRejected = search.isRejected }
+        progress.notify()
         // Log each reason once, not for every attempt.
         if logged.insert(error.description).inserted {
             logger.notice("Failed to join the cluster", metadata: ["coordinator": "\(address)", "error": "\(error)"])
@@ -273,12 +285,13 @@ package final class MemberLink: Sendable {
                 switch order {
                 case .taken(let number):
                     state.withLock { $0.reports.taken(upTo: number) }
-                    confirmations.notify()
+                    progress.notify()
                 case .heard(let number):
                     for waiting in state.withLock({ $0.takeWaiting(heard: number) }) { waiting.resume() }
                 case .identity(let identity): peers.identity.update { $0.follow(identity) }
                 case .welcome, .map, .definitions, .settled, .released, .refused, .tenantPorts, .deviceNames:
                     await duties.follow(order)
+                    progress.notify()
                     beat()
                 }
             }

@@ -137,7 +137,8 @@ extension Membership {
     package func isReleased(_ member: Member, now: Int64) -> Bool {
         guard member.join.role == .worker, member.heartbeat.isDraining else { return false }
         let others = alive(.worker, now: now).filter { !$0.heartbeat.isDraining }
-        guard !others.isEmpty else { return true }
+        // After a failover, the workers that could take its shards may not have joined yet.
+        guard !others.isEmpty else { return !awaitsWorkers(now: now) }
         return map.place(of: member.worker) == nil
             && ingestNodes(now: now).allSatisfy { $0.heartbeat.epoch >= map.epoch }
     }

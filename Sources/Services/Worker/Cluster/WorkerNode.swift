@@ -50,7 +50,7 @@ package final class WorkerNode: Sendable {
     let logger: Logger
     private let state = Mutex(State())
     private let readiness: Mutex<Readiness>
-    private let release = ChangeSignal(), welcome = ChangeSignal()
+    private let welcome = ChangeSignal()
 
     private struct State {
         var deviceNames: DeviceDirectory = [:]
@@ -135,9 +135,7 @@ extension WorkerNode: MemberDuties {
                 return state.deviceNames
             }
             await running?.pool.setDeviceNames(names)
-        case .released:
-            state.withLock { $0.isReleased = true }
-            release.notify()
+        case .released: state.withLock { $0.isReleased = true }
         case .taken, .heard, .refused, .tenantPorts, .identity: break
         }
     }
@@ -270,21 +268,22 @@ extension WorkerNode {
     }
 
     /// Asks the leader to move the shards to others, and waits until that is done and all events are reported, or `limit` has passed.
+    /// It does not wait if nobody can take them.
     package func drain(atMost limit: Duration) async {
         // A worker that never joined has no shards to move.
-        guard let running else { return }
+        guard let running, let link = state.withLock({ $0.link }) else { return }
         drain()
         let deadline = ContinuousClock.now + limit
-        await release.wait(atMost: limit) { isReleased }
-        if !isReleased { warnOfRemainingShards(running) }
-        await state.withLock { $0.link }?.waitUntilReported(atMost: deadline - .now)
+        await link.waitForLeader(atMost: limit) { isReleased }
+        if !isReleased { warnOfRemainingShards(running, link.isRejected ? "skipped: no coordinator accepts this worker" : "timed out") }
+        await link.waitUntilReported(atMost: deadline - .now)
     }
 
-    private func warnOfRemainingShards(_ running: RunningShards) {
+    private func warnOfRemainingShards(_ running: RunningShards, _ outcome: String) {
         let (shards, lastCopies): (Int, Int) = running.remainingShardCounts
         guard shards > 0 else { return }
         logger.warning(
-            "Shard handover timed out; the live state of shards without another copy is lost",
+            "Shard handover \(outcome); the live state of shards without another copy is lost",
             metadata: ["shards": "\(shards)", "withoutAnotherCopy": "\(lastCopies)"])
     }
 }
