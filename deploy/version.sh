@@ -11,8 +11,8 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 source_file=Sources/weir/Program/Weir.swift
 
-# Upgrade instructions name older versions on purpose.
-files() { grep -rlIE 'weir(-apps)?[:_][0-9]|newTag|^appVersion' README.md cluster deploy k8s --exclude '*upgrad*'; }
+# The changelog names older versions on purpose.
+files() { grep -rlIE 'weir(-apps)?[:_][0-9]|newTag|^appVersion' README.md cluster deploy k8s --exclude changelog.md; }
 
 # with_version VERSION FILE : prints the file with this version in image names, package names, Kustomize tags and the chart.
 with_version() {
