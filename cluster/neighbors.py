@@ -36,7 +36,6 @@ SAMPLE_PATHS = [
     PAST_FLOWS + "ipsource",
 ]
 DEFINITION_PATHS = ["/definitions/json", "/labels/json", PAST_FLOWS + "label:agent:customer"]
-# Release 0.6 lacks this route.
 RULE_VERSIONS = "/history/labels/json"
 
 

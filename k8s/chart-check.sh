@@ -60,20 +60,17 @@ has_history() { holds '/history/flows/ALL/json?keys=ipsource&from=-30m' 'tostrin
 
 part_cluster() {
     deploy --set-string "image.tag=$old"
-    installed=$(helm history weir -o json | jq '.[-1].revision')
     eventually "the installed cluster runs $old" runs "$old"
     eventually "a flow is defined" api /flow/pairs/json -X PUT -d '{"keys":"ipsource,ipdestination","value":"bytes"}'
+    # The changelog's upgrade with all nodes stopped. The autoscaler restores the two workers.
+    kubectl delete deployment,statefulset,daemonset -l app.kubernetes.io/name=weir --cascade=foreground
     deploy --set ingress.enabled=true,ingress.host=weir.example
     eventually "the upgraded cluster runs $new" runs "$new"
+    eventually "the upgrade retains definitions" holds /flow/json .pairs
     eventually "sFlow arrives at the NodePort" receives 30343
     eventually "the history has flows" has_history
     eventually "an encryption key is generated" encryption_key
     key=$(encryption_key)
-    # The earlier release sends no cluster ID.
-    deploy --set ingress.enabled=true,ingress.host=weir.example --set 'coordinator.settings.cluster\.identity\.optional=true'
-    helm rollback weir "$installed" --wait --timeout 4m
-    eventually "the rollback runs $old" runs "$old"
-    eventually "the rollback retains definitions" holds /flow/json .pairs
     helm uninstall weir --wait --cascade foreground
     deploy
     eventually "a new installation finds the definitions" holds /flow/json .pairs

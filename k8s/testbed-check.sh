@@ -7,7 +7,7 @@
 # FOLDER (or WEIR_TESTBED) has the scripts of a throw-away Kubernetes in network namespaces: up.sh, down.sh, load-image.sh,
 # inside.sh. This script starts and stops it, as root; its nodes n1 and n2 are 10.77.0.11 and 10.77.0.12, and all traffic stays
 # in its namespaces. The parts are recommended, closing, namespaces, failures, partition, nodeport, rolling, applications,
-# secure and upgrade; by default all run. The upgrade starts from PROGRAM, a build of the last release, and returns to it. WEIR
+# secure and upgrade; by default all run. The upgrade starts from PROGRAM, a build of the last release. WEIR
 # names the program to test; otherwise deploy/build.sh builds it.
 set -Eeuo pipefail
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
@@ -15,8 +15,6 @@ usage() {
     sed -n '2,11s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
     exit 2
 }
-# The commit of the last release, for its manifests.
-release=752ddc47
 testbed=${WEIR_TESTBED:-} released='' parts=()
 while [ $# -gt 0 ]; do
     case $1 in
@@ -207,16 +205,26 @@ overlay_with() {
     echo "$folder"
 }
 
-# roll WHAT OVERLAY [MANIFESTS] : the manual's rolling upgrade of a cluster on the host network.
-roll() {
+# finish_rollout WHAT : the commands that follow the apply in the manual's rolling upgrade of a cluster on the host network.
+finish_rollout() {
     local workload
-    apply "${@:2}"
     for workload in deployment/weir-coordinator statefulset/weir-worker daemonset/weir-ingest-a; do
         check "$1: $workload is rolled out" kubectl -n weir rollout status "$workload" --timeout=240s
     done
     kubectl -n weir delete pod -l weir/set=b >/dev/null
     check "$1: all pods are ready" soon 90 pods_are_ready
+}
+
+# roll WHAT OVERLAY
+roll() {
+    apply "$2"
+    finish_rollout "$1"
     settle 2
+}
+
+# store_backup : prints the manual's backup of the store.
+store_backup() {
+    kubectl -n weir get configmaps -l app.kubernetes.io/name=weir -o json | jq '.items[].metadata |= {name, labels, annotations}'
 }
 
 # load_image PROGRAM [OPTION...]
@@ -468,54 +476,10 @@ part_secure() {
     scheme=http credentials=()
 }
 
-# A rollout ends before the previous pods do, and one of those may still lead.
-coordinators_are_replaced() {
-    kubectl -n weir rollout status deployment/weir-coordinator --timeout=1s &&
-        [ "$(kubectl -n weir get pod -l app.kubernetes.io/component=coordinator -o name | wc -l)" = 2 ]
-}
-
-part_upgrade() {
-    title "Upgrade from the last release"
-    [ -n "$released" ] || { said skip "--released names no program" && return; }
-    git -C "$top" archive "$release" k8s | tar -x -C "$work"
-    load_image "$released"
-    start hostnetwork "$work/k8s"
-    compare_with_traffic
-    apply hostnetwork
-    for what in deployment/weir-coordinator statefulset/weir-worker daemonset/weir-ingest-a; do
-        check "$what is replaced" kubectl -n weir rollout status "$what" --timeout=180s
-    done
-    kubectl -n weir delete pod -l weir/set=b >/dev/null
-    check "all members run the new version" soon 60 eval 'pods_are_ready && cluster /cluster/json |
-        jq -e --arg version "$(single /version)" "[.members[].version] | unique == [\$version]"'
-    settle 2
-    same "upgraded"
-    asked
-    # Coordinators of 0.1 have no shutdown delay, so a request may fail when one of them stops.
-    check "no response meanwhile was partial" eval '! grep "^200 " "$work/polls.last" | grep -v " 1024/1024$"'
-    check "the leader requires an identity from now on" soon 90 eval 'kubectl -n weir logs "$(leader)" | grep "All nodes have an identity"'
-
-    title "The coordinators are restarted"
-    kubectl -n weir rollout restart deployment/weir-coordinator >/dev/null
-    check "both are replaced" soon 90 coordinators_are_replaced
-    asked
-    check "every response meanwhile was complete" all_were_whole
-
-    title "Rollback to the last release"
-    apply "$(overlay_with hostnetwork cluster-identity-optional)"
-    check "the coordinators accept nodes without a cluster ID" soon 180 coordinators_are_replaced
-    settle 2
-    roll "rollback" hostnetwork "$work/k8s"
-    check "no member runs the new version" eval 'cluster /cluster/json |
-        jq -e --arg version "$(single /version)" "all(.members[]; .version != \$version)"'
-    same "rolled back"
-    asked
-    check "every response meanwhile was complete" all_were_whole
-}
-
 source "$top/k8s/testbed-secret.sh"
 source "$top/k8s/testbed-namespaces.sh"
 source "$top/k8s/testbed-rolling.sh"
+source "$top/k8s/testbed-upgrade.sh"
 
 title "Kubernetes"
 # The output consists of several variables, which must be split.

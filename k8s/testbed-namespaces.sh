@@ -101,8 +101,7 @@ exchange_pods() {
 start_copy() {
     kubectl delete namespace staging >/dev/null
     kubectl create namespace staging --save-config >/dev/null
-    kubectl -n weir get configmaps -l app.kubernetes.io/name=weir -o json |
-        jq '.items[].metadata |= {name, labels, annotations}' | kubectl -n staging create -f - >/dev/null
+    store_backup | kubectl -n staging create -f - >/dev/null
     install_in staging
 }
 

@@ -5,10 +5,11 @@ secret_value() { kubectl -n weir get secret weir-cluster -o json | jq -re .data.
 has_secret() { [ "$(secret_value)" = "$1" ]; }
 of_pods() { kubectl -n weir get pods -l "app.kubernetes.io/component in ($1)" -o jsonpath="{.items[*]$2}"; }
 
-# stream_status ADDRESS PATH : the status for a client without the secret that opens a stream between nodes.
+# stream_status ADDRESS PATH : the status for a client without the secret that opens a stream between nodes. It names the
+# node protocol, which is checked first.
 stream_status() {
     place n1 curl -s --max-time 5 --http2-prior-knowledge -o /dev/null -w '%{http_code}' -X POST \
-        -H 'weir-protocol: 3' "http://$1:7343$2" || true
+        -H 'weir-protocol: 10' "http://$1:7343$2" || true
 }
 
 # all_respond STATUS COMPONENT PATH

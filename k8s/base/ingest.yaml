@@ -54,7 +54,6 @@ spec:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             # A terminating pod receives datagrams until its readiness probe has failed and kube-proxy has moved its flows.
-            # Not an option, because release 0.6 ignores the variable but rejects --shutdown-delay.
             - { name: WEIR_SHUTDOWN_DELAY, value: "15" }
           ports:
             - { name: sflow, containerPort: 6343, protocol: UDP }
@@ -65,7 +64,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # Whether it knows where to forward datagrams, and is not stopping.
+          # Whether it has joined, and is neither refused nor stopping.
           readinessProbe:
             httpGet: { path: /readyz, port: cluster }
             periodSeconds: 2

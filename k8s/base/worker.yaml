@@ -9,8 +9,6 @@ spec:
   # How many: the autoscaler's business below. A number here would be put back by every `kubectl apply`.
   serviceName: weir-worker
   podManagementPolicy: Parallel
-  # Workers of release 0.4 and earlier report readiness before their shards have arrived, which matters in a rollback.
-  minReadySeconds: 15
   selector:
     matchLabels: { app.kubernetes.io/name: weir, app.kubernetes.io/component: worker }
   template:

@@ -407,7 +407,6 @@ def test_external_addresses() -> None:
         "sflow.service.nodePort=null": [node, "0"],
         "sflow.service.externalTrafficPolicy=Local": ["30343"],
         "sflow.service.type=LoadBalancer": ["6343"],
-        "image.tag=0.3": [],
     }.items():
         (container,) = objects(helm(assignment))["Deployment/weir-coordinator"]["spec"]["template"]["spec"][
             "containers"

@@ -117,9 +117,7 @@ clusterPort.
   {{- $gracePeriod = add (ceil $seconds) 15 }}
 {{- end }}
 {{- $env := $role.env | default list }}
-{{- /* Earlier releases reject settings that they do not know. */}}
-{{- $isEarlierRelease := regexMatch "^v?0[.][1-3]($|[^0-9])" (toString $values.image.tag) }}
-{{- if and $hasAPI (not $isEarlierRelease) }}
+{{- if $hasAPI }}
   {{- range $name, $source := include "weir.externalSettings" $values | fromYaml }}
     {{- $variable := print "WEIR_" (upper $name | replace "." "_") }}
     {{- $isOverridden := hasKey $settings $name }}

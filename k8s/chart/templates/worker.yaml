@@ -8,7 +8,6 @@ metadata:
 spec:
   serviceName: weir-worker
   podManagementPolicy: Parallel
-  minReadySeconds: 15
   {{- $args := list "worker" "--coordinator=weir-coordinator:7343" "--name=$(POD_NAME)" "--cluster-port=7343" }}
   {{- include "weir.pods" (dict "root" . "role" "worker" "args" $args) | nindent 2 }}
   {{- if .Values.persistence.enabled }}

@@ -19,7 +19,6 @@ patches:
             containers:
               - name: weir
                 env:
-                  # Not an option, because a worker of 0.2 ignores the variable but rejects --data-dir.
                   - { name: WEIR_DATA_DIR, value: /data }
                   # In a pod, the history is persisted only with an explicit limit. It must be below the size of the volume.
                   - { name: WEIR_HISTORY_DISK_MAX, value: 10G }

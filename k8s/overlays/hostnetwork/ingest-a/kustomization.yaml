@@ -1,4 +1,4 @@
-# One of the two ingest pods of a node. # Replaced node by node as soon as the set changes.
+# One of the two ingest pods of a node. Replaced node by node as soon as the set changes.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 nameSuffix: -a

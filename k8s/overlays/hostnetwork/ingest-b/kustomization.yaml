@@ -1,5 +1,5 @@
-# One of the two ingest pods of a node. # Replaced only when its pods are deleted, so that it never restarts together with the other one: see "Upgrade" in
-# deploy/docs/kubernetes.md.
+# One of the two ingest pods of a node. Replaced only when its pods are deleted, so that it never restarts together with the other
+# one: see "Rolling upgrade" in deploy/docs/kubernetes.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 nameSuffix: -b
