@@ -83,12 +83,12 @@ private func merge(_ partial: MetricPartial) {
     _ = Instant(nanoseconds: .max).age(of: answer.tally.oldest)
 }
 
-/// Two hosts give the same answer to every request.
+/// The same response to every request. Only several hosts list bounds.
 private func select(_ partial: TopFlowPartial) {
     for mode in ActiveFlowsQuery.Mode.allCases {
-        let sendsBounds = if case .bounds = partial { true } else { false }
+        let hostCount: Int = if case .bounds = partial { 2 } else { 1 }
         var selection = TopFlowSelection(
-            ActiveFlowsQuery(agents: .all, flow: "f", maxFlows: 3, mode: mode), sendsBounds: [sendsBounds, sendsBounds],
+            ActiveFlowsQuery(agents: .all, flow: "f", maxFlows: 3, mode: mode), hostCount: hostCount,
             at: Instant(nanoseconds: 0))
         while case .ask(let questions) = selection.next {
             guard (try? selection.receive(questions.map { _ in partial })) != nil else { break }

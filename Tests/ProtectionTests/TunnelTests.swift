@@ -201,7 +201,7 @@ struct TunnelTests {
         #expect(network.detector.establishedTunnels.isEmpty)
     }
 
-    @Test("without inner headers, as from a worker of release 0.5, a known tunnel is not filtered")
+    @Test("without inner headers, as in short sampled headers, a known tunnel is not filtered")
     func withoutPayload() throws {
         var network = try declared()
         network.set(try key("192.0.2.2", "protocol-47"), packets: 1e6) { sample, _ in
@@ -300,6 +300,5 @@ struct TunnelTests {
         for sample in [native, tunneled] { tap.add(sample) }
         let batch = tap.take(SamplePoll(protected: AddressRanges([]), serial: 1, previous: 0), at: 3)
         #expect(try SampleBatch(wireBytes: batch.encoded(.tagged), .tagged).samples == [native, tunneled])
-        #expect(try SampleBatch(wireBytes: batch.wireBytes).samples.map(\.packet) == [native.packet, tunneled.packet])
     }
 }

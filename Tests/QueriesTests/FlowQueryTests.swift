@@ -19,14 +19,14 @@ extension ActiveFlowsQuery {
         let parts = shards.map { [$0].gather(self, at: instant) }
         let server = FlowSnapshot(parts, for: self, of: first.flows[flow])
         let workers = parts.map { FlowSnapshot([$0], for: self, of: first.flows[flow]) }
-        let flows = answer(from: [server], sendsBounds: false, at: instant)
-        let ofWorkers = answer(from: workers, sendsBounds: true, at: instant)
+        let flows = answer(from: [server], at: instant)
+        let ofWorkers = answer(from: workers, at: instant)
         #expect(ofWorkers.map(\.key) == flows.map(\.key) && ofWorkers.map(\.value) == flows.map(\.value))
         return flows
     }
 
-    private func answer(from snapshots: [FlowSnapshot], sendsBounds: Bool, at instant: Instant) -> [ActiveFlowAnswer] {
-        var selection = TopFlowSelection(self, sendsBounds: snapshots.map { _ in sendsBounds }, at: instant)
+    private func answer(from snapshots: [FlowSnapshot], at instant: Instant) -> [ActiveFlowAnswer] {
+        var selection = TopFlowSelection(self, hostCount: snapshots.count, at: instant)
         while case .ask(let questions) = selection.next {
             do throws(TopFlowError) {
                 var partials: [TopFlowPartial] = []

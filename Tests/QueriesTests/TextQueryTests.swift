@@ -2,6 +2,7 @@
 
 import Bytes
 import DatagramBuilding
+import Foundation
 import Queries
 import QueryScope
 import SeededRandom
@@ -64,19 +65,43 @@ import Testing
         return try merged(cursors.count) { cursors[$0].next(in: [fabric.shards[$0]]) }
     }
 
-    /// The text as it is made of a worker's rows, in pages of a few rows.
-    private static func textOfRows(_ query: TextQuery, _ fabric: Fabric) throws -> String {
-        var pages: [TextPage] = []
-        var text = TextOfRows(query, at: Fabric.instant)
-        while let query = text.rows {
-            let rows = fabric.rows(query)
-            for begin in stride(from: 0, to: rows.count, by: 5) {
-                pages.append(text.page(of: Array(rows[begin...].prefix(5))))
+    private static func rows(_ query: TextQuery, _ columns: RowQuery.Columns, _ fabric: Fabric) -> [Row] {
+        fabric.rows(RowQuery(agents: query.agents, columns: columns, filter: query.filter))
+    }
+
+    /// The beginning and the value of each line, according to the rows.
+    private static func series(_ query: TextQuery, _ family: MetricFamily, _ fabric: Fabric) -> [(String, Double)] {
+        rows(query, .anyOf(family.metrics), fabric).compactMap { row in
+            // The pause containers of pods have no series.
+            guard !["3.2", "3.6"].contains(row.place.source.description) else { return nil }
+            for case let cell? in row.cells {
+                guard case .number(let number) = cell.reading.value else { continue }
+                return ("\(family.name){agent=\"\(row.place.agent)\",datasource=\"\(row.place.source)\"", number)
             }
-            text.endSection()
+            return nil
         }
-        pages.reverse()
-        return try merged(1) { _ in pages.popLast() }
+    }
+
+    private static func check(_ text: String, isThatOfTheRowsOf query: TextQuery, _ fabric: Fabric) throws {
+        switch query.form {
+        case .lines(let families):
+            let expected: [(String, Double)] = families.flatMap { series(query, $0, fabric) }
+            let lines: [Substring] = text.split(separator: "\n")
+            #expect(lines.count == expected.count)
+            for (line, (start, value)) in zip(lines, expected) {
+                #expect(line.hasPrefix(start) && line.split(separator: " ").last.flatMap { Double($0) } == value)
+            }
+        case .objects(let metrics, _):
+            let expected: [[String]] = rows(query, metrics.map { .anyOf($0) } ?? .all, fabric).flatMap { row in
+                row.cells.compactMap(\.self).map { [row.place.agent.description, $0.source.description, $0.name] }
+            }
+            let array: Any = try JSONSerialization.jsonObject(with: Data("[\(text.dropFirst())]".utf8))
+            let objects: [[String: Any]] = try #require(array as? [[String: Any]])
+            let found: [[String]] = objects.map { object in
+                ["agent", "dataSource", "metricName"].compactMap { object[$0] as? String }
+            }
+            #expect(found == expected)
+        }
     }
 
     @Test func theTextIsThatOfTheRowsForAnySplit() throws {
@@ -85,7 +110,7 @@ import Testing
         var lengths: Set<Int> = []
         for query in try TextQueries.queries() {
             let text = try TextQueries.text(query, whole)
-            #expect(try TextQueries.textOfRows(query, whole) == text)
+            try TextQueries.check(text, isThatOfTheRowsOf: query, whole)
             for fabric in fabrics { #expect(try TextQueries.text(query, fabric) == text) }
             lengths.insert(text.utf8.count)
         }
@@ -97,9 +122,7 @@ import Testing
         let families = MetricFamily.families(of: [try MetricReference("ifspeed")], prefix: "")
         func lines(_ part: AgentPart?) throws -> [Substring] {
             let query = TextQuery(agents: .all, part: part, filter: .none, form: .lines(families))
-            let text = try TextQueries.text(query, fabric)
-            #expect(try TextQueries.textOfRows(query, fabric) == text)
-            return text.split(separator: "\n")
+            return try TextQueries.text(query, fabric).split(separator: "\n")
         }
         let parts = try (1...4).map { try lines(AgentPart($0, of: 4)) }
         #expect(parts.count { !$0.isEmpty } > 1)

@@ -49,12 +49,9 @@ import Testing
         let query = ActiveFlowsQuery(agents: .all, flow: "f", maxFlows: 100, mode: .sum)
         let workers = workers(workerCount, traffic)
         let found = try TopFlowConversation(query, workers)
-        let server = try TopFlowConversation(query, [query.merge(workers)]) { _ in false }
-        let released = try TopFlowConversation(query, workers) { _ in false }
-        print(
-            "\(traffic), \(workerCount) workers: \(found.messages) messages, \(found.byteCount) bytes; "
-                + "without bounds \(released.byteCount)")
-        #expect(found.answer == server.answer && released.answer == server.answer)
+        let server = try TopFlowConversation(query, [query.merge(workers)])
+        print("\(traffic), \(workerCount) workers: \(found.messages) messages, \(found.byteCount) bytes")
+        #expect(found.answer == server.answer)
         #expect(found.messages <= 4 * workerCount)
         // Each worker is asked about fewer than two candidates per flow of the result.
         #expect(found.entries <= 2 * query.maxFlows * workerCount)
@@ -67,7 +64,7 @@ import Testing
         let query = ActiveFlowsQuery(agents: .all, flow: "f", maxFlows: 100, mode: mode)
         let workers = workers(16, traffic, mode: mode)
         let found = try TopFlowConversation(query, workers)
-        let server = try TopFlowConversation(query, [query.merge(workers)]) { _ in false }
+        let server = try TopFlowConversation(query, [query.merge(workers)])
         print("\(traffic), \(mode): \(found.messages) messages, \(found.byteCount) bytes, \(found.entries) flows")
         #expect(found.answer == server.answer)
         #expect(found.messages <= 8 * 16 && found.byteCount <= 600_000)
@@ -84,9 +81,9 @@ import Testing
         #expect(try TopFlowConversation(query, workers).entries <= 10 * 16)
     }
 
-    @Test func aResultOfSeveralPagesListsNotAllFlowsOfReleasedWorkers() throws {
+    @Test func aResultOfSeveralPagesListsNotAllFlows() throws {
         let query = ActiveFlowsQuery(agents: .all, flow: "f", maxFlows: 100, mode: .sum)
-        let found = try TopFlowConversation(query, workers(3, .skewed), entriesMax: 10) { _ in false }
+        let found = try TopFlowConversation(query, workers(3, .skewed), entriesMax: 10)
         #expect(found.answer.count == 100 && found.entries <= 2_000)
     }
 

@@ -96,13 +96,9 @@ struct TopFlowConversation {
     /// In both directions.
     var byteCount = 0
 
-    /// - Parameter sendsBounds: false for released workers and for a single server.
-    init(
-        _ query: ActiveFlowsQuery, _ hosts: [FlowPartial], entriesMax: Int = TopFlowLimits.entriesMax,
-        sendsBounds: (_ host: Int) -> Bool = { _ in true }
-    ) throws {
+    init(_ query: ActiveFlowsQuery, _ hosts: [FlowPartial], entriesMax: Int = TopFlowLimits.entriesMax) throws {
         let snapshots = hosts.map { FlowSnapshot($0, mode: query.mode) }
-        var selection = TopFlowSelection(query, sendsBounds: hosts.indices.map(sendsBounds), at: instant, entriesMax: entriesMax)
+        var selection = TopFlowSelection(query, hostCount: hosts.count, at: instant, entriesMax: entriesMax)
         while true {
             switch selection.next {
             case .ask(let questions):
@@ -149,14 +145,13 @@ struct TopFlowConversation {
                 for minValue in [0, values.randomElement(using: &split.random) ?? 1, -1e9] {
                     let query = ActiveFlowsQuery(agents: .all, flow: "f", maxFlows: maxFlows, minValue: minValue, mode: mode)
                     let entriesMax = split.random.chance(3) ? Int.random(in: 1...20, using: &split.random) : TopFlowLimits.entriesMax
-                    let releasedCount = split.random.chance(2) ? 0 : Int.random(in: 1...hostCount, using: &split.random)
-                    let fast = try TopFlowConversation(query, split.hosts, entriesMax: entriesMax) { $0 >= releasedCount }
+                    let fast = try TopFlowConversation(query, split.hosts, entriesMax: entriesMax)
                     let sentence = Comment(
                         rawValue: "seed \(seed), \(mode), \(hostCount) hosts, \(maxFlows) flows from \(minValue), \(entriesMax) a message")
                     try #require(fast.answer == split.slowAnswer(query), sentence)
                     guard entriesMax == TopFlowLimits.entriesMax else { continue }
                     // All flows of a round fit into one page.
-                    let isSingleServer = hostCount == 1 && releasedCount == 1
+                    let isSingleServer = hostCount == 1
                     // Each pass lists twice, fetches and completes, for four times the rank of the previous one.
                     let passes = 1 + sequence(first: max(1, maxFlows)) { $0 * 4 }.prefix { $0 <= split.all.count }.count { _ in true }
                     let rounds = mode.bound == .largest ? 2 : isSingleServer ? 1 : 1 + 4 * passes
@@ -199,7 +194,7 @@ struct TopFlowConversation {
         let split = Split(seed: 3, mode: .sum)
         let hosts = [split.hosts.max { $0.count < $1.count } ?? [:]]
         let query = ActiveFlowsQuery(agents: .all, flow: "f", maxFlows: 5, mode: .sum)
-        #expect(try TopFlowConversation(query, hosts, entriesMax: 100) { _ in false }.rounds == 1)
+        #expect(try TopFlowConversation(query, hosts, entriesMax: 100).rounds == 1)
         #expect(try TopFlowConversation(query, [], entriesMax: 100).answer.isEmpty)
     }
 
@@ -216,7 +211,7 @@ struct TopFlowConversation {
         #expect(found.answer.count == 1 && found.answer[0].hasPrefix("[7] 80.0"))
     }
 
-    /// Nodes of different releases compare these hashes.
+    /// During a rolling upgrade, nodes of different builds compare these hashes.
     @Test func theHashOfAKeyNeverChanges() {
         let hashes = [[], [1, 2, 3], Array(0..<20)].map(FlowKeyHasher(forQueryAt: instant).hash)
         #expect(hashes == [1_448_160_903, 866_484_586, 1_919_318_231])
@@ -233,8 +228,8 @@ struct TopFlowConversation {
         return tally
     }
 
-    private func expect(_ partials: [TopFlowPartial], _ reason: TopFlowError.Reason, host: Int? = 0, sendsBounds: Bool = false) {
-        var selection = TopFlowSelection(query, sendsBounds: [sendsBounds, sendsBounds], at: instant)
+    private func expect(_ partials: [TopFlowPartial], _ reason: TopFlowError.Reason, host: Int? = 0, hostCount: Int = 1) {
+        var selection = TopFlowSelection(query, hostCount: hostCount, at: instant)
         #expect(throws: TopFlowError(reason, host: host)) { try selection.receive(partials) }
     }
 
@@ -243,29 +238,29 @@ struct TopFlowConversation {
         let (one, two, three) = (
             RankedFlow(key: [1], tally: tally(1)), RankedFlow(key: [2], tally: tally(2)), RankedFlow(key: [3], tally: tally(3))
         )
-        expect([empty], .answerDoesNotFitRequest, host: nil)
-        expect([.tallies([]), empty], .answerDoesNotFitRequest)
-        expect([.ranked([three, two, one], remaining: 0), empty], .answerDoesNotFitRequest)
-        expect([.ranked([one, two], remaining: 0), empty], .notInOrder)
-        expect([.ranked([one, one], remaining: 0), empty], .notInOrder)
-        expect([empty, .ranked([RankedFlow(key: [1], tally: tally(-1))], remaining: 0)], .notInOrder, host: 1)
-        expect([.ranked([RankedFlow(key: [1], tally: FlowTally())], remaining: 0), empty], .badTally)
-        expect([.ranked([RankedFlow(key: [1], tally: tally(0, keepsRates: false))], remaining: 0), empty], .badTally)
+        expect([empty, empty], .answerDoesNotFitRequest, host: nil)
+        expect([.tallies([])], .answerDoesNotFitRequest)
+        expect([.ranked([three, two, one], remaining: 0)], .answerDoesNotFitRequest)
+        expect([.ranked([one, two], remaining: 0)], .notInOrder)
+        expect([.ranked([one, one], remaining: 0)], .notInOrder)
+        expect([.ranked([RankedFlow(key: [1], tally: tally(-1))], remaining: 0)], .notInOrder)
+        expect([.ranked([RankedFlow(key: [1], tally: FlowTally())], remaining: 0)], .badTally)
+        expect([.ranked([RankedFlow(key: [1], tally: tally(0, keepsRates: false))], remaining: 0)], .badTally)
     }
 
     @Test func boundsThatFitNoRequest() throws {
         func page(_ values: [Double], next: Double? = nil) -> TopFlowPartial {
             .bounds(FlowBounds(listed: values.map { FlowBound(hash: 1, rounded: RoundedUpValue($0)) }, next: next.map(RoundedUpValue.init)))
         }
-        expect([page(Array(repeating: 1, count: 9)), page([])], .answerDoesNotFitRequest, sendsBounds: true)
-        expect([page([1, 2]), page([])], .notInOrder, sendsBounds: true)
+        expect([page(Array(repeating: 1, count: 9)), page([])], .answerDoesNotFitRequest, hostCount: 2)
+        expect([page([1, 2]), page([])], .notInOrder, hostCount: 2)
         // It would be asked for ever.
-        expect([page([]), page([], next: 5)], .notInOrder, host: 1, sendsBounds: true)
+        expect([page([]), page([], next: 5)], .notInOrder, host: 1, hostCount: 2)
         #expect(throws: WireError.self) { try TopFlowPartial(wireBytes: page([1e300]).wireBytes) }
         #expect(throws: WireError.self) { try TopFlowPartial(wireBytes: page([], next: .infinity).wireBytes) }
 
-        var selection = TopFlowSelection(query, sendsBounds: [true], at: instant)
-        try selection.receive([page([1])])
+        var selection = TopFlowSelection(query, hostCount: 2, at: instant)
+        try selection.receive([page([1]), page([])])
         let otherFlow = RankedFlow(key: [1], tally: tally(1))
         #expect(throws: TopFlowError(.answerDoesNotFitRequest, host: 0)) { try selection.receive([.flows([otherFlow])]) }
     }
@@ -302,7 +297,7 @@ struct TopFlowConversation {
             let split = Split(seed: 11, mode: mode)
             let query = ActiveFlowsQuery(agents: .all, flow: "f", maxFlows: 5, mode: mode)
             for _ in 0..<20 {
-                var selection = TopFlowSelection(query, sendsBounds: split.hosts.map { _ in random.chance(2) }, at: instant, entriesMax: 16)
+                var selection = TopFlowSelection(query, hostCount: split.hosts.count, at: instant, entriesMax: 16)
                 let snapshots = split.hosts.map { FlowSnapshot($0, mode: mode) }
                 while case .ask(let questions) = selection.next {
                     let partials = questions.compactMap { question -> TopFlowPartial? in

@@ -20,12 +20,12 @@ import Wire
         (.gathered(KeyArrivalQuery()), "07"),
         (.gathered(ShardStatisticsQuery()), "08"),
         (.gathered(PortQuery(agents: .edge)), "09 03"),
-        // No address, no ifIndex, at most 10 hosts (signed numbers are doubled).
-        (.gathered(HostQuery(agents: .all, hostsMax: 10)), "0a 00 00 00 14"),
+        // No address, no ifIndex, at most 10 hosts (signed numbers are doubled), no lowest MAC address.
+        (.gathered(HostQuery(agents: .all, hostsMax: 10)), "0a 00 00 00 14 00"),
         // 10.0.0.1, ifIndex 7.
         (
             .gathered(HostQuery(agents: .all, address: .ip(IPAddress(v4: 0x0A00_0001)), ifIndex: 7, hostsMax: 10)),
-            "0a 00 02 00 81 80 80 50 01 07 14"
+            "0a 00 02 00 81 80 80 50 01 07 14 00"
         ),
         (.gathered(TriggeredQuery(agents: .all, thresholds: ["src"])), "0d 00 01 03 73 72 63"),
         (.gathered(PollingQuery(agents: .core)), "0e 04"),

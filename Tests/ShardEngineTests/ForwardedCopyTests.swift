@@ -21,7 +21,7 @@ import Testing
                 subAgent: subAgent, sequence: number, uptime: uptime, [.flow(number, .port(1), rate: 100, pool: 0)]))
     }
 
-    @Test func theFormatIsTheReleasedOne() {
+    @Test func otherInstallationsRelyOnTheFormat() {
         #expect(TenantSubAgent.id(hops: 2, origin: 0xF_FABC) == 0x5745_2ABC)
         #expect([0x5745_2ABC, 0x2ABC, 100_000].map(TenantSubAgent.hops) == [2, 0, 0])
     }

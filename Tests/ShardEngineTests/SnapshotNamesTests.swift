@@ -8,13 +8,12 @@ import Testing
 @Suite struct SnapshotNamesTests {
     private let sender = Sender()
 
-    private func restored(_ form: SnapshotForm) throws -> Agent {
-        let pieces = ShardSnapshot(of: sender.shard, form).pieces
+    private func restored() throws -> Agent {
+        let pieces = ShardSnapshot(of: sender.shard).pieces
         let shard = Shard()
-        var restoration = ShardRestoration(into: shard, form)
+        var restoration = ShardRestoration(into: shard)
         for piece in pieces { try restoration.take(piece) }
-        let hash = restoration.hash
-        #expect(hash == ShardSnapshot.hash(of: pieces))
+        #expect(shard.stateHash == ShardSnapshot.hash(of: pieces))
         return try #require(shard.agents[sender.agent])
     }
 
@@ -25,15 +24,15 @@ import Testing
         }
         let renaming = sender.now
         sender.send(after: 20)
-        let agent = try restored(.fifth)
+        let agent = try restored()
         #expect(agent.namesSince == renaming && agent.nameChanges.isPending)
     }
 
-    @Test func earlierReleasesSendOnlyTheRestart() throws {
+    @Test func aRestartHasItsTime() throws {
         for _ in 0..<10 { sender.send(after: 20) }
         sender.send(after: 1, uptime: 1000, sequence: 1)
         let restart = sender.now
         sender.send(after: 20)
-        #expect(try restored(.fourth).namesSince == restart)
+        #expect(try restored().namesSince == restart)
     }
 }

@@ -242,9 +242,10 @@ private final class LaggingWorker {
         var stream = StreamGenerator(seed: 5, agents: 10)
         old.send(Array(stream.seconds(5).prefix(60)), BatchOrigin(sender: 1, number: 1, epoch: 1))
         old.pass(1)
-        let (state, check) = await old.pool.executor(of: 0).stateWithCheck(of: 0, .fifth)
+        let check = await old.pool.executor(of: 0).check(of: 0)
+        let state = await old.pool.executor(of: 0).state(of: 0)
         let unknownField: [UInt8] = [5, 1, 127, 2, 0, 1]
-        let pieces = state.pieces.map { unknownField + EncodedMessage(bytes: $0, .tagged).positionalBytes }
+        let pieces = try state.pieces.map { unknownField + $0.dropFirst(try WireReader($0, .tagged).offset) }
         let hash = ShardSnapshot.hash(of: pieces)
         let revision = isLaterRelease ? 0 : state.revision
         let extended = ShardState(positions: state.positions, pieces: pieces, hash: hash, revision: revision)

@@ -31,7 +31,7 @@ extension ClusterRoute {
         ].joined()
     }
 
-    /// Names can repeat, as those of earlier releases on one host do, but series must not.
+    /// Coordinators can be given the same name, but series must not repeat.
     private static func upSeries(of coordinators: [CoordinatorStatus]) -> [Series] {
         let known = coordinators.filter { $0.state != .unknown }.map { ($0.name, $0.state == .up ? 1 : 0) }
         let byName = Dictionary(known, uniquingKeysWith: max)

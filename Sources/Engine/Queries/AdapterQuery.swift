@@ -15,7 +15,6 @@ package struct HostInterfaces: Sendable {
 
 package struct AdapterQuery: GatheredQuery {
     package static let number: UInt8 = 63
-    package static let protocolVersion = 5
 
     package init() {}
     package init(from reader: inout WireReader) {}

@@ -62,15 +62,10 @@ package struct AgentCensusQuery: GatheredQuery {
     package init(listing criteria: Criteria?) { self.criteria = criteria }
 
     package static let number: UInt8 = 75
-    package static let protocolVersion = 6
-    package static let needsAllWorkers = true
 
     package func answer(of shards: [Shard], at instant: Instant) -> AgentCensus {
-        census(of: AgentQuery(agents: .all).answer(of: shards, at: instant))
-    }
-
-    package func census(of agents: [AgentSummary]) -> AgentCensus {
-        AgentCensus(totals: AgentCensus.Totals(of: agents), notable: notable(among: agents))
+        let agents: [AgentSummary] = AgentQuery(agents: .all).answer(of: shards, at: instant)
+        return AgentCensus(totals: AgentCensus.Totals(of: agents), notable: notable(among: agents))
     }
 
     package func merge(_ answers: [AgentCensus]) -> AgentCensus {

@@ -20,7 +20,6 @@ package struct AgentSharingQuery: GatheredQuery {
     package init(agents: AgentSelector) { self.agents = agents }
 
     package static let number: UInt8 = 11
-    package static let protocolVersion = 3
 
     package func answer(of shards: [Shard], at instant: Instant) -> [AgentSharing] {
         shards.views(of: agents, at: instant).compactMap { view in

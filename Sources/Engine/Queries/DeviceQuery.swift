@@ -20,7 +20,6 @@ package struct DeviceQuery: GatheredQuery {
     }
 
     package static let number: UInt8 = 70
-    package static let protocolVersion = 6
 
     package func part(forAgents isIncluded: (IPAddress) -> Bool) -> DeviceQuery {
         DeviceQuery(agents: agents.filter { isIncluded($0.key) }, includesSeries: includesSeries)

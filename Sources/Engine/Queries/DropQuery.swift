@@ -8,7 +8,6 @@ package struct DropQuery: GatheredQuery {
     package init() {}
 
     package static let number: UInt8 = 12
-    package static let protocolVersion = 3
 
     package func answer(of shards: [Shard], at instant: Instant) -> Dropped { merge(shards.map(\.dropped)) }
 

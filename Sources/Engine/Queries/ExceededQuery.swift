@@ -11,7 +11,6 @@ package struct ExceededQuery: GatheredQuery {
     package init(thresholds: [String]) { self.thresholds = thresholds }
 
     package static let number: UInt8 = 50
-    package static let protocolVersion = 4
 
     package func answer(of shards: [Shard], at instant: Instant) -> [TriggeredSource] {
         TriggeredQuery(agents: .all, thresholds: thresholds).answer(of: shards, at: instant, onlyExceeded: true)

@@ -11,14 +11,8 @@ package protocol GatheredQuery: WireCodable, Hashable, Sendable {
     /// The answer of some shards, or of all of them.
     associatedtype Answer: WireCodable & Sendable
 
-    /// Identifies the query in messages. Nodes of different versions communicate, so it must never change or be reused.
+    /// Identifies the query in messages. Clusters are upgraded node by node, so it must never change or be reused.
     static var number: UInt8 { get }
-
-    /// The first version of the protocol between nodes that supports the query.
-    static var protocolVersion: Int { get }
-
-    /// Whether a worker with an earlier version fails it with ``UnsupportedQuery``, instead of contributing nothing.
-    static var needsAllWorkers: Bool { get }
 
     /// What a worker with only these agents needs of the query, so that requests do not grow with the cluster.
     func part(forAgents isIncluded: (IPAddress) -> Bool) -> Self
@@ -33,14 +27,7 @@ package protocol GatheredQuery: WireCodable, Hashable, Sendable {
     func sorted(_ answer: Answer) -> Answer
 }
 
-package struct UnsupportedQuery: Error {
-    package init() {}
-}
-
 extension GatheredQuery {
-    package static var protocolVersion: Int { 2 }
-    package static var needsAllWorkers: Bool { false }
-
     package func part(forAgents isIncluded: (IPAddress) -> Bool) -> Self { self }
     package func sorted(_ answer: Answer) -> Answer { answer }
 }

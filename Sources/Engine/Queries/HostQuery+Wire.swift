@@ -19,7 +19,7 @@ extension HostQuery: WireCodable {
         }
         writer.write(ifIndex)
         writer.write(hostsMax)
-        writer.write(lowestMAC?.bits, tag: .lowestHostMAC)
+        writer.write(lowestMAC?.bits)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -32,7 +32,7 @@ extension HostQuery: WireCodable {
         default: throw reader.fault(.badValue)
         }
         self.init(agents: agents, address: address, ifIndex: try reader.value(), hostsMax: try reader.value())
-        lowestMAC = try reader.value(UInt64.self, tag: .lowestHostMAC).map { MACAddress($0) }
+        lowestMAC = try reader.value(Bool.self) ? try reader.mac() : nil
     }
 }
 

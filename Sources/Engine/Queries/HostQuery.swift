@@ -14,7 +14,7 @@ package struct HostQuery: Hashable, Sendable {
     /// nil for all ports.
     package let ifIndex: UInt32?
     package let hostsMax: Int
-    /// Where the list starts. Workers of release 0.3 ignore it.
+    /// Where the list starts.
     package var lowestMAC: MACAddress?
 
     /// Largest number of hosts in an answer.

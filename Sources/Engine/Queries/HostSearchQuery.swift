@@ -20,8 +20,6 @@ package struct HostSearchQuery: GatheredQuery {
     }
 
     package static let number: UInt8 = 74
-    package static let protocolVersion = 6
-    package static let needsAllWorkers = true
 
     package func answer(of shards: [Shard], at instant: Instant) -> Answer {
         let matching = hosts.locations(in: shards, at: instant).filter { words.match($0.searchedTexts) }

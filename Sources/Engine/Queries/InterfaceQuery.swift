@@ -21,7 +21,6 @@ package struct InterfaceQuery: GatheredQuery {
     package init(agents: AgentSelector) { self.agents = agents }
 
     package static let number: UInt8 = 62
-    package static let protocolVersion = 5
 
     package func answer(of shards: [Shard], at instant: Instant) -> [AgentInterfaces] {
         shards.views(of: agents, at: instant).map { view in

@@ -24,7 +24,6 @@ package struct LAGOverlapQuery: GatheredQuery {
     }
 
     package static let number: UInt8 = 90
-    package static let protocolVersion = 6
 
     package func answer(of shards: [Shard], at instant: Instant) -> Bool {
         var isFound = false

@@ -31,8 +31,6 @@ package struct MatchCountQuery<List: AgentListQuery>: GatheredQuery {
     }
 
     package static var number: UInt8 { List.countingNumber }
-    package static var protocolVersion: Int { 6 }
-    package static var needsAllWorkers: Bool { true }
 
     package func answer(of shards: [Shard], at instant: Instant) -> [IPAddress: UInt64] {
         var counts: [IPAddress: UInt64] = [:]

@@ -27,7 +27,6 @@ package struct NamingQuery: GatheredQuery {
     }
 
     package static let number: UInt8 = 61
-    package static let protocolVersion = 4
 
     package func answer(of shards: [Shard], at instant: Instant) -> [NamingSummary] {
         shards.views(of: agents, at: instant).map { view in

@@ -22,7 +22,6 @@ package struct PollingQuery: GatheredQuery {
     package init(agents: AgentSelector) { self.agents = agents }
 
     package static let number: UInt8 = 14
-    package static let protocolVersion = 3
 
     package func answer(of shards: [Shard], at instant: Instant) -> [PollingSummary] {
         shards.views(of: agents, at: instant).flatMap { view in

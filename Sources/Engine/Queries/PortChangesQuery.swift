@@ -17,7 +17,6 @@ package struct PortChangesQuery: GatheredQuery {
     package init(since known: [IPAddress: PortDigests]) { self.known = known }
 
     package static let number: UInt8 = 71
-    package static let protocolVersion = 6
 
     package func part(forAgents isIncluded: (IPAddress) -> Bool) -> PortChangesQuery {
         PortChangesQuery(since: known.filter { isIncluded($0.key) })

@@ -14,7 +14,6 @@ package struct PortSeriesQuery: GatheredQuery {
     package init(ports: [IPAddress: [UInt32]]) { self.ports = ports }
 
     package static let number: UInt8 = 80
-    package static let protocolVersion = 6
 
     package func part(forAgents isIncluded: (IPAddress) -> Bool) -> PortSeriesQuery {
         PortSeriesQuery(ports: ports.filter { isIncluded($0.key) })

@@ -7,10 +7,9 @@ package enum Question: Sendable {
     case rows(RowQuery)
     case flows(ActiveFlowsQuery)
     case gathered(any GatheredQuery)
-    /// Since version 3 of the protocol between nodes.
     case text(TextQuery)
 
-    /// All queries with a single round that a worker supports.
+    /// All queries with a single round.
     package static let gathered: [any GatheredQuery.Type] = [
         ExceededQuery.self, LAGOverlapQuery.self,
         AgentQuery.self, DataSourceQuery.self, MetricArrivalQuery.self, FlowLocationQuery.self, KeyArrivalQuery.self,

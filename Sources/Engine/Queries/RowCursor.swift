@@ -203,7 +203,6 @@ extension RowQuery {
 
 extension AgentView {
     fileprivate func labels(source: Int, hostName: String?) -> RowLabels {
-        RowLabels(
-            hostName: hostName, interfaceName: displayName(ofSource: source), guestName: guestName(ofSource: source))
+        RowLabels(hostName: hostName, interfaceName: displayName(ofSource: source))
     }
 }

@@ -104,10 +104,9 @@ extension RowLabels: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(hostName)
         writer.write(interfaceName)
-        writer.write(guestName)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        self.init(hostName: try reader.value(), interfaceName: try reader.value(), guestName: try reader.value())
+        self.init(hostName: try reader.value(), interfaceName: try reader.value())
     }
 }

@@ -1,4 +1,4 @@
-// Queries that return rows instead of summaries: tables, dumps, and the text for Prometheus. Rows come in sorted pages, so that
+// Queries that return rows instead of summaries, such as tables. Rows come in sorted pages, so that
 // nobody ever holds all of them: shards store their position, and merging takes the next row from whichever shard is first.
 
 package import AgentRecords
@@ -82,11 +82,10 @@ package struct Row: Hashable, Sendable {
     package let labels: RowLabels?
 }
 
-/// Names for a row, for users and for Prometheus labels.
+/// Names for a row, as users know them.
 package struct RowLabels: Hashable, Sendable {
     package var hostName: String?
     package var interfaceName: String?
-    package var guestName: String?
 }
 
 extension RowQuery.Columns {

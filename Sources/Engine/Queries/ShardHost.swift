@@ -60,13 +60,7 @@ package protocol Measurement: Sendable {
 package protocol FlowMeasurement: Sendable {
     /// The separator between the components of the definition's keys.
     var keySeparator: String { get }
-    /// Whether the host lists `FlowBounds`. Released workers do not, and a host with all shards need not.
-    var sendsBounds: Bool { get }
     func answer(_ request: TopFlowRequest) async throws -> TopFlowPartial
-}
-
-extension FlowMeasurement {
-    package var sendsBounds: Bool { false }
 }
 
 /// A host's rows for a row query, as sorted pages; nil at the end.

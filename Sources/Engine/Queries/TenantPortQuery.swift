@@ -24,7 +24,6 @@ package struct TenantPortQuery: GatheredQuery {
     }
 
     package static let number: UInt8 = 60
-    package static let protocolVersion = 4
 
     package func answer(of shards: [Shard], at instant: Instant) -> [TenantPort] {
         let named = Set(namedAgents)

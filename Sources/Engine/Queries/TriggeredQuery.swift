@@ -31,7 +31,6 @@ package struct TriggeredQuery: GatheredQuery {
     }
 
     package static let number: UInt8 = 13
-    package static let protocolVersion = 3
 
     package func answer(of shards: [Shard], at instant: Instant) -> [TriggeredSource] {
         answer(of: shards, at: instant, onlyExceeded: false)

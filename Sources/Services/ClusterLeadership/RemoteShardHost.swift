@@ -35,11 +35,11 @@ struct RemoteShardHost: ShardHost {
     }
 
     func rows(_ query: RowQuery, at instant: Instant) -> any RowSource {
-        RemoteRowSource(host: self, question: .rows(query), instant: instant)
+        RemotePages<[Row]>(host: self, question: .rows(query), instant: instant)
     }
 
     func text(_ query: TextQuery, at instant: Instant) -> any TextSource {
-        RemoteTextSource(host: self, query: query, instant: instant)
+        RemotePages<TextPage>(host: self, question: .text(query), instant: instant)
     }
 
     func flows(_ query: ActiveFlowsQuery, at instant: Instant) async throws -> (any FlowMeasurement)? {
@@ -47,26 +47,15 @@ struct RemoteShardHost: ShardHost {
         let sendsBounds = if case .bounds = found.first { true } else { false }
         return found.keySeparator.map { keySeparator in
             RemoteFlowMeasurement(
-                host: self, stream: stream, keySeparator: keySeparator, sendsBounds: sendsBounds,
+                host: self, stream: stream, keySeparator: keySeparator,
                 firstRequest: query.firstRequest(forBounds: sendsBounds, at: instant), first: found.first)
         }
     }
 
     func answer<Query: GatheredQuery>(_ query: Query, at instant: Instant) async throws -> Query.Answer {
-        try await inTime {
-            let stream = try await openStream()
-            // Workers of earlier versions do not know this question: treat them as having no data.
-            guard stream.protocolVersion >= Query.protocolVersion else {
-                if Query.needsAllWorkers { throw UnsupportedQuery() }
-                return query.merge([])
-            }
-            let part = query.part { shards.contains(Int($0.stableHash % UInt64(clusterShardCount))) }
-            try await stream.send(Ask(epoch: epoch, shards: shards, instant: instant, question: .gathered(part)))
-            guard let answer: Query.Answer = try await receive(from: stream) else {
-                throw unavailable("closed the stream before the response was complete")
-            }
-            return answer
-        }
+        let part = query.part { shards.contains(Int($0.stableHash % UInt64(clusterShardCount))) }
+        let (_, answer): (MessageStream, Query.Answer) = try await open(.gathered(part), at: instant)
+        return answer
     }
 
     // MARK: Streams
@@ -84,22 +73,13 @@ struct RemoteShardHost: ShardHost {
         }
     }
 
-    fileprivate func openStream() async throws -> MessageStream {
+    fileprivate func openStream(_ question: Question, at instant: Instant) async throws -> MessageStream {
         let stream = try await client.open(ClusterPath.ask)
         if let dropped = stream.headers[ClusterPath.droppedField].flatMap(Dropped.init(text:)) {
             Completeness.current?.note(dropped, by: name)
         }
-        return stream
-    }
-
-    fileprivate func openStream(_ question: Question, at instant: Instant) async throws -> MessageStream {
-        let stream = try await openStream()
-        try await send(question, at: instant, on: stream)
-        return stream
-    }
-
-    fileprivate func send(_ question: Question, at instant: Instant, on stream: MessageStream) async throws {
         try await stream.send(Ask(epoch: epoch, shards: shards, instant: instant, question: question))
+        return stream
     }
 
     fileprivate func receive<Part: WireCodable & Sendable>(from stream: MessageStream) async throws -> Part? {
@@ -164,7 +144,6 @@ private struct RemoteFlowMeasurement: FlowMeasurement {
     let host: RemoteShardHost
     let stream: MessageStream
     let keySeparator: String
-    let sendsBounds: Bool
     let firstRequest: TopFlowRequest?
     /// The answer to the first request, which the host sends without being asked.
     let first: TopFlowPartial?
@@ -175,8 +154,8 @@ private struct RemoteFlowMeasurement: FlowMeasurement {
     }
 }
 
-/// Rows in pages. The worker sends them as fast as they are read, limited by the stream's window.
-private actor RemoteRowSource: RowSource {
+/// Rows or text in pages. The worker sends them as fast as they are read, limited by the stream's window.
+private actor RemotePages<Page: WireCodable & Sendable> {
     private let host: RemoteShardHost
     private let question: Question
     private let instant: Instant
@@ -188,9 +167,9 @@ private actor RemoteRowSource: RowSource {
         self.instant = instant
     }
 
-    func next() async throws -> [Row]? {
+    func next() async throws -> Page? {
         let (host, question, instant, known) = (host, question, instant, stream)
-        let (stream, page): (MessageStream, [Row]?) = try await host.inTime {
+        let (stream, page): (MessageStream, Page?) = try await host.inTime {
             let stream = if let known { known } else { try await host.openStream(question, at: instant) }
             return (stream, try await host.receive(from: stream))
         }
@@ -199,50 +178,5 @@ private actor RemoteRowSource: RowSource {
     }
 }
 
-/// Text in pages, like rows. A worker of an earlier version sends rows, whose text is written here.
-private actor RemoteTextSource: TextSource {
-    private let host: RemoteShardHost
-    private let query: TextQuery
-    private let instant: Instant
-    private var stream: MessageStream?
-    private var rows: (source: RemoteRowSource, text: TextOfRows)?
-
-    init(host: RemoteShardHost, query: TextQuery, instant: Instant) {
-        self.host = host
-        self.query = query
-        self.instant = instant
-    }
-
-    func next() async throws -> TextPage? {
-        if rows != nil { return try await nextOfRows() }
-        let host = host
-        let query = query
-        let instant = instant
-        let known = stream
-        let (stream, page): (MessageStream?, TextPage?) = try await host.inTime {
-            if let known { return (known, try await host.receive(from: known)) }
-            let stream = try await host.openStream()
-            guard stream.protocolVersion >= TextQuery.protocolVersion else { return (nil, nil) }
-            try await host.send(.text(query), at: instant, on: stream)
-            return (stream, try await host.receive(from: stream))
-        }
-        self.stream = stream
-        guard stream == nil else { return page }
-        begin(TextOfRows(query, at: instant))
-        return try await nextOfRows()
-    }
-
-    private func begin(_ text: TextOfRows) {
-        rows = text.rows.map { (RemoteRowSource(host: host, question: .rows($0), instant: instant), text) }
-    }
-
-    private func nextOfRows() async throws -> TextPage? {
-        while let (source, text) = rows {
-            if let page = try await source.next() { return text.page(of: page) }
-            var text = text
-            text.endSection()
-            begin(text)
-        }
-        return nil
-    }
-}
+extension RemotePages: RowSource where Page == [Row] {}
+extension RemotePages: TextSource where Page == TextPage {}

@@ -144,20 +144,13 @@ package actor Protector {
         let completeness = Completeness()
         lastPoll = instant.nanoseconds
         let queries = dependencies.queries
-        let answer = await Completeness.$current.withValue(completeness) {
+        let batch: SampleBatch? = await Completeness.$current.withValue(completeness) {
             try? await queries.gather(query, at: instant)
         }
         let answered = completeness.share?.answered ?? 0
         let all = completeness.share?.all ?? 0
-        let reporting = answer?.shardCount ?? 0
-        let problem: String? =
-            if all == 0 || answered < all {
-                "some shards have no worker that responds"
-            } else if reporting < all {
-                "some workers run an older version that does not supply samples; complete the upgrade"
-            } else {
-                nil
-            }
+        let isComplete: Bool = batch != nil && all > 0 && answered >= all
+        let problem: String? = isComplete ? nil : "some shards have no worker that responds"
         let limit: String? =
             if detector?.isFull == true {
                 "no more than \(Detector.attacksMax) attacks are detected at once"
@@ -170,7 +163,7 @@ package actor Protector {
             logger.warning("DDoS detection is partial", metadata: ["reason": "\(reason)"])
         }
         blindSpot = problem ?? limit
-        return (answer?.batch.samples ?? [], problem == nil)
+        return (batch?.samples ?? [], isComplete)
     }
 
     // MARK: Taking over

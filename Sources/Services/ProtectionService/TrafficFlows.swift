@@ -1,6 +1,5 @@
-// The flows `protection_hosts` and `protection_prefixes`: traffic to protected addresses by target and kind. Version
-// 0.1 used them for detection, and clients may query them. They cost more than detection itself, so they are defined
-// only while somebody does.
+// The flows `protection_hosts` and `protection_prefixes`: traffic to protected addresses by target and kind. Clients
+// may query them. Detection does not need them, and they cost more than it does, so they are defined only on demand.
 
 internal import ActiveDefinitions
 internal import Bytes

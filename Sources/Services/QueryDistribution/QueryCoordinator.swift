@@ -90,17 +90,6 @@ package struct QueryCoordinator: Sendable {
         query.sorted(query.merge(try await askAll { host in try await host.answer(query, at: instant) }))
     }
 
-    /// nil if a query that needs all workers is unknown to one.
-    package func gatherIfSupported<Query: GatheredQuery>(_ query: Query, at instant: Instant) async throws -> Query.Answer? {
-        do { return try await gather(query, at: instant) } catch is UnsupportedQuery { return nil }
-    }
-
-    /// Workers of release 0.3 send all their agents.
-    package func census(_ query: AgentCensusQuery, at instant: Instant) async throws -> AgentCensus {
-        if let census = try await gatherIfSupported(query, at: instant) { return census }
-        return query.census(of: try await gather(AgentQuery(agents: .all), at: instant))
-    }
-
     /// For background jobs, which have no response header for completeness. nil if the query fails.
     package func gatherReportingCompleteness<Query: GatheredQuery>(_ query: Query) async -> (answer: Query.Answer, isComplete: Bool)? {
         let completeness = Completeness()
@@ -117,7 +106,7 @@ package struct QueryCoordinator: Sendable {
     private func findFlows(_ query: ActiveFlowsQuery, at instant: Instant) async throws -> ActiveFlows? {
         let found = try await askAll { host in try await host.flows(query, at: instant) }.compactMap { $0 }
         guard let keySeparator = found.first?.keySeparator else { return nil }
-        var selection = TopFlowSelection(query, sendsBounds: found.map(\.sendsBounds), at: instant)
+        var selection = TopFlowSelection(query, hostCount: found.count, at: instant)
         while true {
             switch selection.next {
             case .ask(let questions):

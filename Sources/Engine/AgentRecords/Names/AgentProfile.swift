@@ -7,7 +7,7 @@ package import Wire
 package struct AgentProfile: Equatable, Sendable {
     package var hostName: String?
     package var interfaceNames = InterfaceNames()
-    /// The ifIndexes of each `iftype`, in ascending order. Not part of the encoding, which earlier releases read.
+    /// The ifIndexes of each `iftype`, in ascending order. `AgentProfiles` stores them apart from the encoding.
     package var interfacesByType: [String: [UInt32]] = [:]
     /// The interfaces of each LAG: the aggregate, then its members.
     package var lags: [[UInt32]] = []

@@ -28,17 +28,14 @@ package final class DeviceNames: Sendable, WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(systemName)
         writer.write(names)
-        writer.write(writer.format == .positional ? packedAliases : aliases)
-        if !otherNames.isEmpty { writer.write(otherNames, tag: .otherInterfaceNames) }
+        writer.write(aliases)
+        writer.write(otherNames)
     }
 
     package convenience init(from reader: inout WireReader) throws(WireError) {
-        let systemName: String? = try reader.value()
-        let names: [UInt32: String] = try reader.value()
-        var aliases: [UInt32: String] = try reader.value()
-        var otherNames = try reader.value([UInt32: [String]].self, tag: .otherInterfaceNames) ?? [:]
-        if reader.format == .positional { otherNames = DeviceNames.unpackOtherNames(from: &aliases) }
-        self.init(systemName: systemName, names: names, aliases: aliases, otherNames: otherNames)
+        self.init(
+            systemName: try reader.value(), names: try reader.value(), aliases: try reader.value(),
+            otherNames: try reader.value())
     }
 }
 

@@ -41,7 +41,7 @@ extension DeviceFacts: WireCodable {
         writer.write(hasPacketSamples)
         writer.write(unsampledPorts)
         writer.write(samplesOnlyEgress)
-        writer.write(headerDefect, tag: .headerDefect)
+        writer.write(headerDefect)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -56,7 +56,7 @@ extension DeviceFacts: WireCodable {
         hasPacketSamples = try reader.value()
         unsampledPorts = try reader.value()
         samplesOnlyEgress = try reader.value()
-        headerDefect = try reader.value(HeaderDefect.self, tag: .headerDefect)
+        headerDefect = try reader.value()
     }
 }
 

@@ -44,10 +44,9 @@ extension PortPoll: WireCodable {
         guard status != .unknown else { return }
         writer.write(hasChanged)
         for time in [polled, statusSince] { writer.write(time) }
-        let sent = writer.format == .positional ? packed : self
-        for number in [speed, sent.inputRate, outputRate, previousOutputRate] { writer.write(float: number) }
-        writer.write(flag: wasReset, tag: .portWasReset)
-        if repeatedShare > 0 { writer.write(UInt32(repeatedShare), tag: .portRepeatedShare) }
+        for number in [speed, inputRate, outputRate, previousOutputRate] { writer.write(float: number) }
+        writer.write(wasReset)
+        writer.write(byte: repeatedShare)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -61,11 +60,9 @@ extension PortPoll: WireCodable {
         inputRate = try reader.float()
         outputRate = try reader.float()
         previousOutputRate = try reader.float()
-        wasReset = try reader.flag(tag: .portWasReset)
-        if reader.format == .positional { unpack() }
-        guard let share = try reader.value(UInt32.self, tag: .portRepeatedShare) else { return }
-        guard share < CachedCounters.shareScale else { throw reader.fault(.badValue) }
-        repeatedShare = UInt8(share)
+        wasReset = try reader.value()
+        repeatedShare = try reader.byte()
+        guard repeatedShare < CachedCounters.shareScale else { throw reader.fault(.badValue) }
     }
 }
 
@@ -102,10 +99,8 @@ extension PortFrames: WireCodable {
         for mac in [pair.remote, pair.local, previous.remote, previous.local] { writer.write(mac: mac) }
         for time in [seen, changed] { writer.write(time) }
         writer.write(isAlternating)
-        let sent = writer.format == .positional ? packed.traits : traits.subtracting(.tunneled)
-        writer.write(byte: sent.rawValue)
-        if initialTTLScore > 0 { writer.write(UInt32(initialTTLScore), tag: .portInitialTTLScore) }
-        writer.write(flag: traits.contains(.tunneled), tag: .portHasTunnels)
+        writer.write(byte: traits.rawValue)
+        writer.write(byte: initialTTLScore)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -117,11 +112,8 @@ extension PortFrames: WireCodable {
         changed = try reader.time()
         isAlternating = try reader.value()
         traits = Traits(rawValue: try reader.byte())
-        let score = try reader.value(UInt32.self, tag: .portInitialTTLScore) ?? 0
-        guard score <= PortFrames.initialTTLScoreMax else { throw reader.fault(.badValue) }
-        initialTTLScore = UInt8(score)
-        if try reader.flag(tag: .portHasTunnels) { traits.insert(.tunneled) }
-        if reader.format == .positional { unpack() }
+        initialTTLScore = try reader.byte()
+        guard initialTTLScore <= PortFrames.initialTTLScoreMax else { throw reader.fault(.badValue) }
     }
 }
 
@@ -172,17 +164,15 @@ extension NetworkAdapter: WireCodable {
 extension PortState.Aggregation: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(ifIndex)
-        let sent = writer.format == .positional ? packed : self
-        writer.write(mac: sent.actor)
-        writer.write(mac: sent.partner)
-        writer.write(flag: isDistributing, tag: .lagIsDistributing)
+        writer.write(mac: actor)
+        writer.write(mac: partner)
+        writer.write(isDistributing)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(
             ifIndex: try reader.value(), actor: try reader.optionalMAC(), partner: try reader.optionalMAC(),
-            isDistributing: try reader.flag(tag: .lagIsDistributing))
-        if reader.format == .positional { unpack() }
+            isDistributing: try reader.value())
     }
 }
 
@@ -234,10 +224,10 @@ extension DeviceState: WireCodable {
         writer.write(adapters)
         writer.write(ports)
         writer.write(series)
-        writer.write(revision, tag: .deviceRevision)
-        writer.write(facts, tag: .deviceFacts)
-        writer.write(signs, tag: .forwardingSigns)
-        if !reportedPortNames.isEmpty { writer.write(reportedPortNames, tag: .reportedPortNames) }
+        writer.write(revision)
+        writer.write(facts)
+        writer.write(signs)
+        writer.write(reportedPortNames)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -251,10 +241,10 @@ extension DeviceState: WireCodable {
         adapters = try reader.value()
         ports = try reader.value()
         series = try reader.value()
-        revision = try reader.value(DeviceRevision.self, tag: .deviceRevision)
-        facts = try reader.value(DeviceFacts.self, tag: .deviceFacts)
-        signs = try reader.value(ForwardingSigns.self, tag: .forwardingSigns)
-        reportedPortNames = try reader.value([UInt32: String].self, tag: .reportedPortNames) ?? [:]
+        revision = try reader.value()
+        facts = try reader.value()
+        signs = try reader.value()
+        reportedPortNames = try reader.value()
         guard pollingInterval <= Expiry.slowRhythms.upperBound, series.isEmpty || series.count == ports.count else {
             throw reader.fault(.badValue)
         }

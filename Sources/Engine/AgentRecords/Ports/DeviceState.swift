@@ -19,11 +19,11 @@ package struct DeviceState: Sendable {
     package var ports: [PortState] = []
     /// Indexed like `ports`, or empty.
     package var series: [PacketSeries] = []
-    /// Differs once its ports or their neighbors have changed; nil from workers of release 0.3 and earlier.
+    /// Differs once its ports or their neighbors have changed; nil if it was not read from a shard.
     package var revision: DeviceRevision?
-    /// Only with all ports, and not from those workers.
+    /// Only with all ports.
     package var facts: DeviceFacts?
-    /// nil if it has none, and from workers of release 0.5 and earlier.
+    /// nil if it has none.
     package var signs: ForwardingSigns?
     /// What the agent calls the ports that the topology names differently, by ifIndex. Assigned names can refer to
     /// either, so it is empty for an agent without those.

@@ -9,11 +9,10 @@ extension PortFault: WireCodable {
         writer.write(kind)
         writer.write(start)
         writer.write(value)
-        let sent = writer.format == .positional ? packed : self
-        writer.write(sent.reference)
-        writer.write(sent.detail.lane)
-        writer.write(flag: detail.isBelowMinimum, tag: .faultIsBelowMinimum)
-        writer.write(flag: detail.isPauseStorm, tag: .faultIsPauseStorm)
+        writer.write(reference)
+        writer.write(detail.lane)
+        writer.write(detail.isBelowMinimum)
+        writer.write(detail.isPauseStorm)
         writer.write(byte: age)
     }
 
@@ -23,10 +22,9 @@ extension PortFault: WireCodable {
         value = try reader.amount()
         reference = try reader.amount()
         detail = Detail(lane: try reader.value())
-        detail.isBelowMinimum = try reader.flag(tag: .faultIsBelowMinimum)
-        detail.isPauseStorm = try reader.flag(tag: .faultIsPauseStorm)
+        detail.isBelowMinimum = try reader.value()
+        detail.isPauseStorm = try reader.value()
         age = UInt8(try reader.place(below: 3))
-        if reader.format == .positional { unpack() }
     }
 }
 

@@ -31,18 +31,10 @@ extension SampleBatch: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(retained)
         writer.write(threshold)
-        let hasPayloads = retained.contains { $0.payload != nil }
-        writer.write(hasPayloads ? retained.map(\.payload) : nil, tag: .tunnelPayloads)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        var samples: [FloodSample] = try reader.value()
-        let threshold = try reader.finiteNumber()
-        if let payloads = try reader.value([TunnelPayload?].self, tag: .tunnelPayloads) {
-            guard payloads.count == samples.count else { throw reader.fault(.badValue) }
-            for index in samples.indices { samples[index].payload = payloads[index] }
-        }
-        self.init(retained: samples, threshold: threshold)
+        self.init(retained: try reader.value(), threshold: try reader.finiteNumber())
         guard (1...2 * FloodSample.packetsMax).contains(threshold), retained.count <= SampleBatch.countMax else {
             throw reader.fault(.badValue)
         }
@@ -71,6 +63,7 @@ extension FloodSample: WireCodable {
         }
         writer.write(isEdge)
         writer.write(isDiscarded)
+        writer.write(payload)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -90,6 +83,7 @@ extension FloodSample: WireCodable {
             default: .bridge(sourceIndex)
             }
         (isEdge, isDiscarded) = (try reader.value(), try reader.value())
+        payload = try reader.value()
         guard (1...FloodSample.packetsMax).contains(packets) else { throw reader.fault(.badValue) }
     }
 }

@@ -20,7 +20,7 @@ package struct FloodSample: Hashable, Sendable {
 
     /// The outermost IP packet.
     package var packet: FloodPacket
-    /// nil without a tunnel, if the sampled header ends too early, or if the worker runs release 0.5 or earlier.
+    /// nil without a tunnel, or if the sampled header ends too early.
     package var payload: TunnelPayload?
     /// Number of packets that the sample represents.
     package var packets: Double

@@ -26,9 +26,6 @@ package struct TextQuery: Hashable, Sendable {
         self.form = form
     }
 
-    /// The first version of the protocol between nodes that supports the query.
-    package static let protocolVersion = 3
-
     /// The text consists of sections, and each section of the agents' parts by address.
     var sectionCount: Int {
         switch form {

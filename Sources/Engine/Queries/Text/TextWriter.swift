@@ -1,4 +1,4 @@
-// Writes the text of agents: the same bytes from an agent's tables and from rows, which older workers send instead.
+// Writes the text of agents from their tables.
 
 internal import AgentRecords
 internal import JSON
@@ -28,8 +28,6 @@ protocol TextWriter {
     mutating func take() -> [UInt8]
     /// Writes everything that a section says of an agent.
     mutating func write(_ view: AgentView, _ text: AgentText, section: Int)
-    /// Writes what a section says of a row, where the row has the section's metrics.
-    mutating func write(_ row: Row, _ text: AgentText, section: Int)
 }
 
 /// `name{agent="10.0.0.1",datasource="4",host="leaf1",ifname="swp4"} 1503.2`
@@ -106,18 +104,6 @@ struct LineWriter: TextWriter {
         return numbers.contains { !$0.isNaN }
     }
 
-    mutating func write(_ row: Row, _ text: AgentText, section: Int) {
-        for case let cell? in row.cells {
-            guard case .number(let number) = cell.reading.value, number.isFinite else { continue }
-            let start = families[section].name.utf8 + text.labels
-            guard case .numbered(let port) = row.place.source, port.classNumber == 0 else {
-                return writeLine(start, text, row.place.source, guestName: row.labels?.guestName, number)
-            }
-            bytes.beginLine(start, port: port.index, text, name: row.labels?.interfaceName)
-            return bytes.endLine(number)
-        }
-    }
-
     /// For a data source that is not a port.
     private func writeLine(
         _ start: [UInt8], _ text: AgentText, _ source: SourceName, guestName: @autoclosure () -> String?,
@@ -141,14 +127,6 @@ struct LineWriter: TextWriter {
 
 // Between these calls, the last label lacks its closing quotation mark.
 extension LineBuffer {
-    /// - Parameter start: the line up to the name of the data source.
-    fileprivate func beginLine(_ start: [UInt8], port: UInt32, _ text: AgentText, name: String?) {
-        append(start)
-        append(decimal: UInt64(port))
-        if !text.host.isEmpty { append(text.host) }
-        append(interfaceName: name)
-    }
-
     @inline(always)
     func append(interfaceName name: String?) {
         guard let name else { return }
@@ -212,14 +190,6 @@ struct ObjectWriter: TextWriter {
                 json.element {
                     $0.value(text.address, sourceText, reference.metric.name, reading, topKeys, at: instant)
                 }
-            }
-        }
-    }
-
-    mutating func write(_ row: Row, _ text: AgentText, section: Int) {
-        for case let cell? in row.cells {
-            json.element {
-                $0.value(text.address, cell.source.description, cell.name, cell.reading, cell.topKeys, at: instant)
             }
         }
     }

@@ -8,22 +8,20 @@ extension ActiveFlowsQuery {
     /// A host's first list goes down to `minValue` divided by this, which is enough for 64 hosts.
     private static let firstBoundsDivisor: Int = 64 * TopFlowSelection.unlistedDivisor
 
-    /// The first request to a host, as far as it is known without the number of hosts: workers respond to it at once.
-    /// nil if it is not known.
-    package func firstRequest(forBounds sendsBounds: Bool, at instant: Instant) -> TopFlowRequest? {
+    /// The first request to a host, which workers respond to without waiting for it; nil if no flows are wanted.
+    package func firstRequest(
+        forBounds listsBounds: Bool, at instant: Instant, entriesMax: Int = TopFlowLimits.entriesMax
+    ) -> TopFlowRequest? {
         guard maxFlows > 0 else { return nil }
-        if sendsBounds { return firstBoundsRequest(entriesMax: TopFlowLimits.entriesMax, at: instant) }
-        let minimum: Double = mode.localBound(minValue, hostCount: 1)
-        guard minimum == mode.localBound(minValue, hostCount: 2) else { return nil }
-        return .ranked(from: 0, count: min(TopFlowLimits.entriesMax, maxFlows), atLeast: minimum)
-    }
-
-    func firstBoundsRequest(entriesMax: Int, at instant: Instant) -> TopFlowRequest {
-        .bounds(
+        guard listsBounds else { return .ranked(from: 0, count: min(entriesMax, maxFlows), atLeast: firstFlowsMin) }
+        return .bounds(
             from: 0, count: min(entriesMax, Self.firstBoundsPerFlow * maxFlows),
             atLeast: mode.localBound(minValue, hostCount: Self.firstBoundsDivisor),
             seed: FlowKeyHasher(forQueryAt: instant).seed)
     }
+
+    /// The local value down to which complete flows are listed: by a single host, or where the largest rate decides.
+    var firstFlowsMin: Double { mode.localBound(minValue, hostCount: 1) }
 }
 
 extension FlowKeyHasher {

@@ -37,8 +37,6 @@ package struct FlowBounds: Sendable {
     /// The bound of the first flow after the page; nil if there is none.
     let next: RoundedUpValue?
 
-    /// The first version of the protocol between nodes with bounds.
-    package static let protocolVersion: Int = 9
     private static let bytesPerFlow: Int = 6
 
     package var count: Int { listed.count }

@@ -1,18 +1,14 @@
 // What the coordinator knows of one host's flows during a `TopFlowSelection`: the beginning of the host's ranking.
 
 struct FlowListing: Sendable {
-    /// Otherwise the host lists complete flows, as released workers do.
-    let sendsBounds: Bool
-    /// By rank.
+    /// By rank. A query lists either these or `flows`.
     private(set) var bounds: [FlowBound] = []
     /// No flow after the listed ones has a larger local value; nil if all flows are listed.
     private(set) var unlistedMax: Double? = .infinity
-    /// By rank, unless the host sends bounds.
+    /// By rank.
     private(set) var flows: [RankedFlow] = []
 
-    init(sendsBounds: Bool) { self.sendsBounds = sendsBounds }
-
-    var count: Int { sendsBounds ? bounds.count : flows.count }
+    var count: Int { bounds.count + flows.count }
     var isComplete: Bool { unlistedMax == nil }
     var mayHaveFlows: Bool { count > 0 || !isComplete }
 
@@ -46,12 +42,5 @@ struct FlowListing: Sendable {
         let hasReachedMinimum: Bool = page.count < pageSize
         unlistedMax = isLast ? nil : hasReachedMinimum ? minimum.nextDown : last?.value
         return true
-    }
-
-    /// Derives the bounds of the complete flows that have none yet.
-    mutating func deriveBounds(with hasher: FlowKeyHasher, mode: ActiveFlowsQuery.Mode) {
-        for flow in flows.dropFirst(bounds.count) {
-            bounds.append(FlowBound(hash: hasher.hash(flow.key), rounded: RoundedUpValue(flow.tally.value(mode))))
-        }
     }
 }

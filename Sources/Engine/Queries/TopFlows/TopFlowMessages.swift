@@ -26,7 +26,7 @@ package enum TopFlowRequest: Hashable, Sendable {
     case tallies([[UInt8]])
     /// The number of the host's data sources that have each of these flows.
     case counts([[UInt8]])
-    /// Like `ranked`, but ordered by rounded values, and with keys hashed with this seed. Since `FlowBounds.protocolVersion`.
+    /// Like `ranked`, but ordered by rounded values, and with keys hashed with this seed.
     case bounds(from: Int, count: Int, atLeast: Double, seed: UInt64)
     /// The flows at these ranks of `bounds`.
     case flows(ranks: [Int])

@@ -2,7 +2,7 @@
 // based on TPUT (Cao and Wang, "Efficient top-k query calculation in distributed networks", PODC 2004). A pure state
 // machine; the caller transfers the messages:
 //
-//     var selection = TopFlowSelection(query, sendsBounds: [true, true, true], at: instant)
+//     var selection = TopFlowSelection(query, hostCount: 3, at: instant)
 //     while case .ask(let questions) = selection.next {
 //         … ask each question's host, collect the responses in the same order …
 //         try selection.receive(partials)
@@ -57,7 +57,7 @@ package struct TopFlowSelection: Sendable {
     }
 
     private struct Host: Sendable {
-        var listing: FlowListing
+        var listing = FlowListing()
         /// Keys of the candidates whose rates at this host are known.
         var known: Set<[UInt8]> = []
         /// The ranks that are fetched, or are being fetched.
@@ -69,8 +69,6 @@ package struct TopFlowSelection: Sendable {
 
     /// Unlisted flows add at most τ divided by this to a sum. A further bound costs a thousandth of a candidate.
     static let unlistedDivisor: Int = 16
-    /// The same if some hosts list complete flows, which cost far more.
-    private static let unlistedDivisorWithoutBounds: Int = 2
     private static let estimateRankFactor: Int = 4
     /// Far more than the relative rounding error of a total.
     private static let totalMargin: Double = 0x1p-20
@@ -78,6 +76,8 @@ package struct TopFlowSelection: Sendable {
     private let query: ActiveFlowsQuery
     private let entriesMax: Int
     private let hasher: FlowKeyHasher
+    /// Whether the result is among the first N flows of each host, which then list complete flows instead of bounds.
+    private let isDecidedByFirstFlows: Bool
     private var hosts: [Host]
     /// τ.
     private var target: Double
@@ -89,40 +89,27 @@ package struct TopFlowSelection: Sendable {
     private var phase: Phase = .starting
     private var questions: [Question] = []
 
-    /// - Parameters:
-    ///   - sendsBounds: for each host, whether it lists `FlowBounds` rather than complete flows.
-    ///   - entriesMax: number of flows per message, from 1 to `TopFlowLimits.entriesMax`.
-    package init(
-        _ query: ActiveFlowsQuery, sendsBounds: [Bool], at instant: Instant, entriesMax: Int = TopFlowLimits.entriesMax
-    ) {
+    /// - Parameter entriesMax: number of flows per message, from 1 to `TopFlowLimits.entriesMax`.
+    package init(_ query: ActiveFlowsQuery, hostCount: Int, at instant: Instant, entriesMax: Int = TopFlowLimits.entriesMax) {
         self.query = query
         self.entriesMax = entriesMax
         hasher = FlowKeyHasher(forQueryAt: instant)
-        hosts = sendsBounds.map { Host(listing: FlowListing(sendsBounds: $0 && !query.isDecidedByLargest)) }
+        isDecidedByFirstFlows = query.isDecidedByLargest || hostCount == 1
+        hosts = Array(repeating: Host(), count: hostCount)
         target = query.minValue
         estimateRank = query.maxFlows
-        guard query.maxFlows > 0, !hosts.isEmpty else {
+        guard hostCount > 0, let first = query.firstRequest(forBounds: !isDecidedByFirstFlows, at: instant, entriesMax: entriesMax) else {
             phase = .finished([])
             return
         }
-        let firstBounds: TopFlowRequest = query.firstBoundsRequest(entriesMax: entriesMax, at: instant)
-        let firstFlows: TopFlowRequest = .ranked(
-            from: 0, count: min(entriesMax, query.maxFlows), atLeast: localMinValue)
-        questions = hosts.indices.map { Question(host: $0, request: hosts[$0].listing.sendsBounds ? firstBounds : firstFlows) }
+        questions = hosts.indices.map { Question(host: $0, request: first) }
     }
 
     package var next: Step {
         if case .finished(let flows) = phase { .done(flows) } else { .ask(questions) }
     }
 
-    /// Whether the result is among the first N flows of each host.
-    private var isDecidedByFirstFlows: Bool {
-        query.isDecidedByLargest || hosts.count == 1 && !hosts[0].listing.sendsBounds
-    }
-
     private var addsLocalValues: Bool { query.mode.bound == .atMostSum }
-
-    private var localMinValue: Double { query.mode.localBound(query.minValue, hostCount: hosts.count) }
 
     // MARK: Responses
 
@@ -184,7 +171,7 @@ package struct TopFlowSelection: Sendable {
 
     private func nextPage(of listing: FlowListing, rankMax: Int, valueMin: Double) -> TopFlowRequest? {
         guard listing.count < rankMax, listing.mayHaveUnlisted(atLeast: valueMin) else { return nil }
-        guard listing.sendsBounds else {
+        if isDecidedByFirstFlows {
             return .ranked(from: listing.count, count: min(entriesMax, rankMax - listing.count), atLeast: valueMin)
         }
         let count: Int = min(entriesMax * TopFlowLimits.boundsPerEntry, rankMax - listing.count)
@@ -196,7 +183,7 @@ package struct TopFlowSelection: Sendable {
     /// Begins the next phase. Returns false if there is none.
     private mutating func advance() -> Bool {
         switch phase {
-        case .starting where isDecidedByFirstFlows: phase = .listing(rankMax: query.maxFlows, valueMin: localMinValue)
+        case .starting where isDecidedByFirstFlows: phase = .listing(rankMax: query.maxFlows, valueMin: query.firstFlowsMin)
         case .listing where isDecidedByFirstFlows: phase = mergeFirstFlows()
         case .starting: phase = listForEstimate()
         case .listing: phase = estimateTarget()
@@ -223,14 +210,11 @@ package struct TopFlowSelection: Sendable {
 
     /// The local value down to which step 2 lists flows.
     private var listingMin: Double {
-        let allSendBounds: Bool = hosts.allSatisfy(\.listing.sendsBounds)
-        let divisor: Int = allSendBounds ? Self.unlistedDivisor : Self.unlistedDivisorWithoutBounds
-        return query.mode.localBound(target, hostCount: divisor * hosts.count { !$0.listing.isComplete })
+        query.mode.localBound(target, hostCount: Self.unlistedDivisor * hosts.count { !$0.listing.isComplete })
     }
 
     /// Raises τ to the estimate from what is listed, and continues with step 2 or 3.
     private mutating func estimateTarget() -> Phase {
-        for host in hosts.indices { hosts[host].listing.deriveBounds(with: hasher, mode: query.mode) }
         let totals = BoundTotals(hosts.map(\.listing.bounds), adds: addsLocalValues)
         if let total = totals.smallest(ofLargest: estimateRank, atLeast: target), total > 0 {
             target = max(target, total * RoundedUpValue.precision)
@@ -251,10 +235,7 @@ package struct TopFlowSelection: Sendable {
     }
 
     private mutating func fetch(_ rank: Int, from host: Int) {
-        guard hosts[host].fetched.insert(rank).inserted else { return }
-        if hosts[host].listing.sendsBounds { return hosts[host].wantedRanks.append(rank) }
-        let flow: RankedFlow = hosts[host].listing.flows[rank]
-        take(flow.tally, of: flow.key, from: host)
+        if hosts[host].fetched.insert(rank).inserted { hosts[host].wantedRanks.append(rank) }
     }
 
     /// A host that has listed all its flows has no further rates of a candidate.

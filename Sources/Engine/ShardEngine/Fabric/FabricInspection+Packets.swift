@@ -33,7 +33,7 @@ extension FabricInspection {
 
     mutating func endFlowSample(in datagram: RawSpan) {
         guard let sample = self.sample.take(), !packet.isEmpty else { return }
-        // Earlier releases read `inferred` as `reported`, which would make a server a switch for good.
+        // What was inferred before its guests were known may have been their traffic.
         if agent.fabric.forwarding == .unknown || agent.fabric.forwarding == .inferred && agent.hasGuests {
             agent.fabric.forwarding = .absent
         }

@@ -12,9 +12,9 @@ extension FabricObservations {
         writer.write(lacp)
         writer.write(adapters)
         writer.write(pollingInterval)
-        if writer.format == .positional { forwarding.writePacked(into: &writer) } else { writer.write(forwarding) }
-        writer.write(rewrites, tag: .samplesBeforeRewrite)
-        writer.write(headers, tag: .headerCheck)
+        writer.write(forwarding)
+        writer.write(rewrites)
+        writer.write(headers)
     }
 
     init(from reader: inout WireReader, _ bounds: AgentBounds) throws(WireError) {
@@ -24,9 +24,9 @@ extension FabricObservations {
         lacp = try reader.value()
         adapters = try reader.value()
         pollingInterval = try reader.time()
-        forwarding = try reader.format == .positional ? Forwarding(packedIn: &reader) : reader.value()
-        rewrites = try reader.value(RewriteCheck.self, tag: .samplesBeforeRewrite)
-        headers = try reader.value(HeaderCheck.self, tag: .headerCheck)
+        forwarding = try reader.value()
+        rewrites = try reader.value()
+        headers = try reader.value()
         let sources = 0..<bounds.sourceCount
         guard max(counters.count, frames.count) <= sources.count, faults.keys.allSatisfy(counters.indices.contains),
             lldp.keys.allSatisfy(sources.contains), lacp.keys.allSatisfy(sources.contains),
@@ -73,22 +73,5 @@ extension PortCounters: WireCodable {
         totals = Totals(
             sentPackets: try reader.value(), receivedPackets: try reader.value(), sentOctets: try reader.value(),
             receivedOctets: try reader.value())
-    }
-}
-
-/// The four states are two flags, which 0.2 reads as "has sampled" and "forwards".
-extension FabricObservations.Forwarding {
-    func writePacked(into writer: inout WireWriter) {
-        writer.write(self == .absent || self == .reported)
-        writer.write(self == .inferred || self == .reported)
-    }
-
-    init(packedIn reader: inout WireReader) throws(WireError) {
-        switch (try reader.value(Bool.self), try reader.value(Bool.self)) {
-        case (false, false): self = .unknown
-        case (true, false): self = .absent
-        case (false, true): self = .inferred
-        case (true, true): self = .reported
-        }
     }
 }

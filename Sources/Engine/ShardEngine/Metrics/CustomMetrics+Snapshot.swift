@@ -4,17 +4,16 @@ internal import AgentRecords
 internal import Wire
 
 extension CustomMetrics {
-    func write(into writer: inout WireWriter, _ form: SnapshotForm) {
+    func write(into writer: inout WireWriter) {
         writer.write(entries)
-        if form != .first { writer.write(entries.compactMapValues(\.leap)) }
+        writer.write(entries.compactMapValues(\.leap))
     }
 
-    init(from reader: inout WireReader, _ bounds: AgentBounds, _ form: SnapshotForm) throws(WireError) {
+    init(from reader: inout WireReader, _ bounds: AgentBounds) throws(WireError) {
         entries = try reader.value()
         guard entries.count <= Limits.customMetricsPerSource,
             entries.values.allSatisfy({ $0.arrival <= bounds.newest && $0.interval <= bounds.newest })
         else { throw reader.fault(.badValue) }
-        guard form != .first else { return }
         for (name, leap) in try reader.value([String: CounterReading.Discontinuity].self) {
             guard entries[name] != nil else { throw reader.fault(.badValue) }
             entries[name]?.leap = leap

@@ -79,25 +79,6 @@ extension StructureTable {
     }
 }
 
-extension Agent {
-    /// Whether the agent is kept only because its slow reports extend the lifetime of its values. Snapshots of the
-    /// first form leave such agents out.
-    func isSlow(asOf: Int64, expiry: Expiry) -> Bool {
-        guard tables.contains(where: { $0.rows.contains { $0.slowSeconds != 0 } }), asOf - lastArrival > expiry.minimum
-        else {
-            return false
-        }
-        let others = tables.contains { table in
-            table.rows.indices.contains { row in
-                table.isVisible(row, asOf: asOf, expiry: expiry)
-                    && (table.rows[row].slowSeconds == 0 || asOf - table.rows[row].arrival <= expiry.maximum)
-            }
-        }
-        return !others && !custom.values.contains { $0.isVisible(asOf: asOf, expiry: expiry) }
-            && !flows.contains { $0?.isVisible(asOf: asOf) == true }
-    }
-}
-
 extension Shard {
     /// Stores the counters of an agent's expired rows.
     func rest(_ agent: Agent, asOf: Int64) {

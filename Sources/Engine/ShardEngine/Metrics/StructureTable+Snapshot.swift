@@ -10,45 +10,24 @@ extension StructureTable {
     /// Longest text: repairing invalid bytes may have lengthened it. Unit: bytes.
     private static let textBytesMax = 4 * WireText.bytesMax
 
-    /// The rows to write, sorted by data source.
-    func writtenRows(of shard: Shard, _ form: SnapshotForm) -> [Int] {
-        rows.indices.filter {
-            form != .first || rows[$0].slowSeconds == 0 || shard.swept - rows[$0].arrival <= shard.expiry.maximum
-        }
-        .ordered { rows[$0].source < rows[$1].source }
-    }
-
-    func write(_ written: [Int], _ structure: CompiledStructure, into writer: inout WireWriter, _ form: SnapshotForm) {
+    func write(into writer: inout WireWriter) {
         writer.write(unsigned: UInt64(key.structure.index))
         writer.write(key.instance)
-        writer.write(unsigned: UInt64(written.count))
-        for row in written {
-            let isFirst = form == .first && rows[row].slowSeconds != 0
-            write(
-                row, isFirst ? numbersWithoutRates(row, structure) : numbers(of: row), isFirst: isFirst,
-                into: &writer)
-            if form != .first { writeWarnings(row, into: &writer) }
+        writer.write(unsigned: UInt64(rows.count))
+        for row in rows.indices.ordered(by: { rows[$0].source < rows[$1].source }) {
+            write(row, into: &writer)
+            writeWarnings(row, into: &writer)
         }
     }
 
-    /// The numbers of a row that reports so slowly that the first form treats each record as its first: without rates.
-    private func numbersWithoutRates(_ row: Int, _ structure: CompiledStructure) -> [Double] {
-        var numbers = numbers(of: row)
-        for step in structure.numberSteps where step.origin == .counter32 || step.origin == .counter64 {
-            numbers[Int(step.number)] = .nan
-        }
-        for formula in structure.formulas { numbers[formula.result] = formula.value { numbers[$0] } }
-        return numbers
-    }
-
-    /// - Parameter isFirst: whether to write the row as if it had received one record only.
-    private func write(_ row: Int, _ numbers: [Double], isFirst: Bool, into writer: inout WireWriter) {
+    private func write(_ row: Int, into writer: inout WireWriter) {
         let state = rows[row]
+        let numbers: [Double] = numbers(of: row)
         writer.write(unsigned: UInt64(state.source.magnitude))
         writer.write(state.hasBaseline)
         writer.write(state.uptimeMilliseconds)
         writer.write(signed: state.arrival)
-        writer.write(signed: isFirst ? 0 : state.interval)
+        writer.write(signed: state.interval)
         var bits: UInt8 = 0
         for (index, number) in numbers.enumerated() {
             if !number.isNaN { bits |= 1 << UInt8(index % 8) }
@@ -65,8 +44,7 @@ extension StructureTable {
     }
 
     init(
-        key: Key, structure: CompiledStructure, expiry: Expiry, from reader: inout WireReader, _ bounds: AgentBounds,
-        _ form: SnapshotForm
+        key: Key, structure: CompiledStructure, expiry: Expiry, from reader: inout WireReader, _ bounds: AgentBounds
     ) throws(WireError) {
         self.init(key: key, structure: structure)
         let count = try reader.count(minimumBytes: 5, limit: bounds.sourceCount)
@@ -76,7 +54,7 @@ extension StructureTable {
             guard row(ofSource: source) == nil else { throw reader.fault(.badValue) }
             let row = openRow(source: source, arrival: 0, expiry: expiry)
             try read(row, &reader, bounds)
-            if form != .first { try readWarnings(row, &reader) }
+            try readWarnings(row, &reader)
         }
     }
 

@@ -17,7 +17,7 @@ struct AgentBounds {
 }
 
 extension Agent {
-    func write(into writer: inout WireWriter, of shard: Shard, _ definitions: SnapshotDefinitions, _ form: SnapshotForm) {
+    func write(into writer: inout WireWriter, of shard: Shard, _ definitions: SnapshotDefinitions) {
         writer.write(address)
         writer.write(signed: lastArrival)
         writer.write(signed: firstArrival)
@@ -25,17 +25,15 @@ extension Agent {
         writer.write(statistics)
         writer.write(keySampling)
         writer.write(sources)
-        writeSubAgents(into: &writer, form)
+        writeSubAgents(into: &writer)
         instanceTable.write(into: &writer)
-        let written = tables.map { ($0, $0.writtenRows(of: shard, form)) }.filter { !$0.1.isEmpty }
+        let written = tables.filter { !$0.rows.isEmpty }
         writer.write(unsigned: UInt64(written.count))
-        for (table, rows) in written {
-            table.write(rows, shard.catalogue.structures[Int(table.key.structure.index)], into: &writer, form)
-        }
+        for table in written { table.write(into: &writer) }
         writer.write(unsigned: UInt64(custom.count))
         for (source, metrics) in custom.ordered(by: { $0.key < $1.key }) {
             writer.write(unsigned: UInt64(source))
-            metrics.write(into: &writer, form)
+            metrics.write(into: &writer)
         }
         for place in definitions.flows {
             writer.write(flow(place) != nil)
@@ -46,16 +44,14 @@ extension Agent {
         adapters.write(into: &writer, until: lastArrival, lifetime: shard.expiry.maximum)
         let place = sampledPlace.flatMap { shard.names.isCurrent($0) ? $0 : nil }
         writer.write(place.map(SampledPlaceFields.init))
-        if let place, form >= .third { writer.write(place.linksOfLAGs) }
-        guard form >= .third else { return }
         writer.write(inspectionSchedule)
         fabric.write(into: &writer)
-        writer.write(min(nameChanges.since, lastArrival), tag: .namesSince)
+        writer.write(signed: min(nameChanges.since, lastArrival))
     }
 
     convenience init(
         address: IPAddress, from reader: inout WireReader, of shard: Shard, _ definitions: SnapshotDefinitions,
-        _ scratch: FlowMatch, _ form: SnapshotForm
+        _ scratch: FlowMatch
     ) throws(WireError) {
         let newest = try reader.time()
         self.init(address: address, arrival: try reader.time(until: newest))
@@ -65,11 +61,11 @@ extension Agent {
         keySampling = try reader.value()
         try readSources(&reader)
         statistics = books
-        try readSubAgents(&reader, form)
+        try readSubAgents(&reader)
         let bounds = AgentBounds(sourceCount: sources.count, newest: newest)
         instanceTable = try InstanceTable(from: &reader, bounds)
-        try readTables(&reader, of: shard, bounds, form)
-        try readCustom(&reader, bounds, form)
+        try readTables(&reader, of: shard, bounds)
+        try readCustom(&reader, bounds)
         for place in definitions.flows where try reader.value(Bool.self) {
             try openFlow(place, of: shard).object.read(&reader, bounds, scratch)
         }
@@ -78,13 +74,12 @@ extension Agent {
         adapters = try HostAdapters(from: &reader, bounds)
         if let place = try reader.value(SampledPlaceFields?.self) {
             guard place.found <= newest else { throw reader.fault(.badValue) }
-            let links: [UInt32: String] = form >= .third ? try reader.value() : [:]
-            sampledPlace = shard.names.place(of: self, found: place.found, node: place.node, isEdge: place.isEdge, linksOfLAGs: links)
+            sampledPlace = shard.names.place(
+                of: self, found: place.found, node: place.node, isEdge: place.isEdge, linksOfLAGs: place.linksOfLAGs)
         }
-        if form >= .third { (inspectionSchedule, fabric) = (try reader.value(), try FabricObservations(from: &reader, bounds)) }
-        let namesSince = try reader.value(Int64.self, tag: .namesSince) ?? min(max(0, lastStart), newest)
-        guard namesSince >= 0, namesSince <= newest else { throw reader.fault(.badValue) }
-        nameChanges = NameChanges(restoredSince: namesSince)
+        inspectionSchedule = try reader.value()
+        fabric = try FabricObservations(from: &reader, bounds)
+        nameChanges = NameChanges(restoredSince: try reader.time(until: newest))
         for source in fabric.frames.indices { scheduleInspection(ofSource: source) }
     }
 
@@ -95,9 +90,7 @@ extension Agent {
         }
     }
 
-    private func readTables(
-        _ reader: inout WireReader, of shard: Shard, _ bounds: AgentBounds, _ form: SnapshotForm
-    ) throws(WireError) {
+    private func readTables(_ reader: inout WireReader, of shard: Shard, _ bounds: AgentBounds) throws(WireError) {
         let count = try reader.count(minimumBytes: 4, limit: Limits.tablesPerAgent)
         for _ in 0..<count {
             let structure = try reader.place(below: shard.catalogue.structures.count)
@@ -107,16 +100,16 @@ extension Agent {
             if let last = tables.last?.key, last >= key { throw reader.fault(.badValue) }
             tables.append(
                 try StructureTable(
-                    key: key, structure: shard.catalogue.structures[structure], expiry: shard.expiry, from: &reader, bounds, form))
+                    key: key, structure: shard.catalogue.structures[structure], expiry: shard.expiry, from: &reader, bounds))
         }
     }
 
-    private func readCustom(_ reader: inout WireReader, _ bounds: AgentBounds, _ form: SnapshotForm) throws(WireError) {
+    private func readCustom(_ reader: inout WireReader, _ bounds: AgentBounds) throws(WireError) {
         let count = try reader.count(minimumBytes: 2, limit: Limits.customSourcesPerAgent)
         for _ in 0..<count {
             let source = try reader.place(below: bounds.sourceCount)
             guard custom[source] == nil else { throw reader.fault(.badValue) }
-            custom[source] = try CustomMetrics(from: &reader, bounds, form)
+            custom[source] = try CustomMetrics(from: &reader, bounds)
         }
     }
 }
@@ -126,22 +119,26 @@ private struct SampledPlaceFields: WireCodable {
     let found: Int64
     let node: String?
     let isEdge: [UInt32: Bool]
+    let linksOfLAGs: [UInt32: String]
 
     init(_ place: SampledPlace) {
         found = place.found
         node = place.naming.node
         isEdge = place.isEdge
+        linksOfLAGs = place.linksOfLAGs
     }
 
     func encode(into writer: inout WireWriter) {
         writer.write(signed: found)
         writer.write(node)
         writer.write(isEdge)
+        writer.write(linksOfLAGs)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         found = try reader.time()
         node = try reader.value()
         isEdge = try reader.value()
+        linksOfLAGs = try reader.value()
     }
 }

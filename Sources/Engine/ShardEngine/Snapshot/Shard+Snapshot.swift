@@ -4,13 +4,12 @@
 //
 //     header   0, digests of catalogue and definitions, the shard's counts, last arrivals of keys, the number of agents
 //     agent    1, one agent's state; in the order of their addresses
-//     resting  2, an agent's resting counters; in the same order, not in the first form
+//     resting  2, an agent's resting counters; in the same order
 //
 // Everything that can be derived is left out: indices in memory, hashes (seeded per process), sums and bounds that only save
 // time. Reports that have not been collected yet (`takeOutbox`) stay behind: the old process delivers them.
 
 package import Bytes
-internal import FlowLanguage
 internal import Wire
 
 extension Shard {
@@ -25,61 +24,28 @@ extension Shard {
     }
 
     /// A hash of the whole state.
-    package var stateHash: UInt64 { stateHash(.fifth) }
-
-    /// A hash of the state as far as this form of snapshots has it.
-    package func stateHash(_ form: SnapshotForm) -> UInt64 { ShardSnapshot(of: self, form).hash }
-}
-
-/// The version of the snapshot format. Both ends of a move must support it.
-package enum SnapshotForm: Comparable, Sendable {
-    /// Lacks the state that distinguishes restarts, wrong readings and devices with the same address.
-    case first
-    /// Lacks the links of LAGs, the fabric observations, and the arrivals of custom and newer flow keys.
-    case second
-    /// Lacks the arrivals of the flow keys for GPU fabrics.
-    case third
-    /// Lacks tagged fields.
-    case fourth
-    /// The complete state. Further state goes into tagged fields, and needs no new form.
-    case fifth
-
-    /// Increase it in a release that derives a different state from the same datagrams without adding a tag.
-    private static let countingRevision: UInt32 = 1
-
-    /// Equal for workers that know the same tagged fields and count alike, so that their hashes are comparable.
-    /// nil in the forms of releases that do not send it.
-    package var revision: UInt64? {
-        guard self >= .fifth else { return nil }
-        let numbers = [SnapshotForm.countingRevision] + WireTag.allCases.map(\.rawValue)
-        return SnapshotDigest(numbers.wireBytes).value
-    }
-
-    var wireFormat: WireFormat { self >= .fifth ? .tagged : .positional }
-
-    /// Flow keys that the workers which use this form do not know: they would reject the snapshot.
-    fileprivate var unknownKeys: Set<String> { self >= .fourth ? [] : FlowKeys.addedInProtocol5.union(self == .third ? [] : ["ip6scitag"]) }
+    package var stateHash: UInt64 { ShardSnapshot(of: self).hash }
 }
 
 /// A snapshot in progress: the shard must not receive datagrams between its pieces.
 package struct ShardSnapshot {
     private let shard: Shard
     private let definitions: SnapshotDefinitions
-    private let form: SnapshotForm
     /// The agents in the order of their pieces.
     package let agents: [IPAddress]
     private let resting: [IPAddress]
 
-    package init(of shard: Shard, _ form: SnapshotForm = .fifth) {
+    /// Increase it in a release that derives a different state from the same datagrams without adding a tag.
+    private static let countingRevision: UInt32 = 1
+
+    /// Equal for builds that know the same tagged fields and count alike. Only their hashes are comparable.
+    package static let revision: UInt64 = SnapshotDigest(([countingRevision] + WireTag.allCases.map(\.rawValue)).wireBytes).value
+
+    package init(of shard: Shard) {
         self.shard = shard
-        self.form = form
         definitions = SnapshotDefinitions(shard)
-        agents =
-            switch form {
-            case .first: shard.agents.values.filter { !$0.isSlow(asOf: shard.swept, expiry: shard.expiry) }.map(\.address).ordered()
-            case .second, .third, .fourth, .fifth: shard.agents.keys.ordered()
-            }
-        resting = form == .first ? [] : shard.resting.agents.keys.ordered()
+        agents = shard.agents.keys.ordered()
+        resting = shard.resting.agents.keys.ordered()
     }
 
     /// All pieces, the header first.
@@ -88,32 +54,31 @@ package struct ShardSnapshot {
     }
 
     private func piece(ofResting address: IPAddress) -> [UInt8] {
-        var writer = WireWriter(form.wireFormat)
+        var writer = WireWriter(.tagged)
         writer.write(SnapshotPiece.resting)
         shard.resting.write(of: address, into: &writer)
         return writer.bytes
     }
 
     package var header: [UInt8] {
-        var writer = WireWriter(form.wireFormat)
+        var writer = WireWriter(.tagged)
         writer.write(SnapshotPiece.header)
         writer.write(unsigned: UInt64(definitions.digests.count))
         for digest in definitions.digests { writer.write(word: digest) }
         writer.write(shard.counters)
-        let unknownKeys = form.unknownKeys
-        writer.write(shard.standardKeyArrivals.filter { !unknownKeys.contains($0.key) })
-        if form >= .third { writer.write(shard.customKeyArrivals) }
+        writer.write(shard.standardKeyArrivals)
+        writer.write(shard.customKeyArrivals)
         writer.write(unsigned: UInt64(agents.count))
-        if form != .first { writer.write(unsigned: UInt64(resting.count)) }
+        writer.write(unsigned: UInt64(resting.count))
         return writer.bytes
     }
 
     /// An agent's piece; nil if the agent is not in the shard.
     package func piece(of address: IPAddress) -> [UInt8]? {
         guard let agent = shard.agents[address] else { return nil }
-        var writer = WireWriter(form.wireFormat, reservingBytes: 1 << 14)
+        var writer = WireWriter(.tagged, reservingBytes: 1 << 14)
         writer.write(SnapshotPiece.agent)
-        agent.write(into: &writer, of: shard, definitions, form)
+        agent.write(into: &writer, of: shard, definitions)
         return writer.bytes
     }
 
@@ -125,9 +90,7 @@ package struct ShardSnapshot {
     }
 
     /// Hash of the pieces that a snapshot of the current state would have, computed without keeping them.
-    package var hash: UInt64 { hash(withHeader: header) }
-
-    func hash(withHeader header: [UInt8]) -> UInt64 {
+    package var hash: UInt64 {
         var digest = SnapshotDigest(header)
         for address in agents { if let piece = piece(of: address) { digest.add(piece) } }
         for address in resting { digest.add(piece(ofResting: address)) }

@@ -11,48 +11,30 @@ package import Wire
 package struct ShardRestoration {
     private let shard: Shard
     private let definitions: SnapshotDefinitions
-    private let form: SnapshotForm
     /// Number of agents still to come; nil before the header.
     private var agentsLeft: Int?
     private var restingLeft = 0
     private var last: IPAddress?, lastResting: IPAddress?
-    private var header: [UInt8] = []
     /// Working memory for hashing the flows' keys.
     private let match = FlowMatch()
 
     /// - Parameter shard: an empty shard that nobody else changes before the snapshot is complete.
-    package init(into shard: Shard, _ form: SnapshotForm = .fifth) {
+    package init(into shard: Shard) {
         precondition(shard.agents.isEmpty, "BUG: a snapshot is restored into an empty shard")
         self.shard = shard
-        self.form = form
         definitions = SnapshotDefinitions(shard)
     }
 
     /// Whether all pieces have been restored.
     package var isComplete: Bool { agentsLeft == 0 && restingLeft == 0 }
 
-    /// The hash of the restored state, to compare with the snapshot's. In the older forms the header counts as it was received:
-    /// their senders put the keys of custom flows in it, although they reject them as receivers.
-    package var hash: UInt64 {
-        let snapshot = ShardSnapshot(of: shard, form)
-        return form >= .third ? snapshot.hash : snapshot.hash(withHeader: header)
-    }
-
-    /// Whether the restored state equals a snapshot apart from tagged fields, for a sender that knows other ones.
-    package func hasPositionalValues(of pieces: [[UInt8]]) -> Bool {
-        func values(_ piece: [UInt8]) -> [UInt8] { EncodedMessage(bytes: piece, form.wireFormat).positionalBytes }
-        return ShardSnapshot(of: shard, form).pieces.elementsEqual(pieces) { values($0) == values($1) }
-    }
-
     /// Restores the next piece.
     /// - Throws: when the piece is invalid. The shard is then empty again and accepts no further pieces.
     package mutating func take(_ piece: [UInt8]) throws(WireError) {
         do {
-            var reader = try WireReader(piece, form.wireFormat)
+            var reader = try WireReader(piece, .tagged)
             switch try reader.value(SnapshotPiece.self) {
-            case .header:
-                try takeHeader(&reader)
-                header = piece
+            case .header: try takeHeader(&reader)
             case .agent: try takeAgent(&reader)
             case .resting: try takeResting(&reader)
             }
@@ -72,25 +54,20 @@ package struct ShardRestoration {
         shard.counters = try reader.value()
         try takeKeyArrivals(&reader)
         let agents = try reader.unsigned()
-        guard agents <= UInt64(AgentQuota.largest) else { throw reader.fault(.badValue) }
-        if form != .first {
-            let resting = try reader.unsigned()
-            guard resting <= UInt64(AgentQuota.largest) else { throw reader.fault(.badValue) }
-            restingLeft = Int(resting)
-        }
+        let resting = try reader.unsigned()
+        guard max(agents, resting) <= UInt64(AgentQuota.largest) else { throw reader.fault(.badValue) }
         agentsLeft = Int(agents)
+        restingLeft = Int(resting)
     }
 
     private func takeKeyArrivals(_ reader: inout WireReader) throws(WireError) {
-        var others = try reader.value([String: Int64].self)
-        guard others.values.allSatisfy({ $0 > 0 }) else { throw reader.fault(.badValue) }
-        shard.keyArrivals = FlowKeys.all.map { others.removeValue(forKey: $0.name) ?? 0 }
-        if form >= .third {
-            guard others.isEmpty else { throw reader.fault(.badValue) }
-            others = try reader.value()
-        }
-        guard others.count <= Limits.customKeys, others.values.allSatisfy({ $0 > 0 }) else { throw reader.fault(.badValue) }
-        shard.customKeyArrivals = others
+        var standard = try reader.value([String: Int64].self)
+        guard standard.values.allSatisfy({ $0 > 0 }) else { throw reader.fault(.badValue) }
+        shard.keyArrivals = FlowKeys.all.map { standard.removeValue(forKey: $0.name) ?? 0 }
+        guard standard.isEmpty else { throw reader.fault(.badValue) }
+        let custom = try reader.value([String: Int64].self)
+        guard custom.count <= Limits.customKeys, custom.values.allSatisfy({ $0 > 0 }) else { throw reader.fault(.badValue) }
+        shard.customKeyArrivals = custom
     }
 
     private mutating func takeResting(_ reader: inout WireReader) throws(WireError) {
@@ -104,7 +81,7 @@ package struct ShardRestoration {
         guard let left = agentsLeft, left > 0 else { throw reader.fault(.badValue) }
         let address = try reader.value(IPAddress.self)
         if let last, last >= address { throw reader.fault(.badValue) }
-        let agent = try Agent(address: address, from: &reader, of: shard, definitions, match, form)
+        let agent = try Agent(address: address, from: &reader, of: shard, definitions, match)
         try reader.finish()
         shard.agents[address] = agent
         (agentsLeft, last) = (left - 1, address)

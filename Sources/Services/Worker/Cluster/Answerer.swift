@@ -100,8 +100,7 @@ struct Answerer {
     private func findFlows(_ query: ActiveFlowsQuery, _ ask: Ask, _ host: LocalShardHost) async throws {
         let found = await host.flows(query, at: ask.instant)
         guard running.keeps(ask.shards) else { return try await decline(ask) }
-        let needsOtherHosts = !query.isDecidedByLargest && ask.shards.count < running.pool.shardCount
-        let sendsBounds = needsOtherHosts && stream.protocolVersion >= FlowBounds.protocolVersion
+        let sendsBounds = !query.isDecidedByLargest && ask.shards.count < running.pool.shardCount
         var first: TopFlowPartial?
         if let found, let request = query.firstRequest(forBounds: sendsBounds, at: ask.instant) {
             first = try await found.answer(request)

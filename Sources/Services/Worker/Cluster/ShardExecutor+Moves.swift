@@ -18,8 +18,8 @@ package struct ShardState: Sendable {
     let positions: BatchPositions
     package var pieces: [[UInt8]]
     let hash: UInt64
-    /// The old owner's `SnapshotForm.revision`.
-    let revision: UInt64?
+    /// The old owner's `ShardSnapshot.revision`.
+    let revision: UInt64
 }
 
 /// The expected state of a shard at a later point, for comparison.
@@ -30,8 +30,8 @@ package struct ShardCheck: Sendable {
     /// epoch.
     let advanced: Int64, swept: Int64
     let hash: UInt64
-    /// The old owner's `SnapshotForm.revision`.
-    let revision: UInt64?
+    /// The old owner's `ShardSnapshot.revision`.
+    let revision: UInt64
 }
 
 package enum ShardVerdict: Sendable {
@@ -64,17 +64,17 @@ extension ShardExecutor.Owned {
                 bytes: bytes.withUnsafeBytes { Array($0) })) != nil
     }
 
-    fileprivate func state(_ place: Int, _ form: SnapshotForm) -> ShardState {
-        let pieces = ShardSnapshot(of: shards[place], form).pieces
+    fileprivate func state(_ place: Int) -> ShardState {
+        let pieces = ShardSnapshot(of: shards[place]).pieces
         return ShardState(
-            positions: positions, pieces: pieces, hash: ShardSnapshot.hash(of: pieces), revision: form.revision)
+            positions: positions, pieces: pieces, hash: ShardSnapshot.hash(of: pieces), revision: ShardSnapshot.revision)
     }
 
-    fileprivate func check(_ place: Int, _ form: SnapshotForm) -> ShardCheck {
+    fileprivate func check(_ place: Int) -> ShardCheck {
         shards[place].settle(advanced: lastAdvance, swept: swept)
         return ShardCheck(
             positions: leaving[place]?.positions ?? BatchPositions(), advanced: lastAdvance, swept: swept,
-            hash: shards[place].stateHash(form), revision: form.revision)
+            hash: shards[place].stateHash, revision: ShardSnapshot.revision)
     }
 
     fileprivate func count(_ datagrams: [ComingShard.Datagram], of place: Int) {
@@ -174,28 +174,17 @@ extension ShardExecutor {
     // MARK: The old owner
 
     /// A snapshot of a shard.
-    package func state(of shard: Int, _ form: SnapshotForm = .fifth) async -> ShardState {
+    package func state(of shard: Int) async -> ShardState {
         let place = shard / executorCount
-        return await work { $0.state(place, form) }
+        return await work { $0.state(place) }
     }
 
     /// The current state of a shard that is being copied, for comparison.
-    package func check(of shard: Int, _ form: SnapshotForm = .fifth) async -> ShardCheck {
+    package func check(of shard: Int) async -> ShardCheck {
         let place = shard / executorCount
         return await work { [self] owned in
             defer { report(owned) }
-            return owned.check(place, form)
-        }
-    }
-
-    /// A snapshot and a check of the same moment, for a worker of an earlier release. It counts some samples differently, such as those
-    /// of Open vSwitch, so it would reject any later check.
-    func stateWithCheck(of shard: Int, _ form: SnapshotForm) async -> (ShardState, ShardCheck) {
-        let place = shard / executorCount
-        return await work { [self] owned in
-            defer { report(owned) }
-            let check = owned.check(place, form)
-            return (owned.state(place, form), check)
+            return owned.check(place)
         }
     }
 
@@ -204,9 +193,7 @@ extension ShardExecutor {
     /// Restores a snapshot. The shard is not complete until `compare` agrees.
     /// - Returns: the number of samples that the snapshot adds to the shard's statistics. If it cannot be used, the shard is
     ///   empty.
-    package func restore(
-        _ shard: Int, since: UInt64, _ state: ShardState, _ form: SnapshotForm = .fifth
-    ) async -> Result<UInt64, ShardRefusal> {
+    package func restore(_ shard: Int, since: UInt64, _ state: ShardState) async -> Result<UInt64, ShardRefusal> {
         let place = shard / executorCount
         return await work { owned in
             guard var coming = owned.coming[place], coming.since == since else {
@@ -216,13 +203,11 @@ extension ShardExecutor {
             owned.shards[place].forgetAgents()
             let before = owned.shards[place].counters.samples
             do throws(WireError) {
-                var restoration = ShardRestoration(into: owned.shards[place], form)
+                var restoration = ShardRestoration(into: owned.shards[place])
                 for piece in state.pieces { try restoration.take(piece) }
-                let isRestored =
-                    state.revision == form.revision
-                    ? restoration.hash == state.hash
-                    : ShardSnapshot.hash(of: state.pieces) == state.hash && restoration.hasPositionalValues(of: state.pieces)
-                guard restoration.isComplete, isRestored else {
+                // Another build may have written tagged fields that this one drops, or lack some that this one adds.
+                let isComparable: Bool = state.revision == ShardSnapshot.revision
+                guard restoration.isComplete, !isComparable || owned.shards[place].stateHash == state.hash else {
                     owned.fail(place)
                     return .failure(ShardRefusal("snapshot hash mismatch after restore"))
                 }
@@ -246,7 +231,7 @@ extension ShardExecutor {
     /// Counts the stored datagrams up to the old owner's position, and compares both states. If they are equal, counts the rest
     /// as well; the shard is then complete.
     /// - Parameter wasLost: whether the shard has ever lost its state.
-    package func compare(_ shard: Int, with check: ShardCheck, _ form: SnapshotForm = .fifth, wasLost: Bool = false) async -> ShardVerdict {
+    package func compare(_ shard: Int, with check: ShardCheck, wasLost: Bool = false) async -> ShardVerdict {
         let place = shard / executorCount
         return await work { [self] owned in
             guard owned.coming[place]?.restored != nil else {
@@ -257,9 +242,9 @@ extension ShardExecutor {
             owned.count(owned.coming[place]?.take(upTo: check.positions) ?? [], of: place)
             owned.shards[place].settle(advanced: check.advanced, swept: check.swept)
             defer { report(owned) }
-            // Other releases count some samples differently, so their later checks would never match.
-            let isComparable = check.revision == SnapshotForm.fifth.revision
-            guard !isComparable || owned.shards[place].stateHash(form) == check.hash else {
+            // Another build may count some samples differently, and its checks would then never match.
+            let isComparable = check.revision == ShardSnapshot.revision
+            guard !isComparable || owned.shards[place].stateHash == check.hash else {
                 owned.fail(place)
                 return .differs("state hash mismatch after applying the same datagrams")
             }

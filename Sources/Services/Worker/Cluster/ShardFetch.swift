@@ -91,12 +91,9 @@ final class ShardFetch: Sendable {
         // Another map may have given the shard to somebody else meanwhile.
         guard let since = running.comingSince(shard) else { return }
         let executor = running.pool.executor(of: shard)
-        let form = taker.stream.snapshotForm
         // Before the snapshot, so that it includes no datagram that this worker will record.
-        if let store = running.pool.history?.service.store, let coverage = try await taker.coverage(of: shard) {
-            store.adopt(coverage)
-        }
-        running.noteBrought(samples: try await executor.restore(shard, since: since, try await taker.state(of: shard), form).get())
+        if let store = running.pool.history?.service.store { store.adopt(try await taker.coverage(of: shard)) }
+        running.noteBrought(samples: try await executor.restore(shard, since: since, try await taker.state(of: shard)).get())
         do {
             try await complete(shard, taker, executor)
         } catch {
@@ -108,11 +105,11 @@ final class ShardFetch: Sendable {
 
     private func complete(_ shard: Int, _ taker: ShardTaker, _ executor: ShardExecutor) async throws {
         let check = try await taker.check(of: shard), wasLost = running.wasLost(shard)
-        var verdict = await executor.compare(shard, with: check, taker.stream.snapshotForm, wasLost: wasLost)
+        var verdict = await executor.compare(shard, with: check, wasLost: wasLost)
         let deadline = ContinuousClock.now + .milliseconds(ShardFetch.earlyMilliseconds)
         while case .early = verdict, ContinuousClock.now < deadline {
             try await Task.sleep(for: .milliseconds(2))
-            verdict = await executor.compare(shard, with: check, taker.stream.snapshotForm, wasLost: wasLost)
+            verdict = await executor.compare(shard, with: check, wasLost: wasLost)
         }
         switch verdict {
         case .agrees: break

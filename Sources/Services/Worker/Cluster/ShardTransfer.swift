@@ -15,7 +15,7 @@ enum ShardRequest: WireCodable, Sendable {
     case state(shard: Int)
     /// Answered by a `ShardCheck`.
     case check(shard: Int)
-    /// Answered by a `CoverageHandover`. Since protocol 6.
+    /// Answered by a `CoverageHandover`.
     case coverage(shard: Int)
 
     var shard: Int {
@@ -49,7 +49,7 @@ enum ShardRequest: WireCodable, Sendable {
 struct ShardHead: WireCodable, Sendable {
     let positions: BatchPositions
     let hash: UInt64
-    let revision: UInt64?
+    let revision: UInt64
     /// Unit: bytes.
     let pieceLengths: [Int]
 
@@ -66,14 +66,14 @@ struct ShardHead: WireCodable, Sendable {
     func encode(into writer: inout WireWriter) {
         writer.write(positions)
         writer.write(hash)
-        writer.write(revision, tag: .snapshotRevision)
+        writer.write(revision)
         writer.write(pieceLengths)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         positions = try reader.value()
         hash = try reader.value()
-        revision = try reader.value(UInt64.self, tag: .snapshotRevision)
+        revision = try reader.value()
         pieceLengths = try reader.value()
         var left = ShardHead.bytesMax
         for length in pieceLengths {
@@ -89,26 +89,13 @@ extension ShardCheck: WireCodable {
         writer.write(advanced)
         writer.write(swept)
         writer.write(hash)
-        writer.write(revision, tag: .snapshotRevision)
+        writer.write(revision)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         self.init(
             positions: try reader.value(), advanced: try reader.value(), swept: try reader.value(), hash: try reader.value(),
-            revision: try reader.value(UInt64.self, tag: .snapshotRevision))
-    }
-}
-
-extension MessageStream {
-    /// The form of snapshots on this stream.
-    var snapshotForm: SnapshotForm {
-        switch protocolVersion {
-        case ...2: .first
-        case 3: .second
-        case 4: .third
-        case 5: .fourth
-        default: .fifth
-        }
+            revision: try reader.value())
     }
 }
 
@@ -121,8 +108,6 @@ struct ShardGiver {
     private static let chunkBytes = 1 << 20
 
     func serve() async throws {
-        let form = stream.snapshotForm
-        var prepared: (shard: Int, check: ShardCheck)?
         while let request: ShardRequest = try await stream.receive() {
             let shard = request.shard
             guard shard < running.pool.shardCount, running.gives(shard) else {
@@ -131,14 +116,8 @@ struct ShardGiver {
             }
             let executor = running.pool.executor(of: shard)
             switch request {
-            case .state where form != .fifth:
-                let (state, check) = await executor.stateWithCheck(of: shard, form)
-                prepared = (shard, check)
-                try await send(state)
-            case .state: try await send(await executor.state(of: shard, form))
-            case .check:
-                let check = if let prepared, prepared.shard == shard { prepared.check } else { await executor.check(of: shard, form) }
-                try await stream.send(Answer.part(check))
+            case .state: try await send(await executor.state(of: shard))
+            case .check: try await stream.send(Answer.part(await executor.check(of: shard)))
             case .coverage:
                 let handover = running.pool.history?.service.store.coverageHandover(of: shard)
                 try await stream.send(Answer.part(handover ?? CoverageHandover()))
@@ -182,11 +161,7 @@ struct ShardTaker {
 
     func check(of shard: Int) async throws -> ShardCheck { try await ask(.check(shard: shard)) }
 
-    /// nil from a worker of an earlier release.
-    func coverage(of shard: Int) async throws -> CoverageHandover? {
-        guard stream.protocolVersion >= 6 else { return nil }
-        return try await ask(.coverage(shard: shard)) as CoverageHandover
-    }
+    func coverage(of shard: Int) async throws -> CoverageHandover { try await ask(.coverage(shard: shard)) }
 
     private func ask<Part: WireCodable & Sendable>(_ request: ShardRequest) async throws -> Part {
         try await stream.send(request)
