@@ -90,7 +90,7 @@ private final class AgeingServer {
     private func maintain() async throws {
         let (history, writer) = try #require(process)
         let expiry = retention.apply(to: history.store, now: now, monotonic: now)
-        let coordinator = RecordedHistory.coordinator([history], now: now, format: .tagged)
+        let coordinator = RecordedHistory.coordinator([history], now: now)
         let retentionStart = try await coordinator.retentionStart()
         hosts.removeExpired(at: now, retentionStart: retentionStart)
         observe()

@@ -9,7 +9,6 @@ import SFlow
 import SeededRandom
 import Synchronization
 import Testing
-import Wire
 
 @testable import History
 @testable import HistoryStorage
@@ -89,9 +88,9 @@ private struct Archive {
     func downloads<Result: Equatable>(of query: (HistoryCoordinator) async throws -> Result) async throws -> (
         bytes: Int, requests: Int
     ) {
-        let expected = try await query(RecordedHistory.coordinator([owner.history], now: end, format: .tagged))
+        let expected = try await query(RecordedHistory.coordinator([owner.history], now: end))
         let reader = try newReader()
-        let coordinator = RecordedHistory.coordinator([reader.history], now: end, format: .tagged)
+        let coordinator = RecordedHistory.coordinator([reader.history], now: end)
         objects.state.withLock { ($0.downloadedBytes, $0.downloadCount) = (0, 0) }
         #expect(try await query(coordinator) == expected)
         let first = objects.state.withLock { ($0.downloadedBytes, $0.downloadCount) }
@@ -177,7 +176,7 @@ private func totals(_ query: HistoryFlowsQuery) -> (HistoryCoordinator) async th
             }
         }
         let reader = try archive.newReader()
-        let coordinator = RecordedHistory.coordinator([reader.history], now: archive.end, format: .tagged)
+        let coordinator = RecordedHistory.coordinator([reader.history], now: archive.end)
         #expect(try await !coordinator.flows(samplesQuery(of: oneAgent, minutes: 1..<19)).gaps.isEmpty)
         #expect(reader.bucket.readFailure == nil && reader.bucket.health.error != nil)
     }

@@ -6,7 +6,6 @@ import DatagramBuilding
 import QueryScope
 import SeededRandom
 import SFlow
-import Wire
 
 @testable import History
 @testable import HistoryStorage
@@ -35,12 +34,13 @@ extension BucketProcess {
         (history.store.disk as? SegmentReader)?.index.segments[DatagramForm.compact.layers].joined().map(\.name) ?? []
     }
 
-    func read(_ seconds: Range<Int64>, needsPayload: Bool = false, format: WireFormat? = .tagged)
+    func read(_ seconds: Range<Int64>, needsPayload: Bool = false, encodesMessages: Bool = true)
         async throws
         -> (count: Int, hasGaps: Bool)
     {
         let interval = start + seconds.lowerBound * second..<start + (seconds.upperBound - 1) * second + 1
-        let coordinator = RecordedHistory.coordinator([history], now: interval.upperBound, format: format)
+        let coordinator = RecordedHistory.coordinator(
+            [history], now: interval.upperBound, encodesMessages: encodesMessages)
         let pages = try await coordinator.datagrams(of: .all, in: interval, needsPayload: needsPayload)
         var count = 0
         while let page = try await pages.next() { count += page.count }

@@ -9,7 +9,6 @@ import SeededRandom
 import SFlow
 import Synchronization
 import Testing
-import Wire
 
 @testable import History
 @testable import HistoryStorage
@@ -194,7 +193,7 @@ import Wire
         let own = try BucketProcess(objects)
         own.record(0..<100)
         own.upload()
-        #expect(try await own.read(0..<100, format: nil) == (100, true))
+        #expect(try await own.read(0..<100, encodesMessages: false) == (100, true))
     }
 
     @Test func anUnreadableConcurrentServerIsAGap() async throws {
@@ -204,7 +203,7 @@ import Wire
         standby.record(50..<100)
         standby.upload()
         for key in objects.keys { try objects.put(key, []) }
-        #expect(try await standby.read(0..<50, format: nil) == (0, true))
+        #expect(try await standby.read(0..<50, encodesMessages: false) == (0, true))
     }
 
     @Test func trafficAtTwoServersIsAGap() async throws {

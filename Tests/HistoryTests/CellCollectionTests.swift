@@ -30,7 +30,8 @@ private final class CountedHost: HistoryHost {
     var cells: FlowCells { ChosenCells(of: table, .all).cells }
 
     func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
-        let chosen = ChosenCells(of: table, try CellsRequest(wireBytes: request.wireBytes).choice)
+        let received = try CellsRequest(wireBytes: request.wireBytes)
+        let chosen = ChosenCells(of: table, received.choice, isOnlyHost: received.isOnlyHost)
         sent.add(chosen.cells.index.count, ordering: .relaxed)
         return try Request.Response(wireBytes: Scanned(report: ScanReport(), result: chosen).wireBytes)
     }

@@ -8,7 +8,6 @@ import PacketCounting
 import SeededRandom
 import SFlow
 import Testing
-import Wire
 
 @testable import History
 
@@ -38,7 +37,7 @@ private struct SteadyTraffic {
         }
     }
 
-    func makeCoordinator() -> HistoryCoordinator { RecordedHistory.coordinator([history], format: .tagged) }
+    func makeCoordinator() -> HistoryCoordinator { RecordedHistory.coordinator([history]) }
 
     func flows(_ query: HistoryFlowsQuery) async throws -> HistoryFlows { try await makeCoordinator().flows(query) }
 

@@ -43,11 +43,23 @@ private func queries(in interval: Range<Int64>) -> [UsageQuery] {
     return [ports, sum, bills] + rankings
 }
 
+/// Lists no hours with polls, so that all hours are divided by time.
+private struct HostWithoutPolls: HistoryHost {
+    let host: any HistoryHost
+
+    func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
+        let response: Request.Response = try await host.respond(to: request)
+        guard var survey = response as? Survey else { return response }
+        survey.hoursWithPolls = Intervals()
+        return survey as? Request.Response ?? response
+    }
+}
+
 extension PolledCluster {
-    fileprivate func rows(_ query: UsageQuery, of hosts: [RecordedHistory], format: WireFormat = .tagged) async throws
+    fileprivate func rows(_ query: UsageQuery, of hosts: [RecordedHistory]) async throws
         -> [UsageRow]
     {
-        try await RecordedHistory.coordinator(hosts, now: now, format: format).usage(query).rows
+        try await RecordedHistory.coordinator(hosts, now: now).usage(query).rows
     }
 
     fileprivate func expectEqualUsage(in interval: Range<Int64>) async throws {
@@ -78,7 +90,7 @@ extension PolledCluster {
         var query = UsageQuery(agents: .all, interval: origin..<origin + 2 * PortHour.length)
         query.step = PortHour.slotLength
         let received: [UsageRow] = try await cluster.rows(query, of: [cluster.server])
-        let usage = try await RecordedHistory.coordinator(cluster.workers, now: cluster.now, format: .tagged).usage(
+        let usage = try await RecordedHistory.coordinator(cluster.workers, now: cluster.now).usage(
             query)
         #expect(!usage.gaps.isEmpty && usage.rows.count == received.count)
         for row in usage.rows {
@@ -92,11 +104,13 @@ extension PolledCluster {
         }
     }
 
-    /// Positional messages cannot list hours with polls, so they give the results of release 0.6.
-    @Test(arguments: seeds(4)) func hoursWithoutPollsAreReadAsBefore(seed: UInt64) async throws {
-        let cluster = PolledCluster(seed: seed, replicas: 2, releasedWorkers: 4)
+    /// The bills of the hours that release 0.6 has stored must not change.
+    @Test(arguments: seeds(4)) func hoursWithoutPollsAreDividedByTime(seed: UInt64) async throws {
+        let cluster = PolledCluster(seed: seed, replicas: 2, workersWithoutPolls: 4)
         let query = UsageQuery(agents: .all, interval: origin..<cluster.now)
-        let before: [UsageRow] = try await cluster.rows(query, of: cluster.workers, format: .positional)
+        let hosts: [any HistoryHost] = RecordedHistory.coordinator(cluster.workers).hosts().map(HostWithoutPolls.init)
+        let now: Int64 = cluster.now
+        let before: [UsageRow] = try await HistoryCoordinator(hosts: { hosts }, now: { now }).usage(query).rows
         #expect(before.count == PolledCluster.agents.count * PolledCluster.ifIndexes.count)
         #expect(try await cluster.rows(query, of: cluster.workers).map(\.figures) == before.map(\.figures))
     }
@@ -104,7 +118,7 @@ extension PolledCluster {
     @Test func anHourThatCannotBeMergedHasAWarning() async throws {
         var warnedCount = 0
         for seed: UInt64 in 0..<4 {
-            let cluster = PolledCluster(seed: seed, replicas: 1, releasedWorkers: 1)
+            let cluster = PolledCluster(seed: seed, replicas: 1, workersWithoutPolls: 1)
             let query = UsageQuery(agents: .all, interval: origin..<origin + 2 * PortHour.length)
             let expected: [UsageRow] = try await cluster.rows(query, of: [cluster.server])
             for row in try await cluster.rows(query, of: cluster.workers) {

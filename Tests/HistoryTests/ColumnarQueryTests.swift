@@ -12,7 +12,6 @@ import SeededRandom
 import ShardEngine
 import Synchronization
 import Testing
-import Wire
 
 @testable import History
 
@@ -230,7 +229,7 @@ private struct HistoryPair {
             if number % 500 == 0 { history.store.compact() }
         }
         #expect(try await history.flows(HistoryFlowsQuery(keys: "tcpdestinationport")).oneIn == 4)
-        let coordinator = RecordedHistory.coordinator([history], format: .tagged)
+        let coordinator = RecordedHistory.coordinator([history])
         let result = try await coordinator.flows(HistoryFlowsQuery(keys: "tcpsourceport"))
         #expect(result.oneIn == 1 && result.flows.prefix(10).map(\.total) == Array(repeating: 400_000, count: 10))
         // Each source has one sample. Only counting rules could make a finer level show more.

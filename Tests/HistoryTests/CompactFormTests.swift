@@ -162,9 +162,8 @@ extension RecordedHistory {
         let interval = midnight - day..<midnight
         let keys =
             FlowKeys.all.map(\.name) + [
-                "ipsource.1", "macsource.1", ReleasedKey.service.required(readsTunnels: false),
-                ReleasedKey.service.required(readsTunnels: true), "ipsource.inner", "ip6source.inner",
-                "ipsource.tunnel",
+                "ipsource.1", "macsource.1", serviceExpression(), serviceExpression(suffix: ".inner"),
+                "ipsource.inner", "ip6source.inner", "ipsource.tunnel",
                 "ip6ttl.tunnel", "udpsourceport.tunnel", "ipprotocol.inner",
             ]
         var queries = keys.map { HistoryFlowsQuery([$0], in: interval) }

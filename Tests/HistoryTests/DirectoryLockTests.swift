@@ -1,5 +1,5 @@
-// One process at a time writes to a directory. On NFS, another machine sees only the lock of a regular file, whereas a
-// released program takes only that of the directory.
+// One process at a time writes to a directory. On NFS, another machine sees only the lock of a regular file, whereas on
+// a full disk a process may have only that of the directory.
 
 import DataFiles
 import Glibc

@@ -9,7 +9,6 @@ import SeededRandom
 import SFlow
 import Synchronization
 import Testing
-import Wire
 
 @testable import History
 @testable import HistoryStorage
@@ -31,7 +30,7 @@ final class SimulatedCluster {
     func shards(of index: Int) -> [Int] { (0..<shardCount).filter { replicas == 2 || $0 % 2 == index } }
 
     func coordinator(at time: Int64) -> HistoryCoordinator {
-        RecordedHistory.coordinator(workers.map(\.history), now: start + time * second, format: .tagged)
+        RecordedHistory.coordinator(workers.map(\.history), now: start + time * second)
     }
 
     func idle(until time: Int64) { for worker in workers { worker.idle(until: time) } }
@@ -154,7 +153,7 @@ final class InstallationSimulation {
         try await advance()
         for cluster in running + running { cluster.upload() }
         let observer = try BucketProcess(objects)
-        let fromBucket = RecordedHistory.coordinator([observer.history], now: start + now * second, format: .tagged)
+        let fromBucket = RecordedHistory.coordinator([observer.history], now: start + now * second)
         for (reader, coordinator) in (running.map { $0.coordinator(at: now) } + [fromBucket]).enumerated() {
             let (counts, listed) = try await coordinator.samples(1...now)
             let gaps = Intervals(union: listed.map(\.interval))

@@ -12,7 +12,6 @@ import SFlow
 import SeededRandom
 import Synchronization
 import Testing
-import Wire
 
 @testable import History
 @testable import HistoryStorage
@@ -53,7 +52,7 @@ extension BucketProcess {
         history.record(&random, datagrams: datagrams, agents: agents) { if $0 % 60 == 0 { writer.flush(isLast: true) } }
     }
 
-    fileprivate var coordinator: HistoryCoordinator { RecordedHistory.coordinator([history], format: .tagged) }
+    fileprivate var coordinator: HistoryCoordinator { RecordedHistory.coordinator([history]) }
 
     fileprivate func datagrams(betweenPages: () throws -> Void = {}) async throws -> [String] {
         let pages = try await coordinator.datagrams(of: .all, in: start..<start + 1000 * second, needsPayload: false)

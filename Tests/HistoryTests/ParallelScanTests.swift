@@ -8,7 +8,6 @@ import PacketBuilding
 import QueryScope
 import SeededRandom
 import Testing
-import Wire
 
 @testable import History
 @testable import HistoryStorage
@@ -47,9 +46,8 @@ extension RecordedHistory {
         let history = history(seed: seed)
         let all = Selection(agents: .all, times: [Intervals(start..<start + 1000 * second)])
         #expect(history.withThreeThreads.context.threads(for: all).threadCount == 3)
-        // The older format has no counting rules.
-        let serial = RecordedHistory.coordinator([history], format: .tagged)
-        let parallel = RecordedHistory.coordinator([history.withThreeThreads], format: .tagged)
+        let serial = RecordedHistory.coordinator([history])
+        let parallel = RecordedHistory.coordinator([history.withThreeThreads])
         var rules = CountingRules.unknown
         rules.byClass = rules.byClass.map { _ in CountingVerdict(isCounted: true, uncertainty: 0.3) }
         for mode in [HistoryFlowsQuery.Mode.sum, .max, .min, .avg, .agent, .ports, .dedup] {

@@ -11,7 +11,6 @@ import SFlow
 import Synchronization
 import Testing
 import Vectors
-import Wire
 
 @testable import History
 @testable import PacketCounting
@@ -26,7 +25,7 @@ extension RecordedHistory {
     /// - Returns: the number of matching samples.
     @discardableResult
     fileprivate func expectGeneralResult(_ query: HistoryFlowsQuery) async throws -> Int {
-        let coordinator = RecordedHistory.coordinator([self], format: .tagged)
+        let coordinator = RecordedHistory.coordinator([self])
         let expected = try await coordinator.flows(query.readingOriginals)
         let isEqual = try await coordinator.flows(query).isIdentical(to: expected)
         #expect(
@@ -222,7 +221,7 @@ extension RecordedHistory {
             let chunk = EncodedChunk(encoding: .parts, extent: extent, frames: [(summary, bytes)])
             history.store.add(chunk, to: DatagramForm.compact.layer(rank: 0)) { _ in }
             let query = random.query(rules: CountingSchedule())
-            let result = try await RecordedHistory.coordinator([history], format: nil).flows(query)
+            let result = try await RecordedHistory.coordinator([history], encodesMessages: false).flows(query)
             #expect(result.flows.allSatisfy { $0.total.isFinite })
             if !result.unreadable.isEmpty { gapCount += 1 }
         }

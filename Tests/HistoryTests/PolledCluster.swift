@@ -40,14 +40,14 @@ struct PolledCluster {
     private var ownerships: [Ownership] = []
 
     /// The server gets only the polls that some worker has received.
-    /// - Parameter releasedWorkers: so many store their hours as release 0.6 did, without polls.
-    init(seed: UInt64, replicas: Int, loss: Loss = .none, releasedWorkers: Int = 0) {
+    /// - Parameter workersWithoutPolls: so many store their hours as release 0.6 did, without polls.
+    init(seed: UInt64, replicas: Int, loss: Loss = .none, workersWithoutPolls: Int = 0) {
         random = SeededGenerator(seed: seed)
         // The third hour is either incomplete, or complete and not stored yet.
         now = Self.origin + 2 * PortHour.length + Int64.random(in: 600..<3_900, using: &random) * second
         server.store.beginOwnershipOfAllShards()
         for (index, worker) in workers.enumerated() {
-            if index < releasedWorkers { worker.store.beginOwnershipOfAllShards() }
+            if index < workersWithoutPolls { worker.store.beginOwnershipOfAllShards() }
             worker.store.setShardCount(Self.shardCount)
         }
         for shard in 0..<Self.shardCount { move(shard, replicas: replicas, loss: loss) }

@@ -10,7 +10,6 @@ import Logging
 import QueryScope
 import Synchronization
 import Testing
-import Wire
 
 @testable import Billing
 @testable import History
@@ -153,8 +152,8 @@ private func moved(slots: Int, ports: UInt32, rate: (UInt32, Int) -> Float = noi
         query.ranking = .bytes
         for host in hosts.two { host.recorder.markPendingHours(at: time(slot: 1)) }
         let now: Int64 = time(slot: 2)
-        let one = try await RecordedHistory.coordinator(hosts.one, now: now, format: .tagged).usage(query)
-        let two = try await RecordedHistory.coordinator(hosts.two, now: now, format: .tagged).usage(query)
+        let one = try await RecordedHistory.coordinator(hosts.one, now: now).usage(query)
+        let two = try await RecordedHistory.coordinator(hosts.two, now: now).usage(query)
         #expect(!two.isTruncated && two.rows.count == (isSum ? 1 : query.count))
         #expect(two.rows == one.rows)
     }

@@ -111,7 +111,7 @@ import Wire
         own.idle(until: 30)
         idle.idle(until: 30)
         idle.upload()
-        let survivor = RecordedHistory.coordinator([own.workers[0].history], format: .tagged)
+        let survivor = RecordedHistory.coordinator([own.workers[0].history])
         #expect(try await survivor.samples(1...30).gaps.map(\.shardCount) == [2])
     }
 
@@ -173,7 +173,7 @@ import Wire
         for prefix in prefixes {
             objects.refuse(objects.keys.filter { $0.hasPrefix(prefix) && $0.split(separator: ".").contains("segment") })
             let reader = try BucketProcess(objects)
-            let (counts, gaps) = try await RecordedHistory.coordinator([reader.history], format: .tagged).samples(
+            let (counts, gaps) = try await RecordedHistory.coordinator([reader.history]).samples(
                 1...28)
             if replicas == 2 {
                 #expect(counts.count == 28 && gaps == [])

@@ -5,7 +5,6 @@ import DatagramBuilding
 import SeededRandom
 import SFlow
 import Testing
-import Wire
 
 @testable import History
 @testable import RDMAScans
@@ -30,7 +29,7 @@ extension RecordedHistory {
 }
 
 private func scan(_ histories: [RecordedHistory], _ interval: Range<Int64>) async throws -> RDMAScan {
-    let coordinator = RecordedHistory.coordinator(histories, now: interval.upperBound - 1, format: .tagged)
+    let coordinator = RecordedHistory.coordinator(histories, now: interval.upperBound - 1)
     return try await coordinator.scanRDMA(in: interval, from: .live, isExact: true) { $0 }
 }
 

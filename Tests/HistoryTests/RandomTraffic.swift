@@ -52,7 +52,7 @@ extension SeededGenerator {
             "ipsource", "ipsource.1", "ip6source", "ip6destination.1", "or:ipsource.1:ip6source.1:ipsource:ip6source",
             "or:ipdestination:ip6destination:macdestination", "hostaddress:[or:ipsource:ip6source:macsource]",
             "mask:ipsource:24", "null:macsource.1:-", "or:vlan.1:vlan:ipttl", "ip6flowlabel", "udpsourceport.1",
-            ReleasedKey.service.required(readsTunnels: false), ReleasedKey.service.required(readsTunnels: true),
+            serviceExpression(), serviceExpression(suffix: ".inner"),
             "ipsource.inner", "ip6source.inner", "ipsource.tunnel", "ip6ttl.tunnel", "udpsourceport.tunnel",
             "ipprotocol.inner", "null:[or:ipprotocol:ip6nexthdr]:-", "stack", "first:stack:.:ip:ip6", "vxlanvni",
             "ismulticast", "agent", "inputifindex", "null:direction:-", "datasource", "null:vlansource:-", "ipbytes",
@@ -126,4 +126,11 @@ extension RecordedHistory {
             afterEach(number)
         }
     }
+}
+
+/// The destination port, or the source port if that one is ephemeral. Summaries recognize this expression.
+func serviceExpression(suffix: String = "") -> String {
+    let source: String = "or:tcpsourceport\(suffix):udpsourceport\(suffix)"
+    let destination: String = "or:tcpdestinationport\(suffix):udpdestinationport\(suffix)"
+    return "if:[range:[\(destination)]:0:\(SummaryInputs.ephemeralPortMin - 1)]:true:[\(destination)]:[\(source)]"
 }

@@ -16,8 +16,8 @@ let start: Int64 = 1_700_000_000_000_000_000
 struct RecordedHistory {
     private struct Host: HistoryHost {
         let store: HistoryStore
-        /// nil for a single server.
-        let format: WireFormat?
+        /// False for a single server.
+        let encodesMessages: Bool
         let parallelism: ScanParallelism
         let costs: [Double]?
 
@@ -30,9 +30,9 @@ struct RecordedHistory {
 
         private func exchange<Request: HistoryRequest>(_ request: Request) throws -> Request.Response {
             let context = ScanContext(store, parallelism)
-            guard let format else { return try request.respond(context) }
-            let response = try Request(wireBytes: request.encoded(format), format).respond(context)
-            return try Request.Response(wireBytes: response.encoded(format), format)
+            guard encodesMessages else { return try request.respond(context) }
+            let response = try Request(wireBytes: request.encoded(.tagged), .tagged).respond(context)
+            return try Request.Response(wireBytes: response.encoded(.tagged), .tagged)
         }
     }
 
@@ -63,10 +63,10 @@ struct RecordedHistory {
     }
 
     static func coordinator(
-        _ histories: [RecordedHistory], now: Int64 = start + 1000 * second, format: WireFormat? = .positional
+        _ histories: [RecordedHistory], now: Int64 = start + 1000 * second, encodesMessages: Bool = true
     ) -> HistoryCoordinator {
         let hosts = histories.map {
-            Host(store: $0.store, format: format, parallelism: $0.parallelism, costs: $0.costs)
+            Host(store: $0.store, encodesMessages: encodesMessages, parallelism: $0.parallelism, costs: $0.costs)
         }
         return HistoryCoordinator(hosts: { hosts }, now: { now })
     }

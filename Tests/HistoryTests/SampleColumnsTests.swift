@@ -225,6 +225,10 @@ private struct Traffic {
     }
 
     @Test(arguments: 1...UInt64(2)) func rdma(seed: UInt64) {
-        expectSame(seed: seed) { RDMARequest(selection: selection).respond($0).result.map { "\($0)" } }
+        expectSame(seed: seed) { context in
+            var samples: [String] = []
+            _ = context.readRDMASamples(of: selection) { samples += $0.map { "\($0)" } }
+            return samples
+        }
     }
 }

@@ -6,7 +6,6 @@ import FlowLanguage
 import QueryScope
 import SFlow
 import Testing
-import Wire
 
 @testable import History
 
@@ -15,7 +14,7 @@ import Wire
     private let olderHalf = start..<start + 500 * second
     private static let quietAgent = IPAddress(v4: 2)
 
-    private var coordinator: HistoryCoordinator { RecordedHistory.coordinator([history], format: .tagged) }
+    private var coordinator: HistoryCoordinator { RecordedHistory.coordinator([history]) }
 
     private func record(count: Int64) {
         let source = DataSource(classNumber: 0, index: 1)
@@ -80,7 +79,7 @@ import Wire
     }
 
     @Test func namesAreText() throws {
-        let numbers = ["vlan", "null:vlan:-", "asn:ipsource", ReleasedKey.service.optional(readsTunnels: false)]
+        let numbers = ["vlan", "null:vlan:-", "asn:ipsource", "null:[\(serviceExpression())]:-"]
         let texts = ["label:agent:rack", "null:[label:agent:rack]:-", "null:vlan:none", "or:vlan:[map:vlan:names]"]
         let definition = FlowDefinition(keys: numbers + texts, value: "bytes")
         let flow = try CompiledFlow(definition, environment: FlowEnvironment(seed: 0))

@@ -13,7 +13,6 @@ import SeededRandom
 import SFlow
 import Synchronization
 import Testing
-import Wire
 
 @testable import History
 @testable import HistoryStorage
@@ -323,7 +322,7 @@ extension Simulation {
     func verifySummaries(of tier: SummaryTier) async throws -> Int {
         let history = try #require(process).history
         try write(history)
-        let coordinator = RecordedHistory.coordinator([history], now: now, format: .tagged)
+        let coordinator = RecordedHistory.coordinator([history], now: now)
         var count = 0
         for (date, datagrams) in Dictionary(grouping: sent, by: { $0.key / day }) {
             var query = HistoryFlowsQuery(["ipdestination"], value: "frames", in: date * day..<(date + 1) * day)

@@ -10,7 +10,6 @@ import QueryScope
 import SeededRandom
 import SFlow
 import Synchronization
-import Wire
 
 @testable import History
 @testable import HistoryStorage
@@ -39,7 +38,7 @@ final class SummarizedHistory {
 
     deinit { removeDirectory(path) }
 
-    var coordinator: HistoryCoordinator { RecordedHistory.coordinator([history], now: now, format: .tagged) }
+    var coordinator: HistoryCoordinator { RecordedHistory.coordinator([history], now: now) }
 
     func advance(to time: Int64) {
         while now < time {

@@ -119,7 +119,7 @@ extension HistoryFlow {
         query.preferredSource = .summaries
         for step in [hour, day] {
             query.step = step
-            let served = try await RecordedHistory.coordinator([reader.history], now: departed.now, format: .tagged)
+            let served = try await RecordedHistory.coordinator([reader.history], now: departed.now)
                 .flows(query)
             #expect(served.sources.resolution == step && served.gaps.isEmpty)
             #expect(try await departed.coordinator.flows(query).totals == served.totals)
@@ -168,7 +168,7 @@ extension HistoryFlow {
             return worker
         }
         defer { extendLifetime(workers) }
-        let coordinator = RecordedHistory.coordinator(workers.map(\.history), now: time(90), format: .tagged)
+        let coordinator = RecordedHistory.coordinator(workers.map(\.history), now: time(90))
         let result = try await coordinator.flows(HistoryFlowsQuery([], value: "frames", in: time(0)..<time(60)))
         #expect(result.totals == ["": 100_000] && result.sources.isProrated)
     }
@@ -195,17 +195,6 @@ extension HistoryFlow {
             remote.roles?.wireBytes == RoleSurvey(evidence, local.overall, lostShare: collected.lostShare).wireBytes)
         let uplinks = UplinkEvidence(evidence, collected.slots, ports: options.unsampledPorts)
         #expect(remote.uplinks.wireBytes == uplinks.wireBytes && uplinks.wireBytes != UplinkEvidence().wireBytes)
-    }
-
-    @Test func evidenceOfAnEarlierReleaseIsRelayed() async throws {
-        let (history, _) = try simulate(days: 1, busyHours: 1, hasSpine: true)
-        let evidence = try await history.coordinator.countingEvidence(of: .all, source: nil, in: days(0)).merged()
-        #expect(EvidencePart(evidence).wireBytes == evidence.wireBytes)
-        let received = try EvidencePart(wireBytes: evidence.wireBytes)
-        var relayed = CollectedEvidence()
-        relayed.add(try EvidencePart(wireBytes: received.encoded(.tagged), .tagged))
-        let merged = try relayed.merged()
-        #expect(received.isFromReleasedWorker && merged.hasReleasedWorkers && merged.wireBytes == evidence.wireBytes)
     }
 
     @Test func anHourWaitsForAllExecutors() {

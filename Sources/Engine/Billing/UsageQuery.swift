@@ -157,12 +157,12 @@ extension UsageFigures: WireCodable {
         writer.write(input)
         writer.write(output)
         writer.write(coverage)
-        writer.write(volumeCoverage == coverage ? nil : volumeCoverage, tag: .volumeCoverage)
+        writer.write(volumeCoverage)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(input: try reader.value(), output: try reader.value(), coverage: try reader.finiteNumber())
-        volumeCoverage = try reader.value(Double.self, tag: .volumeCoverage) ?? coverage
+        volumeCoverage = try reader.value()
         guard (0...1).contains(volumeCoverage) else { throw reader.fault(.badValue) }
     }
 }
@@ -172,12 +172,12 @@ extension UsageRow: WireCodable {
         writer.write(port)
         writer.write(interfaceName)
         writer.write(figures)
-        writer.write(details, tag: .usageDetails)
+        writer.write(details)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(port: try reader.value(), interfaceName: try reader.value(), figures: try reader.value())
-        details = try reader.value(UsageDetails.self, tag: .usageDetails) ?? UsageDetails()
+        details = try reader.value()
         guard !figures.isEmpty else { throw reader.fault(.badValue) }
     }
 }

@@ -136,7 +136,6 @@ struct UsageRowsRequest: HistoryRequest {
     let ranking: UsageRanking
 
     static let number: UInt8 = 71
-    static let protocolVersion = SurveyRequest.usageVersion
 
     func respond(_ context: ScanContext) -> Scanned<[UsageRow]> {
         let agents = scan.filter.agents(among: context.addresses(scan.selection.agents))
@@ -159,7 +158,6 @@ struct UsageTalliesRequest: HistoryRequest {
     let partition: AgentPartition
 
     static let number: UInt8 = 72
-    static let protocolVersion = SurveyRequest.usageVersion
 
     func respond(_ context: ScanContext) -> Scanned<PortTallies> {
         let all = PortTallies.scan(scan, .history(context), in: partition, bytesMax: PortTallies.messageBytesMax)
@@ -179,7 +177,7 @@ extension PortTallies: WireCodable {
             writer.write(port.id)
             writer.write(port.name)
             writer.write(Array(tallies[port.steps]))
-            writer.write(port.details, tag: .usageDetails)
+            writer.write(port.details)
         }
     }
 
@@ -188,7 +186,7 @@ extension PortTallies: WireCodable {
         for _ in 0..<(try reader.count(minimumBytes: 4)) {
             let (id, name, start) = (try reader.value(PortID.self), try reader.value(String?.self), tallies.count)
             tallies += try reader.value([UsageTally].self)
-            let details = try reader.value(UsageDetails.self, tag: .usageDetails) ?? UsageDetails()
+            let details: UsageDetails = try reader.value()
             ports.append(Port(id: id, name: name, steps: start..<tallies.count, details: details))
         }
     }

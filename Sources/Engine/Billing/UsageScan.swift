@@ -11,8 +11,8 @@ struct UsageScan: Sendable {
     let steps: Steps
     let filter: PortFilter
 
-    /// By shard: the times that no host holds. It is empty if the coordinator does not know counter gaps.
-    var unheld: [Intervals] = []
+    /// By shard: the times that no host holds.
+    let unheld: [Intervals]
     /// It is set if each byte must count once. Groups then have the addresses and ifIndexes of their time.
     var lags: DatedLAGs?
     var listsPeriods = false
@@ -107,7 +107,6 @@ struct UsageScan: Sendable {
         _ context: ScanContext, during wanted: Range<Int64>, of listed: Set<IPAddress>?, in partition: AgentPartition,
         _ agents: inout ScannedAgents, isCancelled: () -> Bool, _ body: (UsagePiece, CounterGap) -> Void
     ) {
-        guard unheld.count == selection.times.count else { return }
         let snapshot = HistorySnapshot(context.store)
         // Without its stored hours, a time is read from rollups, whose means span the gaps.
         let evicted = snapshot.evictedUsageTimes
@@ -148,20 +147,22 @@ extension UsageScan: WireCodable {
         writer.write(selection)
         writer.write(steps)
         writer.write(filter)
-        writer.write(unheld, tag: .unheldTimes)
-        writer.write(lags, tag: .lagRoles)
-        writer.write(flag: listsPeriods, tag: .listsPeriods)
-        writer.write(recordedSince, tag: .recordedSince)
-        writer.write(undividedHours.isEmpty ? nil : undividedHours, tag: .undividedHours)
+        writer.write(unheld)
+        writer.write(lags)
+        writer.write(listsPeriods)
+        writer.write(recordedSince)
+        writer.write(undividedHours)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        self.init(selection: try reader.value(), steps: try reader.value(), filter: try reader.value())
-        unheld = try reader.value([Intervals].self, tag: .unheldTimes) ?? []
-        lags = try reader.value(DatedLAGs.self, tag: .lagRoles)
-        listsPeriods = try reader.flag(tag: .listsPeriods)
-        recordedSince = try reader.value(Int64.self, tag: .recordedSince) ?? 0
-        undividedHours = try reader.value([Int: Intervals].self, tag: .undividedHours) ?? [:]
+        self.init(
+            selection: try reader.value(), steps: try reader.value(), filter: try reader.value(),
+            unheld: try reader.value())
+        lags = try reader.value(DatedLAGs?.self)
+        listsPeriods = try reader.value()
+        recordedSince = try reader.value()
+        undividedHours = try reader.value()
+        guard unheld.count == selection.times.count else { throw reader.fault(.badValue) }
         guard steps.interval.count <= UsageQuery.lengthMax else { throw reader.fault(.badValue) }
     }
 }

@@ -16,7 +16,7 @@ struct PartialUsageSum: Sendable {
     var extras = SumExtras()
 }
 
-/// The parts of a sum that are not rates. Workers of release 0.4 send none.
+/// The parts of a sum that are not rates.
 struct SumExtras: Sendable {
     /// By slot: the traffic in counter gaps, and the seconds of the ports that others repeat.
     var gaps: [Int: SlotSum] = [:], repeatedSeconds: [Int: FixedSum] = [:]
@@ -132,7 +132,6 @@ struct UsageSumRequest: HistoryRequest {
     let groups: [DatedSelection]?
 
     static let number: UInt8 = 73
-    static let protocolVersion = SurveyRequest.usageVersion
 
     /// The number of groups that fit in one response: about 30 for a month.
     static func groupsMax(in interval: Range<Int64>) -> Int {
@@ -211,13 +210,13 @@ extension PartialUsageSum: WireCodable {
         writer.write(slots)
         writer.write(briefPorts)
         writer.write(Array(countedShards))
-        writer.write(extras, tag: .usageExtras)
+        writer.write(extras)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         self.init(slots: try reader.value(), briefPorts: try reader.value())
         countedShards = Set(try reader.value([UInt64].self))
-        extras = try reader.value(SumExtras.self, tag: .usageExtras) ?? SumExtras()
+        extras = try reader.value()
     }
 }
 

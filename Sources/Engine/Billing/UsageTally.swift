@@ -211,10 +211,8 @@ extension UsageTally: WireCodable {
         for rates in [inputRates, outputRates] { writer.write(rates) }
         for count in [rateCount, coarseCount] { writer.write(unsigned: UInt64(count)) }
         writer.write(speed.bitPattern)
-        // Release 0.4 has the time of the speed here.
-        writer.write(0)
-        writer.write(gapSeconds.value > 0 ? gapSeconds : nil, tag: .gapSeconds)
-        writer.write(loads.isEmpty ? nil : loads, tag: .utilizations)
+        writer.write(gapSeconds)
+        writer.write(loads)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -226,8 +224,7 @@ extension UsageTally: WireCodable {
         rateCount = try reader.quantity()
         coarseCount = try reader.quantity()
         note(speed: Float(bitPattern: try reader.value()))
-        _ = try reader.signed()
-        gapSeconds = try reader.value(FixedSum.self, tag: .gapSeconds) ?? FixedSum()
-        loads = try reader.value([LargestRates].self, tag: .utilizations) ?? []
+        gapSeconds = try reader.value()
+        loads = try reader.value()
     }
 }

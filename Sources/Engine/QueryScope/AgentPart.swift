@@ -30,7 +30,7 @@ package struct AgentPart: Hashable, Sendable {
         return first...(number == count ? .max : first + width - 1)
     }
 
-    /// The division for scrapes, on which the workers of all releases agree.
+    /// The division for scrapes.
     package func contains(_ agent: IPAddress) -> Bool { agent.stableHash % UInt64(count) == UInt64(number - 1) }
 }
 

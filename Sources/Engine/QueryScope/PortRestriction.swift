@@ -69,20 +69,13 @@ extension AgentSelector {
     package var base: AgentSelector { if case .restricted(let base, _) = self { base } else { self } }
     package var restriction: PortRestriction { if case .restricted(_, let ports) = self { ports } else { .none } }
 
-    /// The first version of the node protocol that has it.
-    package var protocolVersion: Int {
-        guard restriction.dated == nil else { return PastFacts.protocolVersion }
-        return restriction == .none ? 0 : LabelSelector.protocolVersion
-    }
-
     /// False if the address alone shows that an agent is not selected. Names must have been resolved.
     package func mayInclude(_ agent: IPAddress) -> Bool {
         if case .listed(let addresses, _) = base, !addresses.contains(agent) { return false }
         return restriction.ports(of: agent) != nil
     }
 
-    /// The result is a list of agents where possible. All releases support that, and the history reads only their
-    /// entries.
+    /// The result is a list of agents where possible, because the history then reads only their entries.
     package func restricted(to further: PortRestriction) -> AgentSelector {
         guard further != .none else { return self }
         var combined = further.intersection(restriction)
@@ -107,14 +100,14 @@ extension PortRestriction: WireCodable {
         writer.write(list?.encoded)
         writer.write(attributes)
         writer.write(part)
-        writer.write(dated, tag: .datedPorts)
+        writer.write(dated)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         let ports = try reader.value(EncodedMessage?.self)?.decode([IPAddress: PortSet].self)
         self.init(
             ports: ports, attributes: try reader.value(), part: try reader.value(),
-            dated: try reader.value(DatedSelection.self, tag: .datedPorts))
+            dated: try reader.value(DatedSelection?.self))
     }
 }
 

@@ -1,5 +1,5 @@
-// The roles by which the live tables, and workers of release 0.3, count each packet once. They summarize the counting
-// rules of the network model (`CountingScans/RoleSurvey`), and a query carries them to the hosts.
+// The roles by which the live tables count each packet once. They summarize the counting rules of the network model
+// (`CountingScans/RoleSurvey`), and a query carries them to the hosts.
 
 package import AgentRecords
 package import Bytes

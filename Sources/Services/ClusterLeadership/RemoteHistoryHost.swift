@@ -1,5 +1,4 @@
-// A worker's history as a host for queries. Each request is a stream of its own. Workers of earlier versions refuse it,
-// and what they have received becomes a gap.
+// A worker's history as a host for queries. Each request is a stream of its own.
 
 internal import ClusterRPC
 internal import History
@@ -13,9 +12,6 @@ internal import Wire
 struct RemoteHistoryHost: HistoryHost {
     let client: PeerClient
     let name: String
-    /// Whether a worker without an identity is used. It may belong to another cluster, whose facts would merge with
-    /// this one's for good, so a leader uses only those that have joined it.
-    let acceptsUnidentified: Bool
 
     var nodeName: String? { name }
 
@@ -24,15 +20,8 @@ struct RemoteHistoryHost: HistoryHost {
         let reply: HistoryReply<Request.Response>?
         do throws(PeerError) {
             let stream = try await client.open(ClusterPath.history)
-            guard stream.isPeerIdentified || acceptsUnidentified else {
-                throw PeerError(.identity, "the worker at its address has not joined this leader")
-            }
-            if stream.protocolVersion >= max(Request.protocolVersion, request.contentVersion) {
-                try await stream.send(AnyHistoryRequest(request))
-                reply = try await stream.receive()
-            } else {
-                reply = .failure(.unsupported)
-            }
+            try await stream.send(AnyHistoryRequest(request))
+            reply = try await stream.receive()
             stream.finish()
         } catch {
             if Task.isCancelled { throw CancellationError() }

@@ -65,8 +65,8 @@ package actor GPUJobMonitor {
         do {
             try await liveTurns.run(.refresh(time)) { try await self.refresh(at: time) }
             busyRuns = 0
-        } catch HistoryError.disabled, HistoryError.unsupported {
-            // Nothing is known without the history, or while a worker runs a release before 0.3.
+        } catch HistoryError.disabled {
+            // Nothing is known without the history.
         } catch HistoryError.busy where busyRuns < Self.busyRunsMax {
             busyRuns += 1
         } catch {

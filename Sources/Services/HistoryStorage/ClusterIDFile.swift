@@ -1,4 +1,4 @@
-// The file that says to which cluster a worker's history directory belongs. Releases up to 0.6 ignore it.
+// The file that says to which cluster a worker's history directory belongs.
 
 internal import DataFiles
 

@@ -2,7 +2,7 @@
 //
 //     for each section: offset, size and CRC-32; then the CRC-32 of these, and "WHSI" (32 bits each, big-endian)
 //
-// It follows the part's padding, where release 0.5 ignores it. The checksum of the frame includes it.
+// It follows the part's padding. The checksum of the frame includes it.
 
 internal import Bytes
 internal import History

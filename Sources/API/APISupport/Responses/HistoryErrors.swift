@@ -39,9 +39,6 @@ package func readingHistory<Result>(_ body: () async throws -> Result) async thr
         throw HTTPProblem(503, "a node has not loaded the workloads yet; try again", headers: ["retry-after": "1"])
     } catch HistoryError.labelsNotLoaded {
         throw HTTPProblem(503, "a node has not loaded the labels yet; try again", headers: ["retry-after": "1"])
-    } catch HistoryError.unsupported {
-        throw HTTPProblem(
-            503, "a worker runs an earlier release, which does not support this query; upgrade all workers")
     } catch let error as HostUnavailable {
         throw HTTPProblem(503, "a worker failed during the query (\(error)); try again")
     }

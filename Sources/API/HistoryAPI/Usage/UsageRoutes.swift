@@ -119,7 +119,7 @@ package struct UsageRoutes: Sendable {
             guard !hasSums else {
                 throw HTTPProblem.badRequest("part cannot be combined with sum or groupBy, whose sums need all agents")
             }
-            query.agents = try await resolver.restrict(query.agents, toPart: part)
+            query.agents = try resolver.restrict(query.agents, toPart: part)
             query.count = UsageQuery.countMax
         }
         query.count = try request.count ?? query.count

@@ -71,8 +71,7 @@ struct Resumption: Sendable {
     /// When its ifIndex or its agent last had another name.
     var renamed: Int64 = 0
     var hostName: String?
-    /// nil from release 0.6 or earlier.
-    var name: FullPortName?
+    var name = FullPortName()
 }
 
 // MARK: Encoding
@@ -114,13 +113,13 @@ extension Resumption: WireCodable {
         writer.write(rateMax)
         writer.write(renamed)
         writer.write(hostName)
-        writer.write(name, tag: .resumedPortName)
+        writer.write(name)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         self.init(
             port: try reader.value(), counters: try reader.value(), bootTime: try reader.value(),
             rateMax: try reader.number(), renamed: try reader.value(), hostName: try reader.value(String?.self))
-        name = try reader.value(FullPortName.self, tag: .resumedPortName)
+        name = try reader.value()
     }
 }

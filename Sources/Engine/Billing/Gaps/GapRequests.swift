@@ -16,7 +16,6 @@ struct Resumptions: Sendable {
 
 struct ResumptionsRequest: HistoryRequest {
     static let number: UInt8 = 74
-    static let protocolVersion = PastFacts.protocolVersion
     private static let countMax = 50_000
     /// Datagrams from other ingest nodes may be this much older than the newest one.
     private static let lateness = 3 * second
@@ -56,7 +55,6 @@ struct LastCountersRequest: HistoryRequest {
     let window: Range<Int64>
 
     static let number: UInt8 = 75
-    static let protocolVersion = PastFacts.protocolVersion
 
     func respond(_ context: ScanContext) -> Scanned<[LastCounters?]> {
         let snapshot = HistorySnapshot(context.store)
@@ -112,7 +110,6 @@ struct StoreGapsRequest: HistoryRequest {
     let searched: Range<Int64>
 
     static let number: UInt8 = 76
-    static let protocolVersion = PastFacts.protocolVersion
     static let needsMemory = false
 
     func respond(_ context: ScanContext) -> Bool {

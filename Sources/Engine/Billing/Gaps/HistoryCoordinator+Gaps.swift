@@ -30,7 +30,7 @@ extension HistoryCoordinator {
                     _ = try await host.respond(to: StoreGapsRequest(gaps: gaps, searched: resumed.searched))
                     if resumed.all.isEmpty { break }
                 }
-            } catch HistoryError.disabled, HistoryError.busy, HistoryError.unsupported, is HostUnavailable {
+            } catch HistoryError.disabled, HistoryError.busy, is HostUnavailable {
                 continue
             }
         }

@@ -23,12 +23,12 @@ extension LastCounters {
     init(_ value: CounterValue, before resumption: Resumption, _ context: ScanContext) {
         // The time of the counters is rounded, and a name may have arrived along with them.
         let name = FullPortName(of: resumption.port, at: value.time + second, context)
-        self.init(value: value, hasOtherName: resumption.name?.differs(from: name) ?? false)
+        self.init(value: value, hasOtherName: resumption.name.differs(from: name))
     }
 }
 
 struct FullPortName: Sendable {
-    let host: String?, port: String?
+    var host: String?, port: String?
 
     /// An unknown name may be any.
     func differs(from other: FullPortName) -> Bool {
@@ -53,11 +53,11 @@ extension FullPortName {
 extension LastCounters: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.write(value)
-        writer.write(flag: hasOtherName, tag: .hasOtherName)
+        writer.write(hasOtherName)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        self.init(value: try reader.value(), hasOtherName: try reader.flag(tag: .hasOtherName))
+        self.init(value: try reader.value(), hasOtherName: try reader.value())
     }
 }
 

@@ -15,7 +15,6 @@ struct NamesakesRequest: HistoryRequest {
     let window: Range<Int64>
 
     static let number: UInt8 = 69
-    static let protocolVersion = PastFacts.protocolVersion
 
     func respond(_ context: ScanContext) -> Scanned<Appearances> {
         let wanted = Set(names.values)

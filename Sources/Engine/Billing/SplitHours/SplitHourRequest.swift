@@ -20,7 +20,6 @@ struct SplitHourRequest: HistoryRequest {
     let countMax: Int
 
     static let number: UInt8 = 68
-    static let protocolVersion: Int = 9
     /// So many pieces take up to 25 MB in a message.
     static let piecesMax: Int = 32_768
 

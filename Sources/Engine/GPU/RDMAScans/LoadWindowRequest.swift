@@ -36,7 +36,6 @@ struct LoadWindowRequest: HistoryRequest {
     let scope: PassScope
 
     static let number: UInt8 = 29
-    static let protocolVersion = 6
 
     /// false if it must be repeated. A long read thus lets other scans take their turns.
     func respond(_ context: ScanContext) throws -> Bool { try context.rdmaWindows.load(scope, context) }

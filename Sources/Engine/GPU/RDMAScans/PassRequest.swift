@@ -35,7 +35,6 @@ struct PassRequest<Pass: RDMAPass>: HistoryRequest {
     let scope: PassScope
 
     static var number: UInt8 { Pass.number }
-    static var protocolVersion: Int { 6 }
 
     func respond(_ context: ScanContext) throws -> Pass.Result {
         try context.rdmaWindows.read(scope) { pass.run(on: $0, scope) }
@@ -53,7 +52,7 @@ extension PassRequest {
 
 extension RequestTypes {
     package static let rdma: [any HistoryRequest.Type] = [
-        RDMARequest.self, LoadWindowRequest.self, PassRequest<AddressPass>.self, PassRequest<EntryPass>.self,
+        LoadWindowRequest.self, PassRequest<AddressPass>.self, PassRequest<EntryPass>.self,
         PassRequest<PeerPass>.self, PassRequest<ActivityPass>.self, PassRequest<MemberPass>.self,
         PassRequest<SeriesPass>.self, PassRequest<TrafficPass>.self, PassRequest<CollisionPass>.self,
     ]

@@ -20,11 +20,9 @@ struct RDMASample: Sendable {
     var frameBytes: UInt32 = 0
     /// The number of packets that it represents.
     var scale: UInt64 = 1
-    /// The part of `scale` that is due to downsampling. It is not encoded.
+    /// The part of `scale` that is due to downsampling.
     var oneIn = 1
     var isIngress = true
-    /// Orders the datagrams of an agent that have the same arrival.
-    var sequenceNumber: UInt32 = 0
 
     /// A router has replaced the source, but may be sending the packet to the NIC.
     var hasDestinationMAC: Bool { !isIngress && packet.distance > 0 }
@@ -32,11 +30,10 @@ struct RDMASample: Sendable {
 
 extension ScanContext {
     /// Calls `body` with a few samples at a time.
-    /// - Parameter withSequenceNumbers: if false, they may be 0.
     /// - Returns: also about how many datagrams were read, with or without RDMA.
-    func readRDMASamples(
-        of selection: Selection, withSequenceNumbers: Bool = false, _ body: ([RDMASample]) -> Void
-    ) -> (report: ScanReport, datagrams: Int) {
+    func readRDMASamples(of selection: Selection, _ body: ([RDMASample]) -> Void) -> (
+        report: ScanReport, datagrams: Int
+    ) {
         var collector = RDMACollector()
         var ahead = SamplesAhead(count: 64)
         var datagrams = 0
@@ -45,7 +42,7 @@ extension ScanContext {
                 datagrams += all.datagramsInPart
                 return all.subset(try all.positions(withAnyOf: [.infinibandBTH, .ultraEthernet]))
             } columns: { columns in
-                try collector.read(columns, withSequenceNumbers: withSequenceNumbers)
+                try collector.read(columns)
                 body(collector.samples)
             } general: { datagram, payload in
                 datagrams += 1
@@ -90,7 +87,7 @@ private struct RDMACollector: FlowSampleVisitor {
     )
     private var isRDMA = false
 
-    mutating func read(_ columns: SampleColumns, withSequenceNumbers: Bool) throws {
+    mutating func read(_ columns: SampleColumns) throws {
         samples.removeAll(keepingCapacity: true)
         let flowSamples = try columns.samples()
         let frames = try columns.mapTemplates { [stack] in RDMAFrame($0, stack) }
@@ -100,9 +97,8 @@ private struct RDMACollector: FlowSampleVisitor {
         let macs = (from: try columns.macAddresses(.sourceMAC), to: try columns.macAddresses(.destinationMAC))
         let highTimes = try columns.words(at: 0, ofRecord: .extendedTimestamp)
         let lowTimes = try columns.words(at: 1, ofRecord: .extendedTimestamp)
-        let sequenceNumbers = withSequenceNumbers ? try columns.sequenceNumbers() : nil
         columns.forEachDatagram { datagram, rows in
-            begin(datagram, sequenceNumber: sequenceNumbers?[rows.lowerBound] ?? 0)
+            begin(datagram)
             for row in rows {
                 guard let frame = frames.distinct[Int(frames.ofRow[row])], begin(flowSamples[row]) else { continue }
                 current.packet = frame.packet
@@ -121,7 +117,7 @@ private struct RDMACollector: FlowSampleVisitor {
         if !samples.isEmpty { samples.removeAll(keepingCapacity: true) }
         let bytes = payload.extracting(RecordedDatagram.datagram(in: payload))
         guard let header = try? DatagramHeader(bytes, udpSource: datagram.entry.agent) else { return }
-        begin(datagram, sequenceNumber: header.sequenceNumber)
+        begin(datagram)
         inferred.read(payload)
         // Inferred sampling rates are matched to the samples in order, so none can be skipped then.
         ahead.decodeFlowSamples(bytes, header, into: &self) {
@@ -129,10 +125,9 @@ private struct RDMACollector: FlowSampleVisitor {
         }
     }
 
-    private mutating func begin(_ datagram: ScannedDatagram, sequenceNumber: UInt32) {
+    private mutating func begin(_ datagram: ScannedDatagram) {
         current.agent = datagram.entry.agent
         current.arrival = datagram.entry.arrival
-        current.sequenceNumber = sequenceNumber
         current.oneIn = Int(UInt32(clamping: datagram.weight))
     }
 

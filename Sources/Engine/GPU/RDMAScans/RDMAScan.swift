@@ -17,8 +17,6 @@ package struct RDMAScan: Sendable {
     private struct Part {
         let host: any HistoryHost
         let scope: PassScope
-        /// The samples of a worker of 0.3, which cannot run passes.
-        var fetched: SampleWindow?
     }
 
     package let bins: TimeBins
@@ -48,8 +46,9 @@ package struct RDMAScan: Sendable {
                 let scope = PassScope(
                     source: source, archive: archive, analysis: analysis, budgetDivisor: divisor, bins: bins,
                     selection: selection)
+                let part = Part(host: host, scope: scope)
                 group.addTask {
-                    let part = try await Self.load(scope, on: host, fallback: planned)
+                    try await Self.load(part)
                     return (part, try await Self.run(AddressPass(), on: part))
                 }
             }
@@ -67,9 +66,8 @@ package struct RDMAScan: Sendable {
     package var isTruncated: Bool { census.isTruncated || census.coverage.omittedUntil > bins.interval.lowerBound }
     /// The samples of the busiest host.
     package var largestWindow: Int { census.largestWindow }
-    fileprivate var lacksSparseAddresses: Bool { census.isTruncated && !hasFetchedSamples }
+    fileprivate var lacksSparseAddresses: Bool { census.isTruncated }
     fileprivate var unreadable: Intervals { census.coverage.unreadable }
-    fileprivate var hasFetchedSamples: Bool { parts.contains { $0.fetched != nil } }
 
     /// The coarsest downsampling since a time.
     package func oneIn(since time: Int64) -> Int { census.coverage.oneIn(since: time) }
@@ -84,21 +82,15 @@ package struct RDMAScan: Sendable {
     }
 
     private static func run<Pass: RDMAPass>(_ pass: Pass, on part: Part) async throws -> Pass.Result {
-        if let window = part.fetched { return pass.run(on: window, part.scope) }
-        return try await send(PassRequest(pass: pass, scope: part.scope), to: part.host)
+        try await send(PassRequest(pass: pass, scope: part.scope), to: part.host)
     }
 
-    private static func load(_ scope: PassScope, on host: any HistoryHost, fallback: Selection) async throws -> Part {
-        do {
-            // More attempts mean that the host loses its window again and again.
-            for _ in 0...scope.bins.count / SampleWindow.sliceBins + attemptsMax {
-                if try await send(LoadWindowRequest(scope: scope), to: host) { return Part(host: host, scope: scope) }
-            }
-            throw HistoryError.busy
-        } catch HistoryError.unsupported {
-            let samples = try await send(RDMARequest(selection: fallback), to: host)
-            return Part(host: host, scope: scope, fetched: SampleWindow(samples, bins: scope.bins))
+    private static func load(_ part: Part) async throws {
+        // More attempts mean that the host loses its window again and again.
+        for _ in 0...part.scope.bins.count / SampleWindow.sliceBins + attemptsMax {
+            if try await send(LoadWindowRequest(scope: part.scope), to: part.host) { return }
         }
+        throw HistoryError.busy
     }
 
     private static func send<Request: HistoryRequest>(_ request: Request, to host: any HistoryHost) async throws
@@ -130,7 +122,7 @@ extension HistoryCoordinator {
         return try await admitted {
             let plan = try await plan(survey, isExact: false)
             var scan = try await RDMAScan(plan, bins: bins, source: source, isExact: isExact)
-            if !isExact || scan.hasFetchedSamples, let finer = refined(plan, after: scan) {
+            if !isExact, let finer = refined(plan, after: scan) {
                 scan = try await RDMAScan(finer, bins: bins, source: source, isExact: isExact)
             }
             // Notes the missing shards for the response's header.

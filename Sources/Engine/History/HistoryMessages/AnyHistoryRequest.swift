@@ -11,12 +11,11 @@ package import Wire
 /// A request of any type, as a message.
 package struct AnyHistoryRequest: WireCodable, Sendable {
     package let request: any HistoryRequest
-    /// Whether a background job waits for the response; see ``QueryClass``. Releases before 0.6 do not say so.
+    /// Whether a background job waits for the response; see ``QueryClass``.
     package let isForJob: Bool
 
     /// No request has this number.
     private static let archivePrefix: UInt8 = 90
-    /// Release 0.4 also used the number 200, and treats its refusal as unknown activity.
     package static let types: [any HistoryRequest.Type] =
         RequestTypes.history + RequestTypes.counting + RequestTypes.hosts + RequestTypes.sampling + RequestTypes.rdma
         + RequestTypes.billing
@@ -30,7 +29,7 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
         if request is any AddressedToArchive { writer.write(byte: AnyHistoryRequest.archivePrefix) }
         writer.write(byte: type(of: request).number)
         request.encode(into: &writer)
-        writer.write(flag: isForJob, tag: .isForJob)
+        writer.write(isForJob)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -41,6 +40,6 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
             throw reader.fault(.badValue)
         }
         request = try (isForArchive ? type.archiveRequestType : type).init(from: &reader)
-        isForJob = try reader.flag(tag: .isForJob)
+        isForJob = try reader.value()
     }
 }

@@ -32,14 +32,6 @@ struct SampleWindow: Sendable {
 
     init() {}
 
-    init(_ response: Scanned<[RDMASample]>, bins: TimeBins) {
-        end = bins.interval.upperBound
-        bytesMax = .max
-        for sample in response.result where bins.interval.contains(sample.arrival) { add(sample) }
-        coverage.note(response.report, of: bins.interval)
-        finish()
-    }
-
     private var tableSizeMax: Int { max(Self.tableSizeMin, bytesMax / 2 / Self.bytesPerTableEntry) }
     private var countMax: Int { bytesMax / Self.bytesPerSample }
 

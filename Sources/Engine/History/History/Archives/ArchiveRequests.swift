@@ -12,12 +12,12 @@ struct BucketResponse<Value: WireCodable & Sendable>: Sendable {
 extension BucketResponse: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.write(value)
-        writer.write(failure, tag: .bucketFailure)
+        writer.write(failure)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         value = try reader.value(Value?.self)
-        failure = try reader.value(String.self, tag: .bucketFailure)
+        failure = try reader.value(String?.self)
     }
 }
 
@@ -26,7 +26,6 @@ struct ArchiveListRequest: HistoryRequest {
     let present: [UInt64]
 
     static let number: UInt8 = 91
-    static let protocolVersion = 6
     static let needsMemory = false
 
     func respond(_ context: ScanContext) -> BucketResponse<[ArchiveVersion]> {
@@ -49,9 +48,7 @@ struct ArchiveRequest<Request: HistoryRequest>: HistoryRequest, AddressedToArchi
     let request: Request
 
     static var number: UInt8 { Request.number }
-    static var protocolVersion: Int { max(6, Request.protocolVersion) }
     static var needsMemory: Bool { Request.needsMemory }
-    var contentVersion: Int { request.contentVersion }
 
     func respond(_ context: ScanContext) throws -> BucketResponse<Request.Response> {
         BucketResponse(value: try read(context), failure: context.store.archives?.failure(of: version))
@@ -68,9 +65,8 @@ struct ArchiveRequest<Request: HistoryRequest>: HistoryRequest, AddressedToArchi
 
     private var contents: ArchiveContents {
         if request is FactPagesRequest { return .facts }
-        // The status of the history takes these requests to every archive.
-        let readsOnlyIndex = request is SurveyRequest || request is PayloadTiersRequest
-        return readsOnlyIndex && request.namedAgents == nil ? .index : .namesAndCoverage
+        // The status of the history takes a survey to every archive.
+        return request is SurveyRequest && request.namedAgents == nil ? .index : .namesAndCoverage
     }
 }
 

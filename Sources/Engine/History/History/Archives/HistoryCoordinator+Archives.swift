@@ -35,9 +35,7 @@ extension HistoryCoordinator {
         let members = try await storageReports(of: present.map(\.host)).compactMap { Member($0.host, $0.report) }
         let request = ArchiveListRequest(present: members.map(\.archive))
         let able = members.filter { $0.report.isBucketReadable && !$0.host.isDeparting }
-        // A worker of an earlier release cannot read the archives of this one.
-        let upgraded = able.filter { $0.report.installation != nil }
-        let readers = (upgraded.isEmpty ? able : upgraded).ordered { $0.archive < $1.archive }
+        let readers = able.ordered { $0.archive < $1.archive }
         var failure = members.compactMap { $0.report.healths[.bucket]?.error }.min()
         // Each attempt may wait for a timeout.
         for (index, lister) in readers.enumerated().prefix(2) {
@@ -57,9 +55,8 @@ extension HistoryCoordinator {
     private func withPayload(_ archives: [ArchiveHost]) async throws -> [ArchiveHost] {
         var result: [ArchiveHost] = []
         for archive in archives {
-            guard var tiers = try await archive.respondIfAvailable(to: PayloadTiersRequest()) else { continue }
-            let absent = tiers.removeValue(forKey: PayloadTiersRequest.absent) ?? Intervals()
-            if tiers.values.contains(where: { !$0.subtracting(absent).isEmpty }) { result.append(archive) }
+            let survey: Survey? = try await archive.respondIfAvailable(to: SurveyRequest.status)
+            if survey?.status?.hasPayload == true { result.append(archive) }
         }
         return result
     }

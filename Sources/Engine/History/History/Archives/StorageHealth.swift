@@ -60,7 +60,7 @@ extension HistoryCoordinator {
                 group.addTask {
                     do {
                         return try await host.respondIfAvailable(to: StorageRequest()).map { (host, $0) }
-                    } catch HistoryError.disabled, HistoryError.unsupported {
+                    } catch HistoryError.disabled {
                         return (host, StorageReport())
                     }
                 }
@@ -84,9 +84,9 @@ struct StorageReport: Sendable {
     var archive: UInt64?
     var isBucketReadable = false
     var isBucketShared = false
-    /// nil from releases before 0.5.
+    /// nil if the host records no history.
     var installation: Installation?
-    /// The start of the retention period; 0 without one, and from releases before 0.6.
+    /// The start of the retention period; 0 without one.
     var hiddenUntil: Int64 = 0
 }
 
@@ -96,7 +96,6 @@ struct StorageRequest: HistoryRequest {
     var outages: Intervals?
 
     static let number: UInt8 = 92
-    static let protocolVersion = 6
     static let needsMemory = false
 
     func respond(_ context: ScanContext) -> StorageReport {
@@ -119,13 +118,13 @@ struct StorageRequest: HistoryRequest {
 
 extension StorageRequest {
     func encode(into writer: inout WireWriter) {
-        writer.write(outages, tag: .outages)
-        writer.write(clusterID.map(Installation.cluster), tag: .installation)
+        writer.write(outages)
+        writer.write(clusterID)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        outages = try reader.value(Intervals.self, tag: .outages)
-        clusterID = try reader.value(Installation.self, tag: .installation)?.clusterID
+        outages = try reader.value(Intervals?.self)
+        clusterID = try reader.value(UInt64?.self)
     }
 }
 
@@ -139,9 +138,9 @@ extension StorageReport: WireCodable {
         }
         writer.write(archive)
         writer.write(isBucketReadable)
-        writer.write(installation, tag: .installation)
-        writer.write(flag: isBucketShared, tag: .isBucketShared)
-        writer.write(hiddenUntil == 0 ? nil : hiddenUntil, tag: .retentionStart)
+        writer.write(installation)
+        writer.write(isBucketShared)
+        writer.write(hiddenUntil)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -153,9 +152,9 @@ extension StorageReport: WireCodable {
         }
         archive = try reader.value(UInt64?.self)
         isBucketReadable = try reader.value()
-        installation = try reader.value(Installation.self, tag: .installation)
-        isBucketShared = try reader.flag(tag: .isBucketShared)
-        hiddenUntil = try reader.value(Int64.self, tag: .retentionStart) ?? 0
+        installation = try reader.value(Installation?.self)
+        isBucketShared = try reader.value()
+        hiddenUntil = try reader.value()
         guard hiddenUntil >= 0 else { throw reader.fault(.badValue) }
     }
 }

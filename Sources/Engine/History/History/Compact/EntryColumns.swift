@@ -19,7 +19,7 @@ struct EntryColumns {
     /// A byte each for the weight, the exempt levels, the rank and the level.
     let sampling: Vector
     /// Empty unless they were requested.
-    private(set) var sequenceNumbers = Vector()
+    private var sequenceNumbers = Vector()
     private var subAgents = Vector(), boots = Vector()
 
     /// The 32-bit words of `EntryTable.EntryRow`.

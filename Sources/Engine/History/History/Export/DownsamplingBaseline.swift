@@ -25,12 +25,8 @@ package struct DownsamplingBaseline: Sendable {
     }
 
     private func currentTiers(of host: PlannedHost) async throws -> [Int: Intervals] {
-        if needsPayload {
-            // Earlier releases retain all datagrams with their payload.
-            do { return try await host.respond(to: PayloadTiersRequest()) } catch HistoryError.unsupported {}
-        }
-        let request = SurveyRequest(agents: .all, interval: 0..<historyTimeMax, reading: .status)
-        return try await host.respond(to: request).status?.tiers ?? [:]
+        guard let status = try await host.respond(to: SurveyRequest.status).status else { return [:] }
+        return needsPayload ? status.payloadTiersWithAbsent : status.tiers
     }
 }
 

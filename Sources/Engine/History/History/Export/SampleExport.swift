@@ -120,7 +120,6 @@ extension HistoryCoordinator {
         of query: HistoryFlowsQuery, total: HistoryFlows, since baseline: DownsamplingBaseline, as format: TableFormat,
         columns: [String]
     ) async throws -> SampleExport {
-        guard await allNodesSupport(SampleRowsRequest.protocolVersion) else { throw HistoryError.unsupported }
         let admission = try admit(as: .download)
         let run = try FlowQueryRun(query)
         let plan = try await plan(run.survey(summaries: nil), isExact: true, past: query.past)

@@ -18,7 +18,6 @@ struct SampleRowsRequest: HistoryRequest {
     let layout: Layout
 
     static let number: UInt8 = 79
-    static let protocolVersion = 7
 
     func respond(_ context: ScanContext) throws -> Scanned<Text> {
         let compiled = try layout.scan.compiled(for: context)

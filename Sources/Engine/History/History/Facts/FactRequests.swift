@@ -17,7 +17,6 @@ struct FactPagesRequest: HistoryRequest {
     var wanted: UInt64?
 
     static let number: UInt8 = 77
-    static let protocolVersion = PastFacts.protocolVersion
     static let needsMemory = false
 
     func respond(_ context: ScanContext) -> Response {
@@ -42,7 +41,6 @@ struct ReportedDevicesRequest: HistoryRequest {
     let partition: AgentPartition
 
     static let number: UInt8 = 78
-    static let protocolVersion = PastFacts.protocolVersion
 
     func respond(_ context: ScanContext) -> [IPAddress: ReportedDevice] {
         var devices: [IPAddress: ReportedDevice] = [:]

@@ -50,7 +50,6 @@ struct LAGChangesRequest: HistoryRequest {
     let cursor: LAGChangeCursor
 
     static let number: UInt8 = 81
-    static let protocolVersion: Int = 9
     static let needsMemory: Bool = false
 
     func respond(_ context: ScanContext) -> LAGChangePage { context.store.profiles.lagChanges.page(after: cursor) }

@@ -67,24 +67,14 @@ struct CountingMargins: Sendable, WireCodable {
 }
 
 extension CountingMargins {
+    /// - Parameter cell: has uncertain samples of a rate.
     fileprivate mutating func add(_ cell: Int, of cells: FlowCells) {
-        let tallies = cells.tallies
-        let amount = tallies.function == .rate ? abs(tallies.value(cell)) : Double(tallies[cell].samples)
-        switch cells.index.origin(cell).kind {
-        case .anywhere: counted.add(amount)
-        case .maybeRepeated: below.add(amount)
-        // Workers of release 0.3 have a cell for each port of unknown role.
-        default: above.add(amount)
-        }
+        let amount = abs(cells.tallies.value(cell))
+        if cells.index.origin(cell).kind == .maybeRepeated { below.add(amount) } else { above.add(amount) }
     }
 }
 
 extension FlowCells {
-    /// The margins of all flows, for the cells of a worker that does not send them.
-    var marginsOfCells: CountingMargins {
-        (0..<index.count).reduce(into: CountingMargins()) { $0.add($1, of: self) }
-    }
-
     /// The margins of the flows with these cells, in their order.
     func margins(of listed: [Int]) -> [CountingMargins] {
         let positions = Dictionary(uniqueKeysWithValues: zip(listed, listed.indices))

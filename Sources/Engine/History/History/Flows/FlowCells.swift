@@ -107,16 +107,16 @@ extension FlowCells: WireCodable {
         writer.write(index)
         writer.write(tallies)
         writer.write(isTruncated)
-        writer.write(margins, tag: .countingMargins)
-        writer.write(discardedSamples == 0 ? nil : discardedSamples, tag: .discardedSamples)
+        writer.write(margins)
+        writer.write(discardedSamples)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         index = try reader.value()
         tallies = try reader.value()
         isTruncated = try reader.value()
-        margins = try reader.value(CountingMargins.self, tag: .countingMargins)
-        discardedSamples = try reader.value(Int.self, tag: .discardedSamples) ?? 0
+        margins = try reader.value(CountingMargins?.self)
+        discardedSamples = try reader.value()
         countMax = FlowCells.countMax
         guard index.count == tallies.count else { throw reader.fault(.badValue) }
     }

@@ -58,13 +58,13 @@ struct FlowCounts {
 
     // MARK: Partitions
 
-    /// nil if even the smallest partition has too many keys, or a worker's release has no partitions.
+    /// nil if even the smallest partition has too many keys.
     private mutating func rankByPartitions(maySubdivide: Bool) async throws -> FlowRanking? {
         var pending = KeyPartition.all.parts ?? []
         var candidates = FlowCells(function)
         var rests: [FlowCounts] = []
         while let partition = pending.popLast() {
-            guard let cells = try await cells(of: partition) else { return nil }
+            let cells = try await cells(of: partition)
             if cells.isTruncated {
                 guard maySubdivide, let parts = partition.parts else { return nil }
                 pending += parts
@@ -82,17 +82,12 @@ struct FlowCounts {
         return ranking
     }
 
-    private mutating func cells(of partition: KeyPartition) async throws -> FlowCells? {
+    private mutating func cells(of partition: KeyPartition) async throws -> FlowCells {
         var scan = scan
         scan.partition = partition
-        do {
-            let found = try await CellCollection(
-                scan, function, largest: mode.isAdditive ? count : nil, from: plan.parts)
-            report.merge(found.report)
-            return found.cells
-        } catch HistoryError.unsupported {
-            return nil
-        }
+        let found = try await CellCollection(scan, function, largest: mode.isAdditive ? count : nil, from: plan.parts)
+        report.merge(found.report)
+        return found.cells
     }
 
     /// What the final scan cannot count of a partition's remaining flows.

@@ -14,11 +14,7 @@ internal import Workloads
 /// What both scans count.
 struct FlowScan: Sendable {
     /// What distinguishes cells with the same key.
-    enum Grouping: UInt8, Sendable, WireCodable {
-        case none, direction, agent, source
-        /// One cell for the samples that count, and further ones for those that are uncertain.
-        case role
-    }
+    enum Grouping: UInt8, Sendable, WireCodable { case none, direction, agent, source }
 
     enum KeptCell: UInt8, Sendable, WireCodable { case largest, smallest }
 
@@ -29,10 +25,10 @@ struct FlowScan: Sendable {
     let source: SourceName?
     /// Whether variances are those of packet sampling alone, as in the live tables.
     var ignoresDownsampling = false
-    /// For the grouping `role`. Nodes of release 0.3 know only the roles.
+    /// For the mode `dedup`. Instead of `grouping`, each key then has one cell for the samples that count, and further
+    /// ones for those that are uncertain.
     var schedule: CountingSchedule?
-    var roles = PortRoles()
-    /// nil for all keys. Not part of the message; see ``CellsRequest``.
+    /// nil for all keys.
     var partition: KeyPartition?
     /// Set if the query uses only one cell of each key. Hosts may then discard the others.
     var keptCell: KeptCell?
@@ -89,20 +85,6 @@ extension ScanContext {
     var cellCountMax: Int { min(max(ownStore.bytesMax / 2048, 1 << 14), FlowCells.countMax) }
 }
 
-/// What releases before 0.4 use instead of ``CellsRequest``.
-struct FlowTotalsRequest: HistoryRequest {
-    let selection: Selection
-    let scan: FlowScan
-
-    static let number: UInt8 = 1
-    var contentVersion: Int { scan.definition.protocolVersion }
-
-    func respond(_ context: ScanContext) throws -> Scanned<FlowCells> {
-        let totals = try FlowScan.totals(of: [scan], selection, context)[0]
-        return Scanned(report: totals.report, result: ChosenCells(of: totals.cells, .all).cells)
-    }
-}
-
 /// Which series each cell is added to.
 struct SeriesLayout: Sendable {
     let steps: Steps
@@ -132,7 +114,6 @@ struct FlowSeriesRequest: HistoryRequest {
     let layout: SeriesLayout
 
     static let number: UInt8 = 2
-    var contentVersion: Int { scan.definition.protocolVersion }
 
     /// - Returns: the steps of the first series, then those of the second, and so on.
     func respond(_ context: ScanContext) throws -> Scanned<Tallies> {
@@ -181,108 +162,57 @@ extension FlowScan: WireCodable {
         writer.write(definition.filter)
         writer.write(definition.dropped)
         writer.write(definition.fs)
+        writer.write(definition.traits.map(EncodedTraits.init))
+        writer.write(definition.customFields.ordered())
         writer.write(grouping)
         writer.write(isEdge)
         writer.write(isCore)
         writer.write(source)
         writer.write(ignoresDownsampling)
-        if grouping == .role { writer.write(roles) }
-        writer.write(schedule, tag: .countingSchedule)
-        writer.write(keptCell, tag: .keptCell)
-        writer.write(flag: usesCurrentPorts, tag: .usesCurrentPorts)
-        writer.write(flag: reusesColumns, tag: .reusesColumns)
-        writer.write(KeyContext(of: definition), tag: .trafficTraits)
-        writer.write(definition.traits.flatMap(ChangingTraits.init), tag: .changingTraits)
-        writer.write(schedule?.rows, tag: .rowRules)
+        writer.write(schedule)
+        writer.write(partition)
+        writer.write(keptCell)
+        writer.write(usesCurrentPorts)
+        writer.write(reusesColumns)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        let definition = FlowDefinition(
+        var definition = FlowDefinition(
             keys: try reader.value(), value: try reader.value(), filter: try reader.value(),
-            dropped: try reader.value(),
-            fs: try reader.value())
+            dropped: try reader.value(), fs: try reader.value())
+        definition.traits = try reader.value(EncodedTraits?.self)?.traits
+        definition.customFields = Set(try reader.value([String].self))
         self.init(
             definition: definition, grouping: try reader.value(), isEdge: try reader.value(),
-            isCore: try reader.value(),
-            source: try reader.value(), ignoresDownsampling: try reader.value())
-        if grouping == .role { roles = try reader.value() }
-        schedule = try reader.value(CountingSchedule.self, tag: .countingSchedule)
-        keptCell = try reader.value(KeptCell.self, tag: .keptCell)
-        usesCurrentPorts = try reader.flag(tag: .usesCurrentPorts)
-        reusesColumns = try reader.flag(tag: .reusesColumns)
-        let context = try reader.value(KeyContext.self, tag: .trafficTraits)
-        self.definition.traits = context?.traits
-        self.definition.customFields = Set(context?.customFields ?? [])
-        try reader.value(ChangingTraits.self, tag: .changingTraits)?.apply(to: &self.definition.traits)
-        let rows: RowRules? = try reader.value(RowRules.self, tag: .rowRules)
-        schedule?.rows = rows
+            isCore: try reader.value(), source: try reader.value(), ignoresDownsampling: try reader.value())
+        schedule = try reader.value(CountingSchedule?.self)
+        partition = try reader.value(KeyPartition?.self)
+        keptCell = try reader.value(KeptCell?.self)
+        usesCurrentPorts = try reader.value()
+        reusesColumns = try reader.value()
     }
 }
 
-/// What an `EndKey` depends on besides the text of a definition, without the times of the traits.
-private struct KeyContext: WireCodable {
-    var traits = TrafficTraits()
-    var customFields: [String] = []
+private struct EncodedTraits {
+    let traits: TrafficTraits
+}
 
-    init?(of definition: FlowDefinition) {
-        guard definition.traits != nil || !definition.customFields.isEmpty else { return nil }
-        traits = definition.traits ?? TrafficTraits()
-        customFields = definition.customFields.sorted()
-    }
-
+extension EncodedTraits: WireCodable {
     func encode(into writer: inout WireWriter) {
-        writer.write(traits.switchEndpoints.keys.map(\.description).ordered())
-        writer.write(traits.servicePorts.keys.map { UInt32($0) }.ordered())
+        writer.write(traits.switchEndpoints)
         writer.write(traits.knowsSwitchEndpoints)
-        writer.write(customFields)
+        writer.write(Dictionary(uniqueKeysWithValues: traits.servicePorts.map { (UInt32($0), $1) }))
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        let endpoints: [IPAddress] = try reader.value([String].self).compactMap { IPAddress($0) }
-        let ports: [UInt16] = try reader.value([UInt32].self).compactMap { UInt16(exactly: $0) }
-        traits = TrafficTraits(switchEndpoints: endpoints, servicePorts: ports)
+        var traits = TrafficTraits()
+        traits.switchEndpoints = try reader.value()
         traits.knowsSwitchEndpoints = try reader.value()
-        customFields = try reader.value()
-    }
-}
-
-/// The traits that apply to only a part of a query's interval. Release 0.6 applies them to all of it.
-private struct ChangingTraits: WireCodable {
-    private let endpoints: [IPAddress: Dated<Bool>]
-    private let ports: [UInt32: Dated<Bool>]
-
-    init?(of traits: TrafficTraits) {
-        endpoints = traits.switchEndpoints.filter { !$0.value.isConstant }
-        ports = traits.servicePorts.reduce(into: [:]) { if !$1.value.isConstant { $0[UInt32($1.key)] = $1.value } }
-        if endpoints.isEmpty, ports.isEmpty { return nil }
-    }
-
-    func apply(to traits: inout TrafficTraits?) {
-        for (address, timeline) in endpoints { traits?.switchEndpoints[address] = timeline }
-        for (number, timeline) in ports {
-            if let port = UInt16(exactly: number) { traits?.servicePorts[port] = timeline }
+        for (number, timeline) in try reader.value([UInt32: Dated<Bool>].self) {
+            guard let port = UInt16(exactly: number) else { throw reader.fault(.badValue) }
+            traits.servicePorts[port] = timeline
         }
-    }
-
-    func encode(into writer: inout WireWriter) {
-        writer.write(endpoints)
-        writer.write(ports)
-    }
-
-    init(from reader: inout WireReader) throws(WireError) {
-        endpoints = try reader.value()
-        ports = try reader.value()
-    }
-}
-
-extension FlowTotalsRequest {
-    func encode(into writer: inout WireWriter) {
-        writer.write(selection)
-        writer.write(scan)
-    }
-
-    init(from reader: inout WireReader) throws(WireError) {
-        self.init(selection: try reader.value(), scan: try reader.value())
+        self.traits = traits
     }
 }
 

@@ -10,7 +10,7 @@ package typealias FlowRow<Key> = (key: Key, flow: HistoryFlow)
 @dynamicMemberLookup
 package struct GroupedQuery<Key>: Sendable {
     private let grouping: Grouping<Key>
-    private var query: HistoryFlowsQuery
+    package private(set) var flowsQuery: HistoryFlowsQuery
 
     package init(
         by grouping: Grouping<Key>, counting value: FlowValue = .frames, where filter: SampleFilter? = nil,
@@ -18,20 +18,12 @@ package struct GroupedQuery<Key>: Sendable {
     ) {
         let definition = FlowDefinition(by: grouping, counting: value, where: filter, dropped: dropped)
         self.grouping = grouping
-        query = HistoryFlowsQuery(definition, agents: agents, interval: interval)
+        flowsQuery = HistoryFlowsQuery(definition, agents: agents, interval: interval)
     }
 
     package subscript<Option>(dynamicMember option: WritableKeyPath<HistoryFlowsQuery, Option>) -> Option {
-        get { query[keyPath: option] }
-        set { query[keyPath: option] = newValue }
-    }
-
-    /// The query that the workers receive.
-    /// - Parameter readsTunnels: see ``HistoryCoordinator/readsTunnels``.
-    package func flowsQuery(readsTunnels: Bool) -> HistoryFlowsQuery {
-        var portable: HistoryFlowsQuery = query
-        if !readsTunnels { portable.definition = query.definition.groupedWithoutTunnels }
-        return portable
+        get { flowsQuery[keyPath: option] }
+        set { flowsQuery[keyPath: option] = newValue }
     }
 
     /// The flows of this query's result for which its grouping has a key, in the same order.
@@ -43,7 +35,7 @@ package struct GroupedQuery<Key>: Sendable {
 extension HistoryCoordinator {
     /// - Throws: ``HistoryError``.
     package func flows<Key>(_ query: GroupedQuery<Key>) async throws -> HistoryFlows {
-        try await flows(query.flowsQuery(readsTunnels: readsTunnels))
+        try await flows(query.flowsQuery)
     }
 
     /// The largest first.

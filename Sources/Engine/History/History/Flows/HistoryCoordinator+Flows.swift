@@ -2,16 +2,13 @@
 
 internal import AgentCoverage
 internal import Bytes
-package import FlowLanguage
+internal import FlowLanguage
 internal import PacketCounting
 internal import QueryScope
 
 extension HistoryCoordinator {
     /// - Throws: `QueryError` for an invalid query, and ``HistoryError``.
     package func flows(_ query: HistoryFlowsQuery) async throws -> HistoryFlows {
-        var portable = query
-        portable.definition = await self.portable(query.definition)
-        let query = portable
         let run = try FlowQueryRun(query)
         var result = try await admitted {
             var needs = query.summaryNeeds(run.compiled)
@@ -24,13 +21,6 @@ extension HistoryCoordinator {
         }
         try await allowForUnsampledTraffic(in: &result, query, run.compiled)
         return result
-    }
-
-    /// The definition as all nodes can evaluate it.
-    package func portable(_ definition: FlowDefinition) async -> FlowDefinition {
-        var version = EndKey.protocolVersion
-        while version > 0, await !allNodesSupport(version) { version -= 1 }
-        return version == EndKey.protocolVersion ? definition : definition.released(version: version)
     }
 
     private func flows(_ query: HistoryFlowsQuery, _ run: FlowQueryRun, _ needs: SummaryNeeds?, attempt: Int = 0)
@@ -103,13 +93,16 @@ struct FlowQueryRun {
         // sources.
         mode = function != .rate && [.avg, .edge].contains(query.mode) ? .sum : query.mode
         scan.grouping =
-            mode == .sum
-            ? .none : mode == .edge ? .direction : mode == .agent ? .agent : mode == .dedup ? .role : .source
+            switch mode {
+            case .sum, .dedup: .none
+            case .edge: .direction
+            case .agent: .agent
+            case .max, .min, .avg, .core, .ports: .source
+            }
         if [.max, .min, .core, .agent].contains(mode) { scan.keptCell = mode == .min ? .smallest : .largest }
         scan.usesCurrentPorts = query.usesCurrentPorts
         // Exact queries are seldom repeated, and can be large enough to displace all else.
         scan.reusesColumns = !query.isExact
-        scan.roles = query.roles
         if mode == .dedup { scan.schedule = query.schedule }
     }
 

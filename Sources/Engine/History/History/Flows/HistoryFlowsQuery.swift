@@ -31,9 +31,8 @@ package struct HistoryFlowsQuery: Sendable {
     /// Arrival times. Unit: nanoseconds since the Unix epoch.
     package var interval: Range<Int64>
     package var mode = Mode.max
-    /// For mode `dedup`. The roles are for workers of release 0.3.
+    /// For mode `dedup`.
     package var schedule = CountingSchedule()
-    package var roles = PortRoles()
     package var unsampled: UnsampledTraffic?
     /// A port through which selected traffic leaves without being sampled on its switch.
     package var unobservedExit: NetworkLocation?

@@ -18,8 +18,6 @@ package struct SampleMatch: Sendable {
         scan = FlowScan(definition: definition, grouping: .source, isEdge: false, isCore: false, source: source)
     }
 
-    package var protocolVersion: Int { scan.definition.protocolVersion }
-
     package func survey(of agents: AgentSelector, in interval: Range<Int64>) throws -> SurveyRequest {
         let compiled: CompiledFlow = try scan.compiled(in: FlowEnvironment(seed: 0))
         var survey = SurveyRequest(

@@ -102,13 +102,8 @@ extension HistoryCoordinator {
         var atPorts = CountedTraffic.zero
         for group in unsampled.portGroups(during: query.interval.clamped(to: past)) {
             let ports = group.ifIndexes.mapValues { PortSet($0) }
-            do {
-                // The coverage has the times at which their switch was silent.
-                atPorts += try await traffic(at: ports, isInput: group.isInput, during: group.interval, absent: 0)
-            } catch HistoryError.unsupported {
-                // Workers of release 0.3 cannot select ports.
-                atPorts = CountedTraffic(repeating: .infinity)
-            }
+            // The coverage has the times at which their switch was silent.
+            atPorts += try await traffic(at: ports, isInput: group.isInput, during: group.interval, absent: 0)
         }
         if let busiest = unsampled.example {
             parts.append((.ports(of: Set(unsampled.ports.map(\.port.agent)).ordered(), busiest: busiest), atPorts))

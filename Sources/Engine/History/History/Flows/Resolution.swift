@@ -57,7 +57,7 @@ extension ScanPlan {
         refined(by: Layer.ranks.count, costMax: Self.accuracyBudget(after: report))
     }
 
-    /// Rows, such as those of earlier releases, take ten times as long as columns.
+    /// Rows, such as the frames that releases 0.3 and 0.4 wrote, take ten times as long as columns.
     private static func accuracyBudget(after report: ScanReport) -> Int {
         report.columnarSurplus > 0 ? accurateCostMax : filteredCostMax
     }

@@ -12,7 +12,7 @@ struct HourOwners {
     private(set) var times: [Intervals]
     /// The hours in which each poll counts entirely, although it began before its host had the shard.
     private(set) var undividedHours = Intervals()
-    /// The hours that remain divided by time although some host has its polls, as during an upgrade.
+    /// The hours that remain divided by time although some host has its polls, because another has none.
     private(set) var approximateHours = Intervals()
     private var splitHours = Intervals()
     private let surveys: Surveys

@@ -1,5 +1,5 @@
-// Tells a query for which hours a host has single polls. Release 0.6 retains none, and its bills must not change. The
-// index cannot say who has stored an hour, because that release must still read it, so two kinds of entry do:
+// Tells a query for which hours a host has single polls. Hours that release 0.6 has stored have none, and their bills
+// must not change. The index does not record who has stored an hour, so two kinds of entry do:
 //
 //     usage layer         an empty row of `RetainedPolls`: the polls of this hour have been retained
 //     checkpoint layer    less than a checkpoint, once per hour: the hours that are not stored yet will be treated so

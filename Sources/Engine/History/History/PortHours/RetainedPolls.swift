@@ -2,7 +2,7 @@
 // slot cannot be divided between hosts once they are rounded; see `HourOwners`.
 //
 // They must last exactly as long as the other hours, so they are rows of the same layer. A row has the size of a
-// `PortHour`, and release 0.6 reads it as one without any covered time.
+// `PortHour`, and reads as one without any covered time.
 
 internal import AgentRecords
 internal import Bytes

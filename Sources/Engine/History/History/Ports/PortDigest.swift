@@ -137,7 +137,7 @@ extension PortDigest.Goal: WireCodable {
         writer.write(topCount)
         writer.write(start)
         writer.write(end)
-        writer.write(flag: extrapolatesEdges, tag: .extrapolatesEdges)
+        writer.write(extrapolatesEdges)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -146,7 +146,7 @@ extension PortDigest.Goal: WireCodable {
         }
         self.init(
             ranking: ranking, topCount: try reader.integer(in: 0...Steps.pointsMax), start: try reader.value(),
-            end: try reader.value(), extrapolatesEdges: try reader.flag(tag: .extrapolatesEdges))
+            end: try reader.value(), extrapolatesEdges: try reader.value())
         guard start ?? 0 >= 0, end ?? 0 >= 0 else { throw reader.fault(.badValue) }
     }
 }
@@ -158,7 +158,7 @@ extension PortDigest: WireCodable {
         writer.write(top)
         writer.write(unsigned: UInt64(portCount))
         for time in [start, end, longestFirstPoll, longestLastPoll] { writer.write(time) }
-        writer.write(ownEdges.head == nil ? nil : ownEdges, tag: .extrapolatedEdges)
+        writer.write(ownEdges)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -170,7 +170,7 @@ extension PortDigest: WireCodable {
         end = Int64(try reader.integer(in: 0...Int(historyTimeMax)))
         longestFirstPoll = Int64(try reader.integer(in: 0...Int(PortDigest.pollLengthMax)))
         longestLastPoll = Int64(try reader.integer(in: 0...Int(PortDigest.pollLengthMax)))
-        ownEdges = try reader.value(ExtrapolatedEdges.self, tag: .extrapolatedEdges) ?? ExtrapolatedEdges()
+        ownEdges = try reader.value()
         let lengths = [points, extrapolated, ownEdges.head, ownEdges.tail].compactMap { $0?.count }
         guard Set(lengths).count == 1 else { throw reader.fault(.badValue) }
     }

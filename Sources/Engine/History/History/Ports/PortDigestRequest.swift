@@ -5,12 +5,10 @@ internal import Wire
 struct PortDigestRequest: HistoryRequest {
     /// For all ports.
     let request: PortsRequest
-    let filter: PortFilter
     /// By term.
     let goals: [PortDigest.Goal]
 
     static let number: UInt8 = 70
-    static let protocolVersion = 6
     /// About 48 MB. With more, the coordinator has the edges scanned again.
     private static let edgeCountMax = 1 << 21
 
@@ -18,9 +16,9 @@ struct PortDigestRequest: HistoryRequest {
         let empty = goals.map { goal in
             Term(digest: PortDigest(request.steps), edges: goal.extrapolatesEdges ? PortEdges(request.steps) : nil)
         }
-        let agents = filter.agents(among: context.addresses(request.selection.agents))
+        let agents = request.filter.agents(among: context.addresses(request.selection.agents))
         let (terms, report) = context.scanPartitions(of: agents, into: empty) {
-            request.respond(context, filter: filter, partition: $0)
+            request.respond(context, partition: $0)
         } merge: { terms, scan in
             for index in terms.indices {
                 terms[index].digest.add(scan, term: index, goals[index], request.steps)
@@ -47,12 +45,11 @@ struct PortDigestRequest: HistoryRequest {
 extension PortDigestRequest {
     func encode(into writer: inout WireWriter) {
         writer.write(request)
-        writer.write(filter)
         writer.write(goals)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        self.init(request: try reader.value(), filter: try reader.value(), goals: try reader.value())
+        self.init(request: try reader.value(), goals: try reader.value())
         guard request.ports == nil, goals.count == request.terms.count else { throw reader.fault(.badValue) }
     }
 }

@@ -1,5 +1,5 @@
-// The coordinator's scans of port counters. Hosts send digests. Rows cross the network only from release 0.3, and where
-// a result depends on ports whose history is spread over several hosts.
+// The coordinator's scans of port counters. Hosts send digests. Rows cross the network only where a result depends on
+// ports whose history is spread over several hosts.
 
 struct PortScanner: Sendable {
     var steps: Steps
@@ -25,16 +25,13 @@ struct PortScanner: Sendable {
         -> [PortDigest]
     {
         var digests = terms.map { _ in PortDigest(steps) }
-        var outdated: [PortSources.Part] = []
         try await sources.gather { part in
-            (part: part, response: try await self.digests(of: part, goals))
-        } merge: { reply in
-            guard let response = reply.response else { return outdated.append(reply.part) }
+            try await part.host.respond(to: PortDigestRequest(request: request(for: part, ports: nil), goals: goals))
+        } merge: { response in
             guard response.result.count == terms.count else { throw HistoryError.invalidResponse }
             report.merge(response.report)
             for term in terms.indices { try digests[term].merge(response.result[term], goals[term]) }
         }
-        for part in outdated { try await addRows(of: PortSources([part]), to: &digests, goals, &report) }
         return digests
     }
 
@@ -45,16 +42,6 @@ struct PortScanner: Sendable {
         var digests = try await digestsByHost(sources.exclusive, goals, &report)
         try await addRows(of: sources.spread, to: &digests, goals, &report)
         return digests
-    }
-
-    /// nil if the host runs release 0.3.
-    private func digests(of part: PortSources.Part, _ goals: [PortDigest.Goal]) async throws -> Scanned<[PortDigest]>? {
-        let request = PortsRequest(selection: part.selection, steps: steps, terms: terms, ports: nil)
-        do {
-            return try await part.host.respond(to: PortDigestRequest(request: request, filter: filter, goals: goals))
-        } catch HistoryError.unsupported {
-            return nil
-        }
     }
 
     private func addRows(
@@ -76,9 +63,11 @@ struct PortScanner: Sendable {
     }
 
     private func rows(of part: PortSources.Part, ports: [[PortID]]?) async throws -> Scanned<PortScan> {
-        let request = PortsRequest(selection: part.selection, steps: steps, terms: terms, ports: ports)
-        guard filter != .none else { return try await part.host.respond(to: request) }
-        return try await part.host.respond(to: FilteredPortsRequest(request: request, filter: filter))
+        try await part.host.respond(to: request(for: part, ports: ports))
+    }
+
+    private func request(for part: PortSources.Part, ports: [[PortID]]?) -> PortsRequest {
+        PortsRequest(selection: part.selection, steps: steps, terms: terms, ports: ports, filter: filter)
     }
 
     private func emptyScan(ports: [[PortID]]?) -> PortScan {

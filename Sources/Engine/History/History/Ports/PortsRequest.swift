@@ -33,6 +33,7 @@ struct PortsRequest: HistoryRequest {
     /// For each term, the ports that get a series each. nil for one series per term, together with the totals of all
     /// ports.
     let ports: [[PortID]]?
+    var filter = PortFilter.none
 
     static let number: UInt8 = 3
 
@@ -40,10 +41,10 @@ struct PortsRequest: HistoryRequest {
 
     var seriesCount: Int { ports?.joined().count ?? terms.count }
 
-    func respond(_ context: ScanContext) -> Scanned<PortScan> { respond(context, filter: .none) }
+    func respond(_ context: ScanContext) -> Scanned<PortScan> { respond(context, partition: nil) }
 
     /// - Parameter partition: if it can be split, the scan ends as soon as it has too many ports.
-    func respond(_ context: ScanContext, filter: PortFilter, partition: AgentPartition? = nil) -> Scanned<PortScan> {
+    func respond(_ context: ScanContext, partition: AgentPartition?) -> Scanned<PortScan> {
         var means = StepMeans(seriesCount: seriesCount, steps)
         var report = ScanReport()
         guard let bounds = selection.bounds else {
@@ -182,12 +183,13 @@ extension PortsRequest {
         writer.write(steps)
         writer.write(terms)
         writer.write(ports)
+        writer.write(filter)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         self.init(
             selection: try reader.value(), steps: try reader.value(), terms: try reader.value(),
-            ports: try reader.value())
+            ports: try reader.value(), filter: try reader.value())
         guard terms.count <= HistoryMetricsQuery.termsMax, ports?.count ?? terms.count == terms.count,
             seriesCount * steps.count <= Steps.pointsMax
         else { throw reader.fault(.badValue) }

@@ -8,14 +8,14 @@ package import Wire
 package enum Installation: Hashable, Sendable {
     case server(UInt64)
     case cluster(UInt64)
-    /// A worker of a release before 0.5, or one that has not received its cluster's ID yet.
+    /// A worker that has not received its cluster's ID yet. What releases before 0.5 have stored has no ID either.
     case unidentifiedCluster
 
     package var clusterID: UInt64? { if case .cluster(let id) = self { id } else { nil } }
 
     var isServer: Bool { if case .server = self { true } else { false } }
 
-    /// Whether the two are certainly not the same, as opposed to two halves of a cluster during its upgrade.
+    /// Whether the two are certainly not the same, as opposed to workers of one cluster with and without its ID.
     package func isDistinct(from other: Installation) -> Bool {
         switch (self, other) {
         case (.cluster, .unidentifiedCluster), (.unidentifiedCluster, .cluster): false

@@ -12,23 +12,18 @@ extension ScanPlan {
     /// What the selected agents did not deliver at the times that the plan reads.
     package func agentCoverage(_ steps: Steps) async throws -> CoverageSummary {
         let responses = try await collect { CoverageRequest(selection: $0, steps: steps) }
-        var summary = responses.reduce(into: CoverageSummary()) { $0.merge($1) }
-        if responses.count < parts.count { summary.isPartial = true }
-        return summary
+        return responses.reduce(into: CoverageSummary()) { $0.merge($1) }
     }
 
-    /// Leaves out workers of earlier releases, which record no coverage.
-    fileprivate func collect<Request: HistoryRequest>(_ request: (Selection) -> Request) async throws -> [Request
-        .Response]
+    fileprivate func collect<Request: HistoryRequest>(_ request: (Selection) -> Request) async throws
+        -> [Request.Response]
     {
-        try await withThrowingTaskGroup(of: [Request.Response].self) { group in
+        try await withThrowingTaskGroup(of: Request.Response.self) { group in
             for (host, selection) in parts {
                 let request = request(selection)
-                group.addTask {
-                    do { return [try await host.respond(to: request)] } catch HistoryError.unsupported { return [] }
-                }
+                group.addTask { try await host.respond(to: request) }
             }
-            return try await group.reduce(into: []) { $0 += $1 }
+            return try await group.reduce(into: []) { $0.append($1) }
         }
     }
 }
@@ -74,12 +69,11 @@ struct CoverageRequest: HistoryRequest {
     let steps: Steps
 
     static let number: UInt8 = 24
-    static let protocolVersion = 6
     static let needsMemory = false
 
     func respond(_ context: ScanContext) -> CoverageSummary {
         let (timeline, floor) = context.store.state.withLock { ($0.metadata.timeline, $0.floor) }
-        // Earlier releases record datagrams without coverage.
+        // Datagrams have no coverage if its file was lost, or if a release before 0.4 has recorded them.
         let coveredSince = min(floor, context.store.state.withLock { $0.coveredSince } ?? floor)
         func windows(of times: Intervals) -> [CoverageReader.Window] {
             timeline.visible.flatMap { span in times.clamped(to: span.interval).ranges.map { ($0, span.offset) } }
@@ -112,7 +106,6 @@ struct SubAgentStatusRequest: HistoryRequest {
     let selection: Selection
 
     static let number: UInt8 = 21
-    static let protocolVersion = 6
     static let needsMemory = false
 
     func respond(_ context: ScanContext) -> [SubAgentStatus] {
@@ -136,7 +129,6 @@ struct RetireSubAgentRequest: HistoryRequest {
     let subAgent: UInt32?
 
     static let number: UInt8 = 22
-    static let protocolVersion = 6
     static let needsMemory = false
 
     func respond(_ context: ScanContext) -> Bool {

@@ -27,7 +27,7 @@ package actor DatagramPages {
     private let steps: Steps
     private let baseline: DownsamplingBaseline
     private let admission: HistoryCoordinator.Admission
-    private var needsPayload: Bool
+    private let needsPayload: Bool
     private var left: Intervals
     /// The length of the next page; it adapts to the rate of datagrams.
     private var window = second
@@ -87,25 +87,9 @@ package actor DatagramPages {
     }
 
     private func read(_ interval: Range<Int64>, by plan: ScanPlan) async throws -> (DatagramPage, ScanReport) {
-        if !needsPayload {
-            // Workers of earlier releases have only originals.
-            do {
-                return try await DatagramPages.read(interval, plan) { RestoredDatagramsRequest(selection: $0) }
-            } catch HistoryError
-                .unsupported
-            {
-                needsPayload = true
-            }
-        }
-        return try await DatagramPages.read(interval, plan) { DatagramsRequest(selection: $0) }
-    }
-
-    private static func read<Request: HistoryRequest>(
-        _ interval: Range<Int64>, _ plan: ScanPlan, _ request: @Sendable (Selection) -> Request
-    ) async throws -> (DatagramPage, ScanReport) where Request.Response == Scanned<DatagramPage> {
         var page = DatagramPage(until: interval.upperBound)
-        let report = try await plan.scan {
-            request($0.clamped(to: interval))
+        let report = try await plan.scan { [needsPayload] in
+            DatagramsRequest(selection: $0.clamped(to: interval), needsPayload: needsPayload)
         } merge: { part in
             guard part.until > interval.lowerBound else { throw HistoryError.invalidResponse }
             page.cut(at: part.until)
@@ -158,29 +142,13 @@ struct DatagramPage: Sendable {
 
 struct DatagramsRequest: HistoryRequest {
     let selection: Selection
+    /// False if datagrams may be restored from their compact form.
+    let needsPayload: Bool
 
     static let number: UInt8 = 4
 
     func respond(_ context: ScanContext) -> Scanned<DatagramPage> {
-        DatagramPage.scan(selection, context, for: .payload)
-    }
-}
-
-struct RestoredDatagramsRequest: HistoryRequest {
-    let selection: Selection
-
-    static let number: UInt8 = 8
-    static let protocolVersion = 5
-
-    func respond(_ context: ScanContext) -> Scanned<DatagramPage> {
-        DatagramPage.scan(selection, context, for: .datagrams)
-    }
-}
-
-extension DatagramPage {
-    fileprivate static func scan(_ selection: Selection, _ context: ScanContext, for use: DatagramUse) -> Scanned<
-        DatagramPage
-    > {
+        let use: DatagramUse = needsPayload ? .payload : .datagrams
         var page = DatagramPage(until: historyTimeMax)
         let bounds = selection.bounds ?? 0..<0
         let report = DatagramScan(selection, context, for: use).run { scanned, payload in
@@ -202,13 +170,14 @@ extension DatagramPage {
 }
 
 extension DatagramsRequest {
-    func encode(into writer: inout WireWriter) { writer.write(selection) }
-    init(from reader: inout WireReader) throws(WireError) { selection = try reader.value() }
-}
+    func encode(into writer: inout WireWriter) {
+        writer.write(selection)
+        writer.write(needsPayload)
+    }
 
-extension RestoredDatagramsRequest {
-    func encode(into writer: inout WireWriter) { writer.write(selection) }
-    init(from reader: inout WireReader) throws(WireError) { selection = try reader.value() }
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(selection: try reader.value(), needsPayload: try reader.value())
+    }
 }
 
 extension DatagramPage: WireCodable {

@@ -3,7 +3,6 @@
 
 package import AgentCoverage
 package import Bytes
-internal import FlowLanguage
 internal import QueryScope
 internal import Synchronization
 
@@ -27,7 +26,6 @@ package final class HistoryCoordinator: Sendable {
     private struct Sources {
         var outages: @Sendable () async -> [Range<Int64>] = { [] }
         var identities: @Sendable () async -> IdentityHistory = { IdentityHistory() }
-        var allNodesSupport: @Sendable (Int) async -> Bool = { _ in true }
     }
 
     /// The intervals in which not all datagrams could be received, which results report as gaps. A current outage ends
@@ -41,15 +39,6 @@ package final class HistoryCoordinator: Sendable {
         get { sources.withLock { $0.identities } }
         set { sources.withLock { $0.identities = newValue } }
     }
-
-    /// Whether all nodes have a version of the node protocol.
-    package var allNodesSupport: @Sendable (Int) async -> Bool {
-        get { sources.withLock { $0.allNodesSupport } }
-        set { sources.withLock { $0.allNodesSupport = newValue } }
-    }
-
-    /// Whether all nodes can read the inner headers and the tunnels of packets.
-    package var readsTunnels: Bool { get async { await allNodesSupport(FlowKeys.tunnelsVersion) } }
 
     /// Number of concurrent queries of each class.
     package static let queriesMax = 8
@@ -75,18 +64,10 @@ package final class HistoryCoordinator: Sendable {
     }
 
     package func status() async throws -> HistoryStatus {
-        let request = SurveyRequest(agents: .all, interval: 0..<historyTimeMax, reading: .status)
-        let surveys = try await survey(request)
+        let surveys = try await survey(.status)
         let plan = ScanPlan(surveys, agents: .all, interval: past, outages: await outages(), costMax: nil)
-        let payloadTiers = await withTaskGroup(of: [Int: Intervals].self) { group in
-            // Earlier releases retain all datagrams with their payload.
-            for (host, survey) in surveys {
-                group.addTask { (try? await host.respond(to: PayloadTiersRequest())) ?? survey.status?.tiers ?? [:] }
-            }
-            return await group.reduce(into: []) { $0.append($1) }
-        }
         let statuses = surveys.compactMap { $0.host is ArchiveHost ? $0.survey.status?.archived : $0.survey.status }
-        var status = HistoryStatus(statuses, payloadTiers: payloadTiers, plan)
+        var status = HistoryStatus(statuses, plan)
         let hosts = hosts()
         let reports = try await storageReports(of: hosts)
         status.bucketError = storageHealth(of: hosts, reports)[.bucket]?.error

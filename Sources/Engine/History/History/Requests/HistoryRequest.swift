@@ -11,12 +11,6 @@ package protocol HistoryRequest: WireCodable, Sendable {
     /// Identifies the request in messages; it must never change or be reused.
     static var number: UInt8 { get }
 
-    /// The first version of the protocol between nodes that supports the request.
-    static var protocolVersion: Int { get }
-
-    /// The same for its contents, such as a flow definition.
-    var contentVersion: Int { get }
-
     /// Whether the response may take much memory. Other requests do not wait for scans, and are served at the memory
     /// limit.
     static var needsMemory: Bool { get }
@@ -29,9 +23,6 @@ package protocol HistoryRequest: WireCodable, Sendable {
 }
 
 extension HistoryRequest {
-    /// Workers without a history refuse the stream, whatever the request.
-    package static var protocolVersion: Int { 0 }
-    package var contentVersion: Int { 0 }
     package static var needsMemory: Bool { true }
     package var namedAgents: AgentSelector? { nil }
 }
@@ -57,8 +48,6 @@ package enum HistoryError: UInt8, Error, WireCodable {
     /// Too many scans are in progress.
     case busy
     case invalidResponse
-    /// A worker runs a release that does not know the request.
-    case unsupported
     /// The request uses `workload:`, and a process that has just started does not have the assignments yet.
     case workloadsNotLoaded
     /// The same for `label:`.
@@ -71,7 +60,6 @@ extension HistoryError: CustomStringConvertible {
         case .disabled: "the history is disabled"
         case .busy: "too many concurrent history queries, or too little memory"
         case .invalidResponse: "a worker has sent an invalid response"
-        case .unsupported: "a worker runs an earlier release, which does not support this query"
         case .workloadsNotLoaded: "a node has not loaded the workloads yet"
         case .labelsNotLoaded: "a node has not loaded the labels yet"
         }
@@ -80,7 +68,7 @@ extension HistoryError: CustomStringConvertible {
 
 /// A worker's message in return.
 package enum HistoryReply<Response: WireCodable & Sendable>: WireCodable, Sendable {
-    /// A response with the CPU time of its scan; nil from earlier releases.
+    /// A response with the CPU time of its scan, if that was measured.
     case response(Response, scanNanoseconds: Int?)
     case failure(HistoryError)
 
@@ -89,7 +77,7 @@ package enum HistoryReply<Response: WireCodable & Sendable>: WireCodable, Sendab
         case .response(let response, let scanNanoseconds):
             writer.write(true)
             writer.write(response)
-            writer.write(scanNanoseconds, tag: .scanNanoseconds)
+            writer.write(scanNanoseconds)
         case .failure(let error):
             writer.write(false)
             writer.write(error)
@@ -98,7 +86,7 @@ package enum HistoryReply<Response: WireCodable & Sendable>: WireCodable, Sendab
 
     package init(from reader: inout WireReader) throws(WireError) {
         if try reader.value(Bool.self) {
-            self = .response(try reader.value(), scanNanoseconds: try reader.value(Int.self, tag: .scanNanoseconds))
+            self = .response(try reader.value(), scanNanoseconds: try reader.value(Int?.self))
         } else {
             self = .failure(try reader.value())
         }

@@ -16,8 +16,10 @@ package struct HistoryStatus: Sendable {
     package internal(set) var isBucketShared = false
     /// The times at each downsampling of the busiest agent, such as 16 for 1 in 16.
     package private(set) var tiers: [Int: Intervals] = [:]
-    /// The same for the datagrams with their payload. Not part of a host's message; see ``PayloadTiersRequest``.
+    /// The same for the datagrams with their payload.
     package private(set) var payloadTiers: [Int: Intervals] = [:]
+    /// The times that one host has recorded, but without payload.
+    private var timesWithoutPayload = Intervals()
     /// The times at each step of port counters, in nanoseconds; 0 for single polls.
     package private(set) var portTiers: [Int: Intervals] = [:]
     /// The times at each period of summaries, in nanoseconds.
@@ -35,6 +37,8 @@ package struct HistoryStatus: Sendable {
         }
         diskErrors = [snapshot.disk?.error, store.state.withLock { $0.directoryError }].compactMap(\.self)
         tiers = snapshot.tiers(for: .frames)
+        payloadTiers = snapshot.tiers(for: .payload)
+        timesWithoutPayload = snapshot.missing(of: DatagramForm.original.layers.upperBound - 1)
         summaryTiers = snapshot.retainedSummaries.byFinestPeriod
         let undeleted = snapshot.timeline.clockTimes(Intervals(snapshot.metadata.expiredUntil..<historyTimeMax))
         let hidden = undeleted.intersection(snapshot.expired)
@@ -48,6 +52,19 @@ package struct HistoryStatus: Sendable {
         }
     }
 
+    /// The downsampling of the times without payload.
+    private static let absent = Int.max
+
+    /// For one host: `payloadTiers`, with the times that have no payload as the coarsest tier.
+    var payloadTiersWithAbsent: [Int: Intervals] {
+        var tiers = payloadTiers
+        tiers[Self.absent] = timesWithoutPayload
+        return tiers
+    }
+
+    /// For one host.
+    var hasPayload: Bool { payloadTiers.values.contains { !$0.subtracting(timesWithoutPayload).isEmpty } }
+
     /// An archive takes no memory or disk.
     var archived: HistoryStatus {
         var status = self
@@ -58,7 +75,7 @@ package struct HistoryStatus: Sendable {
     }
 
     /// Where hosts differ, the coarsest tier is reported.
-    init(_ hosts: [HistoryStatus], payloadTiers: [[Int: Intervals]], _ plan: ScanPlan) {
+    init(_ hosts: [HistoryStatus], _ plan: ScanPlan) {
         for host in hosts {
             (bytes, bytesMax) = (bytes &+ host.bytes, bytesMax &+ host.bytesMax)
             (diskBytes, diskBytesMax) = (diskBytes &+ host.diskBytes, diskBytesMax &+ host.diskBytesMax)
@@ -82,26 +99,7 @@ package struct HistoryStatus: Sendable {
         }
         (tiers, portTiers) = (merged(hosts.map(\.tiers)), merged(hosts.map(\.portTiers)))
         summaryTiers = merged(hosts.map(\.summaryTiers))
-        self.payloadTiers = merged(payloadTiers).filter { $0.key != PayloadTiersRequest.absent }
-    }
-}
-
-struct PayloadTiersRequest: HistoryRequest {
-    static let number: UInt8 = 9
-    static let protocolVersion = 5
-    static let needsMemory = false
-    /// The tier of the times that were recorded, but have no payload.
-    static let absent = Int.max
-
-    init() {}
-    init(from reader: inout WireReader) {}
-    func encode(into writer: inout WireWriter) {}
-
-    func respond(_ context: ScanContext) -> [Int: Intervals] {
-        let snapshot = HistorySnapshot(context.store)
-        var tiers = snapshot.tiers(for: .payload)
-        tiers[PayloadTiersRequest.absent] = snapshot.missing(of: DatagramForm.original.layers.upperBound - 1)
-        return tiers
+        payloadTiers = merged(hosts.map(\.payloadTiersWithAbsent)).filter { $0.key != Self.absent }
     }
 }
 
@@ -120,10 +118,12 @@ extension HistoryStatus: WireCodable {
         for number in [bytes, bytesMax, diskBytes, diskBytesMax] { writer.write(number) }
         writer.write(diskErrors)
         writer.write(tiers)
+        writer.write(payloadTiers)
+        writer.write(timesWithoutPayload)
         writer.write(portTiers)
         writer.write(pins)
-        writer.write(hiddenSince, tag: .historyHiddenSince)
-        writer.write(summaryTiers.isEmpty ? nil : summaryTiers, tag: .summaryTiers)
+        writer.write(hiddenSince)
+        writer.write(summaryTiers)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -133,9 +133,11 @@ extension HistoryStatus: WireCodable {
         diskBytesMax = try reader.value()
         diskErrors = try reader.value()
         tiers = try reader.value()
+        payloadTiers = try reader.value()
+        timesWithoutPayload = try reader.value()
         portTiers = try reader.value()
         pins = try reader.value()
-        hiddenSince = try reader.value(Int64.self, tag: .historyHiddenSince)
-        summaryTiers = try reader.value([Int: Intervals].self, tag: .summaryTiers) ?? [:]
+        hiddenSince = try reader.value(Int64?.self)
+        summaryTiers = try reader.value()
     }
 }

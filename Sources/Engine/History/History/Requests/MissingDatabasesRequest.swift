@@ -6,7 +6,6 @@ internal import Wire
 
 struct MissingDatabasesRequest: HistoryRequest {
     static let number: UInt8 = 82
-    static let protocolVersion: Int = 9
     static let needsMemory: Bool = false
 
     /// - Returns: the raw value of `DefinitionInputs`.
@@ -22,7 +21,7 @@ extension MissingDatabasesRequest {
 }
 
 extension HistoryCoordinator {
-    /// By the name of a worker. Those of earlier releases, and those that do not respond, are left out.
+    /// By the name of a worker. Those that do not respond are left out.
     package func missingDatabases() async -> [String: DefinitionInputs] {
         await withTaskGroup(of: (name: String, missing: UInt32?).self) { group in
             for host in hosts() where !host.isDeparting {

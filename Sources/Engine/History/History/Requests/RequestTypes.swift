@@ -2,11 +2,9 @@
 
 package enum RequestTypes {
     package static let history: [any HistoryRequest.Type] = [
-        ArchiveListRequest.self, StorageRequest.self, FactPagesRequest.self, ReportedDevicesRequest.self,
-        CoverageRequest.self, SubAgentStatusRequest.self, RetireSubAgentRequest.self, FilteredPortsRequest.self,
-        PortDigestRequest.self,
-        SurveyRequest.self, FlowTotalsRequest.self, FlowSeriesRequest.self, PortsRequest.self, DatagramsRequest.self,
-        PinRequest.self, CellsRequest.self, SampleRowsRequest.self, RestoredDatagramsRequest.self,
-        PayloadTiersRequest.self, LAGChangesRequest.self, MissingDatabasesRequest.self,
+        SurveyRequest.self, CellsRequest.self, FlowSeriesRequest.self, PortsRequest.self, PortDigestRequest.self,
+        DatagramsRequest.self, SampleRowsRequest.self, PinRequest.self, ArchiveListRequest.self, StorageRequest.self,
+        FactPagesRequest.self, ReportedDevicesRequest.self, LAGChangesRequest.self, CoverageRequest.self,
+        SubAgentStatusRequest.self, RetireSubAgentRequest.self, MissingDatabasesRequest.self,
     ]
 }

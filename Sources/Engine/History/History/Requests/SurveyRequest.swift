@@ -40,12 +40,8 @@ package struct SurveyRequest: HistoryRequest {
 
     package static let number: UInt8 = 0
     package static let needsMemory = false
-    /// The first version of the protocol between nodes that can read usage.
-    package static let usageVersion = 6
-
-    package var contentVersion: Int {
-        max(reading == .usage ? Self.usageVersion : 0, agents.protocolVersion)
-    }
+    /// For the ``HistoryStatus`` of a host.
+    static let status = SurveyRequest(agents: .all, interval: 0..<historyTimeMax, reading: .status)
 
     package var namedAgents: AgentSelector? {
         let needsNames = self.needsNames || agents.restriction.attributes != .none
@@ -188,18 +184,18 @@ extension SurveyRequest {
         writer.write(interval: interval)
         writer.write(reading)
         writer.write(needsNames)
-        writer.write(moves.uses.isEmpty ? nil : moves, tag: .surveyedMoves)
-        writer.write(summaries, tag: .summaryNeeds)
-        writer.write(billedHours, tag: .billedHours)
+        writer.write(moves)
+        writer.write(summaries)
+        writer.write(billedHours)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(
             agents: try reader.value(), interval: try reader.interval(), reading: try reader.value(),
             needsNames: try reader.value())
-        moves = try reader.value(IdentityHistory.self, tag: .surveyedMoves) ?? IdentityHistory()
-        summaries = try reader.value(SummaryNeeds.self, tag: .summaryNeeds)
-        billedHours = try reader.value(Intervals.self, tag: .billedHours)
+        moves = try reader.value()
+        summaries = try reader.value(SummaryNeeds?.self)
+        billedHours = try reader.value(Intervals?.self)
         guard billedHours?.bounds?.upperBound ?? 0 <= historyTimeMax else { throw reader.fault(.badValue) }
     }
 }
@@ -211,12 +207,12 @@ extension Survey: WireCodable {
         writer.write(ownershipIntervals)
         writer.write(costs)
         writer.write(status)
-        writer.write(summaries.all.isEmpty ? nil : summaries, tag: .offeredSummaries)
-        writer.write(lastResort.isEmpty ? nil : lastResort, tag: .unwrittenTimes)
-        writer.write(runs, tag: .recordedRuns)
-        writer.write(outages, tag: .outages)
-        writer.write(archivedElsewhere, tag: .archivedElsewhere)
-        writer.write(hoursWithPolls.isEmpty ? nil : hoursWithPolls, tag: .hoursWithPolls)
+        writer.write(summaries)
+        writer.write(lastResort)
+        writer.write(runs)
+        writer.write(outages)
+        writer.write(archivedElsewhere)
+        writer.write(hoursWithPolls)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -224,11 +220,11 @@ extension Survey: WireCodable {
             shardCount: try reader.integer(in: 1...RecordedIntervals.shardsMax), agents: try reader.value(),
             ownershipIntervals: try reader.value(),
             costs: try reader.value(), status: try reader.value())
-        summaries = try reader.value(SummaryTimes.self, tag: .offeredSummaries) ?? SummaryTimes()
-        lastResort = try reader.value(Intervals.self, tag: .unwrittenTimes) ?? Intervals()
-        runs = try reader.value([RecordedRun].self, tag: .recordedRuns) ?? []
-        outages = try reader.value(Intervals.self, tag: .outages) ?? Intervals()
-        archivedElsewhere = try reader.value(Intervals.self, tag: .archivedElsewhere) ?? Intervals()
-        hoursWithPolls = try reader.value(Intervals.self, tag: .hoursWithPolls) ?? Intervals()
+        summaries = try reader.value()
+        lastResort = try reader.value()
+        runs = try reader.value()
+        outages = try reader.value()
+        archivedElsewhere = try reader.value()
+        hoursWithPolls = try reader.value()
     }
 }

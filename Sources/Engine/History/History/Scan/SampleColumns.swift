@@ -49,11 +49,6 @@ package struct SampleColumns {
 
     package func arrivals() -> [Int64] { rows.part.datagrams.arrivals.gathered(rows.datagrams) }
 
-    /// The sequence numbers of the samples' datagrams. Each call decodes those of the entire part.
-    package func sequenceNumbers() throws -> Vector {
-        try stored.entries(withHeaders: true).sequenceNumbers.gathered(rows.datagrams)
-    }
-
     /// The positions of the packets that have any of these layers.
     package func positions(withAnyOf layers: [LayerKind]) throws -> Vector {
         let isWanted = stored.shapes.map { layers.contains(where: $0.has) }
@@ -109,7 +104,7 @@ package struct SampleColumns {
         return Vector(count: vlans.count) { vlans[$0] & masks[$0] }
     }
 
-    package func hasRecord(_ layout: FlowLayoutID) throws -> [Bool] {
+    private func hasRecord(_ layout: FlowLayoutID) throws -> [Bool] {
         var wanted = FlowLayoutSet()
         wanted.insert(layout.index)
         return stored.kinds.map { $0.hasAny(of: wanted) }.gathered(try rows.column(.kind))

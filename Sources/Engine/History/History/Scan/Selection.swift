@@ -50,24 +50,24 @@ extension Selection: WireCodable {
         writer.write(agents)
         writer.write(times)
         writer.write(level)
-        writer.write(sharedShards.isEmpty ? nil : sharedShards, tag: .sharedShards)
-        writer.write(identities.uses.isEmpty ? nil : identities, tag: .identities)
-        writer.write(portShards, tag: .portShards)
-        writer.write(summaries.all.isEmpty ? nil : summaries, tag: .selectedSummaries)
-        writer.write(facts, tag: .pastFacts)
-        writer.write(splitHours.isEmpty ? nil : splitHours, tag: .splitHours)
+        writer.write(sharedShards)
+        writer.write(identities)
+        writer.write(portShards)
+        writer.write(summaries)
+        writer.write(facts)
+        writer.write(splitHours)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(
             agents: try reader.value(), times: try reader.value(),
             level: try reader.integer(in: 0...Layer.ranks.upperBound - 1))
-        sharedShards = try reader.value([Int].self, tag: .sharedShards) ?? []
-        identities = try reader.value(IdentityHistory.self, tag: .identities) ?? IdentityHistory()
-        portShards = try reader.value([Int].self, tag: .portShards)
-        summaries = try reader.value(SummaryTimes.self, tag: .selectedSummaries) ?? SummaryTimes()
-        facts = try reader.value(PastFacts.self, tag: .pastFacts)
-        splitHours = try reader.value([Int: Intervals].self, tag: .splitHours) ?? [:]
+        sharedShards = try reader.value()
+        identities = try reader.value()
+        portShards = try reader.value([Int]?.self)
+        summaries = try reader.value()
+        facts = try reader.value(PastFacts?.self)
+        splitHours = try reader.value()
         guard !times.isEmpty, bounds?.upperBound ?? 0 <= historyTimeMax else { throw reader.fault(.badValue) }
     }
 }
@@ -101,17 +101,17 @@ package struct ScanReport: Sendable, WireCodable {
         writer.write(coarsest)
         writer.write(unreadable)
         writer.write(isTruncated)
-        writer.write(summaries == SummaryReport() ? nil : summaries, tag: .summaryThreshold)
-        writer.write(columnarSurplus == 0 ? nil : columnarSurplus, tag: .columnarSurplus)
-        writer.write(partlyReadable.isEmpty ? nil : partlyReadable, tag: .partlyReadableTimes)
+        writer.write(summaries)
+        writer.write(columnarSurplus)
+        writer.write(partlyReadable)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         coarsest = try reader.value()
         unreadable = try reader.value()
         isTruncated = try reader.value()
-        summaries = try reader.value(SummaryReport.self, tag: .summaryThreshold) ?? SummaryReport()
-        columnarSurplus = try reader.value(Int.self, tag: .columnarSurplus) ?? 0
-        partlyReadable = try reader.value(Intervals.self, tag: .partlyReadableTimes) ?? Intervals()
+        summaries = try reader.value()
+        columnarSurplus = try reader.value()
+        partlyReadable = try reader.value()
     }
 }

@@ -91,13 +91,12 @@ package struct AgentProfiles: Sendable {
         numberings[agent] = new
     }
 
-    /// The types, former numberings and LAG changes of ports. They are stored apart from the names, which earlier
-    /// releases read.
+    /// The types, former numberings and LAG changes of ports. They are stored apart from the names.
     package var storedPorts: [UInt8] {
         var writer = WireWriter()
         writer.write(byAgent.mapValues(\.interfacesByType))
         writer.write(numberings)
-        // Release 0.6 ends here, and ignores the rest.
+        // The files of release 0.6 end here.
         if !lagChanges.changes.isEmpty { writer.write(lagChanges.changes) }
         return writer.bytes
     }

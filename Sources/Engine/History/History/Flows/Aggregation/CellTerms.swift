@@ -82,9 +82,9 @@ extension FlowScan {
             let groups = sources.kinds.map { $0.isIngress ? ingress : egress }
             terms.origins = OriginColumns(groups: groups.gathered(sources.kindOfRow))
         case .agent: terms.origins = OriginColumns(groups: agentGroups(hits, of: batch, in: table))
-        case .source, .role: terms.origins = dataSources(hits, of: batch, in: table)
+        case .source: terms.origins = dataSources(hits, of: batch, in: table)
         }
-        return grouping == .role ? applyingRoles(to: terms, of: batch) : terms
+        return terms
     }
 
     private func agentGroups(_ hits: Vector?, of batch: HitBatch, in table: CellTable) -> Vector {
@@ -113,24 +113,6 @@ extension FlowScan {
             }
         }
         return origins
-    }
-
-    /// How coordinators of release 0.3 count each packet once: only ports of unknown role retain their own cells.
-    private func applyingRoles(to terms: CellTerms, of batch: HitBatch) -> CellTerms {
-        let sources = batch.sources.selected(terms.hits)
-        var merged = terms
-        var counted = Vector()
-        batch.forEachAgent(of: terms.hits) { agent, positions in
-            let ports = roles.byAgent[batch.datagrams.agents[agent].address] ?? [:]
-            for position in positions {
-                let source = sources[position]
-                let port = source.isCustomFlow ? nil : ports[.numbered(source.dataSource)]
-                let role = (source.isIngress ? port?.ingress : port?.egress) ?? roles.unlisted
-                if role == .edge { merged.origins?.set(position, to: .anywhere) }
-                if role != .transit { counted.append(UInt32(position)) }
-            }
-        }
-        return merged.subset(counted)
     }
 }
 

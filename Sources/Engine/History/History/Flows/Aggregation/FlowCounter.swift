@@ -34,7 +34,7 @@ final class FlowCounter {
             definition.valueFunction, keyCount: definition.keyCount, hasOrigins: hasOrigins, countMax: countMax)
         self.scan = scan
         self.rows = rows
-        self.series = series.map { SeriesPoints($0, in: table, isByRole: scan.grouping == .role) }
+        self.series = series.map { SeriesPoints($0, in: table, hasCountingRules: scan.schedule != nil) }
         cells = table
         sources = SourceSelection(scan, selection.agents)
         let isFiltered: Bool = scan.definition.filter != nil

@@ -10,7 +10,7 @@ final class SeriesPoints {
     private let steps: Steps
     /// The last element is for the cells that are not listed.
     private let seriesOfCell: Vector
-    private let isByRole: Bool
+    private let hasCountingRules: Bool
     /// By series: the rows of summaries that await ``spreadRows(over:)``.
     private var rowSums: Tallies
     private let dictionaryBytesMax: Int
@@ -18,16 +18,16 @@ final class SeriesPoints {
     private static var uncounted: UInt32 { .max }
 
     /// - Parameter table: empty. It gets the listed cells.
-    init(_ layout: SeriesLayout, in table: CellTable, isByRole: Bool) {
+    init(_ layout: SeriesLayout, in table: CellTable, hasCountingRules: Bool) {
         self.table = table
-        self.isByRole = isByRole
+        self.hasCountingRules = hasCountingRules
         steps = layout.steps
         points = Tallies(table.tallies.function, count: (layout.count + 1) * steps.count)
         rowSums = Tallies(.rate, count: layout.count + 1)
         let rest = UInt32(layout.count)
         let cells = table.cells(layout.cells, inserts: true)
-        // By role, the rest is the traffic at edge ports whose flows are not listed.
-        var series = Vector(repeating: isByRole ? Self.uncounted : rest, count: table.count)
+        // With counting rules, the rest is the counted traffic of the flows that are not listed.
+        var series = Vector(repeating: hasCountingRules ? Self.uncounted : rest, count: table.count)
         for (number, cell) in cells.prefix(layout.count).enumerated() { series[Int(cell)] = UInt32(number) }
         seriesOfCell = series + [layout.restHasAll ? rest : Self.uncounted]
         dictionaryBytesMax = table.dictionaryBytes + table.bytesMax / 2
@@ -65,7 +65,7 @@ final class SeriesPoints {
         let cells = table.cells(batch.keys.subset(terms.hits), terms.origins, inserts: false)
         let unlisted = UInt32(table.count)
         let series = seriesOfCell.clampedLookUp(cells)
-        guard isByRole, let groups = terms.origins?.groups else { return series }
+        guard hasCountingRules, let groups = terms.origins?.groups else { return series }
         return Vector(count: cells.count) {
             cells[$0] < unlisted || groups[$0] == OriginCode.anywhere.group ? series[$0] : Self.uncounted
         }

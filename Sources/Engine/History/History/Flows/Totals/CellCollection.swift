@@ -30,8 +30,7 @@ struct CellCollection {
         isOnlyHost = parts.count == 1
         cells = FlowCells(function)
         complete = cells
-        let hasOnlyRoles = scan.grouping == .role && scan.schedule == nil
-        guard let count, function == .rate, !hasOnlyRoles else {
+        guard let count, function == .rate else {
             try await request(.all)
             return
         }
@@ -58,23 +57,22 @@ struct CellCollection {
         pending = []
         missingMax = 0
         var best = parts.count > 1 && cells.tallies.function == .rate ? scan.keptCell.map(BestCells.init) : nil
-        try await withThrowingTaskGroup(of: (Int, Scanned<ChosenCells>).self) { group in
-            for (index, part) in parts.enumerated() {
+        try await withThrowingTaskGroup(of: (ScanPlan.Part, CellsRequest, Scanned<ChosenCells>).self) { group in
+            for part in parts {
                 let request = CellsRequest(
                     selection: part.selection, scan: scan, handle: handle, choice: choice, isOnlyHost: isOnlyHost)
-                group.addTask { (index, try await part.host.cells(request)) }
+                group.addTask { (part, request, try await part.host.respond(to: request)) }
             }
-            for try await (index, response) in group {
+            for try await (part, request, response) in group {
                 let chosen = response.result
-                var own = chosen.cells
+                let own = chosen.cells
                 guard own.tallies.function == cells.tallies.function else { throw HistoryError.invalidResponse }
-                if scan.grouping == .role, own.margins == nil { own.margins = own.marginsOfCells }
                 report.merge(response.report)
-                if chosen.isComplete {
-                    complete.merge(best?.take(from: own, parts[index].selection) ?? own)
+                if request.isFinished(by: chosen) {
+                    complete.merge(best?.take(from: own, part.selection) ?? own)
                 } else {
                     partial.merge(own)
-                    pending.append(parts[index])
+                    pending.append(part)
                     missingMax += chosen.cutoff
                 }
             }
@@ -83,17 +81,5 @@ struct CellCollection {
         if let best { complete.merge(best.cells) }
         cells = complete
         cells.merge(partial)
-    }
-}
-
-extension HistoryHost {
-    /// Workers of earlier releases send all cells.
-    fileprivate func cells(_ request: CellsRequest) async throws -> Scanned<ChosenCells> {
-        do {
-            return try await respond(to: request)
-        } catch HistoryError.unsupported where request.scan.partition == nil {
-            let all = try await respond(to: FlowTotalsRequest(selection: request.selection, scan: request.scan))
-            return Scanned(report: all.report, result: ChosenCells(complete: all.result))
-        }
     }
 }

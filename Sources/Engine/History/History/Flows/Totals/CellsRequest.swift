@@ -23,18 +23,19 @@ struct CellsRequest: HistoryRequest {
     var isOnlyHost = false
 
     static let number: UInt8 = 110
-    static let protocolVersion = 6
-    var contentVersion: Int { scan.definition.protocolVersion }
 
     func respond(_ context: ScanContext) throws -> Scanned<ChosenCells> {
         let retained = context.ownStore.retainedTotals
         let key = RetainedTotals.Key(handle.id, selection)
         let totals = try retained.take(key) ?? count(context)
         let chosen = ChosenCells(of: totals.cells, choice, isOnlyHost: isOnlyHost)
-        let isLast = if case .listed = choice { true } else { chosen.isComplete }
+        let isLast = if case .listed = choice { true } else { isFinished(by: chosen) }
         if !isLast, !context.isCancelled() { retained.retain(totals, as: key, context) }
         return Scanned(report: totals.report, result: chosen)
     }
+
+    /// Whether no further request to the host is needed.
+    func isFinished(by response: ChosenCells) -> Bool { isOnlyHost || response.cells.omitted == nil }
 
     private func count(_ context: ScanContext) throws -> ScanTotals {
         let all = try FlowScan.totals(of: [scan] + handle.sharedScans, selection, context)
@@ -50,22 +51,19 @@ struct CellsRequest: HistoryRequest {
 extension CellsRequest {
     func encode(into writer: inout WireWriter) {
         writer.write(scan)
-        writer.write(scan.partition)
         writer.write(selection)
         writer.write(word: handle.id)
         writer.write(handle.sharedScans)
         writer.write(choice)
-        writer.write(flag: isOnlyHost, tag: .isOnlyHost)
+        writer.write(isOnlyHost)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        var scan: FlowScan = try reader.value()
-        scan.partition = try reader.value()
-        self.scan = scan
+        scan = try reader.value()
         selection = try reader.value()
         handle = ScanHandle(id: try reader.word(), sharedScans: try reader.value())
         choice = try reader.value()
-        isOnlyHost = try reader.flag(tag: .isOnlyHost)
+        isOnlyHost = try reader.value()
         guard handle.sharedScans.count <= ScanHandle.sharedScansMax else { throw reader.fault(.badValue) }
     }
 }

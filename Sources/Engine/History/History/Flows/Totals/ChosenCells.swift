@@ -5,7 +5,7 @@ internal import FlowLanguage
 internal import Vectors
 internal import Wire
 
-/// The margins of `dedup` come with their flows. Release 0.4 sends them only for listed cells.
+/// The margins of `dedup` come with their flows.
 enum CellChoice: Sendable {
     case all
     case largest(Int)
@@ -17,22 +17,14 @@ struct ChosenCells: Sendable {
     private(set) var cells: FlowCells
     /// No omitted cell is larger.
     private(set) var cutoff = 0.0
-    /// Confirms ``CellsRequest/isOnlyHost``.
-    private var isFinal = false
 
     /// Further requests cost more than they save, unless they omit most cells.
     private static let reductionMin = 4
-
-    /// Whether no further request to this host is needed.
-    var isComplete: Bool { cells.omitted == nil || isFinal }
-
-    init(complete cells: FlowCells) { self.cells = cells }
 
     init(of table: CellTable, _ choice: CellChoice, isOnlyHost: Bool = false) {
         cells = table.summary
         let hasOmitted = table.tallies.function == .rate && choose(choice, from: table, isOnlyHost: isOnlyHost)
         if !hasOmitted { cells = table.exported(table.nonemptyCells) }
-        isFinal = isOnlyHost
     }
 
     /// - Returns: false if all cells have to be sent.
@@ -163,14 +155,12 @@ extension ChosenCells: WireCodable {
         writer.write(cells)
         writer.write(cells.omitted)
         writer.write(number: cutoff)
-        writer.write(flag: isFinal, tag: .isOnlyHost)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         cells = try reader.value()
         cells.omitted = try reader.value()
         cutoff = try reader.finiteNumber()
-        isFinal = try reader.flag(tag: .isOnlyHost)
         guard let omitted = cells.omitted else { return }
         let areRates = omitted.function == .rate && cells.tallies.function == .rate
         guard areRates, omitted.count == 1 else { throw reader.fault(.badValue) }
