@@ -285,7 +285,7 @@ let package = Package(
         module(
             "Services/Monitors",
             [
-                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Billing", "Bytes", "Clocks", "ClusterStore", "CountingAnalysis",
+                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Billing", "Bytes", "Clocks", "CountingAnalysis",
                 "CountingScans", "Definitions", "EventLogs", "FabricHealth", "Facts", "FlowLanguage", "History", "HostLocation",
                 "HostScans", "JSON", "Labels", "NetworkModel", "NetworkTopology", "PacketCounting", "Packets", "Queries",
                 "QueryDistribution", "QueryScope", "RecordStorage", "SamplingScans", "SFlow", "ShardEngine", "Supervision", "Wire",

@@ -1,7 +1,6 @@
 // The stored form of counting rules. Release 0.4 stored a text without tagged fields, which is still read.
 
 internal import Bytes
-internal import ClusterStore
 internal import JSON
 internal import NetworkModel
 internal import PacketCounting

@@ -4,7 +4,6 @@ package import Bytes
 internal import FlowLanguage
 package import History
 package import HostLocation
-internal import Packets
 internal import QueryScope
 
 package struct RecordedObservations: Sendable {
