@@ -6,7 +6,8 @@ import Testing
 @Suite struct HandshakeTests {
     private static let first = ClusterID("00000000000000a1"), second = ClusterID("ffffffffffffffff")
 
-    private static func node(_ role: NodeIdentity.Role, id: ClusterID? = first, name: String? = "weir") -> NodeIdentity {
+    private static func node(_ role: NodeIdentity.Role, id: ClusterID? = first, name: String? = "weir") -> NodeIdentity
+    {
         var node = NodeIdentity(role: role, incarnation: 7, cluster: ClusterIdentity(id: id, name: name))
         node.name = "node-\(role.rawValue)"
         return node

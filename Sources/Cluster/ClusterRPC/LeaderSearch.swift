@@ -57,7 +57,7 @@ struct LeaderSearch {
             let needed = min(seconds * LeaderSearch.timeoutGrowth, LeaderSearch.timeoutMax)
             for peer in [address, leader] { timeouts[peer] = max(timeouts[peer] ?? LeaderSearch.timeoutMin, needed) }
             let incarnation = error.headers[ClusterPath.leaderField].flatMap { UInt64($0) }
-            referral = PeerTarget(leader, incarnation: incarnation, hasIdentity: incarnation != nil)
+            referral = PeerTarget(leader, incarnation: incarnation)
             timeouts = timeouts.filter { $0.key == leader || coordinators.contains($0.key) }
             return nil
         }

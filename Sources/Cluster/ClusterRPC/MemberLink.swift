@@ -14,6 +14,8 @@ package protocol MemberDuties: Sendable {
     func heartbeat() async -> Heartbeat
     /// Carries out an order of the leader. Errors are reported in the next heartbeat's `error`.
     func follow(_ order: MemberOrder) async
+    /// Called after each attempt to join that was refused for a cause that needs an operator.
+    func noteRefusal()
     /// What the sFlow allow lists have rejected; nil unless the member receives sFlow.
     var admission: Admission? { get }
     /// nil unless the member has a socket for sFlow.
@@ -25,6 +27,7 @@ package protocol MemberDuties: Sendable {
 }
 
 extension MemberDuties {
+    package func noteRefusal() {}
     package var admission: Admission? { nil }
     package var listener: SFlowListener? { nil }
     package var forwarding: [ForwardingStatistics] { [] }
@@ -130,8 +133,8 @@ package final class MemberLink: Sendable {
             let client = peers.client(to: search.target, connectTimeoutSeconds: search.connectTimeoutSeconds)
             defer { Task { await client.close() } }
             do throws(PeerError) {
-                let stream = try await openMemberStream(client)
-                if stream.isPeerIdentified { _ = try await client.open(ClusterPath.admission) }
+                _ = try await openMemberStream(client)
+                _ = try await client.open(ClusterPath.admission)
                 return true
             } catch {
                 await pause(after: error, since: start, &search, &logged)
@@ -162,9 +165,23 @@ package final class MemberLink: Sendable {
             }
             if Task.isCancelled { return }
             if error == MemberLink.otherShards { throw error }
+            if isRefusal(error) { duties.noteRefusal() }
             await pause(after: error, since: start, &search, &logged)
         }
     }
+
+    /// Whether a coordinator rejects this member, as opposed to being unavailable, restarted or not the leader.
+    private func isRefusal(_ error: PeerError) -> Bool {
+        switch error.reason {
+        case .tls: true
+        case .refused: error.status.map(MemberLink.refusalStatuses.contains) ?? false
+        case .identity: error.headers.sender?.cluster.differs(from: peers.identity.cluster) ?? false
+        default: false
+        }
+    }
+
+    /// Another protocol, a wrong secret, and a rejected request to join.
+    private static let refusalStatuses: Set<Int> = [400, 401, 403]
 
     /// Selects the coordinator for the next attempt, and waits until that is due.
     private func pause(
@@ -193,25 +210,18 @@ package final class MemberLink: Sendable {
             var join = configuration.join
             join.epoch = await duties.heartbeat().epoch
             try await stream.send(MemberReport.join(join))
-            let (first, leaderIdentity) = try await receiveGreeting(on: stream)
-            switch first {
-            case .refused(let why): return PeerError(.refused, why)
-            case .welcome(let terms) where !isKnown(terms): return MemberLink.otherShards
-            default: break
-            }
+            let (leaderIdentity, terms) = try await receiveGreeting(on: stream)
+            guard isKnown(terms) else { return MemberLink.otherShards }
             peers.identity.update { $0.join(leaderIdentity) }
             await leaderCheck.joined()
             onWelcome()
             logger.notice("Joined the cluster", metadata: ["coordinator": "\(address)"])
-            // The first datagram is stamped after this.
-            if configuration.join.role == .ingest { await LeaderTime.read(client) }
-            if configuration.join.role == .ingest, stream.protocolVersion >= ForwardingStatistics.protocolVersion,
-                let forwarding: MemberOrder = try await stream.receive()
-            {
-                // Before the welcome, which starts the flow of datagrams.
-                await duties.follow(forwarding)
+            if configuration.join.role == .ingest {
+                // Both precede the welcome, which starts the flow of datagrams: their clock, and where to forward them.
+                await LeaderTime.read(client)
+                await duties.follow(try await receiveOrder(on: stream))
             }
-            await duties.follow(first)
+            await duties.follow(.welcome(terms))
             return await speak(on: stream, client, duties)
         } catch {
             return error
@@ -221,20 +231,24 @@ package final class MemberLink: Sendable {
     /// Opens a stream to a leader that this member may join.
     private func openMemberStream(_ client: PeerClient) async throws(PeerError) -> MessageStream {
         let stream = try await client.open(ClusterPath.member)
-        if let leader = stream.headers.sender, let objection = await leaderCheck.objection(to: leader) {
+        if let objection = await leaderCheck.objection(to: try stream.peer) {
             throw PeerError(.identity, objection)
         }
         return stream
     }
 
-    /// The first order after the leader's identity, which a leader of an earlier release does not send.
-    private func receiveGreeting(on stream: MessageStream) async throws(PeerError) -> (MemberOrder, ClusterIdentity?) {
-        var identity: ClusterIdentity?
-        while let order: MemberOrder = try await stream.receive() {
-            guard case .identity(let received) = order else { return (order, identity) }
-            identity = received
+    private func receiveGreeting(on stream: MessageStream) async throws(PeerError) -> (ClusterIdentity, ClusterTerms) {
+        let first = try await receiveOrder(on: stream)
+        if case .refused(let reason) = first { throw PeerError(.refused, reason, status: 403) }
+        guard case .identity(let identity) = first, case .welcome(let terms) = try await receiveOrder(on: stream) else {
+            throw PeerError(.protocolError, "the coordinator has sent no welcome")
         }
-        throw PeerError(.closed, "closed by the coordinator")
+        return (identity, terms)
+    }
+
+    private func receiveOrder(on stream: MessageStream) async throws(PeerError) -> MemberOrder {
+        guard let order: MemberOrder = try await stream.receive() else { throw PeerError(.closed, "closed by the coordinator") }
+        return order
     }
 
     private static let otherShards = PeerError(
@@ -304,22 +318,23 @@ package final class MemberLink: Sendable {
     private func tell(on stream: MessageStream, _ duties: any MemberDuties, when wakes: AsyncStream<Void>) async -> PeerError {
         do throws(PeerError) {
             var reportedAdmission: Admission?, reportedForwarding: [ForwardingStatistics] = []
-            var reportedIngestNodes: ConnectedIngestNodes?
-            if stream.protocolVersion >= SFlowListener.protocolVersion, let listener = duties.listener {
-                try await stream.send(MemberReport.listener(listener))
-            }
+            var reportedIngestNodes: ConnectedIngestNodes?, reportedListener: SFlowListener?
             for await _ in wakes {
+                if let listener = duties.listener, listener != reportedListener {
+                    try await stream.send(MemberReport.listener(listener))
+                    reportedListener = listener
+                }
                 let ingestNodes = duties.ingestNodes
-                if stream.protocolVersion >= MemberReport.ingestNodesVersion, ingestNodes != reportedIngestNodes {
+                if ingestNodes != reportedIngestNodes {
                     try await stream.send(MemberReport.ingestNodes(ingestNodes))
                     reportedIngestNodes = ingestNodes
                 }
-                if stream.protocolVersion >= Admission.protocolVersion, let admission = duties.admission, admission != reportedAdmission {
+                if let admission = duties.admission, admission != reportedAdmission {
                     try await stream.send(MemberReport.admission(admission))
                     reportedAdmission = admission
                 }
                 let forwarding = duties.forwarding
-                if stream.protocolVersion >= ForwardingStatistics.protocolVersion, forwarding != reportedForwarding {
+                if forwarding != reportedForwarding {
                     try await stream.send(MemberReport.forwarding(forwarding))
                     reportedForwarding = forwarding
                 }

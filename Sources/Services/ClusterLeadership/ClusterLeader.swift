@@ -145,7 +145,7 @@ package actor ClusterLeader {
         session.send(.welcome(terms))
         feeds.greet(session)
         guard session.role == .worker else { return }
-        if let definitions { session.send(definitions.order(for: session, after: nil)) }
+        if let definitions { session.send(definitions.order(after: nil)) }
         session.sendMap(membership.map)
     }
 
@@ -323,7 +323,7 @@ package actor ClusterLeader {
         let next = changed.following(definitions)
         definitions = next
         for (name, session) in sessions where session.role == .worker {
-            session.send(next.order(for: session, after: membership.members[name]?.heartbeat))
+            session.send(next.order(after: membership.members[name]?.heartbeat))
         }
         await withCheckedContinuation { continuation in
             waiting.append(Waiting(version: next.version, continuation: continuation))

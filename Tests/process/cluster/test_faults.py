@@ -7,6 +7,7 @@ import random
 import shutil
 
 import pytest
+from weirtest import streams
 from weirtest.clusters import *
 from weirtest.traffic import *
 
@@ -110,8 +111,7 @@ def member(front, name):
 @pytest.mark.load_sensitive
 @each_size(20_000)
 def test_two_replicas(shards, rate):
-    # The streams of `bad_peers` have no identity.
-    options = [*OPTIONS, "--shards", shards, "--cluster-identity-optional"]
+    options = [*OPTIONS, "--shards", shards]
     with clustered(workers=3, replicas=2, options=options) as cluster, under_load(cluster, rate) as load:
         front = cluster.front
         for node in cluster.nodes():
@@ -335,14 +335,10 @@ def closes(peer):
 
 
 def send_stream(port, path, message, *headers):
-    """Sends a framed message, or a list of them, over HTTP/2 with curl, like a node of any version. The kind of refusal varies; the
+    """Sends a framed message, or a list of them, over HTTP/2 with curl, like a node of the cluster. The kind of refusal varies; the
     caller checks the refusal itself."""
     framed_message = b"".join(b"\0" + struct.pack(">I", len(one)) + one for one in (message if isinstance(message, list) else [message]))
-    options = [word for header in ("weir-protocol: 1, 2, 3, 4, 5, 6, 7, 8, 9", *headers) for word in ("--header", header)]
-    subprocess.run(
-        ["curl", "--silent", "--max-time", "3", "--http2-prior-knowledge", "--data-binary", "@-", *options,
-         "--output", "/dev/null", f"http://127.0.0.1:{port}{path}"],
-        input=framed_message, timeout=20, check=False)
+    streams.post(port, path, [*streams.member_headers(port), *headers], framed_message)
 
 
 def tools(cluster):

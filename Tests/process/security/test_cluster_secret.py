@@ -5,6 +5,7 @@ import subprocess
 import pytest
 from server.test_doctor import doctor
 from weirtest import check, equal, running, wait_until
+from weirtest import streams
 from weirtest.clusters import Coordinator, clustered
 
 from security.accounts import BGP
@@ -19,26 +20,8 @@ def written(path, *lines):
 
 def open_stream(node, path, secret=None):
     """The status with which a node answers a client that opens a stream between nodes and ends it at once."""
-    headers = ["-H", "weir-protocol: 3"] + (["-H", f"authorization: Bearer {secret}"] if secret else [])
-    return subprocess.run(
-        [
-            "curl",
-            "-s",
-            "--http2-prior-knowledge",
-            "-o",
-            "/dev/null",
-            "-w",
-            "%{http_code}",
-            "-X",
-            "POST",
-            *headers,
-            f"http://127.0.0.1:{node.cluster}{path}",
-        ],
-        capture_output=True,
-        text=True,
-        timeout=30,
-        check=False,
-    ).stdout
+    credentials = [f"authorization: Bearer {secret}"] if secret else []
+    return str(streams.post(node.cluster, path, streams.member_headers(node.cluster, *credentials)).status)
 
 
 def has_complete_results(cluster):
@@ -48,21 +31,19 @@ def has_complete_results(cluster):
 
 def test_secret_is_required_and_can_be_rotated(directory):
     file = written(directory / "secret", SECRET)
-    # The streams that curl opens have no identity.
-    options = ["--cluster-identity-optional"]
-    with clustered(workers=1, coordinators=2, options=options, node_options=["--cluster-secret-file", file]) as cluster:
+    with clustered(workers=1, coordinators=2, node_options=["--cluster-secret-file", file]) as cluster:
         cluster.add_ingest("ingest-1", "--demo")
         wait_until("the cluster works", lambda: has_complete_results(cluster), 30)
         leader = next(node for node in cluster.coordinators if node.leads)
-        streams = [
+        paths = [
             (node, f"/weir/{name}")
             for node in cluster.coordinators
             for name in ["forward", "member", "events", "routes", "time"]
         ]
-        streams += [(cluster.workers[0], f"/weir/{name}") for name in ["envelopes", "ask", "shards"]]
+        paths += [(cluster.workers[0], f"/weir/{name}") for name in ["envelopes", "ask", "shards"]]
         equal(
             "no stream opens without it",
-            {open_stream(*stream, secret) for stream in streams for secret in [None, OTHER]},
+            {open_stream(*stream, secret) for stream in paths for secret in [None, OTHER]},
             {"401"},
         )
         equal("probes stay open", {node.probe("/healthz") for node in cluster.nodes()}, {200})
