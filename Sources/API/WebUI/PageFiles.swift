@@ -14,15 +14,15 @@ enum PageFiles {
     static let libraries: String = bytes["libraries.txt"].map { String(buffer: $0) } ?? ""
 
     /// The files of the manual, by their paths in the repository.
-    static let manual: [String: ByteBuffer] = read(cpages_manual_file_at)
+    static let manual: [String: ByteBuffer] = read(cpages_manual_files())
 
-    private static let bytes: [String: ByteBuffer] = read(cpages_file_at)
+    private static let bytes: [String: ByteBuffer] = read(cpages_files())
 
-    private static func read(_ fileAt: (Int) -> UnsafePointer<cpages_file>?) -> [String: ByteBuffer] {
+    private static func read(_ table: UnsafePointer<cpages_file>) -> [String: ByteBuffer] {
         var files: [String: ByteBuffer] = [:]
         var index = 0
-        while let file = fileAt(index)?.pointee {
-            files[String(cString: file.name)] = ByteBuffer(bytes: UnsafeBufferPointer(start: file.bytes, count: file.count))
+        while case let file = table[index], let name = file.name {
+            files[String(cString: name)] = ByteBuffer(bytes: UnsafeBufferPointer(start: file.bytes, count: file.count))
             index += 1
         }
         return files

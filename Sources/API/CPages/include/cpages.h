@@ -11,10 +11,10 @@ struct cpages_file {
     size_t count;
 };
 
-/// The file with this number, from 0 on; NULL after the last one. It lives as long as the process.
-const struct cpages_file *cpages_file_at(size_t index);
+/// The first of the files, which end with an entry whose name is NULL. They live as long as the process.
+const struct cpages_file *cpages_files(void);
 
 /// The same for the files of the manual, whose names are paths in the repository.
-const struct cpages_file *cpages_manual_file_at(size_t index);
+const struct cpages_file *cpages_manual_files(void);
 
 #endif

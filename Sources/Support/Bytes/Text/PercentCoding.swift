@@ -5,7 +5,9 @@ package enum PercentCoding {
     package static let unreservedPunctuation: String = "-._~"
 
     /// Encodes everything except ASCII letters, digits and `punctuation`, with upper-case digits.
-    package static func encode(_ text: String, except punctuation: String = unreservedPunctuation) -> String {
+    package static func encode(
+        _ text: some StringProtocol, except punctuation: String = unreservedPunctuation
+    ) -> String {
         text.utf8.map { byte in
             isLiteral(byte, punctuation) ? String(Unicode.Scalar(byte)) : "%" + [byte].hexadecimal.uppercased()
         }.joined()
