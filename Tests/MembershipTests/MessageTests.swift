@@ -59,13 +59,13 @@ import Wire
         heartbeat.short.lacking = [3: ShardSet([1, 70]), .max: ShardSet([2])]
         heartbeat.short.lately = ShardSet([70])
         let reports: [MemberReport] = [
-            .join(join), .heartbeat(heartbeat), .outbox(number: 9, EncodedMessage(1, .tagged)), .ingestNodes([5: "ingest-1"]),
+            .join(join), .heartbeat(heartbeat), .outbox(number: 9, EncodedMessage(1)), .ingestNodes([5: "ingest-1"]),
             .listener(SFlowListener(addresses: [], port: 6343)),
         ]
         let terms = ClusterTerms(shardCount: 1024, replicas: 2, expiryMinimum: 1, expiryMaximum: 2)
         let orders: [MemberOrder] = [
             .welcome(terms), .map(Self.map()), .definitions(version: 3, document: [123, 125]), .taken(number: 8), .released,
-            .tenantPorts(EncodedMessage(0, .tagged)), .deviceNames(EncodedMessage(0, .positional)),
+            .tenantPorts(EncodedMessage(0)), .deviceNames(EncodedMessage(0)),
             .identity(ClusterIdentity(id: .random(), name: "weir")),
             .heard(number: 7), .refused("a worker of that name is here"),
         ]

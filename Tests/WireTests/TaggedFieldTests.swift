@@ -52,8 +52,8 @@ extension Extended {
     }
 
     @Test(arguments: WireFormat.allCases) func encodedMessagesTakeTheOuterFormat(format: WireFormat) throws {
-        let received = try EncodedMessage(wireBytes: EncodedMessage(values, .tagged).encoded(format), format)
-        #expect(received == EncodedMessage(values, format))
+        let received = try EncodedMessage(wireBytes: EncodedMessage(values).encoded(format), format)
+        #expect(received == EncodedMessage(values))
     }
 
     @Test func manyUnknownFieldsAreSkipped() throws {

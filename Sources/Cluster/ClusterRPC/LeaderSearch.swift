@@ -30,7 +30,7 @@ struct LeaderSearch {
     var address: PeerAddress { target.address }
     var connectTimeoutSeconds: Double { timeouts[address] ?? LeaderSearch.timeoutMin }
 
-    /// Whether all coordinators have stopped, or refuse this member. False during a failover, and while attempts time out.
+    /// Whether all coordinators have stopped, or refuse this member. False during a failover and after a timeout.
     var isRejected: Bool {
         rejections.count >= coordinators.count && rejections.seconds >= LeaderSearch.rejectedSecondsMax
     }

@@ -339,7 +339,7 @@ package final class MemberLink: Sendable {
                     reportedForwarding = forwarding
                 }
                 for report in state.withLock({ $0.reports.takeUnsent() }) {
-                    let outbox = EncodedMessage(bytes: report.bytes, .tagged)
+                    let outbox = EncodedMessage(bytes: report.bytes)
                     try await stream.send(MemberReport.outbox(number: report.number, outbox), compress: true)
                 }
                 // Take the number before creating the heartbeat: changes after this moment are in the next one.

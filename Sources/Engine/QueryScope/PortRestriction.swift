@@ -120,7 +120,7 @@ private final class PortList: Hashable, Sendable {
 
     var encoded: EncodedMessage {
         message.withLock { cached in
-            let encoded = cached ?? EncodedMessage(ports, .tagged)
+            let encoded = cached ?? EncodedMessage(ports)
             cached = encoded
             return encoded
         }

@@ -120,7 +120,7 @@ package actor CoordinatorNode {
 
     /// Sends the ports of tenants to the ingest nodes, if this coordinator leads.
     package func publish(_ ports: [TenantPort]) async {
-        await leader?.publish(.tenantPorts(EncodedMessage(ports, .tagged)))
+        await leader?.publish(.tenantPorts(EncodedMessage(ports)))
     }
 
     /// Sends names that were polled by SNMP to the workers, if this coordinator leads.

@@ -69,7 +69,7 @@ struct MemberFeeds {
     }
 
     private func send(_ updates: [DeviceDirectoryUpdate], to sessions: [MemberSession]) {
-        let orders = updates.map { MemberOrder.deviceNames(EncodedMessage($0, .tagged)) }
+        let orders = updates.map { MemberOrder.deviceNames(EncodedMessage($0)) }
         for session in sessions { orders.forEach(session.send) }
     }
 }

@@ -1,11 +1,9 @@
 """The cluster secret: required, introduced node by node, and rotated."""
 
-import subprocess
 
 import pytest
 from server.test_doctor import doctor
-from weirtest import check, equal, running, wait_until
-from weirtest import streams
+from weirtest import check, equal, running, streams, wait_until
 from weirtest.clusters import Coordinator, clustered
 
 from security.accounts import BGP

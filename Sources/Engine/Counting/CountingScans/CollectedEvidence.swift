@@ -104,7 +104,7 @@ extension EvidencePart: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.write(quantities: count)
         switch body {
-        case .decoded(let evidence): writer.write(EncodedMessage(evidence, .tagged))
+        case .decoded(let evidence): writer.write(EncodedMessage(evidence))
         case .encoded(let message): writer.write(message)
         }
     }
