@@ -57,18 +57,20 @@ import Testing
         }
     }
 
-    @Test func releasedNamesOfNotifications() throws {
-        let resolution = try resolve(
-            ["--protect-tell", "udp://a", "--notify", "udp://b", "--config=f"],
-            environment: ["WEIR_PROTECT_CA": "ca.pem"],
-            files: ["f": "protect.template = body.json"])
-        let settings = resolution.settings
-        #expect(
-            settings.notify == ["udp://a", "udp://b"] && settings.notifyCA == "ca.pem"
-                && settings.notifyTemplate == "body.json")
-        #expect(resolution.warnings.isEmpty)
-        let help = SettingsTable.weir.help(.serve)
-        #expect(help.contains("  --notify ") && !help.contains("--protect-tell"))
+    /// Ignoring one of these would silently end the notifications of an upgraded server.
+    @Test(arguments: ["protect.tell", "protect.template", "protect.ca", "cluster.identity.optional"])
+    func removedNamesAreErrors(name: String) {
+        let option = "--" + name.replacing(".", with: "-")
+        let variable = "WEIR_" + name.uppercased().replacing(".", with: "_")
+        let sources: [(arguments: [String], environment: [String: String])] = [
+            (["\(option)=x"], [:]), (["-D\(name)=x"], [:]), (["--config=f"], [:]), ([], [variable: "x"]),
+        ]
+        for (arguments, environment) in sources {
+            let error = #expect(throws: SettingsErrors.self) {
+                try resolve(["coordinator"] + arguments, environment: environment, files: ["f": "\(name) = x"])
+            }
+            #expect(error?.problems.map(\.reason) == [.unknownSetting], "\(arguments) \(environment)")
+        }
     }
 
     /// Applications could use this prefix before the setting had it.

@@ -150,17 +150,6 @@ import Testing
             ])
     }
 
-    @Test func formerNamesWarn() throws {
-        let key = SettingKey<Int>(
-            "http.port", .port, default: 1, for: [.serve], aliases: [.renamed("web.port")], help: "Port")
-        let table = SettingsTable(
-            groups: [SettingGroup("All", key)], withoutEffect: PropertyNames(names: [], prefixes: []),
-            foreignVariables: [])
-        let resolution = try table.resolve(arguments: ["--web-port=7"], environment: [:]) { _ in [] }
-        #expect(resolution.settings.httpPort == 7)
-        #expect(resolution.warnings == ["web.port from --web-port is deprecated; use --http-port"])
-    }
-
     @Test func repeatedLinesWarn() throws {
         let resolution = try resolve(["--config=f"], files: ["f": "http.port=1\n\nhttp-port=2\n"])
         #expect(resolution.settings.httpPort == 2)

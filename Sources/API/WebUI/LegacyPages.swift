@@ -1,5 +1,5 @@
-// Former addresses: the `/html` forms of routes, which sFlow-RT served up to version 2, and pages of earlier releases.
-// They lead to the console page that shows the same.
+// The `/html` forms of routes, which sFlow-RT served up to version 2. They lead to the console page that shows the
+// same.
 
 internal import Bytes
 internal import HTTPRouter
@@ -29,23 +29,6 @@ enum LegacyPages {
             page("/topology/html", "topology"), page("/apps/html", "applications"),
             page("/scripts/html", "applications"),
         ]
-    }
-
-    /// Bookmarks and saved views name pages that have been merged into others. nil for any other file.
-    static func redirect(_ request: RouteRequest) -> HTTPResponse? {
-        let target: (page: String, parameter: String?)
-        switch request.parameter("file") {
-        // With `above`, it is a link of "Alert on this".
-        case "alerts.html": target = (request.values("above").isEmpty ? "incidents" : "settings", nil)
-        case "events.html": target = ("incidents", "events=true")
-        case "timeline.html": target = ("incidents", "changes=true")
-        case "link.html": target = ("port", nil)
-        case "setup.html": target = ("health", nil)
-        default: return nil
-        }
-        let query = [target.parameter, request.http.query].compactMap(\.self).joined(separator: "&")
-        let location = "\(target.page).html" + (query.isEmpty ? "" : "?\(query)")
-        return HTTPResponse(status: 302, headers: ["location": location, "cache-control": "no-cache"])
     }
 
     private static let parameters = [

@@ -17,7 +17,7 @@ package enum WebUI {
                 pathParameters: [Route.Parameter("file", "File name.", example: "index.html")], answer: .html,
                 problems: [404: "page not found"]
             ) { request in
-                try LegacyPages.redirect(request) ?? answer(request, files[request.parameter("file")])
+                try answer(request, files[request.parameter("file")])
             },
             leading("/api", to: "./api/", summary: "Redirect to the API explorer"),
             explorer("/api/"), explorer("/api/index.html"),

@@ -68,11 +68,6 @@ struct SettingAlias: Sendable {
         SettingAlias(name: name, warning: nil, convert: { $0 }, expected: nil)
     }
 
-    /// A former name.
-    static func renamed(_ name: String) -> SettingAlias {
-        SettingAlias(name: name, warning: "is deprecated; use", convert: { $0 }, expected: nil)
-    }
-
     /// A name whose value has another unit.
     static func converted(
         _ name: String, warning: String, expected: String, by convert: @escaping @Sendable (String) -> String?

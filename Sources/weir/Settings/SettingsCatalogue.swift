@@ -179,18 +179,18 @@ package final class SettingKeys: Sendable {
         help: "Enable DDoS detection and alerts for these prefixes, such as 192.0.2.0/24,2001:db8::/48")
 
     package let notify = SettingKey<[String]>(
-        "notify", .list(of: .text), default: [], for: [.serve, .coordinator], aliases: [.synonym("protect.tell")],
+        "notify", .list(of: .text), default: [], for: [.serve, .coordinator],
         // Also a webhook whose scheme is mistyped.
         isSecret: {
             $0.lowercased().contains("http") || $0.split(separator: ",").contains { $0.utf8.count { $0 == UInt8(ascii: "/") } > 2 }
         },
         help: "Send attack notifications to syslog servers (udp://HOST:PORT, tcp://HOST:PORT or tls://HOST:PORT) or webhooks (https://…)")
     package let notifyTemplate = SettingKey<String?>(
-        "notify.template", .optional(.file), default: nil, for: [.serve, .coordinator], aliases: [.synonym("protect.template")],
+        "notify.template", .optional(.file), default: nil, for: [.serve, .coordinator],
         help: "Template file for the webhook body, with placeholders such as ${event}, ${target}, ${kind}, ${group}, ${packets} and ${bits}"
     )
     package let notifyCA = SettingKey<String?>(
-        "notify.ca", .optional(.file), default: nil, for: [.serve, .coordinator], aliases: [.synonym("protect.ca")],
+        "notify.ca", .optional(.file), default: nil, for: [.serve, .coordinator],
         help: "CA certificates (PEM) for verifying notification targets, in addition to the system trust store")
     package let notifyCert = SettingKey<String?>(
         "notify.cert", .optional(.file), default: nil, for: [.serve, .coordinator],
@@ -325,9 +325,6 @@ package final class SettingKeys: Sendable {
     package let clusterAdopt = SettingKey<String?>(
         "cluster.adopt", .optional(.clusterID), default: nil, for: [.coordinator, .worker],
         help: "ID of another cluster, whose history directory or copied store this cluster takes over")
-    package let clusterIdentityOptional = SettingKey<Bool>(
-        "cluster.identity.optional", .boolean, default: false, for: [.coordinator],
-        help: "Always accept nodes of release 0.6 and earlier, which have no identity: for a rollback")
     package let clusterPort = SettingKey<Int?>(
         "cluster.port", .optional(.port), default: nil, for: [.coordinator, .worker, .ingest],
         help: "TCP port for cluster traffic; 0 picks a free one. Defaults to 7343 for a coordinator, otherwise a free port")

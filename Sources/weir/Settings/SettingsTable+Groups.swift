@@ -51,7 +51,7 @@ extension SettingsTable {
                 keys.geoCountry, keys.geoAsn, keys.ouiNames, keys.dnsServers,
                 families: [keys.metricsAlias]),
             SettingGroup(
-                "Cluster", keys.coordinator, keys.clusterName, keys.clusterAdopt, keys.clusterIdentityOptional,
+                "Cluster", keys.coordinator, keys.clusterName, keys.clusterAdopt,
                 keys.workerQueue, keys.clusterPort, keys.clusterHostname,
                 keys.clusterAddress,
                 keys.clusterTLSCert,

@@ -78,8 +78,10 @@ package struct SettingsTable: Sendable {
         let words = SettingName.normalised(name).split(separator: ".").map(String.init)
         guard let section = words.first else { return false }
         let isInSection = settings.contains { $0.commands.contains(command) && $0.name.hasPrefix(section + ".") }
+        // Ignoring a variable that was meant for DDoS protection could leave attacks unreported.
+        let concernsProtection = section == "protect" && [.serve, .coordinator].contains(command)
         let concernsAccess = (words + [words.joined()]).contains(where: SettingsTable.concernsAccessControl)
-        return isInSection || concernsAccess || !suggestions(for: name, commands: [command]).isEmpty
+        return isInSection || concernsProtection || concernsAccess || !suggestions(for: name, commands: [command]).isEmpty
     }
 
     private static func concernsAccessControl(_ word: String) -> Bool {

@@ -70,12 +70,6 @@ def test_html_forms(server):
         ("/activeflows/ALL/tcp/html?aggMode=sum", "flows.html?name=tcp&agents=ALL&mode=sum"),
         ("/events/html", "incidents.html?events=true"),
         ("/threshold/html", "settings.html"),
-        ("/html/events.html?threshold=busy", "incidents.html?events=true&threshold=busy"),
-        ("/html/timeline.html?from=-1h", "incidents.html?changes=true&from=-1h"),
-        ("/html/alerts.html", "incidents.html"),
-        ("/html/alerts.html?metrics=ifinerrors&above=1", "settings.html?metrics=ifinerrors&above=1"),
-        ("/html/link.html?agent=10.0.0.1&ifindex=2", "port.html?agent=10.0.0.1&ifindex=2"),
-        ("/html/setup.html", "health.html"),
         ("/flow/%0D%0Ax:y/html", "flows.html?name=\r\nx:y"),
     ]:
         answer = server.ask(path)

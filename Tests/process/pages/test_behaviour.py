@@ -1,4 +1,4 @@
-"""What all pages share: filters, search, the time range, focus, CSV, released URLs, and working without the history."""
+"""What all pages share: filters, search, the time range, focus, CSV, shared URLs, and working without the history."""
 
 import itertools
 import json
@@ -190,22 +190,16 @@ def test_time_range(outage):
         equal(f"{query}: no errors in the browser", console.page.console, [])
 
 
-def test_released_urls(outage):
+def test_shared_urls(outage):
     console, server, _ = outage
     server.ask(
         "/flow/pairs/json", "PUT", body='{"keys":"ipsource,ipdestination","value":"bytes","filter":"ipsource=10.1.1.1"}'
-    )
-    server.ask(
-        "/topology/json",
-        "PUT",
-        body='{"links":{"L1":{"node1":"leaf1","port1":"swp49","node2":"spine1","port2":"swp1"}}}',
     )
     port_flows = "keys=or:ipsource:ip6source,or:ipdestination:ip6destination&agents=10.0.1.1&filter=inputifindex%3D1|outputifindex%3D1"
     for path, selector, texts in [
         ("agents.html?agent=leaf1", "#ports", ["swp49"]),
         ("agents.html?find=spine&sort=1&down=y", "#agents tbody tr:first-child", ["spine2"]),
-        ("topology.html?link=L1", "#status", ["Neighbor"]),
-        ("flows.html?name=pairs&window=60", "main", ["pairs", "10.1.1.1"]),
+        ("flows.html?name=pairs&from=-1m", "main", ["pairs", "10.1.1.1"]),
         (f"flows.html?{port_flows}", "#results", ["leaf1 swp1", "10.1.1.1"]),
         ("metrics.html?metric=1.ifinoctets&statistic=max&agents=10.0.1.1", "#rows", ["leaf1 swp1"]),
     ]:

@@ -30,8 +30,4 @@ def test_hosts_by_default_and_guests_with_one_click(browser, directory):
             return console.page.value(f"import('./data/explorer-state.js').then(m => m.explorerState({arguments}))")
 
         equal("an alert has all NICs", explored("hostsource", "10.1.1.1")["filter"], "hostaddress:hostsource=10.1.1.1")
-        equal("a definition of 0.5", explored("null:[or:ipprotocol:ip6nexthdr]:-", "6")["keys"], "transport")
-        query = "{keys: ['or:ipsource:ip6source']}"
-        bookmark = console.page.value(f"import('./data/flows.js').then(m => m.definitionOf({query}))")
-        equal("a bookmark of 0.5 groups hosts", bookmark["keys"], "hostaddress:[or:ipsource:ip6source]")
         equal("no errors in the browser", console.page.console, [])

@@ -131,7 +131,9 @@ def test_explorer(browser: Browser, directory: pathlib.Path) -> None:
         has_rates(console, "#sent-flows", "source", {"192.0.2.7": 5, "198.18.0.1": 4})
 
         console.open("flows.html?keys=asn:[or:ipsource:ip6source]:both")
-        equal("a link of an earlier release", column(console, "#flows", "Source AS")[0], "64496 Example Transit")
+        equal(
+            "a saved view with a retired dimension", column(console, "#flows", "Source AS")[0], "64496 Example Transit"
+        )
 
 
 def test_without_databases(browser: Browser, directory: pathlib.Path) -> None:

@@ -189,7 +189,7 @@ def steady(browser, base):
     """Measures the heap while pages are open, which shows a leak of one kilobyte per second. PAGE_SECONDS=600 extends it to ten
     minutes, for manual runs."""
     seconds = int(os.environ.get("PAGE_SECONDS", "20"))
-    for path in ["html/flows.html?name=pairs&window=60", "html/index.html"]:
+    for path in ["html/flows.html?name=pairs&from=-1m", "html/index.html"]:
         page = browser.page()
         page.go(base + path)
         page.pump(5)

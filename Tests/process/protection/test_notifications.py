@@ -116,7 +116,7 @@ def test_notifications():
     with temporary_directory() as directory, listening(heard, certificate(directory)) as addresses:
         template = pathlib.Path(directory, "template")
         template.write_text('{"text":"${event}: ${kind} to ${target}, ${unknown}"}')
-        tell = [word for address in addresses.values() for word in ("--protect-tell", address)]
+        tell = [word for address in addresses.values() for word in ("--notify", address)]
         with (
             serving(
                 "--http-hostname",
@@ -126,9 +126,9 @@ def test_notifications():
                 "--protect",
                 "192.0.2.0/24",
                 *tell,
-                "--protect-template",
+                "--notify-template",
                 template,
-                "--protect-ca",
+                "--notify-ca",
                 f"{directory}/cert",
             ) as server,
             border(server.sflow, Flood("ssdp", "192.0.2.7", 1_000_000)),
@@ -167,5 +167,5 @@ def test_notifications():
             equal(
                 f"{method} {path} needs a token where others can ask", server.ask(path, method, body="{}").status, 403
             )
-    with running("serve", "--protect-tell", "smoke://here", "--http-port", "0", "--sflow-port", "0") as program:
+    with running("serve", "--notify", "smoke://here", "--http-port", "0", "--sflow-port", "0") as program:
         equal("an address that means nothing is refused", program.wait_exit(), 1)

@@ -256,7 +256,7 @@ def test_audit_log_and_secrets(directory):
         "--http-log",
         "--log-level",
         "trace",
-        "--protect-tell",
+        "--notify",
         hook,
         *BGP,
     ]

@@ -108,7 +108,7 @@ function showFigures(cluster) {
     figure('Warming up', count(cluster.warmingShards), cluster.warmingShards > 0 ? 'warn' : ''));
 }
 
-/** Shows what a coordinator knows with or without a leader. A single process and earlier releases send none of it. */
+/** Shows what a coordinator knows with or without a leader. A single process sends none of it. */
 function showOverview(cluster) {
   const identity = cluster.clusterName ? `${cluster.clusterName}${cluster.clusterId ? ` (${cluster.clusterId})` : ''}, ` : '';
   setText(at('summary'), `${identity}reported by ${cluster.name || cluster.role}`);
@@ -150,10 +150,7 @@ new Poll(1_000, async signal => {
   } catch (error) {
     if (!(error instanceof ServerError)) throw error;
     if (error.body?.cluster) return showWithoutLeader(error.body.cluster);
-    const isMissing = error.status === 404;
-    render(at('stage'), emptyState('Cluster status is unavailable.',
-      isMissing ? 'This server does not provide /cluster/json.' : `Request failed: ${error.message}.`));
-    if (isMissing) return 10_000;
+    render(at('stage'), emptyState('Cluster status is unavailable.', `Request failed: ${error.message}.`));
   }
 });
 showCurl([['Cluster', path]]);

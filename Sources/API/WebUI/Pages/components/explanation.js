@@ -176,7 +176,7 @@ async function load(signal) {
     ),
   );
   const parts = !response
-    ? [notice('No comparison is available.', 'The history is disabled, or the leader runs an earlier release.')]
+    ? [notice('No comparison is available.', 'The history is disabled.')]
     : response.comparable
     ? await comparison(query, response)
     : [

@@ -3,7 +3,7 @@
 
 import { name } from '../dom.js';
 import { count, counted, natural, percent } from '../format.js';
-import { get, unlessMissing } from '../data/api.js';
+import { get } from '../data/api.js';
 import { knownLabels } from '../data/label-values.js';
 import { withTense } from '../data/past-tense.js';
 import { hasScope, labelPrefix, literal, rescopedURL, scope } from '../data/scope.js';
@@ -195,15 +195,13 @@ export function fabricMap() {
     const options = [...new Set([standard, ...known, '-'])]
       .map((value) => [value, value === '-' ? 'nothing' : value.replace(',', ' and ')]);
     const labels = grouping(options, standard).split(',').filter((label) => label !== '-');
-    /** @type {{total: Summary, count: number, complete: boolean, groups: Group[]} | null} */
-    const map = await unlessMissing(get('fabric/map/json', {
+    /** @type {{total: Summary, count: number, complete: boolean, groups: Group[]}} */
+    const map = await get('fabric/map/json', {
       groupBy: labels.map((label) => labelPrefix + label).join(','),
       search: parameter('find'),
       limit: groupsMax,
       ...!range.isLive && range.interval,
-    }, signal));
-    byId('map').hidden = !map;
-    if (!map) return;
+    }, signal);
     const nothing = hasScope || parameter('find') ? 'No switch matches.' : 'No switch reports port counters.';
     render(byId('map-figures'), figures(map.total));
     render(byId('map-incidents'), worstIncidents(map.groups));

@@ -54,7 +54,6 @@ const boundedShareMax = 0.8;
 const fallbackReasons = {
   keys: 'the keys, the filter or the value may differ along a packet’s path',
   history: 'counting each packet once needs the history',
-  release: 'a worker runs an earlier release, which cannot count each packet once',
   transit: 'no edge port sampled this traffic',
 };
 

@@ -2,7 +2,7 @@
 // The buttons Acknowledge, Mute and Close of an incident. A page with them needs an element `refusal`.
 
 import { segment } from '../server.js';
-import { get, send, unlessMissing } from '../data/api.js';
+import { get, send } from '../data/api.js';
 import { isOfJob } from '../data/incidents.js';
 import { withTense } from '../data/past-tense.js';
 import { literal } from '../data/scope.js';
@@ -117,9 +117,8 @@ export function showIncidentsAt(section, agent) {
     buttons: (incident) => incidentButtons(incident, reload),
   });
   const reload = refresh(section, async (signal) => {
-    // During a rolling upgrade, the leader may not have this route yet.
     /** @type {Incident[]} */
-    const relevant = (await unlessMissing(get('incidents/json', { from: '-7d', agent }, signal)))?.incidents ?? [];
+    const relevant = (await get('incidents/json', { from: '-7d', agent }, signal)).incidents;
     section.hidden = relevant.length === 0;
     incidents.show(relevant.map(withTense));
   }, { interval: 10_000, isTimed: false });

@@ -2,7 +2,7 @@
 // The statistics of an agent, as `/agents/json` reports them.
 
 import { count } from '../format.js';
-import { get, unlessMissing } from './api.js';
+import { get } from './api.js';
 
 /**
  * @typedef {Record<`sFlow${string}`, any> & {name?: string, hostName?: string, lastSeen: number, uptime: number,
@@ -10,11 +10,10 @@ import { get, unlessMissing } from './api.js';
  */
 
 /**
- * The addresses of those that have stopped reporting. A leader of release 0.4 does not list them.
+ * The addresses of those that have stopped reporting.
  * @param {AbortSignal} signal @returns {Promise<string[]>}
  */
-export const silentAgents = async (signal) =>
-  (await unlessMissing(get('inventory/silent/json', {}, signal)))?.agents ?? [];
+export const silentAgents = async (signal) => (await get('inventory/silent/json', {}, signal)).agents;
 
 /** The share of its datagrams that did not arrive. @param {Record<`sFlow${string}`, any>} agent */
 export function lossPercent({ sFlowDatagramsReceived: received, sFlowDatagramsLost: lost }) {

@@ -11,7 +11,7 @@ import { narrowed, shortKey, splitKeys, splitValues } from './flow-language.js';
 export function explorerState({ keys = '', value, filter = '', fs = ',', dropped, aggMode }, key) {
   const names = splitKeys(keys), values = key === undefined ? [] : splitValues(key, fs, names.length);
   // The console would not read an inner key by its short name.
-  const shown = names.map((name) => /^host|^null:|:mac/.test(name) && !name.includes('.inner') ? shortKey(name) : name);
+  const shown = names.map((name) => name.startsWith('host') && !name.includes('.inner') ? shortKey(name) : name);
   // Such a key has the primary address of a host, but a filter reads the address in the packet.
   const subjects = names.map((name) => name.replace(/^(host|guest)?(source|destination)(\.inner)?$/, 'hostaddress:$&'));
   return {

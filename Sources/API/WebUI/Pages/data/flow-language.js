@@ -2,7 +2,7 @@
 // Builds keys and filters. The short keys cover IPv4 and IPv6; a filter is a `match` expression of the API.
 
 import { addressText, isIPv6, isMAC, macDigits } from './addresses.js';
-import { get, unlessMissing } from './api.js';
+import { get } from './api.js';
 
 export const vniKey = 'or:vxlanvni:genevevni', vlanKey = 'or:vlan:vlansource';
 
@@ -18,21 +18,10 @@ export const shortKeys = new Map(Object.entries({
   service: 'The TCP or UDP port of the server',
 }));
 
-/** Definitions and links of release 0.5 have these expressions. @type {[RegExp, string][]} */
-const releasedKeys = [
-  [/^(?:hostaddress:\[)?or:ip(source|destination):ip6\1(?::mac\1)?\]?$/, '$1'],
-  [/^null:\[or:ipprotocol:ip6nexthdr\]:-$/, 'transport'],
-  [/^null:\[(?:if:.*:17:udp\w+:\[)?or:tcp(\w+port):udp\1\]+:-$/, '$1'],
-  [/^null:\[or:\[workload:ip(\w+)\]:\[workload:ip6\1\]\]:-$/, '$1workload'],
-  [/^null:.*:0:32767\]:true:.*/, 'service'],
-];
-
 /** The short name of a key for hosts or guests, if it has one. @param {string} key */
 export function shortKey(key) {
-  const outer = key.replaceAll('.inner', ''), name = outer.replace(/^(hostaddress:)?(host|guest)?|address$/g, '');
-  if (shortKeys.has(name)) return name;
-  const released = releasedKeys.find(([pattern]) => pattern.test(outer));
-  return released ? outer.replace(released[0], released[1]) : key;
+  const name = key.replaceAll('.inner', '').replace(/^(hostaddress:)?(host|guest)?|address$/g, '');
+  return shortKeys.has(name) ? name : key;
 }
 
 /** A short key with a prefix. Workloads are found at any level. @param {string} key @param {string} level */
@@ -86,9 +75,8 @@ const translationLifetime = 15_000;
  */
 export async function loadTranslation(match, signal) {
   if (!match || Date.now() - (translations.get(match)?.time ?? 0) < translationLifetime) return;
-  // During a rolling upgrade, a coordinator may know only the flow language.
-  const response = await unlessMissing(get('match/json', { match }, signal));
-  translations.set(match, { filter: response?.filter ?? match, time: Date.now() });
+  const { filter } = await get('match/json', { match }, signal);
+  translations.set(match, { filter, time: Date.now() });
 }
 
 /** The result of `loadTranslation`. @param {string} match */

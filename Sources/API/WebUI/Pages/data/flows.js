@@ -24,7 +24,7 @@ import { range as timeRange } from './time-range.js';
 /** @typedef {import('./history.js').Points} Points */
 /**
  * @typedef {{keys: string[], agents?: string, filter?: string, unit?: string, mode?: string, dropped?: boolean, count?:
- *   number, byHost?: boolean, isInner?: boolean, isOuter?: boolean, hasOneStep?: boolean, hasFewSteps?: boolean,
+ *   number, byHost?: boolean, isInner?: boolean, hasOneStep?: boolean, hasFewSteps?: boolean,
  *   from?: number, to?: number, endpoint?: string, overlap?: string}} FlowQuery
  *   It may also have label selectors, such as `label.site`.
  */
@@ -47,7 +47,7 @@ import { range as timeRange } from './time-range.js';
  * @typedef {object} Aggregation
  * @property {string} mode the `aggMode` that was used
  * @property {number} [unknownShare] with `dedup`: the share of the traffic at ports of unknown role
- * @property {'keys' | 'history' | 'release' | 'transit'} [fallback] why the mode is `max` instead of `dedup`
+ * @property {'keys' | 'history' | 'transit'} [fallback] why the mode is `max` instead of `dedup`
  * @property {number[]} [meanRange] the bounds of the mean total, if the true rates may be much lower
  * @property {boolean} isLowerBound whether the true rates may be much higher
  */
@@ -71,21 +71,17 @@ const endToEndKey =
 /** These can change on the way. A packet counts once in the row of each value that it has. */
 const countableKey = /^(tunnel|bgp)\w+$|\b(vlan(source|destination)?|(vxlan|geneve)vni|label)\b/;
 
-/** @param {unknown} error */
-export const needsUpgrade = (error) =>
-  error instanceof ServerError && error.status === 503 && error.message.includes('earlier release');
-
 /** The flow definition of a query. @param {FlowQuery} query */
-export function definitionOf({ keys, filter, unit, dropped, byHost = true, isInner, isOuter }) {
+export function definitionOf({ keys, filter, unit, dropped, byHost = true, isInner }) {
   /** @param {string} key */
   const typed = (key) => {
     const name = isInner ? innerKey(key) : keyAt(key, 'host');
     return byHost && isGroupable(key, filter)
-      ? name.replace(/^or:.*/, 'hostaddress:[$&]')
+      ? name
       : name.replace(/^(host|guest)?(source|destination)(?=(\.inner)?$)/, '$&address');
   };
   return {
-    keys: (isOuter ? keys : keys.map(typed)).join(',') || undefined,
+    keys: keys.map(typed).join(',') || undefined,
     value: unitOf(unit).value,
     filter: translated(filter ?? '') || undefined,
     dropped: dropped || undefined,
@@ -151,12 +147,7 @@ export const flowsPath = (query) => historyPath(...request(query));
 /** @param {FlowQuery} query @param {AbortSignal} signal @returns {Promise<FlowResult>} */
 export async function topFlows(query, signal) {
   await loadTranslation(query.filter, signal);
-  /** During a rolling upgrade, the leader may know only the keys of the outer header. @param {Error} error */
-  const withOuterKeys = (error) =>
-    /unknown flow key 'host(source|destination|transport|service)/.test(error.message)
-      ? withFallback({ ...query, isOuter: true }, signal)
-      : Promise.reject(error);
-  return withFallback({ ...query, byHost: true }, signal).catch(withOuterKeys).catch(rethrowWithoutPosition);
+  return withFallback({ ...query, byHost: true }, signal).catch(rethrowWithoutPosition);
 }
 
 /** The position in an error is that in the translated text, which the user has not seen. @param {Error} error */
@@ -171,16 +162,11 @@ async function withFallback(query, signal) {
   if (mode !== 'dedup') {
     return await aggregated(query, mode, signal, !query.mode && mode === 'max' ? 'keys' : undefined);
   }
-  try {
-    const result = await aggregated(query, mode, signal);
-    // A few samples at transit ports do not show where their packets count.
-    return query.mode || result.fallback || result.flows.length > 0
-      ? result
-      : await aggregated(query, 'max', signal, 'transit');
-  } catch (error) {
-    if (!needsUpgrade(error)) throw error;
-    return await aggregated(query, 'max', signal, 'release');
-  }
+  const result = await aggregated(query, mode, signal);
+  // A few samples at transit ports do not show where their packets count.
+  return query.mode || result.fallback || result.flows.length > 0
+    ? result
+    : await aggregated(query, 'max', signal, 'transit');
 }
 
 /**
@@ -306,10 +292,7 @@ export const flowsThrough = (agents, query, signal) =>
   );
 
 /** Whether a key stands for a host with all its addresses, unlike `ipsource`. @param {string} key */
-export const isWholeHostKey = (key) =>
-  /^(host|guest)?(source|destination)(\.inner)?$|^hostaddress:\[or:|^or:ip(source|destination):ip6\4(:mac\4)?$/.test(
-    key,
-  );
+export const isWholeHostKey = (key) => /^(host|guest)?(source|destination)(\.inner)?$/.test(key);
 
 /**
  * Whether a key can stand for hosts. Their primary addresses would contradict a filter for IPv6 or for one address.

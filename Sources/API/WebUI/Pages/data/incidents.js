@@ -2,7 +2,7 @@
 // The incidents and configuration changes that the server has recorded.
 
 import { Poll } from '../server.js';
-import { get, unlessMissing, withQuery } from './api.js';
+import { get, withQuery } from './api.js';
 import { withTense } from './past-tense.js';
 import { range, setServerTime } from './time-range.js';
 
@@ -34,15 +34,13 @@ export const eventsPath = (scope) =>
   withQuery('incidents/json', { ...scope, ...range.parameters, brief: true, maxIncidents: incidentsMax });
 
 /**
- * During a rolling upgrade, the leader may not have this route yet.
  * @param {Scope} scope
  * @param {AbortSignal} signal
  * @param {string} [search] of the summaries; incidents that match are included even if the list is cut
  * @returns {Promise<Events>}
  */
 export async function eventsInRange(scope, signal, search = '') {
-  const events = await unlessMissing(get(eventsPath(scope), {}, signal));
-  if (!events) return { incidents: [], changes: [], count: 0, complete: false };
+  const events = await get(eventsPath(scope), {}, signal);
   if (events.time) setServerTime(events.time);
   /** @type {Incident[]} */
   const found = events.incidents;

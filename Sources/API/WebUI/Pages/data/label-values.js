@@ -1,7 +1,7 @@
 // @ts-check
 // The labels that are in use, and their values.
 
-import { getUnscoped, unlessMissing } from './api.js';
+import { getUnscoped } from './api.js';
 
 /** @typedef {{switches: number, ports: number, prefixes: number, segments?: number}} Counts */
 /** @typedef {Counts & {name: string, valueCount: number, values: (Counts & {value: string})[]}} Label */
@@ -13,12 +13,12 @@ export const isSelectable = ({ switches, ports, segments = 0 }) => switches + po
 export const locationLabels = ['site', 'pod', 'rack'];
 
 /**
- * Those of locations come first. During a rolling upgrade, the leader may have none.
+ * Those of locations come first.
  * @param {import('./api.js').Parameters} parameters @param {AbortSignal} [signal] @returns {Promise<Label[]>}
  */
 export async function labelsInUse(parameters, signal) {
   /** @type {Label[]} */
-  const labels = (await unlessMissing(getUnscoped('labels/json', parameters, signal)))?.labels ?? [];
+  const labels = (await getUnscoped('labels/json', parameters, signal)).labels;
   const rank = (/** @type {Label} */ { name }) => [...locationLabels, name].indexOf(name);
   return labels.sort((a, b) => rank(a) - rank(b));
 }

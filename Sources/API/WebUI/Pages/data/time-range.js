@@ -48,8 +48,7 @@ function absoluteTime(text) {
 /** @returns {{length: number, to: number | null}} `to` is null while the range is live. */
 function read() {
   const query = new URLSearchParams(location.search);
-  // Links of version 0.1 have `window`, in seconds.
-  const from = query.get('from') ?? `-${query.get('window')}s`, to = absoluteTime(query.get('to') ?? '');
+  const from = query.get('from') ?? '', to = absoluteTime(query.get('to') ?? '');
   const length = Number.isNaN(to) && from.startsWith('-')
     ? relativeLength(from)
     : (to || serverTime()) - absoluteTime(from);
@@ -65,7 +64,7 @@ function relativeText(length) {
 /** @param {{from?: string | number, to?: number}} query */
 function write(query) {
   const url = new URL(location.href);
-  for (const name of ['from', 'to', 'window']) url.searchParams.delete(name);
+  for (const name of ['from', 'to']) url.searchParams.delete(name);
   for (const [name, value] of Object.entries(query)) url.searchParams.set(name, String(value));
   if (url.href === location.href) return;
   history.pushState(null, '', url);

@@ -1,7 +1,7 @@
 // @ts-check
 // The tunnels that carry some traffic.
 
-import { needsUpgrade, request } from './flows.js';
+import { request } from './flows.js';
 import { queryHistory } from './history.js';
 
 /** @typedef {import('./flows.js').Flow} Flow */
@@ -22,6 +22,6 @@ export async function tunnelsOf(query, signal) {
   const found = await queryHistory(
     ...request({ ...query, keys: tunnelKeys, count: tunnelsMax, hasOneStep: true }),
     signal,
-  ).catch((error) => needsUpgrade(error) ? null : Promise.reject(error));
+  );
   return found?.flows.map((/** @type {Flow} */ flow) => flow.key.split(',')) ?? [];
 }

@@ -19,7 +19,7 @@ import { refresh } from '../components/refresh.js';
  *   import('../data/fabric.js').Problem[]}} Row
  */
 
-// Links of version 0.1, and those of alerts, select an agent here.
+// Links of alerts, and the redirects of sFlow-RT's pages, select an agent here.
 if (parameter('agent')) location.replace(switchURL(parameter('agent')));
 
 const defaults = { find: '', sort: '0', down: '' };

@@ -37,7 +37,7 @@ async function discards(signal) {
     const needsSelector = !hasScope && (await labelsInUse({ 'label.kind': 'lag', limit: 0 }, signal)).length > 0;
     if (needsSelector) return await sums({ 'label.kind': '*' });
   } catch (error) {
-    // Without labels, as during an upgrade, the response warns about LAGs instead.
+    // Until the labels are loaded, the response warns about LAGs instead.
     if (!(error instanceof ServerError && error.status === 503)) throw error;
   }
   return sums({});

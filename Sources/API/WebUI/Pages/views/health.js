@@ -1,7 +1,7 @@
 // @ts-check
 // The health of the collector itself, and its setup.
 
-import { count, dateTime, nothing, percent, scaled } from '../format.js';
+import { count, dateTime, percent, scaled } from '../format.js';
 import { showCurl } from '../frame.js';
 import { lossPercent } from '../data/agents.js';
 import { get, send, unlessMissing } from '../data/api.js';
@@ -43,7 +43,6 @@ function updateRates(analyzer, shards) {
 function shardFigure(cluster) {
   /** @param {string} text @param {string} note @param {string} [level] */
   const shards = (text, note, level) => figure('Shards available', [text, element('small', {}, ` ${note}`)], level);
-  if (!cluster) return shards(nothing, '');
   if (cluster.role === 'serve') return shards('all', 'single process');
   const { missingShards: missing, warmingShards: warming, shards: all } = cluster;
   if (missing === 0 && warming > 0) {
@@ -62,7 +61,7 @@ refresh(byId('collector'), async (signal) => {
         shards = headers.get('weir-shards');
       },
     }),
-    unlessMissing(get('cluster/json', {}, signal)),
+    get('cluster/json', {}, signal),
   ]);
   updateRates(analyzer, shards);
   const loss = lossPercent(totals);

@@ -30,7 +30,7 @@ let problems = [];
 
 function emptyState() {
   if (!report) {
-    return notice('Jobs are not available.', 'They require the history, and in a cluster this release on every node.');
+    return notice('Jobs are not available.', 'They require the history.');
   }
   if (hasScope || parameter('find')) return notice('Nothing matches the filter or the scope.');
   return notice(

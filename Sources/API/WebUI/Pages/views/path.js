@@ -4,7 +4,7 @@
 
 import { count, scaled } from '../format.js';
 import { showCurl } from '../frame.js';
-import { addressText, isIP, isPrefix, withoutSegment } from '../data/addresses.js';
+import { addressText, isIP, withoutSegment } from '../data/addresses.js';
 import { get, withQuery } from '../data/api.js';
 import { keyOf, linksAround, statusOf } from '../data/fabric.js';
 import { allOf, loadTranslation, translated } from '../data/flow-language.js';
@@ -211,13 +211,8 @@ function showPath() {
       maxBranches,
       ...range.parameters,
     });
-    /** During a rolling upgrade, the leader may not have that route yet. @param {Error & {status?: number}} error */
-    const withoutVerdict = (error) =>
-      error.status === 404 && [source, destination].every((text) => !text || isIP(text) || isPrefix(text))
-        ? get(path.replace('verdict', 'path'), {}, signal)
-        : Promise.reject(error);
     const [response] = await Promise.all([
-      get(path, {}, signal).catch(withoutVerdict),
+      get(path, {}, signal),
       loadHosts([source, destination]),
     ]);
     /** @type {Hop[]} */

@@ -6,7 +6,7 @@ import { count, dateTime, duration, isNumber, natural, nothing, percent, plain, 
 import { showCurl } from '../frame.js';
 import { segment } from '../server.js';
 import { faultsText, lossPercent, silentAgents } from '../data/agents.js';
-import { get, send, unlessMissing } from '../data/api.js';
+import { get, send } from '../data/api.js';
 import { cachedPorts } from '../data/cached-counters.js';
 import { isSilent, linksOf, peersOf, portMeans } from '../data/fabric.js';
 import { loadSharingGroups } from '../data/fabric-in-range.js';
@@ -288,9 +288,7 @@ const reload = refresh(byId('export'), async (signal) => {
   if (!address) {
     isUnheard = true;
     /** @type {Parameters<typeof showAbsent>[0][]} */
-    const switches =
-      (await unlessMissing(get('inventory/json', { search: selector.slice(0, 60), limit: 10 }, signal)))?.switches ??
-        [];
+    const switches = (await get('inventory/json', { search: selector.slice(0, 60), limit: 10 }, signal)).switches;
     const [known] = switches.filter((one) => one.agent === selector || one.name === selector).sort((a, b) =>
       b.lastSeen - a.lastSeen
     );

@@ -130,7 +130,7 @@ textFilter(byId('find'), () => {
 
 /** All links that match, or one page of them if there are many. @param {boolean} isLarge @param {AbortSignal} signal */
 async function selectedLinks(isLarge, signal) {
-  const search = parameter('find') || parameter('link');
+  const search = parameter('find');
   if (!isLarge) return linkPage({ search, limit: undefined }, signal);
   const page = await linkPage({ search, ranked: true, offset: pages.offset, limit: pageSize }, signal);
   return range.isLive && page.total <= linksMax ? linkPage({ search }, signal) : page;
@@ -145,9 +145,6 @@ const reload = refresh(byId('topology'), async (signal) => {
   const isPaged = links.length < total, shown = isPaged || isFiltered() ? {} : configured ?? {};
   const all = withUnmonitored(await linksInRange(links, isLarge, signal), shown.links ?? {});
   pages.show(isPaged ? pageSize : total, total);
-  // Links of version 0.1 select a link by name.
-  const selected = all.find((link) => link.name === parameter('link'))?.ends.find((end) => end.agent);
-  if (selected?.agent) return location.replace(portURL(selected.agent, selected.ifindex));
 
   // Reversed, so that the most severe problem of a link or switch is the one that remains.
   const problems = range.isLive ? report.problems.filter((problem) => problem.severity !== 'info').reverse() : [];
