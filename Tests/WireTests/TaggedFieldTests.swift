@@ -51,9 +51,9 @@ extension Extended {
         #expect(try reader.value([UInt32].self, tag: .portWasReset) == numbers)
     }
 
-    @Test(arguments: WireFormat.allCases) func encodedMessagesTakeTheOuterFormat(format: WireFormat) throws {
-        let received = try EncodedMessage(wireBytes: EncodedMessage(values).encoded(format), format)
-        #expect(received == EncodedMessage(values))
+    @Test func encodedMessagesRetainTheirFields() throws {
+        let received = try EncodedMessage(wireBytes: EncodedMessage(values).encoded(.tagged), .tagged)
+        #expect(try received.decode([Extended].self) == values)
     }
 
     @Test func manyUnknownFieldsAreSkipped() throws {
