@@ -158,12 +158,14 @@ let package = Package(
         module("Engine/FlowLanguage", ["BGP", "Bytes", "Labels", "Packets", "SFlow", "Wire", "Workloads"], pure + busy),
         module("Engine/NetworkTopology", ["Bytes", "JSON"], pure),
         module("Engine/DDoS/Protection", ["Bytes", "FloodSampling", "Packets"], pure + busy),
+        module("Engine/Migrations", ["Bytes", "JSON"], pure + requests),
         module(
             "Engine/Definitions",
-            ["BGP", "Bytes", "FlowLanguage", "JSON", "Labels", "NetworkTopology", "Packets", "Protection", "Timestamps"],
+            ["BGP", "Bytes", "FlowLanguage", "JSON", "Labels", "Migrations", "NetworkTopology", "Packets", "Protection", "Timestamps"],
             pure + requests),
         module("Engine/Network/Facts", ["Bytes", "Definitions", "JSON", "Labels", "Wire"], pure + requests),
-        module("Engine/Health/Alerts", ["Bytes", "Definitions", "FlowLanguage", "JSON", "Labels", "Timestamps"], pure + requests),
+        module(
+            "Engine/Health/Alerts", ["Bytes", "Definitions", "FlowLanguage", "JSON", "Labels", "Migrations", "Timestamps"], pure + requests),
         module("Engine/MetricCatalogue", ["Bytes", "SFlow", "Wire"], pure + requests),
         module("Engine/AgentRecords", ["Bytes", "MetricCatalogue", "NetworkTopology", "SFlow", "Wire"], pure + busy),
         module("Engine/QueryScope", ["AgentRecords", "Bytes", "Labels", "MetricCatalogue", "NetworkTopology", "Wire"], pure + requests),
@@ -410,8 +412,8 @@ let package = Package(
                 "ActiveDefinitions", "AgentRecords", "AlertAPI", "Alerts", "AlertService", "APISupport", "Bytes", "Clocks",
                 "ClusterLeadership", "CountingAnalysis", "CountingScans", "Definitions", "FabricHealth", "Facts", "FlowLanguage", "GPUJobs",
                 "GPUMonitoring", "History", "HostLocation", "HTTPRouter", "Ingest", "JSON", "Labels", "Membership", "MetricCatalogue",
-                "Monitors", "NetworkModel", "NetworkTopology", "Queries", "QueryDistribution", "QueryScope", "RecordStorage", "SFlow",
-                "ShardEngine", "SNMP", "SNMPPolling", "Supervision", "TrafficQueries", "Transport", logging,
+                "Migrations", "Monitors", "NetworkModel", "NetworkTopology", "Queries", "QueryDistribution", "QueryScope", "RecordStorage",
+                "SFlow", "ShardEngine", "SNMP", "SNMPPolling", "Supervision", "TrafficQueries", "Transport", logging,
             ], common + requests),
         module(
             "API/HistoryAPI",
@@ -477,6 +479,7 @@ let package = Package(
                 logging, memoryLog,
             ],
             swiftSettings: common),
+        .testTarget(name: "MigrationsTests", dependencies: ["JSON", "Migrations"], swiftSettings: common),
         .testTarget(name: "AlertsTests", dependencies: ["Alerts", "Definitions", "JSON", "SeededRandom"], swiftSettings: common),
         .testTarget(
             name: "AlertServiceTests",
@@ -641,8 +644,8 @@ let package = Package(
         .testTarget(
             name: "ClusterStoreTests",
             dependencies: [
-                "ActiveDefinitions", "BGP", "Bytes", "Clocks", "ClusterLeadership", "ClusterStore", "Definitions", "FairWaiting",
-                "SeededRandom", "Timestamps", nioCore, nioPosix, logging,
+                "ActiveDefinitions", "BGP", "Bytes", "Clocks", "ClusterLeadership", "ClusterStore", "DataFiles", "Definitions",
+                "FairWaiting", "SeededRandom", "Timestamps", nioCore, nioPosix, logging,
             ],
             exclude: ["fake_kubernetes.py"], swiftSettings: common),
         .testTarget(name: "ScriptRuntimeTests", dependencies: ["ScriptRuntime", "SeededRandom"], swiftSettings: common),
@@ -681,8 +684,8 @@ if isFuzzing {
     // each of their inputs is opened, queried and merged.
     let unoptimized =
         excerpts.map(\.key) + [
-            "Alerts", "Definitions", "NetworkModel", "NetworkTopology", "Protection", "Queries", "Settings", "TopologyImport", "YAML",
-            "CountingAnalysis", "CountingScans", "HostLocation", "HostScans", "PacketCounting", "RDMAScans", "SamplingScans",
+            "Alerts", "Definitions", "Migrations", "NetworkModel", "NetworkTopology", "Protection", "Queries", "Settings", "TopologyImport",
+            "YAML", "CountingAnalysis", "CountingScans", "HostLocation", "HostScans", "PacketCounting", "RDMAScans", "SamplingScans",
         ]
     for target in package.targets where unoptimized.contains(target.name) {
         target.swiftSettings?.append(.unsafeFlags(instrumentation + ["-Onone", "-enable-testing"]))

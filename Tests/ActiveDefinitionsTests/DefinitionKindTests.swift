@@ -38,8 +38,7 @@ import Testing
         }
     }
 
-    /// Released versions reject a document with a member that they do not know.
-    @Test func emptyDocumentHasOnlyTheFirstReleasesMembers() {
+    @Test func emptyDocumentHasOnlyTheBasicKinds() {
         let members = DefinitionSet.empty.document().object?.members.map(\.name)
         #expect(members == ["version", "flows", "thresholds", "groups", "maps", "topology"])
     }

@@ -16,11 +16,10 @@ struct CustomFieldTests {
         return definition
     }
 
-    @Test func aReleasedDefinitionReadsCustomFlows() throws {
-        let released = try flow(["keys": .string("service,null:source:x"), "filter": .string("transport=grpc")])
-        #expect(released.customFields == ["service", "source", "transport"])
-        #expect(released.protocolVersion == 0)
-        #expect(released.json.object?["customFields"] == nil)
+    @Test func namesWithoutALevelReadCustomFlows() throws {
+        let implied = try flow(["keys": .string("service,null:source:x"), "filter": .string("transport=grpc")])
+        #expect(implied.customFields == ["service", "source", "transport"])
+        #expect(implied.json.object?["customFields"] == nil)
     }
 
     @Test func aDefinitionCanStateItsMeaning() throws {
@@ -31,9 +30,8 @@ struct CustomFieldTests {
     }
 
     @Test(arguments: ["service=443", "transport=6", "sourceport=22", "sourceworkload=web", "source~10.*"])
-    func aMatchReadsPacketsOnEarlierReleasesToo(_ match: String) throws {
+    func aMatchReadsPackets(_ match: String) throws {
         let definition = try flow(["match": .string(match)])
-        #expect(definition.protocolVersion < EndKey.protocolVersion)
         #expect(definition.endKeyNames.isEmpty)
     }
 }

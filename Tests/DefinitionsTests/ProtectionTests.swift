@@ -40,7 +40,7 @@ struct ProtectionDefinitionTests {
         #expect(policy.aggregation == .sum)
     }
 
-    @Test("tunnels are stored in a form that release 0.5 accepts")
+    @Test("tunnels are stored as they were written")
     func tunnels() throws {
         let settings = try definition(
             #"{"mode":"ask","tunnels":[{"source":"3fff::/64","destination":"2001:db8::2","key":4294967295}],"learnTunnels":false}"#
@@ -49,7 +49,7 @@ struct ProtectionDefinitionTests {
         #expect(policy.tunnels.map(\.greKey) == [.max] && !policy.learnsTunnels)
         let set = try DefinitionSet.empty.applying(.put(name: "", .protection(settings)), reservedMetricNames: [])
         let stored = try #require(set.storedJSON(of: .protection, name: ""))
-        #expect(stored.object?.members.filter { $0.value != .null }.map(\.name) == ["mode"])
+        #expect(stored.object?.members.map(\.name) == ["mode", "tunnels", "learnTunnels"])
         #expect(try definition(stored.text(indent: 0)) == settings)
     }
 

@@ -179,8 +179,7 @@ import Testing
         #expect(set.traffic(of: "edge2", isIPv6: true, bySource: true).map(\.agents) == [[b], []])
     }
 
-    /// Older versions refuse a document with anything that they do not know.
-    @Test func documentsForOlderVersions() throws {
+    @Test func documentsHaveRoutingKindsOnlyWithDefinitions() throws {
         let members = { (set: DefinitionSet) in set.document().object?.members.map(\.name) ?? [] }
         #expect(members(.empty) == ["version", "flows", "thresholds", "groups", "maps", "topology"])
         let set = try set([(.neighbor, "a", #"{"address":"198.51.100.1","as":65000,"password":"x"}"#)])

@@ -112,7 +112,7 @@ extension DefinitionSet {
             do throws(DefinitionError) {
                 if entry.kind == .baseline { protectionState = ProtectionState(baseline: entry.body) }
                 try apply(entry, reservedMetricNames: reservedMetricNames, suspect)
-                setOwners(StoredMembers.separate(entry.body, of: entry.kind).owners, entry.kind, entry.name)
+                setOwners(entry.kind.owners(of: entry.body), entry.kind, entry.name)
             } catch {
                 refused.append(error)
             }
@@ -127,7 +127,7 @@ extension DefinitionSet {
         let place = entry.kind.isOnlyOne ? entry.kind.name : "\(entry.kind.name) \(shown(entry.name))"
         do throws(DefinitionError) {
             var warnings: [DefinitionWarning] = []
-            let body: JSONValue = entry.kind.withoutStoredMembers(entry.body)
+            let body: JSONValue = entry.kind.restForm(of: entry.body)
             let change = DefinitionChange.put(name: entry.name, try Definition(entry.kind, json: body, &warnings))
             try apply(change.by(script), reservedMetricNames: reservedMetricNames)
             for warning in warnings where warning.isRefusal { suspect(warning.error.inside(place)) }

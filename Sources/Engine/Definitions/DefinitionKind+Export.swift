@@ -1,19 +1,44 @@
-// An export must be a valid file, and files are stricter than requests. So it omits the empty members that a request
-// may have stored, which does not change their meaning.
+// Converts between the stored form of a definition and those of exports and of the REST API.
 
 package import JSON
+internal import Migrations
 
 extension DefinitionKind {
+    /// Only stored definitions have this member: the scripts that own them.
+    static let ownersMember: String = "weir:scripts"
+
+    /// An export must be a valid file, and files are stricter than requests. So it omits the empty members that a
+    /// request may have stored, which does not change their meaning.
     /// - Parameter body: a definition as it is shown or stored.
     package func exported(_ body: JSONValue) -> JSONValue {
         // Only the protection settings are stored as they were written.
-        let body: JSONValue = self == .protection ? ProtectionDefinition.unfolded(body).withoutNulls : body
+        let body: JSONValue = self == .protection ? migrated(body).withoutNulls : migrated(body)
         guard let object = body.object else { return body }
         return .object(emptySelectors(in: body).reduce(object) { $0.without($1.error.place) })
     }
 
-    /// The form of the REST API, for a body that may come from the export of a cluster store.
-    package func withoutStoredMembers(_ body: JSONValue) -> JSONValue { StoredMembers.separate(body, of: self).body }
+    /// The form of the REST API, for a body that any release may have stored or exported.
+    package func restForm(of body: JSONValue) -> JSONValue {
+        let current: JSONValue = migrated(body)
+        guard canBelongToScripts, let object = current.object else { return current }
+        return .object(object.without(Self.ownersMember))
+    }
+
+    /// The scripts that own a stored definition.
+    func owners(of body: JSONValue) -> Set<String> {
+        guard canBelongToScripts, case .array(let names)? = body.object?[Self.ownersMember] else { return [] }
+        var scripts: Set<String> = []
+        for case .string(let name) in names { scripts.insert(name) }
+        return scripts
+    }
+
+    private func migrated(_ body: JSONValue) -> JSONValue {
+        switch self {
+        case .protection: DefinitionMigration.protection(body)
+        case .neighbor: DefinitionMigration.neighbor(body)
+        default: body
+        }
+    }
 }
 
 extension DefinitionDocument {

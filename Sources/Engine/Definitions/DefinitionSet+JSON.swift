@@ -57,32 +57,10 @@ extension DefinitionSet {
     /// One definition as it is stored and replicated.
     package func storedJSON(of kind: DefinitionKind, name: String) -> JSONValue? {
         let json = definition(of: kind, name: name)?.value.json
-        if kind == .protection, json != nil { return protection.storedJSON }
         if kind == .baseline { return json.map(protectionState.added) }
         guard kind.canBelongToScripts, var object = json?.object else { return json }
         let scripts = scripts(owning: kind, name: name)
-        if !scripts.isEmpty { object.set(StoredMembers.owners, .array(scripts.ordered().map(JSONValue.string))) }
-        if kind == .neighbor, let limit = neighbors[name]?.routesMax, limit > DefinitionLimits.definitionsPerKind {
-            object.set("maxRoutes", .number(Double(DefinitionLimits.definitionsPerKind)))
-            object.set(StoredMembers.routesMax, .number(Double(limit)))
-        }
+        if !scripts.isEmpty { object.set(DefinitionKind.ownersMember, .array(scripts.ordered().map(JSONValue.string))) }
         return .object(object)
-    }
-}
-
-/// Members that only stored definitions have. Earlier releases skip them, but would reject a document with a new top-level member, or a
-/// neighbor with `maxRoutes` above 5,000.
-enum StoredMembers {
-    static let owners = "weir:scripts", routesMax = "weir:maxRoutes"
-
-    /// The definition in the form of the REST API, and its owners.
-    static func separate(_ stored: JSONValue, of kind: DefinitionKind) -> (body: JSONValue, owners: Set<String>) {
-        guard kind.canBelongToScripts, var object = stored.object else { return (stored, []) }
-        var scripts: Set<String> = []
-        if case .array(let names)? = object[owners] { for case .string(let name) in names { scripts.insert(name) } }
-        // Any other value than the stored stand-in was set by a user.
-        let isStandIn = object["maxRoutes"] == .number(Double(DefinitionLimits.definitionsPerKind))
-        if isStandIn, let limit = object[routesMax] { object.set("maxRoutes", limit) }
-        return (.object(object.without(owners).without(routesMax)), scripts)
     }
 }

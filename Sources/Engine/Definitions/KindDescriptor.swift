@@ -15,8 +15,8 @@ package struct KindDescriptor: Sendable {
     var emptyValue: (any DefinitionValue)?
 
     package let category: DefinitionCategory
-    /// Whether it is one of sFlow-RT's basic kinds, which documents contain even when they are empty. The other kinds have
-    /// a route for several definitions at once.
+    /// Whether it is one of sFlow-RT's basic kinds, which documents contain even when they are empty. The other kinds
+    /// have a route for several definitions at once.
     package var comesFromSFlowRT = false
     /// Otherwise it is data that users and scripts share, whoever has loaded it.
     package var canBelongToScripts = false

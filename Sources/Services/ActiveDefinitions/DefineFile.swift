@@ -1,7 +1,7 @@
-// The file given by `--define`. It is written by hand, so an error in it ends the start with a message. Only probable mistakes
-// that earlier versions accepted are loaded and reported: an upgrade must not keep a server from starting. The exception is
-// what would match more than was meant: an ambiguous route or rule, an empty selector of a label, a mute or a tunnel,
-// and in YAML a tag or a member without a value.
+// The file given by `--define`. It is written by hand, so an error in it ends the start with a message. Probable
+// mistakes are only reported, because an export may contain them. The exception is what would match more than was
+// meant: an ambiguous route or rule, an empty selector of a label, a mute or a tunnel, and in YAML a tag or a member
+// without a value.
 
 package import DataFiles
 package import Definitions

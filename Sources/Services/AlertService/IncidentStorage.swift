@@ -10,7 +10,7 @@ actor IncidentStorage {
     private let backend: RecordBackend
     private let records: RecordStore
     private let logger: Logger
-    /// Whether the alert document of release 0.2 has alerts. It is emptied once they are stored as incidents.
+    /// Whether the alert document of release 0.2 has alerts. It is deleted once they are stored as incidents.
     private var isMigrating = false
     private var storedOutages: [Range<Int64>]?
     private var storedSilences: [String: [Range<Int64>]] = [:]
@@ -45,7 +45,7 @@ actor IncidentStorage {
         await records.apply(changes)
         try await records.flush()
         if isMigrating {
-            try await backend.write(IncidentStorage.alertsKey, Incident.emptyAlertDocument)
+            try await backend.delete(IncidentStorage.alertsKey)
             isMigrating = false
         }
         guard outages != storedOutages ?? [] else { return }

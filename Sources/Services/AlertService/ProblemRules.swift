@@ -98,8 +98,8 @@ extension FabricReport {
     }
 }
 
-/// For conditions of the kind `collector_down`. A label marks lost coordinators, because earlier releases read neither
-/// a new kind in a mute nor a new member of a stored condition, and take a magnitude for a number of workers.
+/// For conditions of the kind `collector_down`. A label marks lost coordinators, and a magnitude is a number of
+/// workers.
 extension AlertCondition {
     fileprivate static let componentLabel = "component", coordinatorComponent = "coordinator"
 

@@ -1,8 +1,8 @@
 // Excludes other processes from a directory, also those on other machines.
 //
-// It takes two locks. That of the directory itself needs no room on the disk and survives the deletion of all files, but
-// NFS does not send it to the server. That of an empty file in the directory does reach the server. The file is never
-// deleted, and means nothing unless it is locked, so crashes and backups need no rule for it.
+// It takes two locks. That of the directory itself needs no room on the disk and survives the deletion of all files,
+// but NFS does not send it to the server. That of an empty file in the directory does reach the server. The file is
+// never deleted, and means nothing unless it is locked, so crashes and backups need no rule for it.
 
 package final class DirectoryLock: Sendable {
     /// The leading dot hides it from `fileNames`, so the directory still counts as empty.

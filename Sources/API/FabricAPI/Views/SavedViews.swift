@@ -1,10 +1,10 @@
-// The console's named views. They are records, not definitions: an earlier release rejects definitions of a kind that
-// it does not know, but ignores other keys in the store.
+// The console's named views. They are records, not definitions: only the leader needs them.
 
 internal import Clocks
 internal import HTTPRouter
 internal import JSON
 package import Logging
+internal import Migrations
 package import RecordStorage
 package import Supervision
 
@@ -43,14 +43,15 @@ package actor SavedViews: PersistentService {
                 throw HTTPProblem(409, "the limit of \(SavedViews.countMax) views is reached; delete one")
             }
         }
-        wanted[name] = view
+        // It may come from a backup.
+        wanted[name] = view.map(ViewMigration.view)
         try await flush()
     }
 
     package func readStored() async throws -> () -> Void {
         let records = try await store.load()
         return { [self] in
-            stored = Dictionary(records.map { ($0.id, $0.value) }) { $1 }
+            stored = Dictionary(records.map { ($0.id, ViewMigration.view($0.value)) }) { $1 }
             wanted = stored
         }
     }

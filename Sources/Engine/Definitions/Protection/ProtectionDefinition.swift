@@ -28,7 +28,7 @@ package struct ProtectionDefinition: DefinitionValue {
             "outgoingFactor", "exceptions", "partners", "excludeSources", "hold", "maxRules", "minLength", "minLength6",
             "rate", "dscp",
             "redirect", "upstreams", "neighbors", "aggMode",
-        ] + blackholeMembers + divertMembers + membersSince06
+        ] + blackholeMembers + divertMembers + ["tunnels", "learnTunnels"]
 
     private init() {
         policy = Policy()
@@ -37,7 +37,6 @@ package struct ProtectionDefinition: DefinitionValue {
     }
 
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
-        let json = ProtectionDefinition.unfolded(json)
         let members = try MemberReader(
             json, at: "", what: "an object such as {\"groups\":{\"web\":{\"prefixes\":[\"192.0.2.0/24\"]}}}")
         try members.refuseOthers(than: ProtectionDefinition.members)

@@ -1,8 +1,9 @@
-// The stored form of an incident, and the migration of the document in which release 0.2 stored its alerts.
+// The stored form of an incident.
 
 internal import Bytes
 internal import Definitions
 package import JSON
+internal import Migrations
 
 extension Incident {
     /// Of the symptoms that are not listed it has only what is needed to recognize and locate them.
@@ -16,7 +17,7 @@ extension Incident {
             ]
             .map { $0 ?? "" }.joined(separator: " ")
         }
-        // Only problems have names and peers. Earlier releases reject further words in `unlisted`.
+        // Only problems have names and peers.
         let unlistedBytes = unlisted.reduce(0) { $0 + $1.utf8.count }
         let details = rule.source == .problem ? Incident.rows(of: causes, besideBytes: unlistedBytes) : []
         let usedBytes = condensed.isEmpty ? 0 : details.reduce(unlistedBytes) { $0 + $1.bytes(indent: 0).count + 1 }
@@ -92,7 +93,7 @@ extension Incident {
         }
     }
 
-    /// The members that both formats have.
+    /// Reads the members on which the phase and the objects depend, and the recipients.
     private init?(
         _ stored: JSONObject, _ rule: AlertRule.Key, _ severities: [SeverityChange], groupSize: Int,
         _ symptoms: [Symptom]
@@ -128,56 +129,13 @@ extension Incident {
         }
     }
 
-    // MARK: Release 0.2
-
-    /// What replaces the document after its migration. Release 0.2 can read it.
-    package static let emptyAlertDocument = Array(#"{"version":1,"alerts":[]}"#.utf8)
-
-    /// nil if the document is damaged or has an unknown version.
+    /// The alerts that release 0.2 has stored; nil if the document is damaged or has an unknown version.
     package static func migrate(alertDocument document: [UInt8]) -> [Incident]? {
-        guard let root = try? RelaxedJSON.parse(document, sizeMax: document.count).object,
-            root["version"] == .number(1),
-            case .array(let stored)? = root["alerts"]
+        guard let json = try? RelaxedJSON.parse(document, sizeMax: document.count),
+            let records = AlertMigration.incidentRecords(of: json, hash: stableHash)
         else { return nil }
-        let incidents = stored.compactMap { $0.object.flatMap(Incident.init(alert:)) }
-        return incidents.count == stored.count ? incidents : nil
-    }
-
-    /// It has the first three conditions without their hashes, and the hashes of all that are not over.
-    private init?(alert stored: JSONObject) {
-        guard let rule = stored.rule, let severity = stored.severity, let start = stored.time("start"),
-            let count = stored.integer("count")
-        else { return nil }
-        var open = Set((stored.text("open") ?? "").split(separator: " ").compactMap { UInt64($0, radix: 36) })
-        let described = stored.objects("conditions").enumerated().map { number, object in
-            let labels = object.texts("labels")
-            let agent = labels["agent"]
-            let source = labels["dataSource"]
-            let ids = [
-                [rule.name, agent, source, labels["direction"]].compactMap(\.self).joined(separator: ":"),
-                "\(agent ?? "") \(source ?? "") \(labels["flowKey"] ?? "")", "\(agent ?? "") \(source ?? "") ",
-            ]
-            let hash = (count == 1 ? open.first : ids.map(stableHash).first(where: open.contains)).flatMap {
-                open.remove($0)
-            }
-            var symptom = Symptom(rule, hash: hash ?? UInt64(number + 1), severity)
-            symptom.state = hash == nil ? .resolved : .unknown
-            symptom.condition.labels = labels
-            symptom.condition.location = AlertLocation(labels)
-            symptom.condition.summary = object.text("summary") ?? ""
-            symptom.condition.value = object.number("value")
-            return symptom
-        }
-        let symptoms = described + open.ordered().map { Symptom(rule, hash: $0, severity) }
-        self.init(stored, rule, [SeverityChange(time: start, severity: severity)], groupSize: count, symptoms)
-        var unresolved: Set<String> = []
-        for case .string(let text) in stored.elements("unsent") {
-            let words = text.unicodeScalars.split(separator: " ", maxSplits: 1, omittingEmptySubsequences: false).map(
-                String.init)
-            guard words.count == 2, let status = AlertStatus(rawValue: words[0]) else { return nil }
-            if status == .firing { recipients[words[1]] = Recipient() } else { unresolved.insert(words[1]) }
-        }
-        if end != nil { recipients = recipients.filter { unresolved.contains($0.key) } }
+        let incidents: [Incident] = records.compactMap(Incident.init(record:))
+        return incidents.count == records.count ? incidents : nil
     }
 }
 

@@ -239,7 +239,7 @@ package struct Incident: Equatable, Sendable {
     package func due(to destination: String, acceptsAcknowledgement: Bool) -> AlertStatus? {
         guard let recipient = recipients[destination] else { return nil }
         guard end == nil else { return recipient.severity == nil ? .firing : .resolved }
-        // Release 0.2 did not send changes of severity, or record them. They are sent once they are observed again.
+        // The stored alerts of release 0.2 lack their changes of severity, which are sent once they are observed again.
         let isNews = recipient.severity == nil || severities.count > 1 || state == .failing
         let lacksSeverity = recipient.severity != severity && isNews
         if lacksSeverity || recipient.isOutdated, !isMuted { return .firing }

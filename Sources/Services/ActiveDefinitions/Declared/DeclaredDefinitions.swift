@@ -50,7 +50,7 @@ package struct DeclaredDefinitions: Sendable {
             plan.new = set.applying(removals: plan.changed.map { .delete($0.kind, name: $0.name) })
         }
         for id in listed {
-            let body: JSONValue = id.kind.withoutStoredMembers(text.body(of: id))
+            let body: JSONValue = id.kind.restForm(of: text.body(of: id))
             // What is active stays valid, even if this release would reject it.
             guard !contains(id) || body != set.exported(id) else { continue }
             do throws(DefinitionError) {
