@@ -25,7 +25,7 @@ final class Scratch {
 
     var names: [String] {
         let all = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
-        return all.filter { $0 != DirectoryLock.fileName }.sorted()
+        return all.filter { $0 != DirectoryLock.fileName && $0 != FormatVersion.name }.sorted()
     }
 }
 

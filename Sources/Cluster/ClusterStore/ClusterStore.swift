@@ -3,6 +3,9 @@
 
 /// Small values, changed by compare-and-swap, watched, and an election. `DocumentWriter` stores what is too large for one value.
 package protocol ClusterStore: Sendable {
+    /// How messages name it.
+    var title: String { get }
+
     /// A value of up to this size can be written even if it is incompressible.
     var valueBytesMax: Int { get }
 
@@ -48,6 +51,7 @@ package protocol ClusterStore: Sendable {
 }
 
 extension ClusterStore {
+    package var title: String { "the cluster store" }
     package var keyring: Keyring? { nil }
     package var compressesValues: Bool { false }
     package var validatesValues: Bool { true }

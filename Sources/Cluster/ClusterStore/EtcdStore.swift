@@ -13,6 +13,7 @@ package final class EtcdStore: ClusterStore {
     /// Long enough for etcd to notice the loss of its leader and elect another: 1 to 2 s with its default settings.
     private static let patience = Duration.seconds(5)
 
+    package let title: String
     package var valueBytesMax: Int { EtcdStore.valueBytesMax }
     package var validatesValues: Bool { false }
     private let prefix: String
@@ -29,6 +30,7 @@ package final class EtcdStore: ClusterStore {
         web = try StoreClient(
             authoritiesFile: address.authoritiesFile, certificate: address.certificate.map { ($0.path, $0.keyPath) }, time: time)
         if let user = address.user { login = try EtcdLogin(user, web: web, time: time) } else { login = nil }
+        title = "the cluster store \(address.endpoints.joined(separator: ","))\(prefix)"
         endpoints = Endpoints(address.endpoints)
         compaction = address.compaction
         self.prefix = prefix

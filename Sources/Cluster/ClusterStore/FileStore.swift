@@ -22,6 +22,7 @@ package final class FileStore: ClusterStore {
     private static let writerPause = Duration.milliseconds(5)
     fileprivate static let valueBytesMax = 16 << 20
 
+    package var title: String { "the cluster store \(directory.path)" }
     package var valueBytesMax: Int { FileStore.valueBytesMax }
     private let directory: DataDirectory
     private let time: JobClock

@@ -15,6 +15,7 @@ package final class KubernetesStore: ClusterStore {
     /// Allows for two requests that hang for 2 s, and a third.
     private static let patience = Duration.seconds(5)
 
+    package var title: String { "the cluster store in the ConfigMaps \(prefix)*" }
     /// Leaves room for a second gzip header.
     package var valueBytesMax: Int { KubernetesStore.packedBytesMax - 1024 }
     package var compressesValues: Bool { true }

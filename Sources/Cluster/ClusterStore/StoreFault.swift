@@ -16,6 +16,8 @@ package struct StoreFault: Error, Hashable, Sendable, CustomStringConvertible {
         case notPermitted
         /// The stored value or the answer is malformed.
         case damaged
+        /// The format version of the store is newer than that of this release, or unreadable.
+        case unsupportedFormat
         /// Any other refusal.
         case rejected
     }
@@ -39,7 +41,7 @@ package struct StoreFault: Error, Hashable, Sendable, CustomStringConvertible {
     package var isWorthAnotherTry: Bool {
         switch reason {
         case .unreachable, .timeout, .damaged: true
-        case .conflict, .tooLarge, .full, .notPermitted, .rejected: false
+        case .conflict, .tooLarge, .full, .notPermitted, .unsupportedFormat, .rejected: false
         }
     }
 

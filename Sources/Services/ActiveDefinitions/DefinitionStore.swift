@@ -20,7 +20,10 @@ package final class DefinitionStore: Sendable {
     /// Creates the directory if it is missing. A directory can have only one store; a second one is refused.
     package init(directory path: String) throws(StoreError) {
         self.path = path
-        directory = Mutex(try DataDirectory(path: path))
+        let directory = try DataDirectory(path: path)
+        try FormatVersion.check(directory: path)
+        directory.recordFormatVersion()
+        self.directory = Mutex(directory)
     }
 
     static func fileName(of kind: DefinitionKind) -> String { kind.member + ".json" }

@@ -96,7 +96,10 @@ package actor ClusterDefinitions: DefinitionKeeper {
     }
 
     private func readDecrypted() async throws(StoreFault) -> (stored: StoredDocument, text: [UInt8])? {
-        guard let stored = try await reader.read() else { return nil }
+        let stored = try await reader.read()
+        // In this order, because a newer leader raises the version before it writes the document.
+        try await store.usingReserve.checkFormat()
+        guard let stored else { return nil }
         return (stored, try await decrypt(stored))
     }
 

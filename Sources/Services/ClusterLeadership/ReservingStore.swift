@@ -32,6 +32,7 @@ package struct ReservingStore: ClusterStore {
 
     // MARK: Unrestricted operations
 
+    package var title: String { usingReserve.title }
     package var valueBytesMax: Int { usingReserve.valueBytesMax }
     package var keyring: Keyring? { usingReserve.keyring }
     package var compressesValues: Bool { usingReserve.compressesValues }

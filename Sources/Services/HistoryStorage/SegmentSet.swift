@@ -39,6 +39,7 @@ struct SegmentSet {
     init(path: String, bytesMax: Int, logger: Logger) throws {
         (self.bytesMax, self.logger) = (bytesMax, logger)
         directory = try DataDirectory(path: path)
+        try FormatVersion.check(directory: path)
         damage = DirectoryDamage(path: directory.path, logger: logger)
         files = SegmentFiles(directory, damage: damage)
         MergeFile.removeAll(in: directory)
@@ -48,9 +49,10 @@ struct SegmentSet {
         audit()
     }
 
-    /// Finds deleted segments before a query needs them.
+    /// Finds deleted segments before a query needs them, and writes the format version if it is missing.
     private mutating func audit() {
         lastAudit = monotonicNow
+        directory.recordFormatVersion()
         damage.prune(to: index)
         let present = Set(fileNames(in: directory.path))
         for segment in index.segments.joined() where !present.contains(segment.name) {

@@ -19,7 +19,8 @@ def unreadable_definitions(directory, unprivileged):
     with running("serve", "--http-port", "0", "--sflow-port", "0", "--data-dir", str(directory), **unprivileged) as server:
         equal("definitions that must not be read end the start", server.wait_exit(10), 1)
         check("with their path and the reason", any(str(file) in line and "ermission" in line for line in server.errors), server.errors)
-    equal("the file stays where it is", sorted(path.name for path in directory.iterdir()), [".weir.lock", "flows.json", "history"])
+    names = sorted(path.name for path in directory.iterdir())
+    equal("the file stays where it is", names, [".weir.lock", "flows.json", "format-version", "history"])
     os.chown(file, NOBODY, NOBODY)
     with serving("--sflow-port", "0", "--data-dir", str(directory), **unprivileged) as server:
         equal("and is used when it may be read", list(server.json("/flow/json")), ["tcp"])

@@ -53,7 +53,7 @@ def test_restart_and_crash(directory):
         send(server, 1, 100)
         equal("a clean stop", server.terminate(), 0)
     readable = {path.name: path.stat().st_size for path in directory.iterdir() if path.stat().st_mode & 0o77}
-    equal("only the owner may read payload", readable, {".weir.lock": 0})
+    equal("only the owner may read payload", readable, {".weir.lock": 0, "format-version": 2})
     with serving(*options) as server:
         equal("loses nothing", totals(server, "value=frames"), {"": 100_000})
         size = server.json("/history/json")["diskBytes"]

@@ -160,6 +160,8 @@ actor ClusterRegistry {
     // MARK: The store
 
     private func change(_ edit: (inout ClusterRecord) throws -> Void) async throws {
+        // A coordinator registers before it leads, so this precedes all its writes as the leader, too.
+        try await store.checkFormat()
         for attempt in 1...Self.writeAttemptsMax {
             let stored = try await store.read(ClusterRecord.key)
             let before = try ClusterRecord(stored)

@@ -40,6 +40,7 @@ struct ServeCommand {
     }
 
     func run() async throws {
+        try checkDirectoryFormats(settings)
         ProcessMemory.retainFreed()
         let ends = EndOfService()
         let clock = StateClock(settings.replay != nil && settings.replayPace == .fast ? .capture : .machine)

@@ -24,6 +24,7 @@ struct CheckCommand {
     func run() async throws {
         switch settings.command {
         case .serve:
+            try checkDirectoryFormats(settings)
             try await checkPublicServer()
             try await checkDefinitions(
                 store: settings.dataDir.map(DefinitionStore.Preview.init), define: settings.define)
@@ -35,6 +36,7 @@ struct CheckCommand {
             try await checkDefinitions(store: nil, define: settings.define)
             try await checkClusterStore()
         case .worker:
+            try checkDirectoryFormats(settings)
             try checkClusterPort()
             try await checkDefinitions(store: nil, define: nil)
             try checkHistoryStorage()
@@ -136,7 +138,8 @@ struct CheckCommand {
     private func checkClusterStore() async throws {
         let address = try StoreAddress(settings.store)
         if case .file(let directory) = address {
-            _ = try DataDirectory.existing(path: directory)
+            guard try DataDirectory.existing(path: directory) != nil else { return }
+            try await clusterStore(settings).checkFormat()
         } else {
             try await clusterStore(settings).close()
         }
