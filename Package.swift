@@ -165,7 +165,8 @@ let package = Package(
             pure + requests),
         module("Engine/Network/Facts", ["Bytes", "Definitions", "JSON", "Labels", "Wire"], pure + requests),
         module(
-            "Engine/Health/Alerts", ["Bytes", "Definitions", "FlowLanguage", "JSON", "Labels", "Migrations", "Timestamps"], pure + requests),
+            "Engine/Health/Alerts", ["Bytes", "Definitions", "FlowLanguage", "JSON", "Labels", "Migrations", "Timestamps"],
+            pure + requests),
         module("Engine/MetricCatalogue", ["Bytes", "SFlow", "Wire"], pure + requests),
         module("Engine/AgentRecords", ["Bytes", "MetricCatalogue", "NetworkTopology", "SFlow", "Wire"], pure + busy),
         module("Engine/QueryScope", ["AgentRecords", "Bytes", "Labels", "MetricCatalogue", "NetworkTopology", "Wire"], pure + requests),
