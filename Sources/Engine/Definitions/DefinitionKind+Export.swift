@@ -20,13 +20,13 @@ extension DefinitionKind {
     /// The form of the REST API, for a body that any release may have stored or exported.
     package func restForm(of body: JSONValue) -> JSONValue {
         let current: JSONValue = migrated(body)
-        guard canBelongToScripts, let object = current.object else { return current }
+        guard self.canBelongToScripts, let object = current.object else { return current }
         return .object(object.without(Self.ownersMember))
     }
 
     /// The scripts that own a stored definition.
     func owners(of body: JSONValue) -> Set<String> {
-        guard canBelongToScripts, case .array(let names)? = body.object?[Self.ownersMember] else { return [] }
+        guard self.canBelongToScripts, case .array(let names)? = body.object?[Self.ownersMember] else { return [] }
         var scripts: Set<String> = []
         for case .string(let name) in names { scripts.insert(name) }
         return scripts

@@ -144,7 +144,7 @@ package actor CoordinatorNode {
 
     /// Takes part in the cluster until the task is cancelled.
     package func run() async throws(RegistrationRefusal) {
-        let refusal = await withTaskGroup(of: RegistrationRefusal?.self) { [registry] group in
+        let refusal = await withTaskGroup(of: RegistrationRefusal?.self) { [registry, store] group in
             group.addTask {
                 await self.takePartInElections()
                 return nil
@@ -153,6 +153,7 @@ package actor CoordinatorNode {
                 do throws(RegistrationRefusal) { try await registry.run() } catch { return error }
                 return nil
             }
+            group.addTask { await store.usingReserve.followFormat().map { RegistrationRefusal(description: $0.message) } }
             defer { group.cancelAll() }
             return await group.next() ?? nil
         }

@@ -53,6 +53,7 @@ struct CoordinatorCommand {
         let secretJobs = try await ClusterSecretMirror.start(settings, logger: logger)
         let peers = try peerDialer(settings, role: .coordinator, logger: logger)
         let store = ReservingStore(try clusterStore(settings), logger: logger)
+        try await store.usingReserve.checkFormatIfAvailable()
         // It writes only the session key, once. Without it, no operator could sign in to mitigate an attack.
         let access = try accessPolicy(settings, store: store.usingReserve, logger: logger)
         let exports = flowExports(logger)
@@ -142,6 +143,8 @@ struct CoordinatorCommand {
 
     private func exportDefinitions() async throws {
         let store = ReservingStore(try clusterStore(settings), logger: logger)
+        // Reading a newer document could fail with a misleading error.
+        try await store.usingReserve.checkFormatIfAvailable()
         let document = try await ClusterDefinitions(store: store, logger: logger).read()
         await store.close()
         guard let document else { throw StoreFault(.rejected, "the cluster store has no definitions; check --store") }
