@@ -85,8 +85,7 @@ enum AgentList {
             details: "Weir extension. The numbers of `agents` and `dataSources`, and of received and lost datagrams.",
             answer: .object
         ) { _ in
-            let totals = try await queries.census(AgentCensusQuery(listing: nil), at: queries.now)
-                .totals
+            let totals = try await queries.gather(AgentCensusQuery(listing: nil), at: queries.now).totals
             let body = JSONValue.members([
                 "agents": .number(Double(totals.agents)), "dataSources": .number(Double(totals.dataSources)),
                 "sFlowDatagramsReceived": .number(Double(totals.received)),
