@@ -1,12 +1,15 @@
 // Scrapes and dumps: the text that shards write is that of their rows, however agents are distributed.
 
+import AgentRecords
 import Bytes
 import DatagramBuilding
 import Foundation
+import MetricCatalogue
 import Queries
 import QueryScope
 import SeededRandom
 import SFlow
+import ShardEngine
 import Testing
 
 @Suite struct TextQueries {

@@ -96,18 +96,22 @@ private struct Nothing: HTTPResponder {
             RunningShards(
                 pool: ExecutorPool(executors: 1, shards: 1, expiry: .standard, catalogue: .standard, events: nil), incarnation: incarnation)
         }
-        let old = make(1), new = make(2)
+        var cluster = ClusterIdentity()
+        cluster.beginTerm()
+        let giver = LocalIdentity(.worker, cluster: cluster), taker = LocalIdentity(.worker, cluster: cluster)
+        let old = make(giver.incarnation), new = make(taker.incarnation)
         defer { for running in [old, new] { running.pool.stop() } }
         let owner = CutOffOwner(old, to: new, cuts: [cut, cut])
         var configuration = HTTPServerConfiguration(host: "127.0.0.1", port: 0)
-        configuration.streams = owner
+        configuration.streams = IdentityGate(giver, logger: Self.silent).guarding(owner) { _ in false }
         let server = HTTPServer(configuration: configuration, responder: Nothing(), logger: Self.silent)
         let port = try await server.start()
 
         var map = ShardMap(
             epoch: 2, shardCount: 1, replicas: 1,
             workers: [
-                .init(name: "a", incarnation: 1, address: "127.0.0.1:\(port)"), .init(name: "b", incarnation: 2, address: "127.0.0.1:1"),
+                .init(name: "a", incarnation: giver.incarnation, address: "127.0.0.1:\(port)"),
+                .init(name: "b", incarnation: taker.incarnation, address: "127.0.0.1:1"),
             ])
         map.owners[0].primary = 0
         map.owners[0].incoming = 1
@@ -124,7 +128,7 @@ private struct Nothing: HTTPResponder {
 
         let (come, hasCome) = AsyncStream.makeStream(of: Int.self)
         let peers = PeerDialer(
-            group: MultiThreadedEventLoopGroup.singleton, tls: nil, identity: LocalIdentity(.worker), logger: Self.silent)
+            group: MultiThreadedEventLoopGroup.singleton, tls: nil, identity: taker, logger: Self.silent)
         let fetch = ShardFetch(
             new, peers: peers, logger: Self.silent, deadline: .milliseconds(300)
         ) { hasCome.yield(new.filled.count) }

@@ -9,7 +9,7 @@ internal import Bytes
 internal import Datagrams
 internal import History
 package import Membership
-package import ShardEngine
+internal import ShardEngine
 internal import Wire
 
 /// A snapshot of a shard.
