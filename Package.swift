@@ -313,7 +313,7 @@ let package = Package(
             "Services/ClusterLeadership",
             [
                 "ActiveDefinitions", "AgentRecords", "BGP", "BGPSpeaker", "Bytes", "Clocks", "ClusterRPC", "ClusterStore", "DataFiles",
-                "Datagrams", "Definitions", "EventLogs", "ExactStatistics", "History", "HistoryMessages", "JSON", "Labels", "Membership",
+                "Datagrams", "Definitions", "EventLogs", "ExactStatistics", "History", "HistoryMessages", "JSON", "Membership",
                 "NetworkTopology", "Queries", "QueryScope", "ShardEngine", "Supervision", "Transport", "Wire", nioCore, logging,
             ], common + requests),
         module(

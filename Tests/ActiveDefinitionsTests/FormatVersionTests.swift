@@ -2,6 +2,7 @@
 
 import ActiveDefinitions
 import DataFiles
+import Definitions
 import Testing
 
 struct FormatVersionTests {
