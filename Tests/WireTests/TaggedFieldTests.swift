@@ -4,7 +4,7 @@ import SeededRandom
 import Testing
 import Wire
 
-/// A type that an earlier release encoded as a single `UInt32`.
+/// A type that has gained two fields since it was a single `UInt32`.
 private struct Extended: WireCodable, Equatable {
     var number: UInt32
     var name: String?
@@ -14,14 +14,14 @@ private struct Extended: WireCodable, Equatable {
 extension Extended {
     func encode(into writer: inout WireWriter) {
         writer.write(number)
-        writer.write(name, tag: .otherInterfaceNames)
-        writer.write(flag: isSet, tag: .portWasReset)
+        writer.write(name, tag: .hasAddressTranslation)
+        writer.write(flag: isSet, tag: .transitPorts)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         number = try reader.value()
-        name = try reader.value(String.self, tag: .otherInterfaceNames)
-        isSet = try reader.flag(tag: .portWasReset)
+        name = try reader.value(String.self, tag: .hasAddressTranslation)
+        isSet = try reader.flag(tag: .transitPorts)
     }
 }
 
@@ -32,7 +32,9 @@ extension Extended {
     private let numbers: [UInt32] = [10, 11, 12]
 
     @Test func encoding() throws {
-        let parts: [[UInt8]] = [[16], [2, 2, 2, 0, 1], [0, 7, 3, 0, 1, 97], [2, 2, 2, 0, 1], [3, 10, 11, 12]]
+        let parts: [[UInt8]] = [
+            [19], [2, 167, 1, 2, 0, 1], [0, 168, 1, 3, 0, 1, 97], [2, 167, 1, 2, 0, 1], [3, 10, 11, 12],
+        ]
         let bytes = Array(parts.joined())
         #expect(values.encoded(.tagged) == bytes)
         #expect(try [Extended](wireBytes: bytes, .tagged) == values)
@@ -45,10 +47,10 @@ extension Extended {
 
     @Test func aFieldCanHaveFields() throws {
         var writer = WireWriter(.tagged)
-        writer.write(values, tag: .portWasReset)
+        writer.write(values, tag: .transitPorts)
         var reader = try WireReader(writer.bytes, .tagged)
-        #expect(try reader.value([Extended].self, tag: .portWasReset) == values)
-        #expect(try reader.value([UInt32].self, tag: .portWasReset) == numbers)
+        #expect(try reader.value([Extended].self, tag: .transitPorts) == values)
+        #expect(try reader.value([UInt32].self, tag: .transitPorts) == numbers)
     }
 
     @Test func encodedMessagesRetainTheirFields() throws {
@@ -61,7 +63,7 @@ extension Extended {
         for tag: UInt32 in 1_000..<101_000 {
             for number in [0, tag, 0] { fields.write(number) }
         }
-        for byte: UInt8 in [1, 2, 2, 0, 1] { fields.write(byte: byte) }
+        for byte: UInt8 in [1, 167, 1, 2, 0, 1] { fields.write(byte: byte) }
         var message = WireWriter()
         message.write(bytes: fields.bytes)
         #expect(try Extended(wireBytes: message.bytes + [10], .tagged) == Extended(number: 10, isSet: true))
@@ -76,8 +78,8 @@ extension Extended {
         ("largest distance", [12] + UInt64.max.wireBytes + [99, 0, 10]),
         ("repeated tag", [6, 1, 99, 0, 0, 99, 0, 10]),
         ("descending tags", [6, 1, 99, 0, 0, 98, 0, 10]),
-        ("invalid value", [5, 1, 2, 2, 0, 7, 10]),
-        ("bytes after a value", [6, 1, 2, 3, 0, 1, 1, 10]),
+        ("invalid value", [6, 1, 167, 1, 2, 0, 7, 10]),
+        ("bytes after a value", [7, 1, 167, 1, 3, 0, 1, 1, 10]),
     ]
 
     @Test(arguments: malformed) func malformedFieldsAreRejected(name: String, bytes: [UInt8]) {

@@ -124,7 +124,7 @@ actor SelfDiagnosis {
         let criteria = AgentCensusQuery.Criteria(
             silentSince: instant.nanoseconds - Int64(ServerLook.silenceMax * 1e9),
             restartsMin: UInt64(AgentJudgement.restartsMin))
-        let census = try await queries.census(AgentCensusQuery(listing: criteria), at: instant)
+        let census = try await queries.gather(AgentCensusQuery(listing: criteria), at: instant)
         let shared = try await queries.gather(AgentSharingQuery(agents: .all), at: instant)
         let devices = Dictionary(shared.map { ($0.agent, $0.devices) }) { first, _ in first }
         let missing = Set(devices.keys).union(silent).subtracting(census.notable.map(\.address))
