@@ -16,7 +16,7 @@ package enum Question: Sendable {
         ShardStatisticsQuery.self,
         PortQuery.self, HostQuery.self, AgentSharingQuery.self, DropQuery.self, TriggeredQuery.self, PollingQuery.self,
         FloodSampleQuery.self,
-        TenantPortQuery.self, NamingQuery.self, InterfaceQuery.self, AdapterQuery.self,
+        TenantPortQuery.self, NamingQuery.self, InterfaceQuery.self,
         FabricQuery.self, DeviceQuery.self, PortSeriesQuery.self, PortChangesQuery.self,
         MatchCountQuery<DataSourceQuery>.self, MatchCountQuery<PortQuery>.self, HostSearchQuery.self,
         AgentCensusQuery.self,

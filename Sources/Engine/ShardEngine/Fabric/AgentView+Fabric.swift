@@ -80,9 +80,6 @@ extension AgentView {
         return state
     }
 
-    package var adapterMACs: [MACAddress] { agent.fabric.adapters.map(\.mac) }
-    package var isKnownSwitch: Bool { agent.fabric.forwarding != .unknown && !isServer }
-
     private var isServer: Bool {
         switch agent.fabric.forwarding {
         case .unknown: agent.reports(.load) && !hasPortsOfSwitch
