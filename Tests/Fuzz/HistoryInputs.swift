@@ -130,7 +130,7 @@ private enum SummaryQuery: CaseIterable {
     case countingEvidence, bytes, framesOfFirstHalf, dailySummary
 
     func run(on store: HistoryStore) async throws {
-        let coordinator = makeCoordinator(for: store, .tagged)
+        let coordinator = makeCoordinator(for: store)
         func readFlows(_ value: String, in interval: Range<Int64>) async throws {
             var flows = HistoryFlowsQuery(
                 FlowDefinition(keys: ["ipsource"], value: value), agents: .all, interval: interval)
@@ -267,7 +267,7 @@ private enum StoredQuery: CaseIterable {
     case status, flows, sumOfHeaders, filteredFlows, usage, metrics, datagrams
 
     func run(on store: HistoryStore) async throws {
-        let coordinator = makeCoordinator(for: store, self == .filteredFlows ? .tagged : .positional)
+        let coordinator = makeCoordinator(for: store)
         switch self {
         case .status:
             _ = try await coordinator.status()
@@ -302,14 +302,13 @@ private enum StoredQuery: CaseIterable {
     }
 }
 
-private func makeCoordinator(for store: HistoryStore, _ format: WireFormat) -> HistoryCoordinator {
-    HistoryCoordinator(hosts: { [StoreHost(store: store, format: format)] }, now: { recorded.upperBound })
+private func makeCoordinator(for store: HistoryStore) -> HistoryCoordinator {
+    HistoryCoordinator(hosts: { [StoreHost(store: store)] }, now: { recorded.upperBound })
 }
 
 /// Responds as a worker does, through messages.
 private struct StoreHost: HistoryHost {
     let store: HistoryStore
-    var format = WireFormat.positional
 
     func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
         try respondNow(to: request)
@@ -319,7 +318,7 @@ private struct StoreHost: HistoryHost {
         let context = ScanContext(store: store, environment: FlowEnvironment(seed: 1), topology: .empty, routes: nil) {
             false
         }
-        return try Request.Response(wireBytes: try request.respond(context).encoded(format), format)
+        return try Request.Response(wireBytes: try request.respond(context).encoded(.tagged), .tagged)
     }
 }
 

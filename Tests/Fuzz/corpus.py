@@ -181,6 +181,7 @@ def messages():
     columns = (2, "ifname", 0, "ifname", 0, "ifspeed", 0, "ifspeed", 0)
     yield "table", message(0, 1, 0, 2, *columns, 0, 1, 2, 1, 1, 10, 0)
     yield "flows", message(0, 5, 0, "src", 20, *bytes(8), "max", 1, 2, 1, "10.0.0.1", 0)
+    yield "hosts", message(0, 10, 0, 0, 0, 20, 1, 2)
     yield "locations", message(0, 6, 0, "src", "10.0.0.1")
     # An answer with extremes: the value 1.0 with time 5, at port 1 of 10.0.0.7.
     placed = (1, 0, 7, 0, 0, 1, 0, *struct.pack("<d", 1), 10, 0)
@@ -201,12 +202,20 @@ def messages():
 
 
 def snapshots():
-    # The piece of an agent with the counters of one datagram, data source 3 and its series of flow samples.
-    agent = bytes([1, 0, 0x87, 0x80, 0x80, 0x50, 20, 20, 5]) + bytes([1, 99, *bytes(8), 0, 0])
-    sources, sub_agents = bytes([1, 0, 0, 3]), bytes([1, 0, 0, 1, 5, 1, *bytes(128)])
-    series = bytes([1, 0, 0, 0, 3, 0, *bytes(16), 100, 100, 0, 0, 1, 1, 1, 0]) + bytes(4 + 8)
-    no_tagged_fields = b"\0"
-    piece = no_tagged_fields + agent + sources + sub_agents + series + bytes([0, 0, 0, 0, 0, 0, 0, 0, 0, 0])
+    """The piece of an agent with one datagram, data source 3, its series of flow samples and one sampled frame."""
+    arrival = signed(10)
+    agent = b"\1" + WIRE_AGENT + 2 * arrival + b"\5"
+    statistics, key_sampling = bytes([1, 99]) + bytes(12), bytes(26)
+    sources = listed(bytes([0, 0, 3]))
+    sub_agent = bytes([0, 0, 1, 5, 1]) + bytes(128) + b"\0" + 2 * arrival + 2 * (b"\1" + arrival) + bytes(2)
+    sub_agents = listed(sub_agent) + b"\0"
+    series = listed(bytes([0, 0, 0, 3, 0, *bytes(16), 100, 100, 0, 0, 1, 1, 1, 0]) + bytes(4 + 8))
+    no_metrics_flows_or_thresholds, no_hosts_or_place, schedule = bytes(5), bytes(9), bytes(7)
+    frames = bytes([1, 1, 2, 1, 4, 1, 0, 1, 0]) + arrival + bytes([0, 0, 1, 3])
+    fabric = listed() + listed(frames) + bytes(5) + bytes([3, 0, 0])
+    no_tagged_fields, names_since = b"\0", signed(0)
+    piece = no_tagged_fields + agent + statistics + key_sampling + sources + sub_agents + series
+    piece += no_metrics_flows_or_thresholds + no_hosts_or_place + schedule + fabric + names_since
     yield "agent", len(piece).to_bytes(3, "big") + piece
     yield "none", b""
 
@@ -382,24 +391,23 @@ def history_indexes() -> Iterator[tuple[str, bytes]]:
 
 def history_requests() -> Iterator[tuple[str, bytes]]:
     times = signed(BEGIN, END)
-    selection = b"\0" + listed(listed(times)) + signed(0)
-    scan = listed(string("ipsource")) + string("bytes") + b"\0\0" + string(",") + bytes([3, 0, 0, 0, 0])
+    selection = b"\0" + listed(listed(times)) + signed(0) + bytes(7)
+    scan = listed(string("ipsource")) + string("bytes") + b"\0\0" + string(",") + bytes([0, 0, 3]) + bytes(9)
+    no_filter = listed() + b"\0"
     steps = times + signed(600 * SECOND)
-    yield "survey", bytes([0, 1]) + listed(WIRE_AGENT) + listed(string("leaf1")) + times + b"\1\0"
-    yield "flow-totals", b"\1" + selection + scan
+    yield "survey", bytes([0, 1]) + listed(WIRE_AGENT) + listed(string("leaf1")) + times + b"\1" + bytes(4)
+    yield "cells", bytes([110]) + scan + selection + bytes(8) + listed() + b"\1" + signed(10) + b"\0"
     yield "flow-series", b"\2" + selection + scan + steps + listed() + listed() + signed(0) + b"\1"
-    yield "ports", b"\3" + selection + steps + listed(signed(0) + b"\0") + b"\1" + listed(listed(WIRE_AGENT + b"\3"))
-    yield "datagrams", b"\4" + selection
+    yield "ports", b"\3" + selection + steps + listed(signed(0) + b"\0") + b"\1" + listed(listed(WIRE_AGENT + b"\3")) + no_filter
+    yield "datagrams", b"\4" + selection + b"\1"
     yield "pins", b"\5" + listed(WIRE_AGENT + listed(times))
     yield "lag-changes", bytes([81, 0, 0])
     yield "missing-databases", bytes([82])
     yield "matching-evidence", bytes([120]) + selection + scan + signed(SECOND)
-    usage = bytes([68]) + selection + steps + listed() + b"\0"
-    # The tagged field `unheldTimes`, with no times for the only shard.
-    unheld = unsigned(len(usage)) + unsigned(176) + bytes([3, 0, 1, 0])
+    usage = bytes([68]) + selection + steps + no_filter + listed(listed()) + bytes(4)
     first_hour = signed(BEGIN, (BEGIN // (3600 * SECOND) + 1) * 3600 * SECOND)
     all_agents = b"\0" + unsigned(0) + unsigned(2**64 - 1)
-    yield "split-hour", unsigned(len(unheld)) + unheld + usage + 2 * first_hour + all_agents + signed(100)
+    yield "split-hour", usage + 2 * first_hour + all_agents + signed(100)
     assignments = listed(WIRE_AGENT + bytes([1, 1, 20, 0]))
     first_hops = listed(WIRE_AGENT + listed(WIRE_AGENT + bytes([3, 0, 1])))
     passes = {
@@ -426,8 +434,8 @@ def history_responses() -> Iterator[tuple[str, bytes]]:
 
 
 def membership_messages() -> Iterator[tuple[str, bytes]]:
-    yield "node", bytes([0, 1, 7, 0]) + string("worker-1")
-    yield "identity", bytes([1, 22, 9, 1]) + string("production") + listed(b"\5", b"\6") + b"\1"
+    yield "node", bytes([0, 1, 7, 0, 0, 0]) + string("worker-1")
+    yield "identity", bytes([1, 22, 0, 1]) + string("production") + listed(b"\5", b"\6")
     yield "report", bytes([2, 1]) + bytes(8)
     yield "join", bytes([3, 1]) + string("worker-1") + b"\7" + signed(7100) + b"\0" + string("0.7-1") + b"\0"
     yield "cluster-id", b"\4" + b"0123456789abcdef"
@@ -500,7 +508,8 @@ def main():
     write("history-entries", history_entries())
     write("history-frame", [(name, bytes(24) + body) for name, body in history_entries() if body[0] > 10])
     write("history-index", history_indexes())
-    write("history-request", history_requests())
+    # The last byte says that no background job waits for the response.
+    write("history-request", [(name, body + b"\0") for name, body in history_requests()])
     write("history-response", history_responses())
     write("membership", membership_messages())
     write("history-segment", history_segments())
