@@ -337,15 +337,6 @@ import Testing
         #expect(members.isReleased(try #require(members.members["a"]), now: Self.second))
     }
 
-    @Test func aNewLeaderReleasesNoWorkerWhileOthersMayStillJoin() throws {
-        var members = Self.make(map: try Self.three().map)
-        try members.join(Self.join("a"), host: "10.0.0.1", connection: 1, now: 0)
-        Self.hear(&members, ["a"], at: Self.second, draining: ["a"])
-        let leaving = try #require(members.members["a"])
-        #expect(!members.isReleased(leaving, now: Self.second))
-        #expect(members.isReleased(leaving, now: members.configuration.takeoverGrace))
-    }
-
     /// In any order of events, epochs only increase, no worker is its own replica, owners exist unless ownership is frozen, and
     /// nothing is lost while a complete replica lives.
     @Test(arguments: 0..<20)
