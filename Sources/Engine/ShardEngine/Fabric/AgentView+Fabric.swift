@@ -1,7 +1,7 @@
 // An agent's fabric observations as queries see them.
 
 package import AgentRecords
-package import Bytes
+internal import Bytes
 internal import MetricCatalogue
 
 extension AgentView {
