@@ -41,6 +41,14 @@ FABRIC_DEMO = ["--demo", "fabric"]
 # saves about five CPU seconds.
 BRIEF_DEMO = ["--demo", "--history-memory", "0"]
 CRASH_SIGNALS = {signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV, signal.SIGTRAP}
+# Programs without --data-dir store nothing, so they share no directory with each other or with the developer.
+NO_STATE = {"STATE_DIRECTORY": os.devnull}
+os.environ.update(NO_STATE)
+
+
+def default_state(base: pathlib.Path) -> dict[str, str]:
+    """An environment in which programs use their default directories, in `base`/weir."""
+    return {**os.environ, "STATE_DIRECTORY": "", "XDG_STATE_HOME": str(base)}
 
 
 def weir() -> str:
@@ -165,6 +173,8 @@ class Program:
 
     def __init__(self, *arguments: object, **popen: Any) -> None:
         self.started = time.monotonic()
+        if popen.get("env") is not None:
+            popen["env"] = {**NO_STATE, **popen["env"]}
         self.process = subprocess.Popen(
             [weir(), *map(str, arguments)], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
             **popen)

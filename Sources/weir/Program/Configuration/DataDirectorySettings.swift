@@ -1,0 +1,45 @@
+// Where a process stores its data.
+
+internal import Glibc
+internal import Settings
+
+/// As a data directory, it means that nothing is stored.
+let noDirectory: String = "/dev/null"
+
+/// The data directory that is set, or else the default one. It need not exist yet.
+/// - Returns: nil if the process stores nothing.
+func dataDirectory(_ settings: Settings) -> String? {
+    guard settings.dataDir == nil else { return explicitDataDirectory(settings) }
+    // Simulated or replayed data must not mix with that of a real network.
+    guard settings.demo == .no, settings.replay == nil else { return nil }
+    switch settings.command {
+    case .ingest: return nil
+    case .worker: return workerDirectory(named: settings.name ?? "1")
+    case .coordinator: return stateDirectory().map { $0 + "/coordinator" }
+    default: return stateDirectory()
+    }
+}
+
+func explicitDataDirectory(_ settings: Settings) -> String? { settings.dataDir == noDirectory ? nil : settings.dataDir }
+
+/// The default directory of a worker. A name may contain anything, so it is escaped as in a URL.
+func workerDirectory(named name: String) -> String? {
+    let escaped: String = name.replacing("%", with: "%25").replacing("/", with: "%2F")
+    let folder: String = escaped.hasPrefix(".") ? "%2E" + escaped.dropFirst() : escaped
+    return stateDirectory().map { "\($0)/workers/\(folder)" }
+}
+
+/// That of systemd's `StateDirectory=`, or of the XDG Base Directory Specification, which ignores relative paths.
+private func stateDirectory() -> String? {
+    let paths: [String: String] = Weir.environment().filter { $0.value.hasPrefix("/") }
+    if let ofService = paths["STATE_DIRECTORY"]?.prefix(while: { $0 != ":" }) {
+        return ofService == noDirectory ? nil : String(ofService)
+    }
+    if let base = paths["XDG_STATE_HOME"] { return base + "/weir" }
+    // A container runtime gives the home / to a user without an account.
+    guard let home = paths["HOME"] ?? accountHome, home != "/" else { return "/var/lib/weir" }
+    return home + "/.local/state/weir"
+}
+
+/// A global, because `getpwuid` is not thread-safe.
+private let accountHome: String? = getpwuid(geteuid()).map { String(cString: $0.pointee.pw_dir) }
