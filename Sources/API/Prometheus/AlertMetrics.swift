@@ -22,7 +22,7 @@ extension AlertService {
             help: "0 while a source of workload names fails.")
         let storage = gauge(
             "sflow_history_storage_up", of: .historyStorage, label: "storage",
-            help: "0 while the history's disk or bucket fails on any node.")
+            help: "0 while the history's disk or bucket fails, or usage is running out of room, on any node.")
         let netBox = gauge("sflow_netbox_up", of: .netBox, label: "url", help: "0 while the import from NetBox fails.")
         return workloads + storage + netBox
     }

@@ -3,6 +3,7 @@
 internal import Alerts
 internal import Bytes
 internal import Definitions
+internal import History
 package import Supervision
 
 package struct Dependency: Sendable {
@@ -23,6 +24,7 @@ package struct Dependency: Sendable {
         fileprivate func failure(of name: String) -> String {
             switch self {
             case .workloadSource: "Failed to update workload names from \(name)"
+            case .historyStorage where name == StorageKind.usage.rawValue: "The history has too little room for bills"
             case .historyStorage: "The history's \(name) is failing"
             case .netBox: "Failed to import from NetBox at \(name)"
             }

@@ -7,6 +7,7 @@ struct SegmentReader: DiskSnapshot {
     let files: any SegmentSource
     let index: SegmentIndex
     let bytesMax: Int
+    var diskLimit: Int = .max
     var writeError: String?
     /// nil for an archive.
     var damage: DirectoryDamage?
@@ -19,6 +20,12 @@ struct SegmentReader: DiskSnapshot {
     var error: String? { writeError ?? damage?.error(in: index) }
 
     func extents(of layer: Int) -> [Extent] { index.segments[layer].map(\.extent).filter { $0.bytes > 0 } }
+
+    func fileExtents(of layer: Int) -> [Extent] {
+        index.segments[layer].filter { $0.extent.bytes > 0 }.map {
+            Extent(interval: $0.extent.interval, bytes: $0.fileBytes, exemptLevels: 0)
+        }
+    }
 
     func missing(of layer: Int) -> Intervals {
         var missing = index.missing[layer]

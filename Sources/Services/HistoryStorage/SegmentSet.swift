@@ -28,6 +28,7 @@ struct SegmentSet {
     /// Segments that have left the index. Those that others replace stay until the index on disk lists these.
     private var evicted: [Int] = [], replaced: [Int] = []
     private var hasReportedLowSpace = false
+    private var lastDiskLimit: Int = .max
     private var lastAudit = monotonicNow
 
     /// The limit for the batches of one segment, which a scan walks through.
@@ -46,6 +47,7 @@ struct SegmentSet {
         index = try SegmentIndex.recover(directory, logger: logger)
         budget = DiskBudget(directory, bytes: index.fileBytes)
         sizes = SegmentSizes(capacity: min(bytesMax, budget.totalBytes))
+        lastDiskLimit = diskLimit
         audit()
     }
 
@@ -65,7 +67,8 @@ struct SegmentSet {
     var diskLimit: Int { budget.limit(at: index.fileBytes, fileCount: index.segments.joined().count) }
 
     func reader(error: String?) -> SegmentReader {
-        SegmentReader(files: files, index: index, bytesMax: bytesMax, writeError: error, damage: damage)
+        SegmentReader(
+            files: files, index: index, bytesMax: bytesMax, diskLimit: lastDiskLimit, writeError: error, damage: damage)
     }
 
     // MARK: Writing
@@ -222,18 +225,17 @@ struct SegmentSet {
 
     /// Removes the oldest segments until the history is within its own limit, with room for a checkpoint, and that of
     /// the disk.
-    mutating func shrink(diskLimit: Int) {
+    mutating func shrink(diskLimit: Int, _ protection: UsageProtection) {
+        lastDiskLimit = diskLimit
         let limit = bytesMax - min(BatchHeader.checkpoint(index.wireBytes).count + 64, bytesMax / 2)
-        while layerBytes.reduce(0, +) > limit, evictOldest(by: layerBytes, size: chargedBytes) {}
+        while layerBytes.reduce(0, +) > limit, let layer = layerToShrink(protection) { evictOldest(of: layer) }
         if index.fileBytes > diskLimit, !hasReportedLowSpace {
             hasReportedLowSpace = true
             logger.warning(
                 "The disk has less room than history.disk.max; replacing the oldest segments of the history",
                 metadata: ["directory": "\(directory.path)", "limitBytes": "\(diskLimit)"])
         }
-        // The newest segment of each layer stays. Without room even for those, writing fails, which is reported.
-        var olderBytes: [Int] { index.segments.map { $0.dropLast().reduce(0) { $0 + $1.fileBytes } } }
-        while index.fileBytes > diskLimit, evictOldest(by: olderBytes, size: \.fileBytes) {}
+        while index.fileBytes > diskLimit, let layer = layerToShrinkOnFullDisk(protection) { evictOldest(of: layer) }
         budget.note(bytes: index.fileBytes)
     }
 
@@ -241,19 +243,30 @@ struct SegmentSet {
 
     private func chargedBytes(of segment: Segment) -> Int { max(segment.fileBytes, sizes.chargedBytesMin) }
 
-    /// - Parameters:
-    ///   - bytes: the size of each layer.
-    ///   - size: what a segment contributes to that.
-    private mutating func evictOldest(by bytes: [Int], size: (Segment) -> Int) -> Bool {
-        let candidates: [Layer.Oldest?] = index.segments.map { segments in
-            segments.first.map { (size($0), $0.extent.interval.upperBound) }
+    private var protectedBytesMax: Int { Int(Double(min(bytesMax, lastDiskLimit)) * UsageProtection.directoryShare) }
+
+    private func layerToShrink(_ protection: UsageProtection) -> Int? {
+        protection.layerToShrink(bytes: layerBytes, protectedBytesMax: protectedBytesMax) { layer in
+            index.segments[layer].first.map { (chargedBytes(of: $0), $0.extent.interval.upperBound) }
         }
-        guard let layer = Layer.toShrink(bytes: bytes, oldest: { candidates[$0] }),
-            let oldest = index.segments[layer].first
-        else { return false }
+    }
+
+    /// The newest segment of each layer stays, unless that would cost usage. Without room even for those, writing
+    /// fails, which is reported.
+    private func layerToShrinkOnFullDisk(_ protection: UsageProtection) -> Int? {
+        func oldest(of layer: Int) -> Layer.Oldest? {
+            index.segments[layer].first.map { ($0.fileBytes, $0.extent.interval.upperBound) }
+        }
+        let bytes: [Int] = index.segments.map { $0.dropLast().reduce(0) { $0 + $1.fileBytes } }
+        guard let layer = protection.layerToShrink(bytes: bytes, protectedBytesMax: protectedBytesMax, oldest: oldest)
+        else { return nil }
+        return protection.protects(layer, bytes: bytes, oldest: oldest) ? layerToShrink(protection) : layer
+    }
+
+    private mutating func evictOldest(of layer: Int) {
+        guard let oldest = index.segments[layer].first else { fatalError("BUG: an empty layer must shrink") }
         evicted += remove(of: layer) { $0.number == oldest.number }
         if oldest.extent.bytes > 0 { index.missing[layer].insert(0..<oldest.extent.interval.upperBound) }
-        return true
     }
 
     /// Removes the segments that end before a stored time. This needs no room on the disk.

@@ -144,7 +144,7 @@ final class SegmentWriter {
             }
             reportExpiry(bytes: bytesBefore - segments.index.fileBytes)
         }
-        segments.shrink(diskLimit: diskLimit)
+        segments.shrink(diskLimit: diskLimit, unsaved.usageProtection)
         attempt { () throws(StoreError) in try writeCheckpoint(isDue: isLast) }
         attempt(writeProfiles)
         attempt(writeFacts)

@@ -1,4 +1,4 @@
-// Whether the hosts can write their history to disk and to the bucket.
+// Whether the hosts can write their history to disk and to the bucket, and have room for their usage.
 
 internal import QueryScope
 internal import Synchronization
@@ -16,7 +16,7 @@ package enum StorageHealth: Equatable, Sendable {
 /// The health of each kind of storage on all hosts. A storage that none of them uses is absent.
 package typealias StorageHealths = [StorageKind: StorageHealth]
 
-package enum StorageKind: String, CaseIterable, Sendable { case disk, bucket }
+package enum StorageKind: String, CaseIterable, Sendable { case disk, bucket, usage }
 
 extension HistoryCoordinator {
     typealias StorageReports = [(host: any HistoryHost, report: StorageReport)]
@@ -107,6 +107,7 @@ struct StorageRequest: HistoryRequest {
         let (disk, directoryError) = context.store.state.withLock { ($0.disk, $0.directoryError) }
         if let disk { report.healths[.disk] = StorageHealth(error: disk.error) }
         if let directoryError { report.healths[.disk] = .failing(directoryError) }
+        report.healths[.usage] = context.store.usageCapacity.health
         guard let archives = context.store.archives else { return report }
         report.healths[.bucket] = archives.health
         report.archive = archives.ownArchive

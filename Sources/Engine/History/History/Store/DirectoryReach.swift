@@ -53,6 +53,7 @@ package final class DirectoryReach {
     /// - Parameter flush: writes the store to its directory.
     package func record(flush: () -> Void) {
         let maintenance = HistoryMaintenance(store)
+        maintenance.protectedUsagePeriod /= Int64(scale)
         let retainedMax = Double((store.disk?.bytesMax ?? 0) / Self.diskBytesPerDatagram)
         var summarizer = Summarizer(store)
         summarizer.hoursPerDirectory = max(1, summarizer.hoursPerDirectory / scale)

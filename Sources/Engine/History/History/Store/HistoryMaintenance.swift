@@ -14,6 +14,7 @@ package final class HistoryMaintenance {
     var rolledPortCount = 0
     /// By tier.
     var rollupSteps = Layer.portSteps.map { _ in RollupStep() }
+    var protectedUsagePeriod: Int64 = UsageProtection.period
 
     /// Datagrams from other ingest nodes may be this much older than the newest one.
     private static let lateness = 3 * second
@@ -40,6 +41,7 @@ package final class HistoryMaintenance {
         usage.run(until: settled)
         guard now - lastAgeCheck >= HistoryMaintenance.ageCheckInterval else { return }
         lastAgeCheck = now
+        store.protectUsage(for: protectedUsagePeriod)
         store.compact { $0.contains { now - ($0.firstArrival ?? now) > HistoryMaintenance.pendingAgeMax } }
     }
 }

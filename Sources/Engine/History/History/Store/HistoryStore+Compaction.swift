@@ -134,10 +134,10 @@ extension HistoryStore.State {
 
     fileprivate var layerToShrink: Int? {
         if disk != nil, let layer = Self.diskLayers.first(where: isOldestOnDisk) { return layer }
-        var bytes = layers.indices.map { layers[$0].sealedBytes }
-        bytes[Layer.usage] *= Layer.usageWeightInMemory
-        return Layer.toShrink(
-            bytes: bytes, oldest: { layers[$0].oldest }, sparing: { awaitsRollup($0) || awaitsWrite($0) })
+        return usageProtection.layerToShrink(
+            bytes: layers.indices.map { layers[$0].sealedBytes },
+            protectedBytesMax: Int(Double(bytesMax) * UsageProtection.memoryShare), oldest: { layers[$0].oldest },
+            sparing: awaitsRollup)
     }
 
     /// Scans find a chunk on disk only when the index has been published, which is later than its write.
@@ -145,12 +145,6 @@ extension HistoryStore.State {
         // All chunks of an hour's usage have the same time, so that alone does not show which of them are written.
         guard let chunk = layers[layer].chunks.first, chunk.isPersisted.load(ordering: .relaxed) else { return false }
         return chunk.extent.interval.upperBound <= disk?.extents(of: layer).last?.interval.upperBound ?? 0
-    }
-
-    /// Usage is computed once, and the polls that it retains can exceed its share until the next flush.
-    private func awaitsWrite(_ layer: Int) -> Bool {
-        guard layer == Layer.usage, let disk, disk.writeError == nil else { return false }
-        return layers[layer].sealedBytes < bytesMax / 2
     }
 
     private func awaitsRollup(_ layer: Int) -> Bool {

@@ -7,12 +7,17 @@ package protocol DiskSnapshot: Sendable {
     /// Size of the files, and its limit.
     var bytes: Int { get }
     var bytesMax: Int { get }
+    /// The size to which the free space lets them grow.
+    var diskLimit: Int { get }
     /// Why the last write failed; nil if it succeeded.
     var writeError: String? { get }
     /// The same, or else which segments are damaged.
     var error: String? { get }
 
     func extents(of layer: Int) -> [Extent]
+
+    /// The same with the sizes of the files.
+    func fileExtents(of layer: Int) -> [Extent]
 
     /// The times whose entries were deleted, or have not been written.
     func missing(of layer: Int) -> Intervals
@@ -58,6 +63,7 @@ package struct UnsavedHistory {
     package let layers: [UnsavedLayer]
     package let metadata: HistoryMetadata
     package let until: Int64
+    package let usageProtection: UsageProtection
 
     /// The size of what eviction could lose.
     package var evictableBytes: Int {
@@ -113,7 +119,8 @@ extension HistoryStore {
             }
             return unsaved
         }
-        return UnsavedHistory(layers: layers, metadata: metadata, until: until)
+        let protection = UsageProtection(since: state.usageProtection.since, computedUntil: metadata.usageUntil)
+        return UnsavedHistory(layers: layers, metadata: metadata, until: until, usageProtection: protection)
     }
 
     /// - Parameter lost: the losses that the snapshot includes in its missing times.

@@ -26,6 +26,12 @@ extension HistoryStore {
             return min(cutoff, max(0, until - timeline.span(at: until).offset))
         }
     }
+
+    /// Ends the protection of usage that is older than a period of recorded time.
+    func protectUsage(for period: Int64) {
+        let seen = seen
+        state.withLock { $0.usageProtection.since = $0.storedTime(followedBy: period, seen: seen) }
+    }
 }
 
 extension HistoryStore.State {

@@ -57,6 +57,7 @@ package final class HistoryStore: Sendable {
         var recordedBeforeRestart = Intervals()
         /// Earlier times of the clock are beyond the retention period, if the clock is right. This is not persisted.
         var hiddenUntil: Int64 = 0
+        var usageProtection = UsageProtection()
         /// The first time of the clock that this process has seen, and its span.
         var start: (span: Timeline.Span, time: Int64)?
     }

@@ -69,6 +69,8 @@ package enum Layer {
 
     /// Compact datagrams are not evicted while they take less than this percentage of the evictable bytes.
     static let compactShare = 36
+    /// Checkpoints are needed only until their gap is filled.
+    static let checkpointsPerUsageByte: Double = 0.03
 
     /// The relative shares of the budget, and the relative sizes of the layers within each. A share that is not used
     /// goes to the others. A compact layer gets two thirds as much as the one below it, and so reaches up to 2.7 times
@@ -78,22 +80,18 @@ package enum Layer {
         (14, Array(zip(DatagramForm.original.layers, sequence(first: 1) { $0 / 2 }))),
         (40, Array(zip(ports, [1, 1, 2]))),
         (10, [(DatagramForm.original.pinned, 2), (DatagramForm.compact.pinned, 1)]),
-        // A year of 5,000 busy ports in the default directory.
-        // Gaps last as long at about one per port and day. Checkpoints are needed only until their gap is filled.
-        (46, [(usage, 1), (counterGaps, 0.05), (checkpoints, 0.03)]),
+        // Recent usage can take much more; see `UsageProtection`. Gaps last as long at about one per port and day.
+        (46, [(usage, 1), (counterGaps, 0.05), (checkpoints, checkpointsPerUsageByte)]),
         // In a directory, summaries come on top of those. That guarantees the third that `Summarizer` plans with.
         (90, Array(zip(summaries, [10, 1]))),
     ]
-
-    /// In memory, usage gets only one part in so many of its share: recent samples need the room more.
-    static let usageWeightInMemory = 4
 
     /// The oldest block, chunk or segment of a layer, which can only be evicted as a whole.
     package typealias Oldest = (bytes: Int, end: Int64)
 
     /// The layer that must give up its oldest data when the budget is exceeded.
     /// - Parameter bytes: what can be deleted of each layer.
-    package static func toShrink(
+    static func toShrink(
         bytes: [Int], oldest: (Int) -> Oldest?, sparing isSpared: (Int) -> Bool = { _ in false }
     ) -> Int? {
         var choice: (layer: Int, end: Int64, pressure: Int)?
