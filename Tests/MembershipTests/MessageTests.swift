@@ -56,6 +56,7 @@ import Wire
         var heartbeat = Heartbeat()
         heartbeat.sourceTime = SourceTime(isCapture: true, watermark: 1_700_000_000_000_000_000)
         heartbeat.error = "no route"
+        heartbeat.warnings = ["a certificate has expired"]
         heartbeat.short.lacking = [3: ShardSet([1, 70]), .max: ShardSet([2])]
         heartbeat.short.lately = ShardSet([70])
         let reports: [MemberReport] = [

@@ -47,7 +47,7 @@ extension Setting {
         if commands.contains(.simulate) {
             return ["target", "write"].contains(name) ? ["simulate"] : ["simulate", "--target", "collector:6343"]
         }
-        if ["cluster.secret.optional", "cluster.secret.kubernetes"].contains(name) { return ["coordinator", "--cluster-secret-file=x"] }
+        if name == "cluster.secret.kubernetes" { return ["coordinator", "--cluster-secret-file=x"] }
         if commands.contains(.coordinator) {
             let together = ["cluster.tls.cert", "cluster.tls.key", "cluster.tls.ca"]
             return ["coordinator"] + (together.contains(name) ? together.filter { $0 != name }.map { "-D\($0)=x.pem" } : [])

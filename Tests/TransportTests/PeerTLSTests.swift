@@ -83,12 +83,12 @@ private func open(by client: PeerClient) async -> PeerError? {
             }
             // A client without TLS.
             let plain = PeerClient(.patient(port: port), group: peerTestGroup, logger: silent)
-            #expect([.protocolError, .closed].contains(await open(by: plain)?.reason))
+            #expect(await open(by: plain)?.status == 401)
             await eventually { server.counters.refused[.tls] == 4 }
             await plain.close()
             // The server has counted and logged everything about a connection when it closes it.
             await eventually { server.counters.connectionsCurrent == 0 }
-            #expect(configuration.peerCounters.snapshot.failures[.tls] == 4)
+            #expect(configuration.peerCounters.snapshot.failures[.tls] == 3)
             #expect(log.lines.value.withLock { $0 }.filter { $0 == "Protocol violation by a peer" }.count == 1)
             await server.shutdown(drainSeconds: 0)
         }

@@ -62,7 +62,7 @@ struct LeaderSearch {
             return nil
         }
         // A follower names the former leader until its lease has expired.
-        let hasLeaderFailed: Bool = referral != nil && error.reason != .refused
+        let hasLeaderFailed: Bool = referral != nil && error.reason != .refused && error.reason != .tls
         let mayFindLeader: Bool = hasLeaderFailed || hasTimedOut || error.reason == .timeout || error.awaitsLeader
         let pause: Double = hasTimedOut ? 0 : delay.next(using: &random)
         rejections = mayFindLeader ? (0, 0) : (rejections.count + 1, rejections.seconds + pause)

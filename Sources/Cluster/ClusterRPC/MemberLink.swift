@@ -180,7 +180,7 @@ package final class MemberLink: Sendable {
         }
     }
 
-    /// Another protocol, a wrong secret, and a rejected request to join.
+    /// Another protocol, a missing secret, and a rejected request to join.
     private static let refusalStatuses: Set<Int> = [400, 401, 403]
 
     /// Selects the coordinator for the next attempt, and waits until that is due.
@@ -349,6 +349,7 @@ package final class MemberLink: Sendable {
                 }
                 var heartbeat = await duties.heartbeat()
                 heartbeat.number = number
+                heartbeat.warnings = peers.certificateExpiry?.warnings ?? []
                 try await stream.send(MemberReport.heartbeat(heartbeat))
             }
             return PeerError(.cancelled, "join cancelled")

@@ -3,13 +3,16 @@
 package import Logging
 package import Membership
 package import NIOCore
+internal import Synchronization
 package import Transport
 
 package struct PeerDialer: Sendable {
     private let group: any EventLoopGroup
     private let logger: Logger
-    /// The node's certificate and its trust roots; nil in a cluster without TLS.
+    private let failures: HandshakeFailureLog
+    /// The node's certificate and its trust roots; nil in a cluster without certificates.
     package let tls: PeerTLS?
+    let certificateExpiry: CertificateExpiry?
     /// nil in a cluster without a shared secret.
     package let secret: ClusterSecret?
     package let identity: LocalIdentity
@@ -22,7 +25,9 @@ package struct PeerDialer: Sendable {
     ) {
         self.group = group
         self.tls = tls
+        certificateExpiry = tls.map(CertificateExpiry.init)
         self.secret = secret
+        failures = HandshakeFailureLog(logger: logger)
         self.identity = identity
         gate = IdentityGate(identity, logger: logger)
         self.logger = logger
@@ -60,17 +65,30 @@ package struct PeerDialer: Sendable {
         let address = target().address
         var configuration = PeerClient.Configuration(host: address.host, port: address.port)
         configuration.tls = tls
+        configuration.preSharedKeys = secret?.keys
+        configuration.requiresOwnUser = true
+        configuration.onTLSFailure = { [failures] in failures.add($0) }
         configuration.counters = counters
-        configuration.credentials = { [secret, gate] in
-            var headers = gate.requestHeaders(target: target().incarnation)
-            secret?.authorize(&headers)
-            return headers
-        }
-        configuration.verify = { [secret, gate] response throws(PeerError) in
+        configuration.credentials = { [gate] in gate.requestHeaders(target: target().incarnation) }
+        configuration.verify = { [gate] response throws(PeerError) in
             guard let node = try gate.verify(response, from: target()) else { return }
-            try secret?.verify(response, from: node)
             if response.isAccepted { onAccepted(node) }
         }
         return configuration
+    }
+}
+
+/// Logs each cause at most once a minute, since every caller retries.
+private final class HandshakeFailureLog: Sendable {
+    private let logger: Logger
+    private let throttle = Mutex(LogThrottle())
+
+    init(logger: Logger) { self.logger = logger }
+
+    func add(_ error: PeerError) {
+        let now: Double = Double(NIODeadline.now().uptimeNanoseconds) / 1e9
+        guard let suppressed = throttle.withLock({ $0.admit(error.message, nowSeconds: now) }) else { return }
+        logger.warning(
+            "Failed to connect to a node", metadata: ["error": "\(error.message)", "suppressed": "\(suppressed)"])
     }
 }

@@ -107,6 +107,8 @@ package struct Heartbeat: Hashable, Sendable {
     package var isDraining = false
     /// The latest error; nil when there is none.
     package var error: String?
+    /// About certificates that expire soon.
+    package var warnings: [String] = []
 
     /// Limit for `lagMilliseconds`: a century. Unit: milliseconds.
     private static let lagMaximum = 100 * 365 * 86_400_000
@@ -244,6 +246,7 @@ extension Heartbeat: WireCodable {
         writer.write(shardLoads)
         writer.write(isDraining)
         writer.write(error)
+        writer.write(warnings)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -259,6 +262,7 @@ extension Heartbeat: WireCodable {
         shardLoads = try reader.value()
         isDraining = try reader.value()
         error = try reader.value()
+        warnings = try reader.value()
         guard (0...Heartbeat.lagMaximum).contains(lagMilliseconds) else { throw reader.fault(.badValue) }
     }
 }

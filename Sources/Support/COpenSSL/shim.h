@@ -4,6 +4,7 @@
 #define WEIR_COPENSSL_SHIM_H
 
 #include <openssl/err.h>
+#include <openssl/hmac.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
@@ -18,6 +19,11 @@ static inline SSL_CTX *weir_ssl_context(int minimum_version) {
     }
     return context;
 }
+
+static inline EVP_PKEY *weir_generate_p256_key(void) { return EVP_PKEY_Q_keygen(NULL, NULL, "EC", "P-256"); }
+
+/* With it, a pre-shared key is always combined with an ephemeral one, whatever the system's configuration says. */
+static inline void weir_ssl_require_forward_secrecy(SSL_CTX *context) { SSL_CTX_clear_options(context, SSL_OP_ALLOW_NO_DHE_KEX); }
 
 static inline int weir_ssl_set_server_name(SSL *session, const char *name) { return SSL_set_tlsext_host_name(session, name); }
 

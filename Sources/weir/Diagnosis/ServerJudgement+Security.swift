@@ -1,6 +1,4 @@
-// Findings about the sFlow allow lists and about access to the API and the cluster port.
-
-package import JSON
+// Findings about the sFlow allow lists and about access to the API.
 
 extension ServerJudgement {
     package static func securityFindings(before: ServerLook, now: ServerLook) -> [Finding] {
@@ -23,25 +21,6 @@ extension ServerJudgement {
                     + "Otherwise block them in a firewall.")
         }
         return rejections + now.warnings.map { .hint($0, advice: "See the security page of the manual.") }
-    }
-
-    /// These are hints, because a firewall or a network policy may protect the port.
-    /// - Parameter security: the body of `/cluster/security/json`; nil for a single server.
-    package static func clusterPortFindings(security: JSONValue?) -> [Finding] {
-        let risk = "anyone who reaches it can join the cluster, and change definitions and BGP announcements."
-        switch security?["clusterPort"]?.text {
-        case "open":
-            let advice =
-                "Give all nodes the same --cluster-secret-file, or use cluster TLS. On Kubernetes, add the component "
-                + "cluster-secret, or set clusterSecret.generate with Helm. The security page of the manual has the "
-                + "steps for a running cluster."
-            return [.hint("The cluster port is open: \(risk)", advice: advice)]
-        case "optionalSecret":
-            let advice = "Once all nodes have the secret, remove cluster.secret.optional from each and restart it."
-            return [.hint("The cluster port is open, because its secret is optional: \(risk)", advice: advice)]
-        default:
-            return []
-        }
     }
 }
 

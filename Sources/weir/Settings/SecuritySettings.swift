@@ -50,7 +50,7 @@ package final class SecurityKeys: Sendable {
         help: "Role of the proxy's users who are in none of these groups")
     package let httpTLSCert = SettingKey<String?>(
         "http.tls.cert", .optional(.file), default: nil, for: [.serve, .coordinator],
-        help: "Certificate chain (PEM) that enables HTTPS on the HTTP port; reloaded when it changes")
+        help: "Certificate chain (PEM), reloaded when it changes; the HTTP port then serves only HTTPS")
     package let httpTLSKey = SettingKey<String?>(
         "http.tls.key", .optional(.file), default: nil, for: [.serve, .coordinator],
         help: "Private key (PEM) of the HTTPS certificate")
@@ -58,13 +58,10 @@ package final class SecurityKeys: Sendable {
         "cluster.secret.file", .optional(.file), default: nil, for: [.coordinator, .worker, .ingest],
         help:
             """
-            File with the secret that all nodes must present on the cluster port; further lines are accepted too, for \
-            rotation
+            File with the secret that authenticates all nodes and encrypts their traffic; further lines are accepted \
+            too, for rotation
             """
     )
-    package let clusterSecretOptional = SettingKey<Bool>(
-        "cluster.secret.optional", .boolean, default: false, for: [.coordinator, .worker, .ingest],
-        help: "Send the cluster secret, but accept nodes without one: for introducing it to a running cluster")
     package let clusterSecretKubernetes = SettingKey<String?>(
         "cluster.secret.kubernetes", .optional(.text), default: nil, for: [.coordinator],
         help: "Kubernetes Secret whose key `secret` is generated if it is missing, and copied to cluster.secret.file")
@@ -101,7 +98,7 @@ package final class SecurityKeys: Sendable {
             httpTLSCert,
             httpTLSKey, authProxy, authProxyUserHeader, authProxyGroupsHeader, authProxyGroupsSeparator,
             authProxyRoles, authProxyDefaultRole, clusterSecretFile,
-            clusterSecretOptional, clusterSecretKubernetes, sflowAllow, sflowAllowAgents, tokenFile, serverCA)
+            clusterSecretKubernetes, sflowAllow, sflowAllowAgents, tokenFile, serverCA)
     }
 }
 
@@ -118,10 +115,6 @@ extension Command {
         var conflicts: [String] = []
         if (settings.httpTLSCert == nil) != (settings.httpTLSKey == nil) {
             conflicts.append("http.tls.cert and http.tls.key require each other")
-        }
-        // An export in a coordinator's pod inherits the pod's variables, but not its arguments.
-        if settings.clusterSecretOptional, settings.clusterSecretFile == nil, !settings.exportDefinitions {
-            conflicts.append("cluster.secret.optional requires cluster.secret.file")
         }
         if settings.clusterSecretKubernetes != nil, settings.clusterSecretFile == nil {
             conflicts.append("cluster.secret.kubernetes requires cluster.secret.file, to which the secret is copied")

@@ -357,6 +357,7 @@ def test_a_node_with_a_secret_does_not_trust_a_leader_without(directory, new_clu
     add = cluster.add_worker if role == "worker" else cluster.add_coordinator
     node = add("careful", "--cluster-secret-file", directory / "secret")
     wait_until("it says why", lambda: any("has no cluster secret" in line for line in node.errors))
+    wait_until("so does the leader", lambda: any("which this node lacks" in line for line in cluster.front.errors))
     equal("it has not joined", members(cluster.front), [])
     if role == "coordinator":
         equal("it forwards no request", node.ask("/flow/f/json", "PUT", body='{"value":"bytes"}').status, 503)

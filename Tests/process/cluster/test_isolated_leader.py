@@ -94,9 +94,11 @@ def test_leader_and_worker_cut_off(directory):
         pytest.skip("no etcd on the path")
     choices = random.Random(SEED)
     stable, *exposed = hosts = bridged_hosts(3)
+    (directory / "secret").write_text("0123456789abcdef-secret")
+    secret = ["--cluster-secret-file", directory / "secret"]
     with (
         BridgedEtcd(directory) as etcd,
-        clustered(workers=0, coordinators=0) as cluster,
+        clustered(workers=0, coordinators=0, node_options=secret) as cluster,
         serving("--sflow-port", "0") as single,
     ):
         for number, host in enumerate(exposed, 1):
@@ -112,6 +114,7 @@ def test_leader_and_worker_cut_off(directory):
                     WORKERS,
                     "--shards",
                     256,
+                    *secret,
                 )
             )
             wait_until("the first coordinator leads", lambda: cluster.front.leads, 20)
@@ -126,7 +129,9 @@ def test_leader_and_worker_cut_off(directory):
         # In each partition, one ingest node knows only the coordinator that is cut off, and does not find the new
         # leader.
         for number, addresses in enumerate([service(), *(coordinator_options([host]) for host in exposed)], 1):
-            cluster.ingests.append(Node("ingest", *addresses, "--name", f"ingest-{number}", "--sflow-port", "0"))
+            cluster.ingests.append(
+                Node("ingest", *addresses, *secret, "--name", f"ingest-{number}", "--sflow-port", "0")
+            )
         traffic = TeeTraffic(single, cluster.ingests)
         traffic.start()
         try:

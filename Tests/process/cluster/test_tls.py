@@ -6,6 +6,7 @@ import shutil
 import ssl
 
 import pytest
+from weirtest import streams
 from weirtest.clusters import *
 from weirtest.traffic import *
 
@@ -130,28 +131,16 @@ def strangers(cluster, files, ours, theirs):
             wait_until("it says that it is not let in", lambda: any("Failed to join the cluster" in line for line in program.errors))
     check("workers without a certificate and with a stranger's are refused, and counted", True)
     equal("and are no members", {member["name"] for member in front.status()["members"]}, known)
-    for line in (b"GET /healthz HTTP/1.1\r\nhost: x\r\n\r\n", b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"):
-        with socket.create_connection(("127.0.0.1", worker.cluster), 5) as peer:
-            peer.sendall(line)
-            peer.settimeout(5)
-            check("a worker's port does not answer without TLS", b"200" not in everything(peer))
-    wait_until("the worker counts them", lambda: refused(worker, files) >= before[1] + 2)
+    equal("probes need no TLS", worker.probe("/healthz"), 200)
+    equal("streams do", streams.post(worker.cluster, "/weir/ask", [streams.PROTOCOL, streams.NEWCOMER]).status, 401)
+    wait_until("the worker counts it", lambda: refused(worker, files) > before[1])
+    equal("the coordinator names the stranger once", sum("Protocol violation by a peer" in line for line in front.errors), 1)
     for node in (front, worker):
-        equal(f"{node.name} names them in its log once", sum("Protocol violation by a peer" in line for line in node.errors), 1)
+        equal(f"{node.name} names the cause once", sum("certificate is missing" in line for line in node.errors), 1)
     failing = subprocess.run([weir(), "worker", *cluster.addresses, *options(("absent.pem", files[1], files[2]))],
                              capture_output=True, timeout=20)
     check("a node whose certificate cannot be read does not start, and says why",
           failing.returncode == 1 and b"absent.pem" in failing.stderr, failing.stderr)
-
-
-def everything(peer):
-    data = b""
-    try:
-        while piece := peer.recv(65536):
-            data += piece
-    except OSError:
-        pass
-    return data
 
 
 def renewed(cluster, files, new, ours):

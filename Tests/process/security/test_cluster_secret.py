@@ -1,13 +1,19 @@
-"""The cluster secret: required, introduced node by node, and rotated."""
+"""The cluster secret: required beyond loopback, and rotated."""
 
+import ctypes
+import os
+import socket
 
 import pytest
-from server.test_doctor import doctor
 from weirtest import check, equal, running, streams, wait_until
-from weirtest.clusters import Coordinator, clustered
+from weirtest.clusters import Node, clustered, free_port
+from weirtest.links import Link
 
-from security.accounts import BGP
+from security.accounts import command
 
+NOBODY = 65534
+# What `open_stream` returns when the TLS handshake fails.
+NO_HANDSHAKE = "0"
 SECRET, OTHER = "0123456789abcdef-first", "0123456789abcdef-second"
 
 
@@ -18,8 +24,15 @@ def written(path, *lines):
 
 def open_stream(node, path, secret=None):
     """The status with which a node answers a client that opens a stream between nodes and ends it at once."""
-    credentials = [f"authorization: Bearer {secret}"] if secret else []
-    return str(streams.post(node.cluster, path, streams.member_headers(node.cluster, *credentials)).status)
+    headers = streams.member_headers(node.cluster, secret)
+    return str(streams.post(node.cluster, path, headers, secret=secret).status)
+
+
+def logs(node, *texts):
+    def is_logged():
+        return any(all(text in line for text in texts) for line in node.errors)
+
+    wait_until(f"a log line with {texts}", is_logged, 20)
 
 
 def has_complete_results(cluster):
@@ -39,76 +52,93 @@ def test_secret_is_required_and_can_be_rotated(directory):
             for name in ["forward", "member", "events", "routes", "time"]
         ]
         paths += [(cluster.workers[0], f"/weir/{name}") for name in ["envelopes", "ask", "shards"]]
-        equal(
-            "no stream opens without it",
-            {open_stream(*stream, secret) for stream in paths for secret in [None, OTHER]},
-            {"401"},
-        )
-        equal("probes stay open", {node.probe("/healthz") for node in cluster.nodes()}, {200})
-        with running("worker", *cluster.addresses) as stranger:
-            wait_until(
-                "a worker without it is told why",
-                lambda: any("--cluster-secret-file" in line for line in stranger.errors),
-            )
+        equal("no stream opens without it", {open_stream(*stream) for stream in paths}, {"401"})
+        equal("or with another", {open_stream(node, "/weir/time", OTHER) for node in cluster.nodes()}, {NO_HANDSHAKE})
+        for path in ["/healthz", "/prometheus/cluster/txt"]:
+            equal(f"{path} needs no TLS", {node.probe(path) for node in cluster.nodes()}, {200})
+        wrong = ["--cluster-secret-file", written(directory / "wrong", OTHER)]
+        for options, cause in [([], "the cluster secret is missing"), (wrong, "the cluster secret is wrong")]:
+            with running("worker", *cluster.addresses, *options) as stranger:
+                logs(stranger, cause, "--cluster-secret-file")
+                logs(cluster.coordinators[0], "Rejected a connection", cause)
         for lines, statuses in [
             ([SECRET, OTHER], ["200", "200"]),
             ([OTHER, SECRET], ["200", "200"]),
-            ([OTHER], ["401", "200"]),
+            ([OTHER], [NO_HANDSHAKE, "200"]),
         ]:
             written(file, *lines)
             equal(
                 f"secrets {lines}", [open_stream(leader, "/weir/time", secret) for secret in [SECRET, OTHER]], statuses
             )
             wait_until("results stay complete", lambda: has_complete_results(cluster))
+        cluster.add_worker("worker-2")
+        cluster.wait_map(2)
         check("no log shows it", SECRET not in cluster.log() and OTHER not in cluster.log())
 
 
-@pytest.mark.timeout(240)
-def test_introducing_the_secret_node_by_node(directory):
+def test_without_a_secret_nodes_listen_on_loopback(directory):
+    def is_reachable(node):
+        with socket.socket() as client:
+            return client.connect_ex(("127.0.0.2", node.cluster)) == 0
+
     secret = ["--cluster-secret-file", written(directory / "secret", SECRET)]
-    with clustered(workers=2, coordinators=2, replicas=2, options=["--shards", "16"]) as cluster:
-        cluster.add_ingest("ingest-1", "--demo")
-        for options in [[*secret, "--cluster-secret-optional"], secret]:
-            cluster.node_options = options
-            for nodes in cluster.coordinators, cluster.workers, cluster.ingests:
-                for node in list(nodes):
-                    equal(f"{node.name} stops", node.terminate(60), 0)
-                    nodes.remove(node)
-                    if nodes is cluster.coordinators:
-                        # At its old port, which the members know.
-                        cluster.add_coordinator(node.name, "--cluster-port", node.cluster)
-                    elif nodes is cluster.workers:
-                        cluster.add_worker(node.name)
-                    else:
-                        cluster.add_ingest(node.name, "--demo")
-                    cluster.wait_map(2, 60)
-                    wait_until(f"complete results after {node.name}", lambda: has_complete_results(cluster), 30)
-                    check("no node rejects another", "Rejected a connection" not in cluster.log(), cluster.log)
-        equal(
-            "in the end it is required", {open_stream(node, "/weir/forward") for node in cluster.coordinators}, {"401"}
-        )
-
-
-def test_warning_about_an_open_cluster_port(directory):
-    secret = ["--cluster-secret-file", written(directory / "secret", SECRET)]
-    for options, count in [(BGP, 1), ([], 0), ([*BGP, *secret], 0), ([*BGP, *secret, "--cluster-secret-optional"], 1)]:
-        node = Coordinator(f"file:{directory}/store", *options)
-        node.terminate()
-        equal(f"warnings with {options}", sum("--cluster-secret-file" in line for line in node.errors), count)
-
-
-def test_doctor_reports_an_open_cluster_port(directory):
-    secret = ["--cluster-secret-file", written(directory / "secret", SECRET)]
-    for options, protection, finding in [
-        ([], "open", "The cluster port is open:"),
-        ([*secret, "--cluster-secret-optional"], "optionalSecret", "because its secret is optional"),
-        (secret, "secret", None),
-        (["--cluster-hostname", "127.0.0.1"], "loopback", None),
-    ]:
+    for options, protection in [([], "loopback"), (secret, "secret")]:
         with clustered(workers=1, options=["--shards", "16"], node_options=options) as cluster:
+            cluster.add_ingest("ingest-1", "--sflow-port", "0")
+            equal("at another address", [is_reachable(node) for node in cluster.nodes()], [bool(options)] * 3)
             equal("the protection", cluster.front.json("/cluster/security/json"), {"clusterPort": protection})
-            reports = {"weir doctor": doctor(cluster.front.http)[1], "Health": cluster.front.get("/setup/json").text}
-            for name, report in reports.items():
-                check(
-                    f"{name} with {protection}", finding in report if finding else "port is open" not in report, report
-                )
+
+
+def test_coordinators_without_options_find_each_other(directory):
+    options = ["--store", f"file:{directory}/store", "--http-port", 0, "--cluster-port", 0, "--shards", 16]
+    with clustered(workers=0, coordinators=0) as cluster:
+        cluster.workers += [Node("coordinator", *options)]
+        logs(cluster.workers[0], "Elected leader")
+        cluster.workers += [follower := Node("coordinator", *options)]
+        logs(cluster.add_worker("worker", addresses=["--coordinator", f"localhost:{follower.cluster}"]), "Joined")
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        ["coordinator", "--cluster-hostname", "all"],
+        ["coordinator", "--cluster-hostname", "0.0.0.0"],
+        ["coordinator", "--cluster-address", "192.0.2.1"],
+        ["worker", "--coordinator", "192.0.2.1:7343"],
+    ],
+    ids=" ".join,
+)
+def test_other_addresses_need_a_secret(directory, arguments):
+    if arguments[0] == "coordinator":
+        arguments = [*arguments, "--store", f"file:{directory}/store"]
+    done = command(*arguments, "--check")
+    check("it says what to do", done.returncode == 1 and "--cluster-secret-file" in done.stderr, done)
+    secret = ["--cluster-secret-file", written(directory / "secret", SECRET)]
+    equal("with a secret", command(*arguments, *secret, "--check").returncode, 0)
+
+
+def test_a_node_does_not_start_beyond_loopback_without_a_secret():
+    done = command("worker", "--coordinator", f"127.0.0.1:{free_port()}", "--cluster-hostname", "all")
+    check("it says what to do", done.returncode == 1 and "--cluster-secret-file" in done.stderr, done)
+
+
+class OtherUsersLink(Link):
+    def _accept(self):
+        # The owner of a socket is the file system user of the thread that creates it.
+        ctypes.CDLL(None).setfsuid(NOBODY)
+        super()._accept()
+
+
+def test_without_a_secret_other_users_are_refused():
+    if os.geteuid() != 0:
+        pytest.skip("only root can act as another user")
+    with clustered(workers=0) as cluster:
+        wait_until("it leads", lambda: cluster.front.leads)
+        client = OtherUsersLink(cluster.front.cluster)
+        equal("as a client", streams.post(client.port, "/weir/time", [streams.PROTOCOL, streams.NEWCOMER]).status, 401)
+        logs(cluster.front, "Rejected a connection", "one Unix user")
+
+        server = OtherUsersLink(Link(cluster.front.cluster).port)
+        worker = cluster.add_worker("careful", addresses=["--coordinator", f"127.0.0.1:{server.port}"])
+        logs(worker, "Failed to join", "identity:", "one Unix user")
+        equal("as a server", cluster.front.status()["members"], [])

@@ -18,10 +18,15 @@ package struct HTTPRequest: Sendable {
     package var version: Version
     /// Address of the peer without port, an IPv4 client of a dual-stack socket in its IPv4 form.
     package var remoteAddress: String?
+    /// nil for a request that did not arrive over TCP.
+    package var connection: HTTPConnection?
+    /// Whether the client's socket belongs to the Unix user of this process.
+    package var isFromOwnUser: Bool = false
 
     package init(
         method: String, path: String, query: String? = nil, headers: HTTPHeaderFields = [:],
-        body: ByteBuffer = ByteBuffer(), version: Version = .http1, remoteAddress: String? = nil
+        body: ByteBuffer = ByteBuffer(), version: Version = .http1, remoteAddress: String? = nil,
+        connection: HTTPConnection? = nil
     ) {
         self.method = method
         self.path = path
@@ -30,6 +35,7 @@ package struct HTTPRequest: Sendable {
         self.body = body
         self.version = version
         self.remoteAddress = remoteAddress
+        self.connection = connection
     }
 }
 

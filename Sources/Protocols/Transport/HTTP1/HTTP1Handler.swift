@@ -48,6 +48,8 @@ final class HTTP1Handler: ChannelInboundHandler {
     private var body = ByteBuffer()
     private var exchangeCount = 0
     private var remoteAddress: String?
+    private var connection: HTTPConnection?
+    private var isFromOwnUser: Bool = false
     var context: ChannelHandlerContext?
 
     init(server: ServerContext, place: ConnectionSlot?) {
@@ -58,6 +60,8 @@ final class HTTP1Handler: ChannelInboundHandler {
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
         remoteAddress = context.remoteAddress.flatMap(addressText)
+        connection = HTTPConnection(context)
+        isFromOwnUser = SocketOwner.isThisUser(client: context.remoteAddress, server: context.localAddress)
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
@@ -116,9 +120,10 @@ final class HTTP1Handler: ChannelInboundHandler {
         case .admitted(let admitted): ticket = admitted
         case .refused(let why): return refuse(503, method: method, because: why, context)
         }
-        let request = HTTPRequest(
+        var request = HTTPRequest(
             method: method, path: target.path, query: target.query, headers: headers,
-            version: head.version == .http1_0 ? .http10 : .http1, remoteAddress: remoteAddress)
+            version: head.version == .http1_0 ? .http10 : .http1, remoteAddress: remoteAddress, connection: connection)
+        request.isFromOwnUser = isFromOwnUser
         // NIO's decoder stops after a request that offers an upgrade. Upgrades are not supported, so this request is the
         // connection's last.
         let offersUpgrade = headers["upgrade"] != nil

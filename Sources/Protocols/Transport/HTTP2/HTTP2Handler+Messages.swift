@@ -26,6 +26,12 @@ extension HTTP2Handler {
         guard PeerProtocol.isSpoken(in: request.headers) else {
             return refuseProtocol(of: request.headers, stream: id, acceptor)
         }
+        if let cause = authenticationFailure {
+            server.load.refuse(.tls)
+            server.noteRejection(of: remoteAddress, cause)
+            return refuse(StreamRefusal(status: 401, message: cause), stream: id)
+        }
+        guard !hasRevokedKey else { return demandNewConnection(stream: id) }
         let endpoint = MessageEndpoint(
             driver: driver, stream: id, limits: server.configuration.messageStreams,
             head: ["server": "weir", PeerProtocol.headerName: PeerProtocol.version],
@@ -43,11 +49,24 @@ extension HTTP2Handler {
         streams[id]?.phase = .messages(endpoint, task)
     }
 
+    /// The client repeats its request on a new connection, with its current key. Open streams continue on this one.
+    private func demandNewConnection(stream id: Int32) {
+        streams[id]?.phase = .refused
+        session.goAway()
+        session.reset(stream: id, code: .refusedStream)
+        driver.scheduleFlush()
+    }
+
     private func refuseProtocol(of headers: HTTPHeaderFields, stream id: Int32, _ acceptor: any StreamAcceptor) {
         var message = "header \(PeerProtocol.headerName) is missing: the client is not a Weir node"
         if headers[PeerProtocol.headerName] != nil {
             message = PeerProtocol.mismatch(with: headers)
-            acceptor.note(ProtocolMismatch(headers: headers, remoteAddress: remoteAddress, message: message))
+            // A stranger must not be able to raise an alert about refused nodes.
+            if authenticationFailure == nil {
+                acceptor.note(ProtocolMismatch(remoteAddress: remoteAddress, message: message))
+            } else {
+                server.noteRejection(of: remoteAddress, message)
+            }
         }
         refuse(StreamRefusal(status: PeerProtocol.refusalStatus, message: message), stream: id)
     }

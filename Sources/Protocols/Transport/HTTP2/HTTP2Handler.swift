@@ -50,6 +50,8 @@ final class HTTP2Handler: ChannelDuplexHandler, HTTP2Owner {
     var withheldBytes = 0
 
     private(set) var remoteAddress: String?
+    private var connection: HTTPConnection?
+    private(set) var isFromOwnUser: Bool = false
     private var isDraining = false
     private var isReadHeld = false
     var idleTicks = 0
@@ -78,6 +80,8 @@ final class HTTP2Handler: ChannelDuplexHandler, HTTP2Owner {
     func handlerAdded(context: ChannelHandlerContext) {
         driver.attach(self, context)
         remoteAddress = context.remoteAddress.flatMap(addressText)
+        connection = HTTPConnection(context)
+        isFromOwnUser = SocketOwner.isThisUser(client: context.remoteAddress, server: context.localAddress)
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
@@ -160,9 +164,11 @@ final class HTTP2Handler: ChannelDuplexHandler, HTTP2Owner {
     }
 
     func makeRequest(method: String, target: RequestTarget, headers: HTTPHeaderFields) -> HTTPRequest {
-        HTTPRequest(
+        var request = HTTPRequest(
             method: method, path: target.path, query: target.query, headers: headers, version: .http2,
-            remoteAddress: remoteAddress)
+            remoteAddress: remoteAddress, connection: connection)
+        request.isFromOwnUser = isFromOwnUser
+        return request
     }
 
     // MARK: Time and the end

@@ -69,6 +69,7 @@ package final class PeerClient: Sendable {
             }
         } catch {
             configuration.counters.failed(error.reason)
+            if error.reason == .tls { configuration.onTLSFailure(error) }
             throw error
         }
     }
@@ -149,6 +150,9 @@ package final class PeerClient: Sendable {
     private func prepare(_ channel: any Channel) throws -> Link {
         guard connections.insert(channel) else { throw PeerError(.closed, "the client was closed") }
         if let tls { try channel.pipeline.syncOperations.addHandler(TLSHandler(tls.current())) }
+        if let keys = configuration.preSharedKeys {
+            try channel.pipeline.syncOperations.addHandler(TLSHandler(keys: keys(), side: .client))
+        }
         let connection = try PeerConnection(configuration, logger: logger)
         try channel.pipeline.syncOperations.addHandler(connection)
         return Link(connection: NIOLoopBound(connection, eventLoop: channel.eventLoop), availability: connection.availability)

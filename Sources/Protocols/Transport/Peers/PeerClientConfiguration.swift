@@ -14,9 +14,14 @@ extension PeerClient {
         package var openTimeoutSeconds = 10.0
         package var limits = MessageStreamLimits()
         package var counters = PeerCounters()
-        /// TLS settings. Nil: HTTP/2 without TLS, by prior knowledge (RFC 9113, section 3.3).
+        /// Without certificates or keys: HTTP/2 without TLS, by prior knowledge (RFC 9113, section 3.3).
         package var tls: PeerTLS?
-        /// Header fields that authenticate each new stream.
+        package var preSharedKeys: PreSharedKey.Source?
+        /// Whether a server without TLS must be a process of the same Unix user.
+        package var requiresOwnUser: Bool = false
+        /// Called when a stream cannot be opened because of a certificate or a key.
+        package var onTLSFailure: @Sendable (PeerError) -> Void = { _ in }
+        /// Header fields that identify this node in each new stream.
         package var credentials: @Sendable () -> HTTPHeaderFields = { [:] }
         /// Checks who has responded to a new stream. An error ends the stream before any message, or replaces a refusal.
         package var verify: @Sendable (PeerResponse) throws(PeerError) -> Void = { _ in }
@@ -31,7 +36,8 @@ extension PeerClient {
             set { limits[keyPath: member] = newValue }
         }
 
-        var scheme: String { tls == nil ? "http" : "https" }
+        var usesTLS: Bool { tls != nil || preSharedKeys != nil }
+        var scheme: String { usesTLS ? "https" : "http" }
         var name: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 
         /// Interval of the connection's timer: fine enough for the shorter of the two times.

@@ -83,6 +83,9 @@ extension PeerConnection {
             let message = "\(configuration.name) accepted \(opening.path) without a protocol version that this node supports"
             return giveUp(stream: id, PeerError(.protocolError, message))
         }
+        guard isTrusted(context) else {
+            return giveUp(stream: id, PeerError(.identity, "\(configuration.name): \(PeerProtocol.otherUser)"))
+        }
         let endpoint = MessageEndpoint(
             driver: driver, stream: id, limits: configuration.limits, head: nil, counters: configuration.counters,
             path: opening.path)
@@ -93,6 +96,14 @@ extension PeerConnection {
         streams[id] = .open(endpoint)
         opening.deadline.cancel()
         opening.continuation.resume(returning: .opened(stream))
+    }
+
+    /// Any user can listen on a loopback port while its node is down. Call it after a response: a socket has no owner
+    /// until the server has accepted it.
+    private func isTrusted(_ context: ChannelHandlerContext) -> Bool {
+        guard configuration.requiresOwnUser, !configuration.usesTLS, !isToOwnUser else { return true }
+        isToOwnUser = SocketOwner.isThisUser(client: context.remoteAddress, server: context.localAddress)
+        return isToOwnUser
     }
 
     func receive(_ bytes: ByteBuffer, stream id: Int32) {

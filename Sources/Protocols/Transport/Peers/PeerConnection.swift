@@ -27,6 +27,8 @@ final class PeerConnection: ChannelInboundHandler, HTTP2Owner {
     private(set) var hasFailed = false
     /// Whether a stream was opened, or the peer refused new ones in an orderly way.
     var hasServed = false
+    /// Whether the server is known to be a process of the same Unix user.
+    var isToOwnUser: Bool = false
     private let logger: Logger
     private var ticking: RepeatedTask?
     private var liveness: PeerLiveness
@@ -82,7 +84,9 @@ final class PeerConnection: ChannelInboundHandler, HTTP2Owner {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         if isTLSFailure(error) {
-            fail(context, PeerError(.tls, "TLS handshake with \(configuration.name) failed: \(error)"))
+            // A server that has only a pre-shared key answers a client with a certificate by this alert.
+            let advice: String = "\(error)".hasSuffix("ALERT_HANDSHAKE_FAILURE") ? "; it may require a cluster secret" : ""
+            fail(context, PeerError(.tls, "TLS handshake with \(configuration.name) failed: \(error)\(advice)"))
         } else {
             fail(context, PeerError(.closed, "the connection to \(configuration.name) failed: \(error)"))
         }

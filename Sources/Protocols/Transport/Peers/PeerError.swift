@@ -16,7 +16,7 @@ package struct PeerError: Error, Hashable, Sendable, CustomStringConvertible {
         case messageTooLarge
         /// Cancelled by one of the two sides, or by the cancellation of the calling task.
         case cancelled
-        /// Certificates are missing, wrong or expired.
+        /// The cluster secret or certificates are missing, wrong or expired.
         case tls
         /// The peer belongs to another cluster, or is not the intended node.
         case identity

@@ -9,6 +9,9 @@ enum PeerProtocol {
     static let headerPrefix: String = "weir-"
     /// The status with which a server refuses another version.
     static let refusalStatus: Int = 400
+    /// Why nodes without TLS refuse each other.
+    static let otherUser: String =
+        "without a cluster secret, all nodes must run on one machine as one Unix user: \(PreSharedKey.advice)"
 
     static func isSpoken(in headers: HTTPHeaderFields) -> Bool { headers[headerName] == version }
 

@@ -1,6 +1,6 @@
 // The HTTP server: start, shutdown and counters. One port serves HTTP/1.1 and HTTP/2.
 //
-// A connection's pipeline, from the socket: with TLS TLSHandler → TLSGate, then ConnectionGate →
+// A connection's pipeline, from the socket: TLSSniffer, which may give way to TLSHandler → TLSGate, then ConnectionGate →
 // ProtocolSniffer, which gives way to either HTTPResponseEncoder, HTTPRequestDecoder, HTTPServerPipelineHandler,
 // HTTP1Handler, or HTTP2Handler. Both end in an Exchange per request: a task that runs HTTPSemantics around the responder.
 // Where the configuration names a StreamAcceptor, HTTP2Handler hands its streams over as message streams instead: a
@@ -58,11 +58,8 @@ package final class HTTPServer: Sendable {
                 guard let place = server.places.take(channel) else { return try refuse(channel, server) }
                 server.load.openConnection()
                 channel.closeFuture.whenComplete { _ in server.load.closeConnection() }
-                if let tls = server.tls {
-                    let handlers: [any ChannelHandler] = [try TLSHandler(tls.current()), TLSGate(server: server)]
-                    try channel.pipeline.syncOperations.addHandlers(handlers)
-                }
                 try channel.pipeline.syncOperations.addHandlers([
+                    TLSSniffer(server: server, layers: server.tlsLayers[...]),
                     ConnectionGate(server: server, place: place), ProtocolSniffer(server: server, place: place),
                 ])
             }
@@ -113,7 +110,7 @@ package final class HTTPServer: Sendable {
 
 /// Answers a connection that has no place with a 503. Over TLS the handshake would cost too much, so it is closed.
 private func refuse(_ channel: any Channel, _ server: ServerContext) throws {
-    guard server.tls == nil else {
+    guard server.tls == nil, server.configuration.preSharedKeys == nil else {
         server.load.refuse(.tooManyConnections)
         throw ConnectionRefused()
     }

@@ -67,8 +67,15 @@ package struct HTTPServerConfiguration: Sendable {
     package var streams: (any StreamAcceptor)?
     package var messageStreams = MessageStreamLimits()
     package var peerCounters = PeerCounters()
-    /// TLS. With trust roots, as between nodes, every client needs a certificate that they have signed.
+    /// TLS. With trust roots, as between nodes, every TLS client needs a certificate that they have signed. A port with
+    /// ``streams`` serves other requests in plain HTTP too; any other port speaks only TLS.
     package var tls: PeerTLS?
+    /// Without ``tls``: returns the certificate with which the port serves TLS beside plain HTTP.
+    package var selfSigned: (@Sendable () -> SelfSignedCertificate)?
+    /// Message streams need TLS with one of these keys.
+    package var preSharedKeys: PreSharedKey.Source?
+    /// Whether a message stream without TLS must come from a process of the same Unix user.
+    package var requiresOwnUser: Bool = false
 
     /// Makes the response to a request that never reaches the responder (400, 408, 413, 431, 503, 505) from a status and a text
     /// that tells the user what to change.

@@ -11,9 +11,10 @@ struct ServerContext: Sendable {
     let places: ConnectionSlots
     let timeouts: ConnectionTimeouts
     let logger: Logger
-    /// Nil without TLS.
+    /// Nil without certificate files.
     let tls: PeerTLSContexts?
     private let misbehaving = EventThrottle()
+    private let rejecting = EventThrottle()
     private let refusing = EventThrottle()
 
     init(configuration: HTTPServerConfiguration, responder: any HTTPResponder, logger: Logger) {
@@ -24,6 +25,29 @@ struct ServerContext: Sendable {
         timeouts = ConnectionTimeouts(configuration)
         self.logger = logger
         tls = configuration.tls.map { PeerTLSContexts($0, side: .server, logger: logger) }
+    }
+
+    /// The outermost first. A message stream needs all of them.
+    var tlsLayers: [TLSLayer] {
+        let hasCertificate: Bool = tls != nil || configuration.selfSigned != nil
+        return (hasCertificate ? [.certificate] : []) + (configuration.preSharedKeys == nil ? [] : [.secret])
+    }
+
+    func makeHandler(for layer: TLSLayer) throws -> TLSHandler {
+        if layer == .secret { return try TLSHandler(keys: configuration.preSharedKeys?() ?? [], side: .server) }
+        guard let context = try tls?.current() ?? configuration.selfSigned?().context else {
+            throw TLSError.refused("the server has no certificate")
+        }
+        return try TLSHandler(context)
+    }
+
+    /// Logs a peer that has failed to authenticate, at most once a minute for each cause.
+    func noteRejection(of address: String?, _ cause: String) {
+        let peer: String = address ?? "unknown"
+        guard let swallowed = rejecting.admit("\(peer) \(cause)") else { return }
+        logger.warning(
+            "Rejected a connection to the \(configuration.portName)",
+            metadata: ["peer": "\(peer)", "reason": "\(cause)", "suppressed": "\(swallowed)"])
     }
 
     /// Logs a misbehaving peer, at most once a minute.

@@ -12,7 +12,7 @@ package protocol StreamAcceptor: Sendable {
     /// `send`, or by the first `receive`, since the client waits for the response before it sends.
     func serve(_ stream: MessageStream) async throws
 
-    /// Called on the network thread when the server has refused a client that speaks another protocol.
+    /// Called on the network thread when the server has refused an authenticated client that speaks another protocol.
     func note(_ mismatch: ProtocolMismatch)
 }
 
@@ -22,7 +22,6 @@ extension StreamAcceptor {
 
 /// A request for a stream from a node that speaks another protocol.
 package struct ProtocolMismatch: Sendable {
-    package let headers: HTTPHeaderFields
     package let remoteAddress: String?
     /// Names both versions, and says what to do.
     package let message: String

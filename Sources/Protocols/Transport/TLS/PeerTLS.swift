@@ -59,7 +59,7 @@ final class PeerTLSContexts: Sendable {
     /// The context for a new connection. If changed files cannot be used, the previous context stays: they may be half written.
     /// - Throws: ``PeerError`` `tls`.
     func current() throws(PeerError) -> TLSContext {
-        let stamp = Stamp(files: files.paths.map(signature))
+        let stamp = Stamp(files: files.paths.map(fileSignature))
         let result: Result<TLSContext, PeerError> = state.withLock { state in
             if let context = state.context, state.stamp == stamp { return .success(context) }
             do throws(PeerError) {
@@ -87,7 +87,7 @@ final class PeerTLSContexts: Sendable {
 }
 
 /// Device, inode, size and modification time of a file; zeros when it does not exist.
-private func signature(_ path: String) -> [Int] {
+func fileSignature(_ path: String) -> [Int] {
     var status = stat()
     guard unsafe stat(path, &status) == 0 else { return [0] }
     return [

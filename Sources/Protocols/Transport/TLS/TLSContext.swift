@@ -25,8 +25,7 @@ internal import NIOCore
     nonisolated(unsafe) let handle: OpaquePointer
 
     private init(_ side: Side, minimumVersion: Int32, closingTime: TimeAmount) throws(TLSError) {
-        // By default OpenSSL clears up when the process ends, under the hands of threads that still use it.
-        OPENSSL_init_ssl(UInt64(OPENSSL_INIT_NO_ATEXIT), nil)
+        initializeOpenSSL()
         ERR_clear_error()
         guard let handle = unsafe weir_ssl_context(minimumVersion) else { throw .lastCall() }
         unsafe self.handle = handle
@@ -50,10 +49,55 @@ internal import NIOCore
         if let roots = files.trustRootsPath {
             try trust(roots)
         } else if side == .server {
-            unsafe SSL_CTX_set_verify(handle, SSL_VERIFY_NONE, nil)
-            // The TLS 1.2 cipher suites that HTTP/2 permits (RFC 9113, section 9.2.2).
-            unsafe SSL_CTX_set_cipher_list(handle, "ECDHE+AESGCM:ECDHE+CHACHA20")
+            admitAnyClient()
         }
+        negotiateHTTP()
+    }
+
+    /// For the public port, with a certificate and its key in PEM.
+    convenience init(certificate: String, key: String) throws(TLSError) {
+        try self.init(.server, minimumVersion: TLS1_2_VERSION, closingTime: .seconds(1))
+        let parsed = unsafe readPEM(certificate) { unsafe PEM_read_bio_X509($0, nil, nil, nil) }
+        defer { unsafe X509_free(parsed) }
+        let parsedKey = unsafe readPEM(key) { unsafe PEM_read_bio_PrivateKey($0, nil, { _, _, _, _ in -1 }, nil) }
+        defer { unsafe EVP_PKEY_free(parsedKey) }
+        guard unsafe parsed != nil, unsafe parsedKey != nil,
+            unsafe SSL_CTX_use_cert_and_key(handle, parsed, parsedKey, nil, 1) == 1
+        else { throw .lastCall() }
+        admitAnyClient()
+        negotiateHTTP()
+    }
+
+    /// Only a pre-shared key can complete a handshake: the server has no certificate, and the client trusts none.
+    private convenience init(preSharedKeysOn side: Side) throws(TLSError) {
+        try self.init(side, minimumVersion: TLS1_3_VERSION, closingTime: .seconds(1))
+        // A key is bound to one hash function.
+        unsafe SSL_CTX_set_ciphersuites(handle, "TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256")
+        unsafe weir_ssl_require_forward_secrecy(handle)
+        switch side {
+        case .client: unsafe TLSSession.offerKeys(in: handle)
+        case .server:
+            unsafe SSL_CTX_set_verify(handle, SSL_VERIFY_NONE, nil)
+            unsafe TLSSession.acceptKeys(in: handle)
+        }
+        negotiateHTTP()
+    }
+
+    private static let keyClient = Result { () throws(TLSError) in try TLSContext(preSharedKeysOn: .client) }
+    private static let keyServer = Result { () throws(TLSError) in try TLSContext(preSharedKeysOn: .server) }
+
+    /// The keys belong to the sessions, so one context serves all.
+    static func forPreSharedKeys(_ side: Side) throws(TLSError) -> TLSContext {
+        try (side == .client ? keyClient : keyServer).get()
+    }
+
+    private func admitAnyClient() {
+        unsafe SSL_CTX_set_verify(handle, SSL_VERIFY_NONE, nil)
+        // The TLS 1.2 cipher suites that HTTP/2 permits (RFC 9113, section 9.2.2).
+        unsafe SSL_CTX_set_cipher_list(handle, "ECDHE+AESGCM:ECDHE+CHACHA20")
+    }
+
+    private func negotiateHTTP() {
         switch side {
         case .client: unsafe SSL_CTX_set_alpn_protos(handle, "\u{2}h2", 3)
         case .server:
@@ -106,3 +150,6 @@ internal import NIOCore
         if load(path) != 1 { throw .lastRead(of: content, from: path) }
     }
 }
+
+/// By default OpenSSL clears up when the process ends, under the hands of threads that still use it.
+func initializeOpenSSL() { OPENSSL_init_ssl(UInt64(OPENSSL_INIT_NO_ATEXIT), nil) }

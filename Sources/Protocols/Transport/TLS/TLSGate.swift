@@ -7,11 +7,13 @@ final class TLSGate: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
 
     private let server: ServerContext
+    private let layer: TLSLayer
     /// One failure may be reported as several errors.
     private var hasRefused = false
 
-    init(server: ServerContext) {
+    init(server: ServerContext, layer: TLSLayer) {
         self.server = server
+        self.layer = layer
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
@@ -19,7 +21,11 @@ final class TLSGate: ChannelInboundHandler {
             hasRefused = true
             server.load.refuse(.tls)
             server.configuration.peerCounters.failed(.tls)
-            server.name(peer: context.remoteAddress.flatMap(addressText), "TLS handshake failed: \(error)")
+            let peer: String? = context.remoteAddress.flatMap(addressText)
+            switch layer {
+            case .certificate: server.name(peer: peer, "TLS handshake failed: \(error)")
+            case .secret: server.noteRejection(of: peer, "\(error)")
+            }
         }
         context.close(promise: nil)
     }

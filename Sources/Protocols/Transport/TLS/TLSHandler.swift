@@ -1,5 +1,5 @@
-// TLS in a channel, next to the socket: plain bytes for the handlers behind it. It must be there before the channel is
-// active.
+// TLS in a channel, next to the socket: plain bytes for the handlers behind it. A client's must be there before the
+// channel is active.
 
 internal import NIOCore
 
@@ -31,10 +31,18 @@ final class TLSHandler: ChannelDuplexHandler {
     private var hasDelivered = false
 
     /// - Parameter serverName: the name or address that the server's certificate must have; nil: any.
-    init(_ context: TLSContext, serverName: String? = nil) throws(TLSError) {
-        session = try TLSSession(context, serverName: serverName)
+    init(_ context: TLSContext, serverName: String? = nil, keys: [PreSharedKey] = []) throws(TLSError) {
+        session = try TLSSession(context, serverName: serverName, keys: keys)
         closingTime = context.closingTime
     }
+
+    /// For a connection that is authenticated by a pre-shared key.
+    convenience init(keys: [PreSharedKey], side: TLSContext.Side) throws(TLSError) {
+        try self.init(TLSContext.forPreSharedKeys(side), keys: keys)
+    }
+
+    /// At a server, after the handshake: the identity of the client's pre-shared key.
+    var keyIdentity: String? { session.offeredIdentity }
 
     // MARK: Input
 

@@ -6,7 +6,7 @@ private import NIOCore
 
 /// Looks up the session in a callback. The pointer is the one that `makeBIO` set; the session is alive, since it frees
 /// the BIO when it dies and OpenSSL reads and writes only inside the session's own calls.
-private func session(_ bio: OpaquePointer?) -> TLSSession? {
+func session(_ bio: OpaquePointer?) -> TLSSession? {
     unsafe BIO_get_data(bio).map { unsafe Unmanaged<TLSSession>.fromOpaque($0).takeUnretainedValue() }
 }
 

@@ -16,9 +16,16 @@ internal import NIOCore
     /// Bytes for the peer.
     var output = ByteBuffer()
     let handle: OpaquePointer
+    /// Empty if the session uses certificates.
+    let keys: [PreSharedKey]
+    /// At a server: the identity of the last key that the client has offered, which is the one in use after a handshake.
+    var offeredIdentity: String?
+    /// The first byte from the peer, which tells TLS from an HTTP response.
+    private(set) var firstByte: UInt8?
 
     /// - Parameter serverName: the name or address that the server's certificate must have; nil: any.
-    init(_ context: TLSContext, serverName: String? = nil) throws(TLSError) {
+    init(_ context: TLSContext, serverName: String? = nil, keys: [PreSharedKey] = []) throws(TLSError) {
+        self.keys = keys
         ERR_clear_error()
         guard let handle = unsafe SSL_new(context.handle) else { throw .lastCall() }
         unsafe self.handle = handle
@@ -54,6 +61,7 @@ internal import NIOCore
     /// handshake when it is called without any.
     func receive(_ bytes: ByteBuffer, into plain: inout ByteBuffer) throws(TLSError) {
         input = bytes
+        firstByte = firstByte ?? bytes.getInteger(at: bytes.readerIndex)
         makeRoom(0)
         plain.reserveCapacity(minimumWritableBytes: bytes.readableBytes)
         var hasMore = true
@@ -106,6 +114,7 @@ internal import NIOCore
 
     /// Describes the call that has just failed, and what is wrong with the peer's certificate.
     private func failure() -> TLSError {
+        if let keyMismatch { return .refused(keyMismatch) }
         let verdict = unsafe SSL_get_verify_result(handle)
         guard verdict != X509_V_OK, let words = unsafe X509_verify_cert_error_string(verdict) else {
             return .lastCall()

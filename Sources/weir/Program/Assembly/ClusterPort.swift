@@ -29,14 +29,15 @@ struct ClusterPort {
     ) throws {
         self.settings = settings
         self.logger = logger
-        var configuration = HTTPServerConfiguration(host: settings.clusterHostname, port: 0)
+        var configuration = HTTPServerConfiguration(host: clusterListenAddress(settings), port: 0)
         configuration.port = settings.clusterPort ?? (role == "coordinator" ? 7343 : 0)
         configuration.portName = "cluster port"
         configuration.optionPrefix = "--cluster"
         configuration.maxConnections = try OpenFiles.makeRoom(forConnections: configuration.maxConnections)
-        let identified = peers.gate.guarding(streams, isRegistered: isRegistered)
-        configuration.streams = peers.secret?.guarding(identified) ?? identified
+        configuration.streams = peers.gate.guarding(streams, isRegistered: isRegistered)
         configuration.tls = peers.tls
+        configuration.preSharedKeys = peers.secret?.keys
+        configuration.requiresOwnUser = true
         configuration.peerCounters = peers.counters
         configuration.errorResponse = { HTTPProblem($0, $1).response }
         let late = LateServer()
@@ -77,6 +78,7 @@ struct ClusterPort {
 /// Its event loop runs until the process exits: a stream or a connection attempt can outlive its owner, and would then
 /// schedule work on a loop that has been shut down.
 func peerDialer(_ settings: Settings, role: NodeIdentity.Role, logger: Logger) throws -> PeerDialer {
+    try checkClusterAddresses(settings)
     let secret = try clusterSecret(settings, logger: logger)
     let cluster = ClusterIdentity(name: role == .coordinator ? clusterName(settings) : settings.clusterName)
     return PeerDialer(
@@ -88,10 +90,3 @@ func peerDialer(_ settings: Settings, role: NodeIdentity.Role, logger: Logger) t
 func clusterName(_ settings: Settings) -> String { settings.clusterName ?? "weir" }
 
 func adoptedClusterID(_ settings: Settings) -> ClusterID? { settings.clusterAdopt.flatMap { ClusterID($0) } }
-
-/// The settings for TLS between nodes; nil for none.
-func peerTLS(_ settings: Settings) -> PeerTLS? {
-    guard let certificate = settings.clusterTLSCert, let key = settings.clusterTLSKey, let roots = settings.clusterTLSCA
-    else { return nil }
-    return PeerTLS(certificatePath: certificate, keyPath: key, trustRootsPath: roots)
-}

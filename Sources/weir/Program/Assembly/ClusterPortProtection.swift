@@ -1,4 +1,4 @@
-// What restricts access to a coordinator's cluster port, and the route that reports it to `weir doctor`.
+// What restricts access to a node's cluster port, and the route that reports it.
 
 internal import HTTPRouter
 internal import JSON
@@ -6,18 +6,13 @@ internal import Settings
 internal import Transport
 
 enum ClusterPortProtection: String {
-    case tls, secret, loopback, optionalSecret, open
+    case tls, secret, loopback
 
     init(_ settings: Settings) {
-        let hasSecret = settings.clusterSecretFile != nil
         if peerTLS(settings) != nil {
             self = .tls
-        } else if hasSecret, !settings.clusterSecretOptional {
-            self = .secret
-        } else if settings.clusterHostname.map(PageGuard.isLoopback) == true {
-            self = .loopback
         } else {
-            self = hasSecret ? .optionalSecret : .open
+            self = settings.clusterSecretFile == nil ? .loopback : .secret
         }
     }
 
@@ -28,10 +23,7 @@ enum ClusterPortProtection: String {
         let route = Route(
             .get, "/cluster/security/json", needs: .read, group: "Security",
             summary: "Get the protection of this coordinator's cluster port",
-            details: """
-                `clusterPort` is `tls`, `secret`, `loopback`, `optionalSecret` or `open`. With the last two, anyone \
-                who reaches the port can join the cluster.
-                """,
+            details: "`clusterPort` is `tls` (certificates), `secret` or `loopback`.",
             answer: .json(schema: #"{"type":"object","properties":{"clusterPort":{"type":"string"}}}"#)
         ) { _ in
             .json(indent: settings.httpJsonIndent) { json in

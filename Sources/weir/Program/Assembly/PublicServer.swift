@@ -106,15 +106,15 @@ final class PublicServer: Sendable {
         configuration.maxConnections = try OpenFiles.makeRoom(forConnections: settings.httpConnectionsMax)
         configuration.maxConnectionsOption = "--http-connections-max"
         configuration.tls = publicTLS(settings)
+        let generated = configuration.tls == nil ? try GeneratedCertificate(settings, logger: logger) : nil
+        if let generated { configuration.selfSigned = { generated.current } }
         let guarded = PageGuard(
             router, allowedOrigin: settings.httpCors, listeningOn: settings.httpHostname,
             externalURL: settings.httpExternalURL)
         server = HTTPServer(configuration: configuration, responder: guarded, logger: logger)
         late.set(server)
-        jobs = [
-            memoryTrimmingJob(after: server), api.securityWarnings.loggingJob(logger: logger),
-            applications.job(api: scriptRouter),
-        ]
+        let maintenance: [Job] = [memoryTrimmingJob(after: server), api.securityWarnings.loggingJob(logger: logger)]
+        jobs = maintenance + (generated.map { [$0.renewalJob] } ?? []) + [applications.job(api: scriptRouter)]
     }
 
     /// - Returns: the port.

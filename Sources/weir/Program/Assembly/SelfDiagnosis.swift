@@ -65,7 +65,6 @@ actor SelfDiagnosis {
             + AgentJudgement(before: before, now: now).findings()
         findings += NameDiagnosis(snmp: await get("/snmp/ALL/json", query: "problems=true"), agents: nil).findings()
         findings += NameDiagnosis.findings(unmatched: await get("/topology/unmatched/json"), agents: nil)
-        findings += ServerJudgement.clusterPortFindings(security: await get("/cluster/security/json"))
         findings += HeaderDiagnosis.findings(defects: sampling.object?["headers"], agents: nil)
         findings += WarningDiagnosis.findings(of: now, agents: nil)
         if let own {

@@ -2,7 +2,6 @@
 
 internal import Access
 internal import Bytes
-internal import ClusterRPC
 internal import ClusterStore
 internal import DataFiles
 internal import HTTPRouter
@@ -36,17 +35,6 @@ private func trustedProxy(_ settings: Settings) -> TrustedProxy? {
         addresses: settings.authProxy, userHeader: settings.authProxyUserHeader,
         groupsHeader: settings.authProxyGroupsHeader, groupsSeparator: settings.authProxyGroupsSeparator,
         groupRoles: groupRoles, defaultRole: Role(rawValue: settings.authProxyDefaultRole))
-}
-
-func publicTLS(_ settings: Settings) -> PeerTLS? {
-    guard let certificate = settings.httpTLSCert, let key = settings.httpTLSKey else { return nil }
-    return PeerTLS(certificatePath: certificate, keyPath: key, trustRootsPath: nil)
-}
-
-func clusterSecret(_ settings: Settings, logger: Logger) throws -> ClusterSecret? {
-    try settings.clusterSecretFile.map {
-        try ClusterSecret(path: $0, isOptional: settings.clusterSecretOptional, logger: logger)
-    }
 }
 
 func allowLists(_ settings: Settings) -> AllowLists {
@@ -84,13 +72,5 @@ func warnAboutOpenPorts(_ settings: Settings, _ access: AccessPolicy.Configurati
             proxy
             """
         )
-    }
-    let hasSecret = settings.clusterSecretFile != nil && !settings.clusterSecretOptional
-    if settings.command == .coordinator, settings.bgpStart || access.hasUsers, !hasSecret, peerTLS(settings) == nil {
-        logger.warning(
-            """
-            The cluster port is unauthenticated: anyone who reaches it can change definitions and BGP announcements. \
-            Give all nodes --cluster-secret-file FILE (without --cluster-secret-optional) or cluster TLS
-            """)
     }
 }

@@ -34,7 +34,6 @@ struct DoctorCommand {
             now.listeningPort = sflowPort(now)
             looks = (before, now)
             snmp = try await ask(client, "/snmp/ALL/json")
-            findings += ServerJudgement.clusterPortFindings(security: try? await ask(client, "/cluster/security/json"))
             // A cluster without workers rejects this request, and is reported for that already.
             unmatched = try? await ask(client, "/topology/unmatched/json")
             findings += ServerJudgement.serviceFindings(
