@@ -23,7 +23,7 @@ package enum ClusterRoute {
             answer: .text(example: "sflow_cluster_shards_missing 0")
         ) { _ in
             var text = ClusterText()
-            if let map = view.map { text.add(map, missing: view.missingShardCount, warming: view.hosts.warmingCount) }
+            if let map = view.map { text.add(map, of: view) }
             if let status = view.snapshot { text.add(status) }
             if let store = view.storeStatus { text.add(store) }
             return .text(text.text + coordinatorText(view) + StreamRoute.text(view.counters.snapshot))
@@ -36,16 +36,16 @@ private struct ClusterText {
 
     private typealias Member = ClusterSnapshot.Member
 
-    mutating func add(_ map: ShardMap, missing: Int, warming: Int) {
+    mutating func add(_ map: ShardMap, of view: ClusterView) {
         add("epoch", "Version of the shard map.", Int64(clamping: map.epoch))
         add("shards", "Number of shards across which agents are distributed.", map.shardCount)
         add("replicas", "Configured number of replicas of each shard.", map.replicas)
-        add("shards_missing", "Shards without a worker; results exclude their agents.", missing)
-        add("shards_warming", "Shards that lost their state recently; results may lack their agents.", warming)
+        add("shards_missing", "Shards without a worker; results exclude their agents.", view.missingShardCount)
+        add("shards_warming", "Shards that lost their state recently; results may lack their agents.", view.hosts.warmingCount)
         add("shards_lost", "Shards that lost their state because all their replicas failed.", map.owners.count { $0.lostIn > 0 })
         add("shards_overridden", "Shards moved from their hash placement to balance the load.", map.overrides.count)
         add("shards_moving", "Shards being transferred to another worker.", map.owners.count { $0.incoming != nil })
-        add("shards_unreplicated", "Shards without a complete replica.", map.unreplicatedCount)
+        add("shards_unreplicated", "Shards without a complete replica.", view.unreplicatedShardCount)
     }
 
     mutating func add(_ status: ClusterSnapshot) {

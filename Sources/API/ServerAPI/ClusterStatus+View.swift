@@ -1,7 +1,7 @@
 // Converts a coordinator's view of the cluster to the format of /cluster/json.
 
 internal import ClusterLeadership
-package import Membership
+internal import Membership
 internal import Queries
 
 extension ClusterStatus {
@@ -15,7 +15,7 @@ extension ClusterStatus {
         replicas = map?.replicas ?? 1
         missingShards = view.missingShardCount
         warmingShards = view.hosts.warmingCount
-        unreplicatedShards = map?.unreplicatedCount ?? 0
+        unreplicatedShards = view.unreplicatedShardCount
         lostShards = map?.owners.count { $0.lostIn > 0 } ?? 0
         lossEpoch = map?.owners.map(\.lostIn).max() ?? 0
         isFrozen = snapshot?.isFrozen ?? false
@@ -43,11 +43,6 @@ extension ClusterStatus {
     private static func rows(_ map: ShardMap) -> [[String]] {
         map.owners.map { owners in [owners.primary, owners.replica].compactMap { $0.map { map.workers[$0].name } } }
     }
-}
-
-extension ShardMap {
-    /// Number of shards that should have a replica, but have no complete one.
-    package var unreplicatedCount: Int { replicas > 1 ? owners.count { $0.replica == nil } : 0 }
 }
 
 extension ClusterStatus.Member {

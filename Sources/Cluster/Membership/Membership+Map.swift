@@ -26,7 +26,7 @@ extension Membership {
         let vanished = map.workers.filter { alive.contains($0) ? isLate($0, now) : !isReplaced($0, now) }
         let areTooMany = vanished.count > 1 && vanished.count * 3 > map.workers.count || haveIngestNodesVanished(with: vanished, now)
         // Without replication, every single failure concerns a last copy, and must not delay the failover.
-        let protectsLastCopies = map.replicas > 1 || vanished.count > 1
+        let protectsLastCopies = min(map.replicas, map.workers.count) > 1 || vanished.count > 1
         if !gone.isEmpty, areTooMany || protectsLastCopies && mayStillJoinWithLastCopy(gone + vanished) {
             suspicionEnd = now + configuration.silenceMaximum
         }

@@ -119,6 +119,12 @@ package final class ClusterView: Sendable {
         let isAbsent = map.workers.map((snapshot?.absent ?? []).contains)
         return map.owners.count { owners in [owners.primary, owners.replica].allSatisfy { $0.map { isAbsent[$0] } ?? true } }
     }
+    /// Number of shards that should have a replica, but have no complete one. A cluster that has only ever had one
+    /// worker expects none.
+    package var unreplicatedShardCount: Int {
+        guard let map, map.replicas > 1, map.workers.count > 1 || roster.record.hasHadReplicas else { return 0 }
+        return map.owners.count { $0.replica == nil }
+    }
     package var map: ShardMap? { state.withLock { $0.map } }
     /// The newest map that this coordinator knows, for a store that has lost it.
     var newestMap: ShardMap? { state.withLock { [$0.map, $0.newest].compactMap(\.self).max { $0.epoch < $1.epoch } } }

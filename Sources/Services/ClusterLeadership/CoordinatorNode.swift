@@ -25,6 +25,8 @@ package actor CoordinatorNode {
         package var version = ""
         /// If the store has this cluster ID, it is a copy that gets a new one.
         package var adoptedID: ClusterID?
+        /// A leader replaces the numbers of shards and replicas in `membership` and `terms` with these.
+        package var layout = ClusterLayout()
         package var membership: Membership.Configuration
         package var terms: ClusterTerms
         /// Definitions that are applied to the stored ones whenever this coordinator becomes the leader.
@@ -41,6 +43,13 @@ package actor CoordinatorNode {
             self.candidate = candidate
             self.membership = membership
             self.terms = terms
+        }
+
+        fileprivate func resolved(stored map: ShardMap?) -> (Membership.Configuration, ClusterTerms) {
+            var (membership, terms) = (membership, terms)
+            (terms.shardCount, terms.replicas) = (layout.shardCount(stored: map), layout.replicas(stored: map))
+            (membership.shardCount, membership.replicas) = (terms.shardCount, terms.replicas)
+            return (membership, terms)
         }
     }
 
@@ -99,7 +108,7 @@ package actor CoordinatorNode {
         self.logger = logger
         let registration = ClusterRecord.Coordinator(
             candidate: configuration.candidate, incarnation: peers.identity.incarnation, version: configuration.version,
-            shardCount: configuration.terms.shardCount)
+            shardCount: configuration.layout.registeredShardCount)
         registry = ClusterRegistry(
             registration, adopting: configuration.adoptedID, store: store.usingReserve, roster: view.roster, peers: peers, logger: logger)
     }
@@ -231,9 +240,12 @@ package actor CoordinatorNode {
                 return false
             }
             let identity = TermIdentity(registry: registry, peers: peers, sequencer: sequencer)
+            let stored: StoredValue? = try await store.read(ClusterLeader.mapKey)
+            let map: ShardMap? = try stored.map { try ShardMap(wireBytes: $0.bytes) } ?? view.newestMap
+            let (membership, terms) = configuration.resolved(stored: map)
             let leader = try ClusterLeader(
-                name: configuration.candidate.name, configuration.membership, terms: configuration.terms, store: store.usingReserve,
-                kept: try await store.read(ClusterLeader.mapKey), sequencer: sequencer, identity: identity, view: view, logger: logger
+                name: configuration.candidate.name, membership, terms: terms, store: store.usingReserve,
+                kept: stored, sequencer: sequencer, identity: identity, view: view, logger: logger
             ) { [weak self] in await self?.putDemoTopology() }
             // `spread` uses this object until the definitions are loaded; members are admitted only after that.
             starting = leader
@@ -254,6 +266,7 @@ package actor CoordinatorNode {
                     group.addTask { await keptDefinitions.waitForConflict() }
                     group.addTask { await keptDefinitions.maintain { view.storeStatus = $0 } }
                     group.addTask { await registry.expireFailedCoordinators() }
+                    group.addTask { await registry.recordReplicas(in: view) }
                     await group.next()
                     group.cancelAll()
                 }

@@ -6,4 +6,6 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     // Counting rules are stored with these.
     case transitPorts = 167
     case hasAddressTranslation = 168
+    // The record of a cluster is stored with this.
+    case hasHadReplicas = 169
 }

@@ -75,9 +75,10 @@ enum Weir {
         case .run:
             do {
                 switch settings.command {
-                case .serve: try await ServeCommand(settings).run()
-                case .coordinator: try await CoordinatorCommand(settings).run()
-                case .worker: try await WorkerCommand(settings).run()
+                case .serve: try await ServeCommand(prepareDirectories(settings)).run()
+                case .coordinator where settings.exportDefinitions: try await CoordinatorCommand(settings).run()
+                case .coordinator: try await CoordinatorCommand(prepareDirectories(settings)).run()
+                case .worker: try await WorkerCommand(prepareDirectories(settings)).run()
                 case .ingest: try await IngestCommand(settings).run()
                 case .definitions: return await DefinitionsCommand(settings: settings).run()
                 case .app: try await AppCommand(settings).run()

@@ -66,6 +66,13 @@ package struct Settings: Sendable {
     /// Names of the properties that are no settings.
     package var applicationProperties: [String] { Array(others.keys) }
 
+    /// The settings with the directory that the process has chosen, since none was given.
+    package func with(dataDirectory: String) -> Settings {
+        var settings: Settings = self
+        settings.set(SettingKeys.shared.dataDir.setting, to: GivenValue(text: dataDirectory, origin: .default))
+        return settings
+    }
+
     mutating func set(property name: String, to text: String) { others[name] = text }
 
     func value(of setting: Setting) -> GivenValue {

@@ -205,14 +205,16 @@ package final class SettingKeys: Sendable {
         "define", .optional(.file), default: nil, for: [.serve, .coordinator, .bench],
         help: "YAML or JSON file with flows, thresholds and other definitions to load at startup")
     package let dataDir = SettingKey<String?>(
-        "data.dir", .optional(.directory), default: nil, for: [.serve, .worker, .app],
-        help: "Directory in which definitions and the history are persisted across restarts; a worker has only a history")
+        "data.dir", .optional(.directory), default: nil, for: [.serve, .coordinator, .worker, .app],
+        help: "Directory for definitions, credentials and the history; /dev/null stores nothing. Defaults to ~/.local/state/weir, "
+            + "for a cluster node to a folder in it, and for a demo or replay to none")
     package let executors = SettingKey<Int>(
         "executors", .integer(0...256), default: 0, for: [.serve, .worker],
         help: "Number of threads that process samples; 0 means one per CPU core")
     package let shards = SettingKey<Int>(
         "shards", .integer(0...4096), default: 0, for: [.serve, .coordinator],
-        help: "Number of shards across which agents are distributed; 0 means one per thread, or 1024 in a cluster")
+        help: "Number of shards across which agents are distributed; 0 means one per thread, or in a cluster "
+            + "the stored number, at first 1024")
     /// Unit: seconds.
     package let metricsTimeoutMin = SettingKey<Double>(
         "metrics.timeout.min", .seconds(1...86_400), default: 60, for: [.serve, .coordinator],
@@ -259,7 +261,7 @@ package final class SettingKeys: Sendable {
     /// Bytes.
     package let historyDiskMax = SettingKey<Int>(
         "history.disk.max", .bytes(0...1 << 46), default: 10 << 30, for: [.serve, .worker],
-        help: "Size limit of the history directory; 0 disables it. In Kubernetes, data.dir has a history only if this is set")
+        help: "Size limit of the history directory; 0 disables it. A pod's emptyDir has a history only if this is set")
     package let historyPayload = SettingKey<Bool?>(
         "history.payload", .optional(.boolean), default: nil, for: [.serve, .worker],
         help: "Also persist the original datagrams, including the payload in sampled headers. Defaults to true only if history.dir is set")
@@ -354,15 +356,16 @@ package final class SettingKeys: Sendable {
     package let name = SettingKey<String?>(
         "name", .optional(.nodeName), default: nil, for: [.coordinator, .worker, .ingest],
         help: "Name of this node in the cluster; defaults to the host name and cluster port")
-    package let store = SettingKey<String>(
-        "store", .text, default: "file:weir-cluster", for: [.coordinator], isSecret: { !$0.hasPrefix("file:") && hasCredentials($0) },
-        help: "Store for the shard map, definitions and leader election: file:DIR, etcd:http://HOST:2379[,…] or kubernetes")
+    package let store = SettingKey<String?>(
+        "store", .optional(.text), default: nil, for: [.coordinator], isSecret: { !$0.hasPrefix("file:") && hasCredentials($0) },
+        help: "Store for the shard map, definitions and leader election: file:DIR, etcd:http://HOST:2379[,…] or kubernetes. "
+            + "Defaults to the folder cluster in data.dir")
     package let exportDefinitions = SettingKey<Bool>(
         "export.definitions", .boolean, default: false, for: [.coordinator], scope: .commandLineOnly,
         help: "Print the definitions in the store, in the format of --define, and exit")
-    package let replicas = SettingKey<Int>(
-        "replicas", .integer(1...2), default: 1, for: [.coordinator],
-        help: "Number of replicas of each shard; with 2, a worker failure loses no data")
+    package let replicas = SettingKey<Int?>(
+        "replicas", .optional(.integer(1...2)), default: nil, for: [.coordinator],
+        help: "Number of replicas of each shard; with 2, a worker failure loses no data. Defaults to the stored number, at first 2")
     package let minWorkers = SettingKey<Int>(
         "min.workers", .integer(1...1024), default: 1, for: [.coordinator],
         help: "Number of workers that must join before shards are first assigned")

@@ -10,6 +10,7 @@ struct ClusterRecord: Hashable, Sendable {
         let candidate: Candidate
         let incarnation: UInt64
         let version: String
+        /// See `ClusterLayout.registeredShardCount`.
         let shardCount: Int
     }
 
@@ -19,6 +20,8 @@ struct ClusterRecord: Hashable, Sendable {
     var id: ClusterID?
     /// In the order of their registration.
     var coordinators: [Coordinator] = []
+    /// Until then the cluster has had a single worker, and lacks nothing.
+    var hasHadReplicas: Bool = false
 
     init() {}
 
@@ -47,11 +50,13 @@ extension ClusterRecord: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.write(id)
         writer.write(coordinators)
+        writer.write(flag: hasHadReplicas, tag: .hasHadReplicas)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         id = try reader.value()
         coordinators = try reader.value()
+        hasHadReplicas = try reader.flag(tag: .hasHadReplicas)
         guard coordinators.count <= Self.coordinatorsMax else { throw reader.fault(.badValue) }
     }
 }

@@ -82,7 +82,7 @@ actor ClusterRegistry {
         try await change { record in record = try registering(in: record) }
         guard !hasCheckedShards else { return }
         let earlier = roster.record.coordinators.prefix { $0.incarnation != own.incarnation }
-        try await ShardCountCheck(shardCount: own.shardCount, store: store, peers: peers).run(earlier: Array(earlier))
+        try await ShardCountCheck(own: own, store: store, peers: peers).run(earlier: Array(earlier))
         hasCheckedShards = true
     }
 
@@ -119,6 +119,18 @@ actor ClusterRegistry {
         try await change { record in
             record = try registering(in: record)
             record.id = record.id ?? id
+        }
+    }
+
+    /// Records that the cluster has replicas as soon as it does, so that their loss is reported from then on.
+    func recordReplicas(in view: ClusterView) async {
+        func isDue() -> Bool {
+            !roster.record.hasHadReplicas && view.map?.owners.contains { $0.replica != nil } == true
+        }
+        while !Task.isCancelled {
+            guard await view.mapChanges.wait(atMost: Self.expiryInterval, until: { isDue() }) else { continue }
+            try? await change { $0.hasHadReplicas = true }
+            await JobClock.machine.sleep(Self.retryPause)
         }
     }
 

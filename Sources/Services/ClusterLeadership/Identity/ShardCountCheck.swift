@@ -1,13 +1,14 @@
-// Refuses a coordinator whose number of shards differs from that of running nodes. As their leader it would end them
-// all, because a worker cannot change that number.
+// Refuses a coordinator whose number of shards would hide the stored history, or differs from that of running nodes.
+// As their leader it would end them all, because a worker cannot change that number.
 
 internal import ClusterRPC
 internal import ClusterStore
+internal import History
 internal import Membership
 internal import Wire
 
 struct ShardCountCheck {
-    let shardCount: Int
+    let own: ClusterRecord.Coordinator
     let store: any ClusterStore
     let peers: PeerDialer
 
@@ -20,14 +21,21 @@ struct ShardCountCheck {
     /// - Parameter earlier: the coordinators that have registered before this one.
     /// - Throws: `RegistrationRefusal`, or `StoreFault`.
     func run(earlier: [ClusterRecord.Coordinator]) async throws {
+        let map: ShardMap? = try await store.read(ClusterLeader.mapKey).flatMap { try? ShardMap(wireBytes: $0.bytes) }
+        let shardCount: Int = own.shardCount(stored: map)
+        if let stored = map?.shardCount, RecordedIntervals.commonShardCount(stored, shardCount) == nil {
+            throw RegistrationRefusal(
+                description: "with \(shardCount) shards, the history that this cluster has recorded with \(stored) "
+                    + "would be unreadable; omit --shards, or use a multiple or divisor of \(stored)")
+        }
         let coordinators = earlier.compactMap { coordinator in
             PeerAddress(coordinator.candidate.address).map {
                 Node(
                     name: coordinator.candidate.name, address: $0, incarnation: coordinator.incarnation,
-                    shardCount: coordinator.shardCount)
+                    shardCount: coordinator.shardCount(stored: map))
             }
         }
-        let conflicting = try await (coordinators + workers()).filter { $0.shardCount != shardCount }
+        let conflicting = (coordinators + (map.map(workers) ?? [])).filter { $0.shardCount != shardCount }
         let results = await peers.probe(conflicting.map(\.address))
         guard let (node, _) = zip(conflicting, results).first(where: { $1.mayBe($0.incarnation) }) else { return }
         throw RegistrationRefusal(
@@ -36,13 +44,17 @@ struct ShardCountCheck {
                 + "another --store; to change the number of shards, stop all coordinators and workers first")
     }
 
-    private func workers() async throws(StoreFault) -> [Node] {
-        guard let stored = try await store.read(ClusterLeader.mapKey), let map = try? ShardMap(wireBytes: stored.bytes)
-        else { return [] }
-        return map.workers.compactMap { worker in
+    private func workers(of map: ShardMap) -> [Node] {
+        map.workers.compactMap { worker in
             PeerAddress(worker.address).map {
                 Node(name: worker.name, address: $0, incarnation: worker.incarnation, shardCount: map.shardCount)
             }
         }
+    }
+}
+
+extension ClusterRecord.Coordinator {
+    fileprivate func shardCount(stored map: ShardMap?) -> Int {
+        ClusterLayout(registeredShardCount: shardCount).shardCount(stored: map)
     }
 }

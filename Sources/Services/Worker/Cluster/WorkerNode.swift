@@ -152,6 +152,12 @@ extension WorkerNode: MemberDuties {
             let catalogue = parts.catalogue.adding(aliases: terms.aliases)
             let history = parts.history()
             history?.store.setShardCount(terms.shardCount)
+            // The coordinators know only the previous number, and none of a directory that another cluster has written.
+            for former in history?.store.unreadableShardCounts ?? [] {
+                logger.error(
+                    "History recorded with another number of shards is unreadable; restore that number with --shards",
+                    metadata: ["recorded": "\(former)", "current": "\(terms.shardCount)"])
+            }
             let pool = ExecutorPool(
                 executors: parts.executors, shards: terms.shardCount,
                 expiry: Expiry(minimum: terms.expiryMinimum, maximum: terms.expiryMaximum), catalogue: catalogue,

@@ -25,7 +25,6 @@ final class WorkerVolume: Sendable {
         self.settings = settings
         self.logger = logger
         try checkHistory(settings)
-        try checkDirectoryFormats(settings)
         let storedID = try Self.storedID(settings)
         clusterID = storedID == adoptedClusterID(settings) ? nil : storedID
         guard clusterID == nil else { return }

@@ -21,15 +21,15 @@ func applicationService(
         pageHosts: settings.appsHosts)
     (configuration.scriptFiles, configuration.graceSeconds) = (settings.scriptFile, settings.appsGraceSeconds)
     (configuration.allowsBGP, configuration.hasUsers) = (settings.appsBgp, hasUsers)
-    let storeDirectory = settings.scriptStore ?? settings.dataDir.map { $0 + "/store" }
+    let storeDirectory = settings.scriptStore ?? dataDirectory(settings).map { $0 + "/store" }
     let store: any ScriptStore = clusterStore ?? storeDirectory.map(FileScriptStore.init) ?? MemoryScriptStore()
     return ApplicationService(configuration, store: store, definitions: definitions, logger: logger, leader: leader)
 }
 
-/// The folder of applications: the one that is set, that of the data directory, or that of this user. `weir app` and
+/// The folder of applications: the one that is set, that of `data.dir`, or that of this user. `weir app` and
 /// `weir serve` agree on it without any setting.
 func applicationsDirectory(_ settings: Settings) -> String {
-    if let directory = settings.appsDir ?? settings.dataDir.map({ $0 + "/apps" }) { return directory }
+    if let directory = settings.appsDir ?? explicitDataDirectory(settings).map({ $0 + "/apps" }) { return directory }
     // Coordinators share their applications, which nothing in a user's own folder is meant to be.
     if settings.command == .coordinator { return "" }
     // The Debian package's service has its data there.

@@ -1,5 +1,6 @@
 // Where a process stores its data.
 
+internal import ClusterStore
 internal import Glibc
 internal import Settings
 
@@ -29,8 +30,16 @@ func workerDirectory(named name: String) -> String? {
     return stateDirectory().map { "\($0)/workers/\(folder)" }
 }
 
+func storeAddress(_ settings: Settings) throws -> StoreAddress {
+    if let text = settings.store { return try StoreAddress(text) }
+    // Releases up to 0.7 had their default store in the working directory.
+    let local: String = "weir-cluster"
+    guard access(local, F_OK) != 0, let data = dataDirectory(settings) else { return .file(directory: local) }
+    return .file(directory: data + "/cluster")
+}
+
 /// That of systemd's `StateDirectory=`, or of the XDG Base Directory Specification, which ignores relative paths.
-private func stateDirectory() -> String? {
+func stateDirectory() -> String? {
     let paths: [String: String] = Weir.environment().filter { $0.value.hasPrefix("/") }
     if let ofService = paths["STATE_DIRECTORY"]?.prefix(while: { $0 != ":" }) {
         return ofService == noDirectory ? nil : String(ofService)

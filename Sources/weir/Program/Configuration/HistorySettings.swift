@@ -41,7 +41,8 @@ func checkHistory(_ settings: Settings) throws {
 
 /// A server locks both directories, and would find the second one in use. A worker stores no definitions.
 private func checkDirectoriesDiffer(_ settings: Settings) throws {
-    guard settings.command == .serve, let data = settings.dataDir, let history = historyDirectory(settings) else {
+    guard settings.command == .serve, let data = dataDirectory(settings), let history = historyDirectory(settings)
+    else {
         return
     }
     guard canonicalPath(data) == canonicalPath(history) else { return }
@@ -49,7 +50,7 @@ private func checkDirectoriesDiffer(_ settings: Settings) throws {
 }
 
 /// The components of a path that need not exist yet, without symbolic links.
-private func canonicalPath(_ path: String) -> [Substring] {
+func canonicalPath(_ path: String) -> [Substring] {
     let root: String = path.hasPrefix("/") ? "/" : "./"
     let parts: [Substring] = path.split(separator: "/").filter { $0 != "." }
     for existingCount in (0...parts.count).reversed() {
@@ -63,9 +64,9 @@ private func canonicalPath(_ path: String) -> [Substring] {
 /// nil if the history is not persisted.
 func historyDirectory(_ settings: Settings) -> String? {
     guard settings.historyDiskMax > 0 else { return nil }
-    // A pod cannot see the size limit of its emptyDir, and is evicted for exceeding it.
-    let hasUnknownRoom = getenv("KUBERNETES_SERVICE_HOST") != nil && settings.origin(of: \.historyDiskMax) == .default
-    return settings.historyDir ?? (hasUnknownRoom ? nil : settings.dataDir.map { $0 + "/history" })
+    guard settings.historyDir == nil, let data = dataDirectory(settings) else { return settings.historyDir }
+    let hasUnknownRoom: Bool = settings.origin(of: \.historyDiskMax) == .default && isEphemeralStorageOfPod(data)
+    return hasUnknownRoom ? nil : data + "/history"
 }
 
 private func writesPayload(_ settings: Settings) -> Bool { settings.historyPayload ?? (settings.historyDir != nil) }
@@ -110,6 +111,11 @@ func historyService(_ settings: Settings, clock: StateClock = StateClock(.machin
         return nil
     }
     let directory = historyDirectory(settings)
+    if let directory {
+        logger.info("Storing the history", metadata: ["directory": "\(directory)"])
+    } else if settings.historyDiskMax > 0, let data = dataDirectory(settings) {
+        logger.warning("The history is in memory only; mount a persistent volume", metadata: ["directory": "\(data)"])
+    }
     // A limit on the size of files must fail the write, not end the process.
     if directory != nil { signal(SIGXFSZ, SIG_IGN) }
     var configuration = HistoryService.Configuration(
@@ -124,7 +130,7 @@ func historyService(_ settings: Settings, clock: StateClock = StateClock(.machin
     }
     configuration.retention = settings.historyRetention
     configuration.clock = clock
-    // A directory that was not requested must not prevent the start.
+    // A full disk must not prevent the start for a directory that was not requested.
     configuration.requiresDirectory = settings.historyDir != nil || settings.historyBucket != nil
     return try HistoryService(configuration, logger: logger)
 }

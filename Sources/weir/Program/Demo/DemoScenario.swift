@@ -29,7 +29,7 @@ struct DemoScenario: Sendable {
         guard settings.demo != .no else { return nil }
         self.settings = settings
         recentSeconds = hasHistory ? (settings.demo == .gpu ? 480 : 900) : 45
-        isComplete = settings.demo == .yes && hasHistory && settings.dataDir == nil && settings.historyDir == nil
+        isComplete = settings.demo == .yes && hasHistory && dataDirectory(settings) == nil && settings.historyDir == nil
         var fabric = FabricConfiguration()
         fabric.faults = SimulatedFault.demo
         // Five seconds after the start.
@@ -53,7 +53,7 @@ struct DemoScenario: Sendable {
     /// Whether the faults of the recent past may become incidents: not if those would be sent to somebody, or mixed
     /// with stored ones.
     func reportsPast(with set: DefinitionSet) -> Bool {
-        settings.dataDir == nil && set.notifications.isEmpty && set.thresholds.isEmpty
+        dataDirectory(settings) == nil && set.notifications.isEmpty && set.thresholds.isEmpty
     }
 
     /// The same for the attack. The user's own protection settings could mitigate it, so they never see the past.
@@ -65,7 +65,7 @@ struct DemoScenario: Sendable {
         async
     {
         logger.notice("Simulating the past of the demo")
-        if settings.dataDir != nil || settings.historyDir != nil {
+        if dataDirectory(settings) != nil || settings.historyDir != nil {
             logger.warning("The demo stores simulated data; run it without --data-dir and --history-dir to avoid that")
         }
         if settings.demo == .yes, !isComplete {

@@ -2,6 +2,7 @@
 // the coordinator needs these to read each interval from exactly one worker, and to report gaps.
 
 internal import Bytes
+internal import Synchronization
 package import Wire
 
 package struct RecordedInterval: Hashable, Sendable {
@@ -74,8 +75,20 @@ package struct RecordedIntervals: Sendable {
         return (common, byCount.flatMap { $0.value.divided(from: $0.key, into: common) })
     }
 
+    /// The earlier numbers of shards whose intervals `survey` omits.
+    var unreadableShardCounts: Set<Int> {
+        var common: Int = shardCount
+        var unreadable: Set<Int> = []
+        for group in closed {
+            let multiple: Int? = RecordedIntervals.commonShardCount(common, group.shardCount)
+            if multiple == nil { unreadable.insert(group.shardCount) }
+            common = multiple ?? common
+        }
+        return unreadable
+    }
+
     /// The least common multiple; nil if it exceeds what messages allow.
-    static func commonShardCount(_ a: Int, _ b: Int) -> Int? {
+    package static func commonShardCount(_ a: Int, _ b: Int) -> Int? {
         stride(from: a, through: shardsMax, by: a).first { $0.isMultiple(of: b) }
     }
 
@@ -160,6 +173,10 @@ extension [RecordedInterval] {
             }
         }
     }
+}
+
+extension HistoryStore {
+    package var unreadableShardCounts: Set<Int> { state.withLock { $0.metadata.ownership.unreadableShardCounts } }
 }
 
 extension RecordedInterval: WireCodable {

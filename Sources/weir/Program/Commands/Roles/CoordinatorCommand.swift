@@ -36,9 +36,6 @@ struct CoordinatorCommand {
     private let settings: Settings
     private let logger: Logger
 
-    /// Number of shards of a cluster if the settings have none: enough to distribute the load evenly over a thousand workers.
-    private static let shardCountStandard = 1_024
-
     init(_ settings: Settings) {
         self.settings = settings
         logger = makeLogger(settings)
@@ -59,7 +56,7 @@ struct CoordinatorCommand {
         let exports = flowExports(logger)
         let events = EventLog(eventsMax: settings.eventsMax, flowsMax: settings.flowsMax, exports: exports)
         let view = ClusterView(clock: StateClock(.machine), peers: peers)
-        view.election.use(try StoreAddress(settings.store))
+        view.election.use(try storeAddress(settings))
         let late = LateNode()
         let speaker = bgpSpeaker(settings, logger)
         let keptDefinitions = ClusterDefinitions(store: store, logger: logger)
@@ -158,18 +155,19 @@ struct CoordinatorCommand {
     }
 
     private func configuration(name: String, _ address: PeerAddress, _ define: DefineFile?) -> CoordinatorNode.Configuration {
-        let shards = settings.shards > 0 ? settings.shards : CoordinatorCommand.shardCountStandard
+        let (shards, replicas) = (ClusterLayout.standardShardCount, ClusterLayout.standardReplicas)
         let expiry = expiry(settings)
         var terms = ClusterTerms(
-            shardCount: shards, replicas: settings.replicas, expiryMinimum: expiry.minimum, expiryMaximum: expiry.maximum)
+            shardCount: shards, replicas: replicas, expiryMinimum: expiry.minimum, expiryMaximum: expiry.maximum)
         terms.aliases = settings.metricsAlias
         var configuration = CoordinatorNode.Configuration(
             candidate: Candidate(name: name, address: "\(address)"),
             membership: Membership.Configuration(
-                shardCount: shards, replicas: settings.replicas, minWorkers: settings.minWorkers,
+                shardCount: shards, replicas: replicas, minWorkers: settings.minWorkers,
                 freezeMaximum: Int64(settings.freezeMax * 1e9)),
             terms: terms, define: define,
             demoTopology: { try Definition.topology(of: [FabricSimulator(FabricConfiguration())]) })
+        configuration.layout = ClusterLayout(shardCount: settings.shards > 0 ? settings.shards : nil, replicas: settings.replicas)
         configuration.version = Weir.version
         configuration.adoptedID = adoptedClusterID(settings)
         return configuration
@@ -179,7 +177,7 @@ struct CoordinatorCommand {
 /// Reads the store's credentials and certificates. etcd and Kubernetes are not contacted before the first request.
 func clusterStore(_ settings: Settings) throws -> any ClusterStore {
     let certificate = peerTLS(settings).map { CertificateFiles(path: $0.certificatePath, keyPath: $0.keyPath) }
-    return try StoreAddress(settings.store).open(
+    return try storeAddress(settings).open(
         cluster: clusterName(settings), environment: Weir.environment(), nodeCertificate: certificate)
 }
 

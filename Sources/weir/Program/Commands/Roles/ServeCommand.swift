@@ -40,7 +40,6 @@ struct ServeCommand {
     }
 
     func run() async throws {
-        try checkDirectoryFormats(settings)
         ProcessMemory.retainFreed()
         let ends = EndOfService()
         let clock = StateClock(settings.replay != nil && settings.replayPace == .fast ? .capture : .machine)
@@ -65,7 +64,7 @@ struct ServeCommand {
             hosts: { pool.hosts }, historyHosts: { [pool.history ?? DisabledHistory()] + (demoHistory?.hosts ?? []) },
             clock: clock, events: events,
             definitions: definitions, ingest: { counters.snapshot }, forwarding: { collectors.statistics },
-            records: settings.dataDir.map(RecordBackend.directory) ?? .none, speaker: speaker,
+            records: dataDirectory(settings).map(RecordBackend.directory) ?? .none, speaker: speaker,
             logEvents: { if !$0.isEmpty { events.accept(Outbox(events: $0), of: 0) } }, publishTenantPorts: { collectors.set($0) },
             publishDeviceNames: { names, _ in if settings.snmpIfname { await pool.setDeviceNames(names) } }, workloads: pool.workloads)
         node.listener = { counters.listener }
@@ -149,7 +148,7 @@ struct ServeCommand {
         targets.setForwarding = { collectors.set($0) }
         targets.setRouting = { await speaker?.follow($0) }
         let service = DefinitionService(
-            targets: targets, store: try settings.dataDir.map { try DefinitionStore(directory: $0) },
+            targets: targets, store: try dataDirectory(settings).map { try DefinitionStore(directory: $0) },
             files: addressFiles(settings), reverseNames: reverseNames(settings),
             reservedMetricNames: Set(Catalogue.standard.names), catalogue: standardCatalogue(settings),
             definitionsMax: settings.definitionsMax, report: reporter(logger))

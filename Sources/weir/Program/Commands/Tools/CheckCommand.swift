@@ -24,19 +24,20 @@ struct CheckCommand {
     func run() async throws {
         switch settings.command {
         case .serve:
-            try checkDirectoryFormats(settings)
+            try checkDirectories(settings)
             try await checkPublicServer()
             try await checkDefinitions(
-                store: settings.dataDir.map(DefinitionStore.Preview.init), define: settings.define)
+                store: dataDirectory(settings).map(DefinitionStore.Preview.init), define: settings.define)
             try checkDatagramSource()
             try checkHistoryStorage()
         case .coordinator:
+            try checkDirectories(settings)
             try checkClusterPort()
             try await checkPublicServer()
             try await checkDefinitions(store: nil, define: settings.define)
             try await checkClusterStore()
         case .worker:
-            try checkDirectoryFormats(settings)
+            try checkDirectories(settings)
             try checkClusterPort()
             try await checkDefinitions(store: nil, define: nil)
             try checkHistoryStorage()
@@ -86,7 +87,6 @@ struct CheckCommand {
     private func checkHistoryStorage() throws {
         try checkHistory(settings)
         try checkReadable(settings.historyBucketCredentialsFile, "history.bucket.credentials.file")
-        if let path = settings.historyDir, settings.historyDiskMax > 0 { _ = try DataDirectory.existing(path: path) }
     }
 
     /// Checks a file that a start ignores while its feature is disabled.
@@ -136,7 +136,7 @@ struct CheckCommand {
     }
 
     private func checkClusterStore() async throws {
-        let address = try StoreAddress(settings.store)
+        let address = try storeAddress(settings)
         if case .file(let directory) = address {
             guard try DataDirectory.existing(path: directory) != nil else { return }
             try await clusterStore(settings).checkFormat()
