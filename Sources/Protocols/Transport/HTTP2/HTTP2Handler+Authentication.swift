@@ -6,7 +6,7 @@ extension HTTP2Handler {
     /// Why it may not, for the operators of both nodes; nil if it may.
     var authenticationFailure: String? {
         let layers: [TLSLayer] = server.tlsLayers
-        switch layers.first(where: { tlsHandler(of: $0) == nil }) {
+        switch layers.first(where: { tlsHandler(of: $0)?.isReady != true }) {
         case .certificate:
             return "the cluster certificate is missing: give all nodes --cluster-tls-cert, --cluster-tls-key and "
                 + "--cluster-tls-ca"

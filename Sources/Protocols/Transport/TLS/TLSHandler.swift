@@ -41,6 +41,9 @@ final class TLSHandler: ChannelDuplexHandler {
         try self.init(TLSContext.forPreSharedKeys(side), keys: keys)
     }
 
+    /// Whether the handshake has succeeded.
+    var isReady: Bool { session.isReady }
+
     /// At a server, after the handshake: the identity of the client's pre-shared key.
     var keyIdentity: String? { session.offeredIdentity }
 

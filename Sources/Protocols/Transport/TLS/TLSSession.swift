@@ -18,7 +18,7 @@ internal import NIOCore
     let handle: OpaquePointer
     /// Empty if the session uses certificates.
     let keys: [PreSharedKey]
-    /// At a server: the identity of the last key that the client has offered, which is the one in use after a handshake.
+    /// At a server: the identity of the last key that the client has offered. After a handshake, that key is in use.
     var offeredIdentity: String?
     /// The first byte from the peer, which tells TLS from an HTTP response.
     private(set) var firstByte: UInt8?

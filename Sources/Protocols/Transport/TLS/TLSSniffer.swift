@@ -18,6 +18,8 @@ final class TLSSniffer: ChannelInboundHandler, RemovableChannelHandler {
     private let server: ServerContext
     /// Those that may follow, the outermost first.
     private let layers: ArraySlice<TLSLayer>
+    /// A failed write makes the channel read again, possibly before this handler has been removed.
+    private var hasDecided: Bool = false
 
     init(server: ServerContext, layers: ArraySlice<TLSLayer>) {
         self.server = server
@@ -25,7 +27,9 @@ final class TLSSniffer: ChannelInboundHandler, RemovableChannelHandler {
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        guard !hasDecided else { return context.fireChannelRead(data) }
         guard let firstByte = unwrapInboundIn(data).readableBytesView.first else { return }
+        hasDecided = true
         do {
             if firstByte == Self.handshakeByte || requiresTLS { try beginTLS(context) }
             context.fireChannelRead(data)
