@@ -12,7 +12,7 @@ package struct PeerDialer: Sendable {
     private let failures: HandshakeFailureLog
     /// The node's certificate and its trust roots; nil in a cluster without certificates.
     package let tls: PeerTLS?
-    let certificateExpiry: CertificateExpiry?
+    package let certificateExpiry: CertificateExpiry?
     /// nil in a cluster without a shared secret.
     package let secret: ClusterSecret?
     package let identity: LocalIdentity
