@@ -20,7 +20,7 @@ def unreadable_definitions(directory, unprivileged):
         equal("definitions that must not be read end the start", server.wait_exit(10), 1)
         check("with their path and the reason", any(str(file) in line and "ermission" in line for line in server.errors), server.errors)
     names = sorted(path.name for path in directory.iterdir())
-    equal("the file stays where it is", names, [".weir.lock", "flows.json", "format-version", "history"])
+    equal("the file stays where it is", names, ["flows.json"])
     os.chown(file, NOBODY, NOBODY)
     with serving("--sflow-port", "0", "--data-dir", str(directory), **unprivileged) as server:
         equal("and is used when it may be read", list(server.json("/flow/json")), ["tcp"])

@@ -156,12 +156,14 @@ function transitions(cluster, problems) {
 /** @param {any} cluster */
 function healthy(cluster) {
   const coordinatorCount = inState(cluster.coordinators, 'up').length;
+  const workerCount = inState(cluster.members, 'up').filter((member) => member.role === 'worker').length;
   return verdict(
     'good',
     'The cluster is healthy.',
     `All ${counted(cluster.shards, 'shard')} are available. `,
     coordinatorCount === 1 && 'It has a single coordinator; start a second one for high availability. ',
     cluster.replicas === 1 && 'Shards have no replicas; with --replicas 2, a worker failure loses no state.',
+    cluster.replicas > 1 && workerCount === 1 && 'It has a single worker; start a second one for replicas.',
   );
 }
 

@@ -273,7 +273,7 @@ const reload = refresh(byId('incident'), async (signal) => {
       byId('missing'),
       notice(
         'This incident is unknown.',
-        'Old incidents are removed, and without --data-dir all are lost at a restart. See the ',
+        'Old incidents are removed. See the ',
         element('a', { href: pageURL('incidents', {}, {}) }, 'list of incidents'),
         '.',
       ),
