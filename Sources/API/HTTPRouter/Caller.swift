@@ -3,6 +3,8 @@
 package struct Caller: Hashable, Sendable {
     package enum Authentication: String, Sendable {
         case anonymous, password, token, session, proxy, script
+        /// A local process of the Unix user who runs the server.
+        case owner
     }
 
     /// Weir sends this header field with every request that it makes on someone's behalf.
@@ -33,7 +35,7 @@ package struct Caller: Hashable, Sendable {
 
     /// The highest role of a request with these values of `roleLimitHeader`, whatever its credentials.
     package static func roleLimit(_ values: [String]) -> Role {
-        values.map { $0 == "protect" ? .protect : .write }.min() ?? .admin
+        values.map { max(.write, Role(rawValue: $0) ?? .write) }.min() ?? .admin
     }
 
     package func limited(to highest: Role) -> Caller {

@@ -68,7 +68,7 @@ package struct PageGuard: HTTPResponder {
     }
 
     /// Scheme and authority of an origin such as `https://host:1`, both empty for `null`.
-    private static func parts(of origin: String) -> (scheme: String, authority: String) {
+    package static func parts(of origin: String) -> (scheme: String, authority: String) {
         let parts = origin.lowercased().split(separator: "://", maxSplits: 1)
         return parts.count == 2 ? (String(parts[0]), String(parts[1])) : ("", "")
     }

@@ -8,7 +8,7 @@ package enum Role: String, CaseIterable, Comparable, Sendable {
     case write
     /// BGP, DDoS mitigation, whatever these depend on, and the audit log.
     case protect
-    /// The list of users and tokens.
+    /// Users and tokens, packet payload, and the hosts that Weir contacts.
     case admin
 
     package static func < (lower: Role, higher: Role) -> Bool { allCases.prefix { $0 != higher }.contains(lower) }

@@ -229,7 +229,7 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
         case .notification:
             KindDescriptor(
                 valueType: NotificationDefinition.self, name: "notification", member: "notifications", path: "/notification",
-                category: .other, permission: .write, secrets: ["url": .maskedWithVersion, "key": .omitted],
+                category: .other, permission: .admin, secrets: ["url": .maskedWithVersion, "key": .omitted],
                 countLimit: .init(DefinitionLimits.notifications, "notification destinations"),
                 group: "Alerts", noun: "notification destination", example: "noc",
                 details: """
@@ -253,7 +253,7 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
         case .forwarding:
             KindDescriptor(
                 valueType: ForwardingDefinition.self, name: "forwarding", member: "forwarding", path: "/forwarding",
-                category: .forwarding, canBelongToScripts: true, permission: .write,
+                category: .forwarding, canBelongToScripts: true, permission: .admin,
                 countLimit: .init(DefinitionLimits.forwardings, "forwarding definitions"),
                 group: "Forwarding", noun: "forwarding definition", example: "archive",
                 details: """
@@ -268,7 +268,7 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
         case .tenant:
             KindDescriptor(
                 valueType: TenantDefinition.self, name: "tenant", member: "tenants", path: "/tenant",
-                category: .forwarding, canBelongToScripts: true, permission: .write,
+                category: .forwarding, canBelongToScripts: true, permission: .admin,
                 countLimit: .init(DefinitionLimits.tenants, "tenants"),
                 group: "Forwarding", noun: "tenant", example: "acme",
                 details: """

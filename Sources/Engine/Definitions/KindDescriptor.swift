@@ -52,6 +52,8 @@ package struct KindDescriptor: Sendable {
     package enum ChangePermission: Sendable {
         case write
         case protect
+        /// It makes Weir send payload, or requests whose responses it shows, to any host.
+        case admin
         /// `protect` while the named definition can affect what is advertised to routers.
         case writeOrProtect(if: String, @Sendable (DefinitionSet, _ name: String) -> Bool)
     }

@@ -3,7 +3,7 @@
 package struct OutboundRequest: Sendable {
     /// The highest role that a Weir server grants the request, whatever its credentials and source address. Any URL may
     /// lead back to this server: under another name, through a proxy or by a redirect.
-    package enum RoleLimit: String, Sendable { case write, protect }
+    package enum RoleLimit: String, Sendable { case write, protect, admin }
 
     /// May contain `USER:PASSWORD@`.
     package var url: String

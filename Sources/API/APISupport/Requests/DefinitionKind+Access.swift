@@ -9,6 +9,7 @@ extension DefinitionKind {
         switch self.permission {
         case .write: .write
         case .protect: .protect
+        case .admin: self.canBelongToScripts ? .adminOrScript : .admin
         case .writeOrProtect(let condition, let holds):
             .write(orProtectIf: condition) { holds(service.active, $0.parameter("name")) }
         }
@@ -20,6 +21,7 @@ extension DefinitionID {
         switch kind.permission {
         case .write: .write
         case .protect: .protect
+        case .admin: .admin
         case .writeOrProtect(_, let holds): holds(set, name) ? .protect : .write
         }
     }
