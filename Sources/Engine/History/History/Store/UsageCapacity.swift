@@ -46,7 +46,7 @@ struct UsageCapacity {
         var times = Intervals()
         for extent in extents.ordered(by: { $0.interval.upperBound > $1.interval.upperBound }) {
             // An entry has the time of the end of its hour, and an hour can take several extents.
-            guard bytes < bytesMin || times.contains(extent.interval.upperBound - PortHour.length / 2) else { break }
+            guard bytes < bytesMin || times.contains(extent.interval.lowerBound - PortHour.length / 2) else { break }
             bytes += Double(extent.bytes)
             times.insert(max(0, extent.interval.lowerBound - PortHour.length)..<extent.interval.upperBound)
         }
