@@ -23,6 +23,8 @@ extension DefinitionService {
         package var setRouting: (@Sendable (RoutingPlan) async -> Void)?
         /// nil where no datagrams are received.
         package var setForwarding: (@Sendable (DefinitionSet) -> Void)?
+        /// While this is false, exports, forwarding and routing get no definitions. See `updateOutputs`.
+        package var maySend: @Sendable () -> Bool = { true }
         /// Sends the complete set to other nodes, which compile it themselves. nil where there are none.
         package var spread: (@Sendable (DefinitionSet) async -> Void)?
 

@@ -159,6 +159,19 @@ package actor DefinitionService {
 
     package func reopenFiles() async throws { try await inTurn { await $0.followFiles() } }
 
+    /// Call it when `Targets.maySend` has changed.
+    package func updateOutputs() async {
+        try? await inTurn { service in
+            let outbound: DefinitionSet = service.outbound(service.current)
+            service.targets.setExports?(outbound.flows.dictionary)
+            service.targets.setForwarding?(outbound)
+            await service.targets.setRouting?(service.outboundPlan)
+        }
+    }
+
+    private func outbound(_ set: DefinitionSet) -> DefinitionSet { targets.maySend() ? set : .empty }
+    private var outboundPlan: RoutingPlan { targets.maySend() ? plan : RoutingPlan() }
+
     /// Unit: seconds since the Unix epoch.
     package static var now: Double { Double(StateClock(.machine).now) / 1e9 }
 
@@ -166,7 +179,7 @@ package actor DefinitionService {
 
     /// Runs `body` after all changes started before have ended: the actor alone would let another change begin at every
     /// suspension. It runs in its own task, so that a client that disconnects cannot interrupt a change.
-    func inTurn<Value: Sendable>(_ body: @escaping @Sendable (isolated DefinitionService) async throws -> Value)
+    package func inTurn<Value: Sendable>(_ body: @escaping @Sendable (isolated DefinitionService) async throws -> Value)
         async throws -> Value
     {
         let before = lastTurn
@@ -366,13 +379,13 @@ package actor DefinitionService {
         let exportsChange = set.flows.changedKeys(since: current.flows).contains { name in
             [set.flows[name], current.flows[name]].contains { $0?.ipfixCollectors.isEmpty == false }
         }
-        if isStart || exportsChange { targets.setExports?(set.flows.dictionary) }
+        if isStart || exportsChange { targets.setExports?(outbound(set).flows.dictionary) }
         if isStart || programs.revision != self.programs.revision { await targets.setFlows(programs.inOrder) }
         if kinds.contains(.threshold) { await targets.setThresholds?(set.thresholds) }
-        if kinds.contains(where: { $0.category == .forwarding }) { targets.setForwarding?(set) }
+        if kinds.contains(where: { $0.category == .forwarding }) { targets.setForwarding?(outbound(set)) }
         if let setRouting = targets.setRouting, kinds.contains(where: \.needsBGP) {
             plan = set.routingPlan(updating: plan, of: current)
-            await setRouting(plan)
+            await setRouting(outboundPlan)
         }
         await spread()
         current = set

@@ -42,7 +42,8 @@ extension AlertService {
         if !destinations.isEmpty, !isDurable, !hasWarnedOfLoss {
             hasWarnedOfLoss = true
             logger.warning(
-                "Without --data-dir, nothing survives a restart: destinations, incidents and known switches are lost")
+                "Without a data directory, nothing survives a restart: destinations, incidents and known switches are lost"
+            )
         }
         for (name, definition) in destinations where outlets[name] == nil {
             outlets[name] = DestinationState(name, definition)
@@ -50,6 +51,7 @@ extension AlertService {
     }
 
     func dispatch() {
+        guard notifier.maySend() else { return tracker.forgoUnannounced() }
         reportMissingDestinations()
         for name in outlets.keys.ordered() {
             reportBacklog(of: name)

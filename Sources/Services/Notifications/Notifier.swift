@@ -49,6 +49,8 @@ package final class Notifier: Sendable {
         var backlog = 0
     }
 
+    /// False in a copy that awaits its promotion. Attempts then fail, and nothing is queued for later.
+    package let maySend: @Sendable () -> Bool
     private let transport: Transport
     private let clock: JobClock
     private let logger: Logger
@@ -59,7 +61,11 @@ package final class Notifier: Sendable {
     private static let attemptsMax = 5
     private static let retryAfterSecondsMax = 60
 
-    package init(_ transport: @escaping Transport, clock: JobClock, logger: Logger) {
+    package init(
+        _ transport: @escaping Transport, clock: JobClock, logger: Logger,
+        maySend: @escaping @Sendable () -> Bool = { true }
+    ) {
+        self.maySend = maySend
         self.transport = transport
         self.clock = clock
         self.logger = logger
@@ -93,6 +99,10 @@ package final class Notifier: Sendable {
         _ message: AlertMessage, to destination: Destination,
         completion: @escaping @Sendable (Bool) async -> Void = { _ in }
     ) {
+        guard maySend() else {
+            Task { await completion(false) }
+            return
+        }
         let name = destination.name
         let dropped = queues.withLock { queues -> Delivery? in
             var queue = queues.removeValue(forKey: name) ?? Queue()
@@ -114,6 +124,7 @@ package final class Notifier: Sendable {
     package func attempt(_ message: AlertMessage, to destination: Destination, isFinal: Bool = true) async
         -> DeliveryError?
     {
+        guard maySend() else { return DeliveryError(description: "this copy sends nothing until it is promoted") }
         let error = await transport(message, destination.address)
         let now = clock.now()
         // A message that nobody has is retried for all recipients.

@@ -31,6 +31,17 @@ package struct RecordBackend: Sendable {
     package static let none = RecordBackend(
         isDurable: false, keys: { _ in [] }, read: { _ in nil }, write: { _, _ in }, delete: { _ in })
 
+    /// The same backend, whose changes wait during a pause.
+    package func observing(_ pause: WritePause) -> RecordBackend {
+        var backend = RecordBackend(isDurable: isDurable, keys: keys, read: read) { [write] key, bytes in
+            try await pause.change { try await write(key, bytes) }
+        } delete: { [delete] key in
+            try await pause.change { try await delete(key) }
+        }
+        backend.needsCompression = needsCompression
+        return backend
+    }
+
     /// The key K is the file K.json, which only its owner may read.
     package static func directory(_ path: String) -> RecordBackend {
         let suffix = ".json"

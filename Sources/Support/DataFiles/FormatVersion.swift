@@ -8,11 +8,17 @@ package enum FormatVersion {
     package static let name: String = "format-version"
     package static var bytes: [UInt8] { Array("\(current)\n".utf8) }
 
+    /// Takes the place of the version during a restore, so that no release starts with a part of a backup.
+    package static var interruptedRestore: [UInt8] { Array("restoring\n".utf8) }
+
     private static let sizeMax: Int = 32
 
     /// Throws unless this release can read data with the stored version.
     /// - Parameter subject: how the message names the directory or the store.
     package static func check(_ stored: [UInt8], of subject: String) throws(StoreError) {
+        guard stored != interruptedRestore else {
+            throw StoreError(.unusable, "the restore of \(subject) has not finished; repeat it with --replace")
+        }
         let words: [Substring] = String(decoding: stored, as: UTF8.self).split(whereSeparator: \.isWhitespace)
         guard stored.count <= sizeMax, words.count == 1, let version = Int(words[0]), version > 0 else {
             throw unreadable(subject, cause: "\(name) is not a positive integer")

@@ -171,6 +171,16 @@ extension IncidentTracker {
         return destinations
     }
 
+    /// Stops waiting for the destinations that have never been notified of an incident that is resolved by now.
+    package mutating func forgoUnannounced() {
+        for position in active.indices where active[position].end != nil {
+            let notified = active[position].recipients.filter { $0.value.severity != nil }
+            guard notified.count < active[position].recipients.count else { continue }
+            active[position].recipients = notified
+            changed.insert(active[position].id)
+        }
+    }
+
     mutating func archiveFinished() {
         guard active.contains(where: \.isFinished) else { return }
         for incident in active where incident.isFinished { addToArchive(incident) }

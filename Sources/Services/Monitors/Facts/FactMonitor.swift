@@ -138,7 +138,7 @@ package actor FactMonitor {
     }
 
     /// Returns when the hosts that respond have all facts so far.
-    func synchronize() async throws { try await runs.run(true) { try await self.exchange() } }
+    package func synchronize() async throws { try await runs.run(true) { try await self.exchange() } }
 
     private func exchange() async throws {
         let now = queries.now.nanoseconds
