@@ -41,6 +41,7 @@ extension Setting {
             let required = [
                 "metrics.timeout.max": "--metrics-timeout-min=1", "http.tls.cert": "--http-tls-key=x.pem",
                 "http.tls.key": "--http-tls-cert=x.pem", "auth.proxy.roles": "--auth-proxy=::1",
+                "snmp.ifname": "--snmp-allow=::1",
             ]
             return ["serve"] + [required[name]].compactMap { $0 }
         }

@@ -77,7 +77,7 @@ import Testing
     @Test(arguments: inFiles.map(\.name))
     func emptyMeansTheDefault(name: String) throws {
         let setting = try #require(Self.table.settings.first { $0.name == name })
-        guard setting.shape != .text, !["target", "job", "coordinator", "collectors"].contains(name), !name.contains(".tls.") else {
+        guard setting.shape != .text, !["target", "job", "coordinator", "collectors"].contains(name), !setting.rejectsEmptyValue else {
             return
         }
         let value = try #require(setting.sampleValues.last)

@@ -56,12 +56,7 @@ package struct NameDiagnosis: Sendable {
             case "not_allowed":
                 return .hint(
                     "No name is known for \(unnamed) of \(who): SNMP polling is not allowed for this agent address.",
-                    advice:
-                        """
-                        Add it to snmp.allow. The default is private ranges and loopback, or only loopback for a \
-                        replay or the demo.
-                        """
-                )
+                    advice: "Add it to snmp.allow.")
             case "pending":
                 return .hint(
                     "No name is known yet for \(unnamed) of \(who): the first SNMP poll has not finished.",

@@ -96,6 +96,10 @@ struct Resolver {
         let text = assignment.value
         let previous = settings.value(of: setting)
         warnAboutRepetition(assignment, previous: previous.origin)
+        if text.isEmpty, setting.rejectsEmptyValue, setting.commands.contains(command) {
+            let advice = "expected \(setting.expected). For the default, omit the setting"
+            return report(.missingValue, "\(setting.name) from \(assignment.origin) is empty: \(advice)")
+        }
         if text.isEmpty, setting.shape != .text {
             return settings.set(setting, to: GivenValue(text: setting.defaultText, origin: assignment.origin))
         }

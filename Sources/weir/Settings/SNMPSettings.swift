@@ -66,8 +66,8 @@ package final class SNMPKeys: Sendable {
         "snmp.allow", .list(of: .addressPrefix), default: [], for: [.serve, .coordinator],
         help:
             """
-            Poll only these addresses; defaults to private ranges and loopback, and to loopback for a replay or the \
-            demo
+            Poll only these addresses; required for versions 1 and 2c. Version 3 defaults to private ranges and \
+            loopback, and a replay or the demo to loopback
             """
     )
     /// Unit: seconds.
@@ -85,5 +85,22 @@ package final class SNMPKeys: Sendable {
             snmpPrivProtocol,
             snmpPrivPassword, snmpCredentials,
             snmpPort, snmpAddress, snmpAllow, snmpTimeout, snmpRefresh)
+    }
+}
+
+extension Settings {
+    /// Why no community may be sent; nil if it may. It is not encrypted, and anyone can become an agent by sending sFlow.
+    package var snmpCommunityRefusal: String? {
+        let pollsOnlyLoopback: Bool = command == .serve && (self.replay != nil || self.demo != .no)
+        guard self.snmpIfname, self.snmpAllow.isEmpty, !pollsOnlyLoopback else { return nil }
+        return "SNMP versions 1 and 2c would reveal the community to anyone who sends sFlow; "
+            + "set snmp.allow to your devices' addresses, or use version 3"
+    }
+
+    var snmpConflicts: [String] {
+        // An export in a coordinator's pod inherits the pod's variables, but not its arguments.
+        let polls: Bool = command == .serve || command == .coordinator && !self.exportDefinitions
+        guard polls, self.snmpVersion != .v3, let refusal = snmpCommunityRefusal else { return [] }
+        return [refusal]
     }
 }

@@ -36,7 +36,7 @@ extension SettingsTable {
     static let sources: String = """
         Each setting can be given as an option (--http-port 8008), a property (-Dhttp.port=8008), an environment variable \
         (WEIR_HTTP_PORT=8008) or a line in a configuration file (http.port = 8008). The command line overrides the environment, which \
-        overrides configuration files. An empty value restores the default.
+        overrides configuration files. An empty value restores the default, but is an error for security settings.
         """
     static let units: String = """
         A size is a number of bytes, or has the unit K, M, G or T (also written KB or KiB; always powers of 1024). A duration is a \

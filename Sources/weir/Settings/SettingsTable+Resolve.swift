@@ -56,7 +56,8 @@ extension SettingsTable {
         resolver.apply(commandLine.assignments)
         // Printing the settings of `simulate` requires no target yet.
         if resolver.problems.isEmpty, !resolver.settings.dump {
-            for conflict in command.conflicts(in: resolver.settings) + command.securityConflicts(in: resolver.settings) {
+            let given: Settings = resolver.settings
+            for conflict in command.conflicts(in: given) + command.securityConflicts(in: given) + given.snmpConflicts {
                 resolver.report(.conflict, conflict)
             }
         }

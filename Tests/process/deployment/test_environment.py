@@ -17,10 +17,11 @@ def named_variables():
 
 @pytest.mark.parametrize("command", ["serve", "coordinator", "worker", "ingest", "app", "doctor"])
 def test_named_variables(command):
-    # An empty value selects a setting's default.
+    # An empty value selects a setting's default, or is an error that shows that the setting exists.
     variables = dict.fromkeys(named_variables(), "") | {"WEIR_VERSION": "0.3"}
     assert {"WEIR_BINARY", "WEIR_URL"} <= variables.keys()
     done = subprocess.run(
         [weir(), command, "--dump"], env=variables, capture_output=True, text=True, timeout=30, check=False
     )
-    assert done.returncode == 0, done.stderr
+    assert done.returncode == 0 or " is empty: " in done.stderr, done.stderr
+    assert all(" is empty: " in line or "has no effect" in line for line in done.stderr.splitlines()), done.stderr

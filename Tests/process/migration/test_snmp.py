@@ -38,7 +38,8 @@ from migration import snmp_agents
 from migration.test_forwarding import packet, put
 
 PORT = 1161
-SNMP = ["--snmp-ifname", "--snmp-port", PORT, "--snmp-community", "secret", "--snmp-timeout", "0.5"]
+POLLING = ["--snmp-ifname", "--snmp-port", PORT, "--snmp-community", "secret", "--snmp-timeout", "0.5"]
+SNMP = [*POLLING, "--snmp-allow", "127.0.0.0/8,::1"]
 IF_NAME, IF_ALIAS, IF_DESCR, LLDP = (
     "1.3.6.1.2.1.31.1.1.1.1",
     "1.3.6.1.2.1.31.1.1.1.18",
@@ -287,7 +288,7 @@ def test_names_are_used_everywhere(directory):
 
 
 def test_lldp_is_evidence_for_discovery(directory):
-    with snmpsim(directory, switch()), serving("--sflow-port", "0", *SNMP, "--snmp-allow", "127.0.0.2") as server:
+    with snmpsim(directory, switch()), serving("--sflow-port", "0", *POLLING, "--snmp-allow", "127.0.0.2") as server:
         # With a host agent and fewer ports it would be taken for a server.
         spine = [
             counters_sample(1, 0, index, generic_interface(index), port_name(f"swp{index}")) for index in range(1, 7)
@@ -368,14 +369,14 @@ def test_only_allowed_agents_are_polled(directory):
         send_udp(server.sflow, sent)
         wait_equal("disabled by default", lambda: status(server, local).get("state"), "disabled")
         check("weir doctor suggests it", "snmp.ifname=yes" in doctor(server))
-    for options, expected in [([], [private, local]), (["--snmp-allow", "198.51.100.0/24"], [public])]:
-        with serving("--sflow-port", "0", *SNMP, *options) as server:
+    for options, expected in [(v3("a"), [private, local]), (["--snmp-allow", "198.51.100.0/24"], [public])]:
+        with serving("--sflow-port", "0", *POLLING, *options) as server:
             send_udp(server.sflow, sent)
             polled(server, expected)
-    with serving(*replay, *SNMP) as server:
+    with serving(*replay, *POLLING) as server:
         polled(server, [local])
         check("weir doctor names the setting", "snmp.allow" in doctor(server, private))
-    with clustered(workers=1, options=SNMP) as cluster:
+    with clustered(workers=1, options=[*POLLING, *v3("a")]) as cluster:
         cluster.add_ingest("replay", *replay)
         polled(cluster.front, [local])
 

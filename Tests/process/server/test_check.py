@@ -86,12 +86,19 @@ def test_fails_for_unusable_credentials(directory):
     (directory / "snmp").write_text("- {filter: {label.site: ams1}, community: s3cr3t}\n")
     (directory / "token").write_text("s3cr3t\n")
     for options, valid in [
-        ([*SERVE, "--snmp-ifname", "--snmp-credentials"], "snmp"),
+        ([*SERVE, "--snmp-ifname", "--snmp-allow", "127.0.0.1", "--snmp-credentials"], "snmp"),
         ([*COORDINATOR, "--snmp-credentials"], "snmp"),
         ([*SERVE, *PODS, "--workloads-kubernetes-token-file"], "token"),
     ]:
         statuses = [run(directory, *options, name, "--check").returncode for name in ("missing", "bad", valid)]
         equal(f"{options[0]} {options[-1]}", statuses, [1, 1, 0])
+
+
+def test_a_community_in_a_file_needs_an_allow_list(directory):
+    (directory / "snmp").write_text("- {filter: {label.site: ams1}, community: s3cr3t}\n")
+    options = ["--snmp-ifname", "--snmp-version", "3", "--snmp-user", "weir", "--snmp-credentials", "snmp"]
+    done = run(directory, *SERVE, *options, "--check")
+    check("it is refused", done.returncode == 1 and "set snmp.allow" in done.stderr, done.stderr)
 
 
 def test_no_file_setting_is_ignored(directory):

@@ -61,6 +61,7 @@ func readSNMPCredentials<Entry>(
             let selector = try LabelSelector(filterOf: entry)
             guard !selector.isEmpty else { throw SNMPError("expected a filter such as {label.site: ams1}") }
             let credentials = try SNMPClient.Credentials(entry.object?.without("filter") ?? JSONObject())
+            if case .community = credentials, let refusal = settings.snmpCommunityRefusal { throw SNMPError(refusal) }
             return try makeEntry(selector, credentials)
         }
     } catch {
