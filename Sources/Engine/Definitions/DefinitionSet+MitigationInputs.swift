@@ -10,8 +10,10 @@ extension DefinitionSet {
 
     var mitigates: Bool { mitigationModes.contains { $0 != .watch } }
 
-    package var mitigatesAutomatically: Bool { mitigationModes.contains(.automatic) }
+    /// The default mode `watch` overrides the modes of the groups.
+    package var mitigatesAutomatically: Bool { mitigationModes.first != .watch && mitigationModes.contains(.automatic) }
 
+    /// The default mode comes first.
     private var mitigationModes: [Policy.Mode] {
         // Address groups add only prefixes, and groups in the default mode.
         let policy = protection.policy(groups: [:])

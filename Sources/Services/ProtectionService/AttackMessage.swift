@@ -29,14 +29,14 @@ struct AttackMessage: Sendable {
         } else {
             hookRequest = attack.action == .hook ? attack.key.name : nil
         }
-        hasWarning = attack.tunnelWarning != nil
+        hasWarning = attack.warning != nil
         values = [
             ("event", event.name), ("name", attack.key.name), ("target", "\(attack.key.target)"),
             ("kind", attack.key.kind.name),
             ("group", attack.group), ("packets", AttackMessage.integer(load.packets)),
             ("bits", AttackMessage.integer(load.bits)),
             ("sources", AttackMessage.integer(load.sources)), ("began", AttackMessage.integer(attack.began * 1000)),
-            ("action", attack.action?.rawValue ?? "none"), ("warning", attack.tunnelWarning ?? ""),
+            ("action", attack.action?.rawValue ?? "none"), ("warning", attack.warning ?? ""),
         ]
     }
 

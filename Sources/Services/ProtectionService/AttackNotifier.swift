@@ -79,7 +79,7 @@ package final class AttackNotifier: Sendable {
             condition.summary =
                 (key.scope == .outgoing ? "\(Incident.outgoingAttackPrefix)\(flood) from " : "\(flood) to ")
                 + "\(key.target): \(rates); mitigation: \(attack.action?.rawValue ?? "none")"
-                + (attack.tunnelWarning.map { "; \($0)" } ?? "")
+                + (attack.warning.map { "; \($0)" } ?? "")
             (condition.since, condition.value) = (Int64(attack.began * 1e9), attack.peak.packets)
             condition.lastSeen = Int64(attack.seen * 1e9)
             return condition

@@ -56,7 +56,7 @@ extension JSONWriter {
         if let entry { members(of: entry) }
         if let tunnel = attack.tunnel { member("tunnel") { $0.tunnel(tunnel) } }
         let isActive = entry?.status.state == .active
-        let warnings = [attack.tunnelWarning, isActive ? attack.mitigationWarning : nil].compactMap(\.self)
+        let warnings = [attack.warning, isActive ? attack.mitigationWarning : nil].compactMap(\.self)
         if !warnings.isEmpty { member("warning", warnings.joined(separator: "; ")) }
         let thresholds = [
             ("packets", attack.thresholds.packets), ("bits", attack.thresholds.bits),

@@ -103,6 +103,15 @@ package struct Attack: Sendable {
     var tunnelRisk: TunnelRisk?
     /// The tunnels whose packets a filter for its target and kind would match too.
     var exposedTunnels: [Tunnel] = []
+    /// The detector's `suspension`, if the attack needs approval because of it.
+    var suspension: String?
+
+    /// What limits its mitigation, for the operator.
+    package var warning: String? {
+        let suspended: String? = suspension.map { "automatic mitigation is suspended, so it needs approval: \($0)" }
+        let warnings: [String] = [tunnelWarning, suspended].compactMap(\.self)
+        return warnings.isEmpty ? nil : warnings.joined(separator: "; ")
+    }
 
     var focus = Focus()
     /// The share of the thresholds at which traffic outside the focus widens the rule.

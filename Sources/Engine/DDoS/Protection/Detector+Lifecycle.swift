@@ -159,8 +159,8 @@ extension Detector {
             let observed = Escalation.Observation(
                 isArriving: now - attack.seen < 1.5, isPassing: isPassing, hasHalved: hasHalved,
                 link: attack.tunnel == nil ? attack.saturatedLink : nil)
-            escalation.update(
-                observed, last: actions.count - 1, patience: policy.patience, hold: hold(attack.key), at: now)
+            let last: Int = min(actions.count - 1, mayEscalate(attack) ? .max : escalation.level)
+            escalation.update(observed, last: last, patience: policy.patience, hold: hold(attack.key), at: now)
             action = actions[escalation.level]
         }
         track.attack?.escalation = escalation

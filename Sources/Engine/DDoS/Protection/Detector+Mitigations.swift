@@ -55,9 +55,21 @@ extension Detector {
     package func record(routers: Set<String>, of key: AttackKey) { tracks[key]?.attack?.record(routers: routers) }
 
     private func mode(for attack: Attack) -> Policy.Mode {
-        let mode = tracks[attack.key].map { policy.mode(of: policy.groups[$0.group]) } ?? .watch
-        return mode == .automatic && attack.isDoubtful ? .ask : mode
+        let mode = configuredMode(for: attack)
+        return mode == .automatic && attack.isDoubtful || isSuspended(attack) ? .ask : mode
     }
+
+    private func configuredMode(for attack: Attack) -> Policy.Mode {
+        tracks[attack.key].map { policy.mode(of: policy.groups[$0.group]) } ?? .watch
+    }
+
+    /// A mitigation that is active stays so.
+    private func isSuspended(_ attack: Attack) -> Bool {
+        guard suspension != nil, attack.action == nil, attack.decision == .none else { return false }
+        return attack.key.scope != .outgoing && configuredMode(for: attack) == .automatic
+    }
+
+    func mayEscalate(_ attack: Attack) -> Bool { suspension == nil || attack.decision == .mitigate }
 
     // MARK: Planning
 
@@ -110,6 +122,7 @@ extension Detector {
             attack.tunnelRisk = tunnelRisk(of: attack, needsRouteOverEndpoint: needsRoute)
             tracks[key]?.attack?.tunnelRisk = attack.tunnelRisk
             tracks[key]?.attack?.exposedTunnels = exposedTunnels(of: key)
+            tracks[key]?.attack?.suspension = isSuspended(attack) ? suspension : nil
             let policy = effectivePolicy(for: attack)
             let actions =
                 attack.resembledTunnel.map { .failure(.tunnel($0)) } ?? policy.actions(against: key, sparing: spared)

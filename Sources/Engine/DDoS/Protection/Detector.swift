@@ -21,6 +21,8 @@ package final class Detector {
     }
 
     package var policy: Policy { didSet { if policy != oldValue { applyPolicy() } } }
+    /// Why the samples could be forged. While this is set, no mitigation begins or escalates without approval.
+    package var suspension: String? { didSet { if suspension != oldValue { cachedPlan = nil } } }
     /// The addresses whose samples are needed.
     package internal(set) var protected = AddressRanges([])
     /// Ended attacks, the latest last.
