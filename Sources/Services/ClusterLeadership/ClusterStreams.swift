@@ -22,7 +22,7 @@ package struct ClusterStreams: StreamAcceptor {
     package func accepts(path: String) -> Bool {
         [
             ClusterPath.member, ClusterPath.forward, ClusterPath.events, ClusterPath.time, ClusterPath.workloads, ClusterPath.labels,
-            ClusterPath.admission, LossReport.path,
+            ClusterPath.admission, LossReport.path, FollowerWarnings.path,
         ].contains(
             path)
     }
@@ -38,6 +38,7 @@ package struct ClusterStreams: StreamAcceptor {
         if stream.path == ClusterPath.workloads { return try await replicateWorkloads(stream) }
         if stream.path == ClusterPath.labels { return try await replicateLabels(stream) }
         if stream.path == LossReport.path { return try await LossReport.receive(stream, into: leader.sequencer) }
+        if stream.path == FollowerWarnings.path { return try await node.view.followerWarnings.receive(stream) }
         if stream.path == ClusterPath.events {
             return await node.roster.withFollower(try stream.peer.incarnation) { await leader.sequencer.serve(stream) }
         }

@@ -143,6 +143,8 @@ package final class ClusterView: Sendable {
         set { state.withLock { $0.secretWarnings = newValue } }
     }
 
+    package let followerWarnings = FollowerWarnings()
+
     /// Name of this coordinator.
     package var name: String {
         get { state.withLock { $0.name } }

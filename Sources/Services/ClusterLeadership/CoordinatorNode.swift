@@ -59,7 +59,7 @@ package actor CoordinatorNode {
     private let keptDefinitions: ClusterDefinitions
     private let events: EventLog
     private let follower: EventFollower
-    private let view: ClusterView
+    let view: ClusterView
     private let peers: PeerDialer
     private let registry: ClusterRegistry
     private let logger: Logger
@@ -327,6 +327,9 @@ package actor CoordinatorNode {
                 if let client {
                     group.addTask(executorPreference: ReservedExecutor.replication) { await follower.follow(client) }
                     group.addTask { await LeaderTime.follow(client) }
+                    if let expiry = self.peers.certificateExpiry {
+                        group.addTask { await FollowerWarnings.report(expiry, to: client) }
+                    }
                 }
                 group.addTask {
                     // Workers refuse queries without a leader's token, and the map of a copied store names those of the original.
