@@ -46,7 +46,7 @@ import Transport
         init(_ number: Int, of cluster: Cluster) throws {
             let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
             let policy = try AccessPolicy(
-                AccessPolicy.Configuration(), sessionKey: SessionKey(store: nil), logger: logger)
+                AccessPolicy.Configuration(), accounts: AccountStore(.records(.none)), logger: logger)
             let leader = LeaderStatus { cluster.state.withLock { $0.leader == number ? $0.term : nil } }
             log = policy.audit
             storage = AuditStorage(log, in: cluster.backend, leader: leader, logger: logger)

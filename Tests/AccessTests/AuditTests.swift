@@ -5,6 +5,7 @@ import HTTPRouter
 import InMemoryLogging
 import JSON
 import Logging
+import RecordStorage
 import NIOCore
 import Synchronization
 import Testing
@@ -20,14 +21,10 @@ import Transport
     private let log = InMemoryLogHandler()
     private let operatorCaller = Caller(name: "alice", role: .admin, authentication: .token)
 
-    private func policy(hasUsers: Bool = false) throws -> AccessPolicy {
-        var configuration = AccessPolicy.Configuration()
-        if hasUsers {
-            configuration.proxy = TrustedProxy(
-                addresses: [], userHeader: "u", groupsHeader: "g", groupRoles: [], defaultRole: nil)
-        }
-        return try AccessPolicy(
-            configuration, sessionKey: SessionKey(store: nil), logger: Logger(label: "test") { [log] _ in log })
+    private func policy() throws -> AccessPolicy {
+        try AccessPolicy(
+            AccessPolicy.Configuration(), accounts: AccountStore(.records(.none)),
+            logger: Logger(label: "test") { [log] _ in log })
     }
 
     /// A router with one resource at two paths, whose value is the query of the last request.
@@ -89,16 +86,14 @@ import Transport
     }
 
     @Test func forwardedCallers() throws {
-        func role(_ headers: HTTPHeaderFields, hasUsers: Bool) throws -> Role? {
-            try policy(hasUsers: hasUsers).caller(ofForwarded: headers, follower: nil).role
+        func role(_ headers: HTTPHeaderFields) throws -> Role? {
+            try policy().caller(ofForwarded: headers, follower: nil).role
         }
-        #expect(try role([:], hasUsers: false) == nil)
-        #expect(try role([:], hasUsers: true) == nil)
-        let anonymous = AccessPolicy.forwardingHeaders(for: .anonymous(role: .admin, address: nil))
-        #expect(try role(anonymous, hasUsers: true) == nil)
+        #expect(try role([:]) == nil)
+        #expect(try role(AccessPolicy.forwardingHeaders(for: .anonymous(role: .write, address: "192.0.2.1"))) == nil)
 
         let caller = Caller(name: "zoë 100%", role: .write, authentication: .session, address: "2001:db8::1")
         let headers = AccessPolicy.forwardingHeaders(for: caller)
-        #expect(try policy(hasUsers: true).caller(ofForwarded: headers, follower: nil) == caller)
+        #expect(try policy().caller(ofForwarded: headers, follower: nil) == caller)
     }
 }

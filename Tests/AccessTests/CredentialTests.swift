@@ -66,9 +66,8 @@ func usersFile(_ credentials: Credential...) throws -> UsersFile {
         #expect(throws: Credential.Invalid.self) { try Credential.newToken(name, role: .read) }
     }
 
-    @Test(arguments: ["", "a\0b", String(repeating: "a", count: 73)]) func passwordsThatBcryptWouldShorten(
-        password: String
-    ) {
+    @Test(arguments: ["", "eleven char", "long enough\0b", String(repeating: "a", count: 73)])
+    func passwordsThatAreShortOrThatBcryptWouldShorten(password: String) {
         #expect(throws: Credential.Invalid.self) { try Credential.user("a", password: password, role: .read) }
     }
 
@@ -79,25 +78,6 @@ func usersFile(_ credentials: Credential...) throws -> UsersFile {
             try Secret.list(in: [0xEF, 0xBB, 0xBF] + " \(first) \r\n\r\n\(second)".utf8).map(\.text) == [first, second])
         for text in ["", "\n", "short", "\(first) \(first)", "\(first)\nshort"] {
             #expect(throws: Secret.Malformed.self) { try Secret.list(in: Array(text.utf8)) }
-        }
-    }
-
-    @Test func sessionsEndWithTimePasswordKeyOrUser() throws {
-        let user = try quickUser("a.b é", password: "p")
-        let users = try usersFile(user)
-        let key: [UInt8] = [1]
-        let cookie = SessionCookie.value(for: user, expiry: 100, key: key)
-        #expect(SessionCookie.user(of: cookie, in: users, now: 99, key: key) == user)
-        #expect(SessionCookie.user(of: cookie, in: users, now: 100, key: key) == nil)
-        #expect(SessionCookie.user(of: cookie, in: users, now: 99, key: [2]) == nil)
-        #expect(
-            SessionCookie.user(of: cookie, in: try usersFile(quickUser("a.b é", password: "p")), now: 99, key: key)
-                == nil)
-        #expect(SessionCookie.user(of: cookie, in: try usersFile(), now: 99, key: key) == nil)
-        for index in cookie.indices where cookie[index] != "9" {
-            var changed = cookie
-            changed.replaceSubrange(index...index, with: "9")
-            #expect(SessionCookie.user(of: changed, in: users, now: 0, key: key) == nil, "\(changed)")
         }
     }
 }

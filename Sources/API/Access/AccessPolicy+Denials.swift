@@ -19,38 +19,28 @@ extension AccessPolicy {
             return HTTPProblem(
                 403, "\(requirement); \(caller.name) has \(caller.role.map { "the role \($0.rawValue)" } ?? "no role")")
         }
-        if configuration.usersPath != nil, route.isPage, request.http.headers["accept"]?.contains("text/html") == true {
+        if route.isPage, request.http.headers["accept"]?.contains("text/html") == true {
             return HTTPProblem(
                 302, "log in first", headers: ["location": AccessPolicy.loginLocation(from: request.http)])
         }
-        if configuration.usersPath != nil {
-            return unauthorized("\(requirement): log in, or send a password or token", request.http)
-        }
-        if configuration.proxy != nil {
-            return unauthorized("\(requirement): connect through the sign-on proxy", request.http)
-        }
-        if configuration.adminToken != nil {
-            return unauthorized(
-                "\(requirement): send the server's admin token as Authorization: Bearer TOKEN", request.http)
-        }
-        if configuration.trustsLocalClients, let evidence = ProxyDetection.evidence(in: request.http) {
-            return HTTPProblem(
-                403,
-                "\(requirement), which only direct clients on this machine have without credentials. This one "
-                    + "seems to come from a proxy, webhook or script, because \(evidence): connect to localhost "
-                    + "directly, or start the server with --users-file FILE, --admin-token-file FILE or --auth-proxy "
-                    + "ADDRESS")
-        }
-        return HTTPProblem(
-            403,
-            "\(requirement): start the server with --users-file FILE or --admin-token-file FILE, or on loopback only "
-                + "(--http-hostname 127.0.0.1)")
+        return unauthorized("\(requirement): \(remedy(for: request.http, route: route, role: role))", request.http)
+    }
+
+    private func remedy(for request: HTTPRequest, route: Route, role: Role) -> String {
+        let login = configuration.proxy == nil ? "log in" : "connect through the sign-on proxy"
+        let usersOption = configuration.usersPath == nil ? "" : " --users-file FILE"
+        let general =
+            "\(login), or send a token as Authorization: Bearer TOKEN or as a Basic password. To create one, run "
+            + "`weir token add NAME --role \(role.rawValue)\(usersOption)` on the server, as the user who runs it"
+        guard configuration.usersPath == nil, request.isFromOwnUser else { return general }
+        guard let objection = objectionToOwner(request, for: route) else { return general }
+        return "\(general). That user needs no credentials at localhost, but this request does, because \(objection)"
     }
 
     func unauthorized(_ message: String, _ request: HTTPRequest) -> HTTPProblem {
         var headers: HTTPHeaderFields = [:]
         // A Basic challenge would make the browser open its own password dialog on top of the console.
-        if configuration.usersPath != nil, request.headers["x-requested-with"] == nil {
+        if request.headers["x-requested-with"] == nil {
             headers.add("www-authenticate", #"Basic realm="Weir", charset="UTF-8""#)
         }
         headers.add("www-authenticate", "Bearer")

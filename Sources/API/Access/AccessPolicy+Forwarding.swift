@@ -23,12 +23,12 @@ extension AccessPolicy {
             let authentication = headers[AccessPolicy.authentication].flatMap(Caller.Authentication.init)
         else { return .anonymous(role: nil, address: follower) }
         let address = headers[AccessPolicy.client].flatMap { $0.isEmpty ? nil : $0 }
-        // A follower that does not have the users file yet must not open the leader to everybody.
-        if authentication == .anonymous, configuration.hasUsers {
-            return .anonymous(role: anonymousRole, address: address)
+        let forwardedRole = headers[AccessPolicy.role].flatMap(Role.init)
+        // A follower with outdated settings must not open the leader to everybody.
+        if authentication == .anonymous {
+            let ownRole = anonymousRole(of: address, isRelayed: false)
+            return .anonymous(role: ownRole.flatMap { own in forwardedRole.map { min($0, own) } }, address: address)
         }
-        return Caller(
-            name: name, role: headers[AccessPolicy.role].flatMap(Role.init), authentication: authentication,
-            address: address)
+        return Caller(name: name, role: forwardedRole, authentication: authentication, address: address)
     }
 }

@@ -1,9 +1,8 @@
 // Authentication on the public port: finds out who makes a request and with which role. `Router` compares that role
 // with the route's permission.
 
-internal import Bytes
+package import Bytes
 internal import Clocks
-internal import ClusterStore
 internal import DataFiles
 package import HTTPRouter
 package import Logging
@@ -15,25 +14,23 @@ package final class AccessPolicy: AccessControl {
     package struct Configuration: Sendable {
         package var usersPath: String?
         package var proxy: TrustedProxy?
-        /// Whether requests without credentials may read although there are users.
+        /// Whether requests without credentials may read.
         package var allowsAnonymousRead = false
+        /// Networks from which requests without credentials may write.
+        package var anonymousWriters: [AddressPrefix] = []
         package var adminToken: Secret?
-        /// Whether the server listens on a loopback address only.
-        package var isLoopbackOnly = false
         package var isReadOnly = false
-        package var usesTLS = false
+        /// The origin of another site whose pages may do what the console may.
+        package var allowedOrigin: String?
 
         package init() {}
-
-        /// Without users, everybody may read and write, and only BGP and mitigation are guarded.
-        package var hasUsers: Bool { usersPath != nil || proxy != nil }
-        /// Whether clients that connect directly are administrators without credentials.
-        var trustsLocalClients: Bool { isLoopbackOnly && !hasUsers && adminToken == nil }
     }
 
     package let configuration: Configuration
     package let audit: AuditLog
-    let sessionKey: SessionKey
+    /// With a users file, only its sessions are used.
+    package let accounts: AccountStore
+    package let loginCode = LoginCode()
     private let file: WatchedFile<UsersFile>?
     private let passwords = PasswordVerifier()
     private let logger: Logger
@@ -41,9 +38,9 @@ package final class AccessPolicy: AccessControl {
 
     /// Throws if the users file is unreadable or has a malformed line. After a reload such a line is only logged and
     /// ignored: the rest of the file, revocations included, must still take effect.
-    package init(_ configuration: Configuration, sessionKey: SessionKey, logger: Logger) throws {
+    package init(_ configuration: Configuration, accounts: AccountStore, logger: Logger) throws {
         self.configuration = configuration
-        self.sessionKey = sessionKey
+        self.accounts = accounts
         self.logger = logger
         audit = AuditLog(logger: logger)
         file = try configuration.usersPath.map { path in
@@ -68,7 +65,8 @@ package final class AccessPolicy: AccessControl {
     }
 
     package var isReadOnly: Bool { configuration.isReadOnly }
-    var users: UsersFile? { file?.value }
+    /// nil until the store has been read.
+    var users: UsersFile? { file?.value ?? accounts.current?.users }
 
     package func record(_ change: AuditedChange) { audit.record(change) }
 
@@ -85,43 +83,52 @@ package final class AccessPolicy: AccessControl {
         let words = request.headers["authorization"]?.split(separator: " ", maxSplits: 1) ?? []
         let scheme = words.first?.lowercased()
         let value = words.dropFirst().first?.drop { $0 == " " } ?? ""
-        if scheme == "bearer", configuration.adminToken?.matches(value) == true {
-            return Caller(name: "admin-token", role: .admin, authentication: .token, address: address)
-        }
-        if configuration.trustsLocalClients, ProxyDetection.evidence(in: request) == nil {
-            return .anonymous(role: .admin, address: address)
-        }
-        guard let users else { return .anonymous(role: anonymousRole, address: address) }
-        func caller(_ credential: Credential, _ authentication: Caller.Authentication) -> Caller {
-            Caller(name: credential.name, role: credential.role, authentication: authentication, address: address)
-        }
         switch scheme {
         case "bearer":
-            if let token = users.token(String(value)) { return caller(token, .token) }
+            if let caller = try await find({ tokenCaller(String(value), address: address) }) { return caller }
             logFailure(address: address, user: nil)
-            throw unauthorized("invalid token", request)
+            throw unauthorized("invalid token; `weir token add` on the server creates one", request)
         case "basic":
-            guard let pair = Base64.bytes(String(value), ignoresPadBits: true),
-                let colon = pair.firstIndex(of: UInt8(ascii: ":"))
-            else {
-                throw unauthorized("malformed Basic credentials", request)
-            }
-            let name = String(decoding: pair[..<colon], as: UTF8.self)
-            let password = String(decoding: pair[(colon + 1)...], as: UTF8.self)
-            return caller(try await user(name, password: password, request), .password)
+            return try await basicCaller(String(value), request)
         default:
-            if let user = try await sessionUser(of: request, for: route, in: users) { return caller(user, .session) }
-            return .anonymous(role: anonymousRole, address: address)
+            if let user = await sessionUser(of: request, for: route) { return Caller(user, .session, address: address) }
+            return callerWithoutCredentials(request, for: route, address: address)
         }
     }
 
-    var anonymousRole: Role? {
-        if configuration.hasUsers { return configuration.allowsAnonymousRead ? .read : nil }
-        return .write
+    /// Looks for something that another coordinator may have stored a moment ago.
+    private func find<Found>(_ lookup: () -> Found?) async throws(HTTPProblem) -> Found? {
+        if let found = lookup() { return found }
+        if file == nil { await accounts.catchUp() }
+        guard users != nil else {
+            throw HTTPProblem(503, "cannot verify credentials, because the store cannot be read; see the server's log")
+        }
+        return lookup()
+    }
+
+    private func tokenCaller(_ token: String, address: String?) -> Caller? {
+        if configuration.adminToken?.matches(token) == true {
+            return Caller(name: "admin-token", role: .admin, authentication: .token, address: address)
+        }
+        return users?.token(token).map { Caller($0, .token, address: address) }
+    }
+
+    /// A token is a valid password for any user name.
+    private func basicCaller(_ encoded: String, _ request: HTTPRequest) async throws(HTTPProblem) -> Caller {
+        guard let pair = Base64.bytes(encoded, ignoresPadBits: true), let colon = pair.firstIndex(of: UInt8(ascii: ":"))
+        else { throw unauthorized("malformed Basic credentials", request) }
+        let name = String(decoding: pair[..<colon], as: UTF8.self)
+        let password = String(decoding: pair[(colon + 1)...], as: UTF8.self)
+        let address = clientAddress(of: request)
+        if let caller = tokenCaller(password, address: address) { return caller }
+        if Credential.isGeneratedToken(password) {
+            if let caller = try await find({ tokenCaller(password, address: address) }) { return caller }
+        }
+        return Caller(try await user(name, password: password, request), .password, address: address)
     }
 
     func user(_ name: String, password: String, _ request: HTTPRequest) async throws(HTTPProblem) -> Credential {
-        guard let users else { throw .notFound("this server has no users: start it with --users-file FILE") }
+        let users = try await find { self.users } ?? UsersFile()
         let address = clientAddress(of: request)
         let verdict = await passwords.verify(
             password, of: name, in: users, client: address ?? "", now: Double(monotonicNow) / 1e9)
@@ -133,27 +140,7 @@ package final class AccessPolicy: AccessControl {
             429, "too many failed logins: try again in \(seconds) s", headers: ["retry-after": "\(seconds)"])
     }
 
-    private func sessionUser(of request: HTTPRequest, for route: Route, in users: UsersFile) async throws(HTTPProblem)
-        -> Credential?
-    {
-        let cookies = SessionCookie.values(in: request.headers)
-        // Links from other sites may open pages, but not the routes of applications, some of which act on a GET.
-        guard !cookies.isEmpty, route.isPage || request.headers["sec-fetch-site"] != "cross-site" else { return nil }
-        let key = try await signingKey()
-        let now = Int(StateClock(.machine).now / 1_000_000_000)
-        return cookies.compactMap { SessionCookie.user(of: $0, in: users, now: now, key: key) }.first
-    }
-
-    func signingKey() async throws(HTTPProblem) -> [UInt8] {
-        do {
-            return try await sessionKey.bytes()
-        } catch {
-            throw HTTPProblem(
-                503, "sessions are unavailable because the cluster store cannot be read (\(error.reason.rawValue))")
-        }
-    }
-
-    private func clientAddress(of request: HTTPRequest) -> String? {
+    func clientAddress(of request: HTTPRequest) -> String? {
         configuration.proxy?.clientAddress(of: request) ?? request.remoteAddress
     }
 
@@ -164,5 +151,11 @@ package final class AccessPolicy: AccessControl {
         logger.warning(
             "Authentication failed",
             metadata: ["address": "\(address)", "user": "\(user ?? "-")", "suppressed": "\(suppressed)"])
+    }
+}
+
+extension Caller {
+    fileprivate init(_ credential: Credential, _ authentication: Authentication, address: String?) {
+        self.init(name: credential.name, role: credential.role, authentication: authentication, address: address)
     }
 }

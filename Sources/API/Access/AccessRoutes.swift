@@ -1,4 +1,4 @@
-// Routes for logging in, and for the users and the audit log.
+// Routes for logging in, and for the audit log.
 
 internal import Clocks
 package import HTTPRouter
@@ -8,13 +8,13 @@ internal import Supervision
 internal import Transport
 
 package struct AccessRoutes: Sendable {
-    private let policy: AccessPolicy
+    let policy: AccessPolicy
     private let auditStorage: AuditStorage?
-    private let indent: Int
+    let indent: Int
 
-    private static let group = "Security"
-    private static let loginBytesMax = 4096
-    private static let objects = #"{"type":"array","items":{"type":"object"}}"#
+    static let group = "Security"
+    private static let bodyBytesMax = 4096
+    static let objects = #"{"type":"array","items":{"type":"object"}}"#
 
     package init(_ policy: AccessPolicy, auditStorage: AuditStorage? = nil, indent: Int) {
         self.policy = policy
@@ -24,45 +24,55 @@ package struct AccessRoutes: Sendable {
 
     /// What the console needs; the pages of applications do too, even with the REST API off.
     package var sessionRoutes: [Route] { [login, logout, session] }
-    package var apiRoutes: [Route] { [users, audit] }
+    package var apiRoutes: [Route] { accountRoutes + [audit] }
 
     private var login: Route {
         Route(
             .post, "/login", needs: .noCredentials, group: AccessRoutes.group, summary: "Start a session",
             details:
-                "Sets a cookie that is valid at every coordinator for \(SessionCookie.lifetimeSeconds / 3600) hours.",
+                "Sets a cookie that is valid at every coordinator for \(SessionCookie.lifetimeSeconds / 3600) hours. "
+                + "The `code` of a login link replaces `user` and `password`.",
             requestSchema: """
-                {"type":"object","required":["user","password"],"properties":{"user":{"type":"string"},"password":{"type":"string"}}}
+                {"type":"object","properties":{"user":{"type":"string"},"password":{"type":"string"},"code":{"type":"string"}}}
                 """,
             answer: .nothing,
-            problems: [
-                400: "malformed body", 401: "wrong user name or password", 404: "no users file",
-                429: "too many failed logins",
-            ]
+            problems: [400: "malformed body", 401: "wrong user name or password", 429: "too many failed logins"]
         ) { request in
-            // The parser's own error could quote the password.
-            let body = request.http.body.readableBytesView.prefix(AccessRoutes.loginBytesMax)
-            guard let object = (try? RelaxedJSON.parse(Array(body), sizeMax: AccessRoutes.loginBytesMax))?.object,
-                case .string(let name)? = object["user"], case .string(let password)? = object["password"]
-            else { throw HTTPProblem.badRequest(#"expected {"user":"…","password":"…"}"#) }
-            let user = try await policy.user(name, password: password, request.http)
-            let expiry = Int(StateClock(.machine).now / 1_000_000_000) + SessionCookie.lifetimeSeconds
-            return settingCookie(
-                SessionCookie.value(for: user, expiry: expiry, key: try await policy.signingKey()), request)
+            let user = try await user(loggingInWith: request)
+            return settingCookie(await policy.beginSession(of: user), request)
+        }
+    }
+
+    private func user(loggingInWith request: RouteRequest) async throws(HTTPProblem) -> Credential {
+        let members = AccessRoutes.texts(in: request)
+        if let code = members["code"] { return try policy.user(redeeming: code, request.http) }
+        guard let name = members["user"], let password = members["password"] else {
+            throw .badRequest(#"expected {"user":"…","password":"…"}"#)
+        }
+        return try await policy.user(name, password: password, request.http)
+    }
+
+    /// The body's members that are strings. The parser's own error could quote a password.
+    static func texts(in request: RouteRequest) -> [String: String] {
+        let body = Array(request.http.body.readableBytesView.prefix(bodyBytesMax))
+        let members = (try? RelaxedJSON.parse(body, sizeMax: bodyBytesMax))?.object?.members ?? []
+        return members.reduce(into: [:]) { texts, member in
+            if case .string(let text) = member.value { texts[member.name] = text }
         }
     }
 
     private var logout: Route {
         Route(
-            .post, "/logout", needs: .noCredentials, group: AccessRoutes.group, summary: "Delete the session cookie",
+            .post, "/logout", needs: .noCredentials, group: AccessRoutes.group, summary: "End the session",
             answer: .nothing
-        ) {
-            settingCookie(nil, $0)
+        ) { request in
+            await policy.endSessions(of: request.http)
+            return settingCookie(nil, request)
         }
     }
 
     private func settingCookie(_ value: String?, _ request: RouteRequest) -> HTTPResponse {
-        let isSecure = policy.configuration.usesTLS || request.http.headers["x-forwarded-proto"] == "https"
+        let isSecure = request.http.connection?.isTLS == true || request.http.headers["x-forwarded-proto"] == "https"
         return HTTPResponse(
             status: 204,
             headers: ["set-cookie": SessionCookie.header(value, isSecure: isSecure), "cache-control": "no-store"])
@@ -71,28 +81,15 @@ package struct AccessRoutes: Sendable {
     private var session: Route {
         Route(
             .get, "/session/json", needs: .read, group: AccessRoutes.group, summary: "Get the caller's name and role",
-            details: "`login` is true if the server has a users file, `readOnly` if it refuses all changes.",
+            details: "`readOnly` is true if the server refuses all changes. `login` is always true.",
             answer: .json(schema: #"{"type":"object"}"#)
         ) { request in
             .json(indent: indent) { json in
                 json.object { json in
                     AccessRoutes.write(request.caller, &json)
-                    json.member("login", policy.configuration.usersPath != nil)
+                    json.member("login", true)
                     json.member("readOnly", policy.isReadOnly)
                 }
-            }
-        }
-    }
-
-    private var users: Route {
-        Route(
-            .get, "/users/json", needs: .admin, group: AccessRoutes.group, summary: "List users and tokens",
-            details: "Names and roles from this node's users file.", answer: .json(schema: AccessRoutes.objects)
-        ) { _ in
-            list(policy.users?.credentials ?? []) { credential, json in
-                json.member("name", credential.name)
-                json.member("kind", credential.kind.rawValue)
-                json.member("role", credential.role.rawValue)
             }
         }
     }
@@ -126,7 +123,7 @@ package struct AccessRoutes: Sendable {
         }
     }
 
-    private func list<Item>(_ items: [Item], members: (Item, inout JSONWriter) -> Void) -> HTTPResponse {
+    func list<Item>(_ items: [Item], members: (Item, inout JSONWriter) -> Void) -> HTTPResponse {
         .json(indent: indent) { json in
             json.array { json in for item in items { json.element { $0.object { members(item, &$0) } } } }
         }

@@ -268,8 +268,8 @@ package enum ApplicationRoutes {
     private static func permission(
         _ method: Route.Method, _ service: ApplicationService, script: @escaping @Sendable (RouteRequest) -> String
     ) -> Permission {
-        guard method != .get, service.configuration.hasUsers else { return .read }
-        return .write(orProtectIf: "the script has used BGP") { service.hasUsedBGP(script($0)) }
+        let change: Permission = .write(orProtectIf: "the script has used BGP") { service.hasUsedBGP(script($0)) }
+        return method == .get ? .read(orIfAnonymous: change) : change
     }
 
     private static func send(_ name: String, _ request: RouteRequest, _ service: ApplicationService) async throws
@@ -283,8 +283,7 @@ package enum ApplicationRoutes {
         let target = request.parameter("path") + (request.http.query.map { "?" + $0 } ?? "")
         // Some applications act on a GET, and a script may not have used BGP yet: it must not lend its role to the
         // caller.
-        let isLimited = Caller.roleLimit(request.http.headers.values(Caller.roleLimitHeader)) < .protect
-        let isRestricted = isLimited || service.configuration.hasUsers && !request.caller.has(.protect)
+        let isRestricted = !request.caller.has(.protect)
         let answer = try await host.send(
             request.http.method, target, Array(buffer: request.http.body), isRestricted: isRestricted)
         guard answer.status < 400 else {

@@ -29,8 +29,6 @@ package final class ApplicationService: Sendable {
         package var scriptFiles: [String] = []
         /// Whether scripts may change BGP and mitigation.
         package var allowsBGP = true
-        /// Whether the server authenticates its callers. Without users, everybody may use the routes of applications.
-        package var hasUsers = false
         /// How long the definitions of a script outlast it. Unit: seconds.
         package var graceSeconds = 20.0
 

@@ -13,7 +13,6 @@ internal import Transport
 
 extension HistoryRoutes {
     var capture: Route {
-        // Without users, `admin` has the same conditions as changes to BGP.
         Route(
             .get, "/history/capture/{agents}/pcapng", needs: .admin, group: HistoryParameters.group,
             summary: "Download the datagrams of a past interval",

@@ -34,7 +34,7 @@ package enum OpenAPIDocument {
             }
             // A relative URL is valid behind a proxy with any prefix.
             json.member("servers") { $0.array { $0.element { $0.object { $0.member("url", ".") } } } }
-            // The empty alternative stands for servers without users.
+            // The empty alternative stands for the server's own Unix user, and for anonymous access.
             json.member("security") { $0.raw(#"[{"basic":[]},{"bearer":[]},{}]"#) }
             json.member("paths") { json in
                 json.object { json in

@@ -28,8 +28,9 @@ extension Finding {
     package static func denied(_ server: String, hasToken: Bool) -> Finding {
         .fault(
             hasToken ? "\(server) rejects the token." : "\(server) requires authentication.",
-            advice: "Create a token with `weir token add doctor --role read --users-file FILE > doctor.token`, and run "
-                + "`weir doctor --token-file doctor.token`.")
+            advice: "Run it as the server's user (for a packaged service, `sudo -u weir weir doctor`), or with "
+                + "--token-file and the file read-token from the server's data directory. With a users file, create a "
+                + "token with `weir token add doctor --role read --users-file FILE`.")
     }
 
     package static func untrusted(_ server: String, why: String) -> Finding {

@@ -18,21 +18,22 @@ package final class SecurityKeys: Sendable {
 
     package let usersFile = SettingKey<String?>(
         "users.file", .optional(.file), default: nil, for: [.serve, .coordinator, .user, .token],
-        help: "File with users and API tokens; enables authentication, and is reloaded when it changes")
+        help: "File that replaces the stored users and tokens, reloaded when it changes; everyone then logs in")
     package let anonymousRead = SettingKey<Bool>(
         "anonymous.read", .boolean, default: false, for: [.serve, .coordinator],
-        help: "With authentication enabled, give requests without credentials the role read")
+        help: "Give requests without credentials the role read, as a demo does by default")
+    package let anonymousWrite = SettingKey<[AddressPrefix]>(
+        "anonymous.write", .list(of: .addressPrefix), default: [], for: [.serve, .coordinator],
+        help: "Networks whose requests have the role write without credentials, for scripts that cannot send a token")
+    package let credentialsKubernetes = SettingKey<String?>(
+        "credentials.kubernetes", .optional(.text), default: nil, for: [.serve, .coordinator],
+        help: "Kubernetes Secret with the keys admin-password and read-token, which are generated if they are missing")
     package let adminTokenFile = SettingKey<String?>(
         "admin.token.file", .optional(.file), default: nil, for: [.serve, .coordinator],
-        help:
-            """
-            File with a bearer token that has the role admin. Without users, only changes to BGP and mitigation need \
-            it
-            """
-    )
+        help: "File with a token that has the role admin")
     package let authProxy = SettingKey<[AddressPrefix]>(
         "auth.proxy", .list(of: .addressPrefix), default: [], for: [.serve, .coordinator],
-        help: "Addresses of single sign-on proxies whose user and group headers are trusted; enables authentication")
+        help: "Addresses of single sign-on proxies whose user and group headers are trusted")
     package let authProxyUserHeader = SettingKey<String>(
         "auth.proxy.user.header", .text, default: "X-Forwarded-User", for: [.serve, .coordinator],
         help: "Header with the user name")
@@ -86,16 +87,16 @@ package final class SecurityKeys: Sendable {
         "password.stdin", .boolean, default: false, for: [.user], scope: .commandLineOnly,
         help: "Read the password from standard input instead of prompting for it")
     package let tokenFile = SettingKey<String?>(
-        "token.file", .optional(.file), default: nil, for: [.doctor, .app, .definitions],
+        "token.file", .optional(.file), default: nil, for: [.doctor, .app, .user, .token, .definitions],
         help: "File with an API token for the server")
     package let serverCA = SettingKey<String?>(
-        "server.ca", .optional(.file), default: nil, for: [.doctor, .app, .definitions],
+        "server.ca", .optional(.file), default: nil, for: [.doctor, .app, .user, .token, .definitions],
         help: "CA certificates (PEM) for an HTTPS server; defaults to the system trust store")
 
     var group: SettingGroup {
         SettingGroup(
-            "Security", credentialAction, credentialName, role, passwordStdin, usersFile, anonymousRead, adminTokenFile,
-            httpTLSCert,
+            "Security", credentialAction, credentialName, role, passwordStdin, usersFile, anonymousRead, anonymousWrite,
+            credentialsKubernetes, adminTokenFile, httpTLSCert,
             httpTLSKey, authProxy, authProxyUserHeader, authProxyGroupsHeader, authProxyGroupsSeparator,
             authProxyRoles, authProxyDefaultRole, clusterSecretFile,
             clusterSecretKubernetes, sflowAllow, sflowAllowAgents, tokenFile, serverCA)
@@ -122,13 +123,12 @@ extension Command {
         if !settings.authProxyRoles.isEmpty, settings.authProxy.isEmpty {
             conflicts.append("auth.proxy.roles requires auth.proxy")
         }
-        if [.doctor, .app, .definitions].contains(self), hasCredentials(settings.server) {
+        if [.doctor, .app, .user, .token, .definitions].contains(self), hasCredentials(settings.server) {
             conflicts.append("server: the URL must not contain credentials; use --token-file FILE")
         }
         guard self == .user || self == .token else { return conflicts }
         let action = settings.credentialAction ?? .list
         let command = "weir \(rawValue) \(action.rawValue)"
-        if settings.usersFile == nil { conflicts.append("\(command): expected --users-file FILE") }
         if action != .list, settings.credentialName == nil { conflicts.append("\(command): expected a name") }
         if action == .add, settings.role == nil {
             conflicts.append("\(command): expected --role read, write, protect or admin")

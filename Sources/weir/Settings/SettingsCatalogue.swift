@@ -471,7 +471,7 @@ package final class SettingKeys: Sendable {
         "agent", .optional(.text), default: nil, for: [.doctor],
         help: "Address or name of the agent to diagnose; usually given as an argument. Defaults to all agents")
     package let server = SettingKey<String>(
-        "server", .serverAddress, default: "http://localhost:8008", for: [.doctor, .app, .definitions],
+        "server", .serverAddress, default: "http://localhost:8008", for: [.doctor, .app, .user, .token, .definitions],
         help: "URL of the REST API")
     package let nodePort = SettingKey<Int>(
         "node.port", .port, default: 30343, for: [.doctor],

@@ -15,16 +15,19 @@ enum ProxyDetection {
 
     /// What shows that the request was relayed; nil if nothing does.
     static func evidence(in request: HTTPRequest) -> String? {
-        if let field = request.headers.fields.first(where: {
-            headerPrefixes.contains(where: $0.name.lowercased().hasPrefix)
-        }) {
-            return "it has the header \(field.name)"
-        }
+        if let name = forwardingHeader(in: request) { return "it has the header \(name)" }
         // By default nginx 1.22 adds no header and names the upstream address as the host, but it sends HTTP/1.0.
         if request.version == .http10 { return "it uses HTTP/1.0" }
-        guard let name = request.headers["host"].map(PageGuard.hostName), !PageGuard.isLoopback(name),
-            !name.hasSuffix(".localhost")
-        else { return nil }
-        return "its host is \(name), not localhost"
+        // This also stops a page whose owner has pointed its name at this machine (DNS rebinding).
+        return hasLocalHost(request) ? nil : "its Host header is not localhost"
+    }
+
+    static func forwardingHeader(in request: HTTPRequest) -> String? {
+        request.headers.fields.map(\.name).first { headerPrefixes.contains(where: $0.lowercased().hasPrefix) }
+    }
+
+    static func hasLocalHost(_ request: HTTPRequest) -> Bool {
+        guard let name = request.headers["host"].map(PageGuard.hostName) else { return false }
+        return PageGuard.isLoopback(name) || name.hasSuffix(".localhost")
     }
 }

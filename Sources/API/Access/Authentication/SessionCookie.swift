@@ -1,9 +1,7 @@
-// Sessions of the console. The server stores nothing: a cookie is `NAME.EXPIRY.SIGNATURE`. The signature also covers
-// the user's password hash, so a new password ends all sessions, and neither the key nor the users file alone is enough
-// to forge one.
+// Sessions of the console. A cookie is `NAME.RANDOM`, and the store has only its hash, so reading the store gives no
+// session. The hash also covers the user's password hash, so a new password ends all sessions.
 
 internal import Bytes
-internal import Secrets
 internal import Transport
 
 enum SessionCookie {
@@ -13,18 +11,16 @@ enum SessionCookie {
     /// Browsers send one cookie for each matching path.
     private static let countMax = 4
 
-    static func value(for user: Credential, expiry: Int, key: [UInt8]) -> String {
-        let signature = Cryptography.hmac("\(user.name):\(expiry):\(user.hash)", key: key).hexadecimal
-        return "\(user.name.utf8.map { "%" + [$0].hexadecimal }.joined()).\(expiry).\(signature)"
+    static func newValue(for user: Credential) -> String {
+        "\(user.name.utf8.map { "%" + [$0].hexadecimal }.joined()).\(Cryptography.randomBytes(32).hexadecimal)"
     }
 
-    static func user(of value: String, in users: UsersFile, now: Int, key: [UInt8]) -> Credential? {
-        let parts = value.split(separator: ".", omittingEmptySubsequences: false)
-        guard parts.count == 3, let user = PercentCoding.decode(parts[0]).flatMap(users.user),
-            let expiry = Int(parts[1]), now < expiry
-        else { return nil }
-        return isEqualInConstantTime(Array(value.utf8), Array(self.value(for: user, expiry: expiry, key: key).utf8))
-            ? user : nil
+    /// The user whom a cookie claims to be of.
+    static func userName(in value: String) -> String? { PercentCoding.decode(value.prefix { $0 != "." }) }
+
+    /// The key of the session in the store.
+    static func identifier(of value: String, user: Credential) -> String {
+        Cryptography.sha256("\(user.hash):\(value)").hexadecimal
     }
 
     /// HTTP/2 may split the cookies over several fields (RFC 9113, section 8.2.3).

@@ -46,7 +46,7 @@ package struct TrustedProxy: Sendable {
             ?? request.remoteAddress
     }
 
-    private func isSource(of request: HTTPRequest) -> Bool {
+    func isSource(of request: HTTPRequest) -> Bool {
         guard let source = request.remoteAddress.flatMap({ IPAddress($0) }) else { return false }
         return addresses.contains { AddressPrefix(source, length: $0.length) == $0 }
     }

@@ -17,18 +17,24 @@ package struct Credential: Hashable, Sendable {
     let hash: String
 
     private static let nameBytesMax = 128
+    private static let passwordCharactersMin = 12
     /// bcrypt ignores the rest.
     private static let passwordBytesMax = 72
     /// About a quarter of a second per verification.
     private static let cost: UInt = 12
+    /// Nobody can guess the 128 bits of a generated password, so a slow hash would only delay the start.
+    private static let generatedCost: UInt = 4
+    private static let generatedDigits = 32
     /// Above this, one login would take many seconds.
     private static let costs = 4...17
     private static let tokenHashPrefix = "$sha256$"
+    /// It lets secret scanners recognize leaked tokens.
+    private static let tokenPrefix = "weir_"
 
     package static func user(_ name: String, password: String, role: Role) throws(Invalid) -> Credential {
-        guard (1...passwordBytesMax).contains(password.utf8.count) else {
-            throw Invalid(description: "a password must have 1 to \(passwordBytesMax) bytes")
-        }
+        try check(password: password)
+        let isGenerated = password.count == generatedDigits && password.allSatisfy(\.isHexDigit)
+        let cost = isGenerated ? generatedCost : Credential.cost
         guard let hash = Cryptography.bcryptSalt(cost: cost).flatMap({ Cryptography.bcrypt(password, setting: $0) })
         else {
             throw Invalid(
@@ -39,9 +45,32 @@ package struct Credential: Hashable, Sendable {
 
     package static func newToken(_ name: String, role: Role) throws(Invalid) -> (credential: Credential, token: String)
     {
-        // The prefix lets secret scanners recognize leaked tokens.
-        let token = "weir_" + Cryptography.randomBytes(32).hexadecimal
-        return (Credential(kind: .token, name: try checked(name), role: role, hash: hash(ofToken: token)), token)
+        let token = randomToken()
+        return (try Credential.token(name, secret: token, role: role), token)
+    }
+
+    static func token(_ name: String, secret: String, role: Role) throws(Invalid) -> Credential {
+        Credential(kind: .token, name: try checked(name), role: role, hash: hash(ofToken: secret))
+    }
+
+    static func randomToken() -> String { tokenPrefix + Cryptography.randomBytes(32).hexadecimal }
+
+    static func isGeneratedToken(_ text: String) -> Bool { text.hasPrefix(tokenPrefix) }
+
+    static func randomPassword() -> String { Cryptography.randomBytes(generatedDigits / 2).hexadecimal }
+
+    static func check(password: String) throws(Invalid) {
+        guard password.count >= passwordCharactersMin, password.utf8.count <= passwordBytesMax else {
+            throw Invalid(
+                description:
+                    "a password must have at least \(passwordCharactersMin) characters and at most "
+                    + "\(passwordBytesMax) bytes")
+        }
+    }
+
+    /// Slow for a password, and not in constant time: for the operator's own files only.
+    func matches(_ secret: String) -> Bool {
+        hash == (kind == .token ? Credential.hash(ofToken: secret) : Cryptography.bcrypt(secret, setting: hash))
     }
 
     static func hash(ofToken token: String) -> String { tokenHashPrefix + Cryptography.sha256(token).hexadecimal }

@@ -12,6 +12,8 @@ package struct UsersFile: Sendable {
     /// One message for each line that grants nothing because it is malformed.
     package private(set) var problems: [String] = []
 
+    init() {}
+
     package init(_ bytes: [UInt8]) throws {
         var tokenNames: Set<String> = []
         for (index, bytes) in lines(of: try utf8Text(bytes)).enumerated() {
@@ -52,7 +54,12 @@ package struct UsersFile: Sendable {
     func token(_ token: String) -> Credential? { tokensByHash[Credential.hash(ofToken: token)] }
 
     /// A hash to verify against when the user is unknown, so that the response time does not reveal which names exist.
-    var decoyHash: String? { entries.first { $0.credential?.kind == .user }?.credential?.hash }
+    /// It has the highest cost, which follows the algorithm's four characters.
+    var decoyHash: String? { users.values.map(\.hash).max { $0.dropFirst(4) < $1.dropFirst(4) } }
+
+    func credential(_ kind: Credential.Kind, named name: String) -> Credential? {
+        kind == .user ? users[name] : tokensByHash.values.first { $0.name == name }
+    }
 
     package func contains(_ kind: Credential.Kind, named name: String) -> Bool {
         entries.contains { $0.credential?.kind == kind && $0.credential?.name == name }

@@ -29,7 +29,7 @@ document.body.prepend(make('a', {class: 'skip', href: '#main'}, 'Skip to content
 
 session.then(applyPermissions);
 session.then(caller => {
-  if (!caller || (caller.authentication === 'anonymous' && !caller.login)) return;
+  if (!caller || caller.authentication === 'owner') return;
   const logOut = async () => {
     await request('logout', {method: 'POST'});
     location.assign(loginAddress());
@@ -101,21 +101,6 @@ listeners.failure = error => {
   health.className = 'health bad';
   document.body.classList.add('disconnected');
 };
-
-/** Asks for the admin token in a dialogue; null when the reader does not want to say it. */
-listeners.token = () => new Promise(resolve => {
-  const field = make('input', {type: 'password', name: 'token', required: true, autocomplete: 'off', size: 40});
-  const dialogue = make('dialog', {class: 'panel', 'aria-label': 'Admin token', onclose: () => {
-    resolve(dialogue.returnValue === 'go' ? field.value.trim() : null);
-    dialogue.remove();
-  }}, make('form', {method: 'dialog', class: 'query'},
-    make('p', {}, 'This change requires the admin token, from the file given to the server with --admin-token-file.'),
-    make('label', {class: 'grow'}, 'Admin token', field),
-    make('span', {class: 'buttons'}, make('button', {class: 'main', value: 'go'}, 'Continue'),
-      make('button', {type: 'button', onclick: () => dialogue.close()}, 'Cancel'))));
-  document.body.append(dialogue);
-  dialogue.showModal();
-});
 
 /** The commands that give the same data, at the end of the page. `requests`: [[what, path, options]]. */
 export function showCurl(requests) {

@@ -21,16 +21,16 @@ function destination() {
   return base.href;
 }
 
-form.addEventListener('submit', async (event) => {
-  event.preventDefault();
-  const { username, password } =
-    /** @type {Record<string, HTMLInputElement>} */ (/** @type {unknown} */ (form.elements));
+const { username, password } = /** @type {Record<string, HTMLInputElement>} */ (/** @type {unknown} */ (form.elements));
+
+/** @param {{user: string, password: string} | {code: string}} credentials */
+async function logIn(credentials) {
   let message;
   try {
     const response = await fetch(new URL('login', base), {
       method: 'POST',
       headers: { 'content-type': 'application/json', 'x-requested-with': 'weir' },
-      body: JSON.stringify({ user: username.value, password: password.value }),
+      body: JSON.stringify(credentials),
     });
     if (response.ok) return location.replace(destination());
     message = (await response.json()).error.message;
@@ -39,4 +39,13 @@ form.addEventListener('submit', async (event) => {
   }
   document.getElementById('refusal')?.replaceChildren(`Login failed: ${message}.`);
   password.select();
+}
+
+form.addEventListener('submit', (event) => {
+  event.preventDefault();
+  logIn({ user: username.value, password: password.value });
 });
+
+// A login link has its code in the fragment, which reaches no proxy and no access log.
+const code = new URLSearchParams(location.hash.slice(1)).get('code');
+if (code) logIn({ code });

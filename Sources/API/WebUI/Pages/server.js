@@ -1,7 +1,6 @@
 // The REST API as the pages use it: relative to the folder above the page, so that any path prefix in front of it works.
 
 import {scopedRequest} from './data/scope.js';
-import {sessionItems} from './data/storage.js';
 import {recordWarnings} from './data/warnings.js';
 
 /** Where the server's paths begin: pages lie in one folder below it (html/ or api/). */
@@ -18,8 +17,8 @@ export class ServerError extends Error {
   }
 }
 
-/** Told about every answer: `{status, shards: 'held/all' or null, warming: number}`; and about every failure: the error. `token` gets the admin token from the reader. */
-export const listeners = {answer: () => {}, failure: () => {}, token: async () => null};
+/** Told about every answer: `{status, shards: 'held/all' or null, warming: number}`; and about every failure: the error. */
+export const listeners = {answer: () => {}, failure: () => {}};
 
 /** Encoded for one segment of a path; `,`, `;` and `:` have a meaning there and stay. */
 export const segment = text => encodeURIComponent(text).replace(/%2C/g, ',').replace(/%3B/g, ';').replace(/%3A/g, ':');
@@ -31,26 +30,12 @@ export const session = fetch(new URL('session/json', base), {cache: 'no-store', 
 /** The login page, which leads back to this one. */
 export const loginAddress = () => new URL(`html/login.html?${new URLSearchParams({next: location.href.slice(base.href.length)})}`, base).href;
 
-// Kept until the browser is closed, for this server alone.
-const tokenPlace = `token of ${base}`;
-
-/** `fetch` of a path. Changes that need the admin token have it; the reader is asked for it once. */
+/** `fetch` of a path. */
 export async function request(path, options) {
-  const send = token => fetch(new URL(path, base),
-    {...options, cache: 'no-store', headers: {...options.headers, 'x-requested-with': 'weir', ...(token && {authorization: `Bearer ${token}`})}});
-  const isChange = options.method !== undefined && options.method !== 'GET';
-  let response = await send(isChange ? sessionItems.getItem(tokenPlace) : null);
+  const response = await fetch(new URL(path, base),
+    {...options, cache: 'no-store', headers: {...options.headers, 'x-requested-with': 'weir'}});
   // The session has ended, or an anonymous reader tries to change something.
-  if (response.status === 401 && (await session)?.login) {
-    location.assign(loginAddress());
-    return response;
-  }
-  while (response.status === 401 && isChange) {
-    const token = await listeners.token();
-    if (!token) break;
-    response = await send(token);
-    if (response.status !== 401) sessionItems.setItem(tokenPlace, token);
-  }
+  if (response.status === 401) location.assign(loginAddress());
   return response;
 }
 

@@ -23,6 +23,7 @@ internal import WebUI
 
 final class PublicServer: Sendable {
     private let access: AccessPolicy
+    private let accounts: AccountSetup
     /// Serves requests on this node, without forwarding them.
     private let localRouter: Router
     private let settings: Settings
@@ -48,6 +49,7 @@ final class PublicServer: Sendable {
         self.settings = settings
         self.logger = logger
         self.access = access
+        accounts = try AccountSetup(settings, access: access, logger: logger)
         alerts = control.alerts
         let late = LateServer()
         let node = control.node
@@ -56,7 +58,7 @@ final class PublicServer: Sendable {
             node.cluster.map { $0.map != nil } ?? true ? await control.supervisor.leader.term() : nil
         }
         let applications = applicationService(
-            settings, hasUsers: access.configuration.hasUsers, definitions: node.definitions, clusterStore: scriptStore,
+            settings, definitions: node.definitions, clusterStore: scriptStore,
             leader: scriptLeader, logger: logger)
         let api = try APIRoutes(
             settings, control, audit: access.audit, http: { late.counters },
@@ -114,7 +116,7 @@ final class PublicServer: Sendable {
         server = HTTPServer(configuration: configuration, responder: guarded, logger: logger)
         late.set(server)
         let maintenance: [Job] = [memoryTrimmingJob(after: server), api.securityWarnings.loggingJob(logger: logger)]
-        jobs = maintenance + (generated.map { [$0.renewalJob] } ?? []) + [applications.job(api: scriptRouter)]
+        jobs = maintenance + accounts.jobs + (generated.map { [$0.renewalJob] } ?? []) + [applications.job(api: scriptRouter)]
     }
 
     /// - Returns: the port.
@@ -122,7 +124,7 @@ final class PublicServer: Sendable {
         let port = try await server.start()
         await alerts.link(toConsole: NotificationSettings.consoleURL(settings, port: port))
         logger.notice("Listening, HTTP port \(port)")
-        warnAboutOpenPorts(settings, access.configuration, logger: logger)
+        await accounts.start(port: port)
         return port
     }
 
@@ -142,7 +144,7 @@ final class PublicServer: Sendable {
     /// The API with the pages, and with its description.
     private static func pages(_ settings: Settings, _ api: [Route]) -> [Route] {
         var routes = api
-        if settings.httpHtml { routes += WebUI.routes(redirect: settings.httpHtmlRedirect) }
+        if settings.httpHtml { routes += WebUI.routes(redirect: settings.httpHtmlRedirect).map(\.securingLoginPage) }
         if settings.httpRest { routes.append(OpenAPIDocument.route(describing: routes, version: Weir.version)) }
         return routes
     }

@@ -10,7 +10,7 @@ internal import Supervision
 /// The service that runs applications.
 /// - Parameter clusterStore: where scripts persist their data; nil in a single process.
 func applicationService(
-    _ settings: Settings, hasUsers: Bool, definitions: DefinitionService, clusterStore: (any ScriptStore)?,
+    _ settings: Settings, definitions: DefinitionService, clusterStore: (any ScriptStore)?,
     leader: LeaderStatus,
     logger: Logger
 ) -> ApplicationService {
@@ -20,7 +20,7 @@ func applicationService(
         properties: settings.properties, applicationProperties: settings.applicationProperties,
         pageHosts: settings.appsHosts)
     (configuration.scriptFiles, configuration.graceSeconds) = (settings.scriptFile, settings.appsGraceSeconds)
-    (configuration.allowsBGP, configuration.hasUsers) = (settings.appsBgp, hasUsers)
+    configuration.allowsBGP = settings.appsBgp
     let storeDirectory = settings.scriptStore ?? dataDirectory(settings).map { $0 + "/store" }
     let store: any ScriptStore = clusterStore ?? storeDirectory.map(FileScriptStore.init) ?? MemoryScriptStore()
     return ApplicationService(configuration, store: store, definitions: definitions, logger: logger, leader: leader)

@@ -7,21 +7,29 @@ internal import DataFiles
 internal import HTTPRouter
 internal import Ingest
 internal import Logging
+internal import RecordStorage
 internal import Secrets
 internal import Settings
-internal import Transport
 
-/// - Parameter store: where coordinators share the key of their sessions; nil in a single process.
+/// - Parameter store: where coordinators share their accounts; nil in a single process.
 func accessPolicy(_ settings: Settings, store: (any ClusterStore)?, logger: Logger) throws -> AccessPolicy {
     var configuration = AccessPolicy.Configuration()
     configuration.usersPath = settings.usersFile
     configuration.proxy = trustedProxy(settings)
-    configuration.allowsAnonymousRead = settings.anonymousRead
+    configuration.allowsAnonymousRead = settings.anonymousRead || isOpenDemo(settings)
+    configuration.anonymousWriters = settings.anonymousWrite
     configuration.adminToken = try settings.adminTokenFile.map { try token(at: $0, "admin token") }
-    configuration.isLoopbackOnly = settings.httpHostname.map(PageGuard.isLoopback) ?? false
     configuration.isReadOnly = settings.httpReadonly
-    configuration.usesTLS = settings.httpTLSCert != nil
-    return try AccessPolicy(configuration, sessionKey: SessionKey(store: store), logger: logger)
+    configuration.allowedOrigin = settings.httpCors
+    let records: RecordBackend = dataDirectory(settings).map(RecordBackend.directory) ?? .none
+    let accounts = AccountStore(store.map(AccountStore.Backend.cluster) ?? .records(records))
+    return try AccessPolicy(configuration, accounts: accounts, logger: logger)
+}
+
+/// Simulated traffic is no secret, unless the settings say who may read.
+private func isOpenDemo(_ settings: Settings) -> Bool {
+    guard settings.command == .serve, settings.demo != .no else { return false }
+    return settings.usersFile == nil && settings.authProxy.isEmpty && settings.properties["anonymous.read"] == nil
 }
 
 private func trustedProxy(_ settings: Settings) -> TrustedProxy? {
@@ -53,24 +61,5 @@ func token(at path: String, _ purpose: String, advice: String? = nil) throws -> 
         var cause: String = (error as? SystemError)?.text ?? "\(error)"
         if error is Secret.Malformed, let advice { cause = "it is too short or has invalid characters; \(advice)" }
         throw CommandError("cannot read the \(purpose) from \(path): \(cause)")
-    }
-}
-
-/// Logs, once at the start, which ports are open to more than the operator may think.
-func warnAboutOpenPorts(_ settings: Settings, _ access: AccessPolicy.Configuration, logger: Logger) {
-    if !access.hasUsers, !access.isLoopbackOnly {
-        logger.warning(
-            """
-            The API listens beyond loopback without authentication. To enable it, run \
-            `weir user add NAME --role admin --users-file FILE` and start with --users-file FILE
-            """)
-    }
-    if access.usersPath != nil, !access.usesTLS, !access.isLoopbackOnly, access.proxy == nil {
-        logger.warning(
-            """
-            Passwords and tokens are sent unencrypted. Set --http-tls-cert and --http-tls-key, or terminate TLS in a \
-            proxy
-            """
-        )
     }
 }

@@ -103,6 +103,12 @@ function reportSaved(headline) {
   render(byId('created'), verdict(warnings.length > 0 ? 'warn' : 'good', headline, details, dismiss));
 }
 
+/** @param {string} path */
+function roleToChange(path) {
+  if (path.startsWith('notification')) return 'admin';
+  return path.startsWith('bgp/') ? 'protect' : 'write';
+}
+
 /** @param {Kind} kind @returns {(body: Body, name?: string) => Promise<void>} opens it; with a name, for editing */
 function editor(kind) {
   const [form, fields] = formById(kind.form), dialog = /** @type {HTMLDialogElement} */ (form.parentElement);
@@ -175,7 +181,7 @@ export function definitionSection(kind) {
         ({ name, body }) =>
           button('Edit', () => edit(body, name), {
             class: 'small',
-            'data-needs': 'write',
+            'data-needs': roleToChange(kind.route),
             'aria-label': `Edit ${name}`,
           }),
       ),
@@ -202,6 +208,6 @@ export const deleteColumn = (noun, consequence, path, reload) =>
       }
     }, {
       class: 'small',
-      'data-needs': path(name).startsWith('bgp/') ? 'protect' : 'write',
+      'data-needs': roleToChange(path(name)),
       'aria-label': `Delete ${name}`,
     }));

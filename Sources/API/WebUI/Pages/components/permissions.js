@@ -7,14 +7,12 @@ const roles = ['read', 'write', 'protect', 'admin'];
 
 /**
  * Buttons are hidden by the style sheet. Forms also show settings, so they are disabled and say why.
- * @param {{role: string, login: boolean, readOnly: boolean, authentication: string} | null} caller
+ * @param {{role: string, readOnly: boolean} | null} caller
  */
 export function applyPermissions(caller) {
   if (!caller) return;
-  // Without users, a change prompts for the admin token.
-  const canPrompt = !caller.login && caller.authentication === 'anonymous';
-  for (const role of ['write', 'protect']) {
-    if (!caller.readOnly && (canPrompt || roles.indexOf(caller.role) >= roles.indexOf(role))) continue;
+  for (const role of ['write', 'protect', 'admin']) {
+    if (!caller.readOnly && roles.indexOf(caller.role) >= roles.indexOf(role)) continue;
     document.body.classList.add(`lacks-${role}`);
     const reason = caller.readOnly
       ? 'This server is read-only.'

@@ -51,7 +51,7 @@ struct CoordinatorCommand {
         let peers = try peerDialer(settings, role: .coordinator, logger: logger)
         let store = ReservingStore(try clusterStore(settings), logger: logger)
         try await store.usingReserve.checkFormatIfAvailable()
-        // It writes only the session key, once. Without it, no operator could sign in to mitigate an attack.
+        // Without the reserve, no operator could sign in to mitigate an attack.
         let access = try accessPolicy(settings, store: store.usingReserve, logger: logger)
         let exports = flowExports(logger)
         let events = EventLog(eventsMax: settings.eventsMax, flowsMax: settings.flowsMax, exports: exports)

@@ -84,9 +84,7 @@ struct AppCommand {
     private func scriptStates() async -> JSONObject? {
         guard let client = try? ServerClient(settings) else { return nil }
         let answer = try? await client.get("/scripts/json", seconds: 5)
-        if answer?.status == 401 {
-            complain("\(settings.server) requires a valid token to show the state of scripts: use --token-file FILE")
-        }
+        if let refusal = answer.flatMap(client.refusal) { complain("cannot show the state of scripts: \(refusal)") }
         guard let answer, answer.status == 200 else { return nil }
         return (try? RelaxedJSON.parse(answer.body, sizeMax: 64 << 20))?.object
     }

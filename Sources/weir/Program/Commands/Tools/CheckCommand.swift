@@ -50,14 +50,15 @@ struct CheckCommand {
         case .simulate: _ = try SimulateCommand(settings).makeFabric()
         case .app, .doctor, .definitions: _ = try ServerClient(settings)
         case .user, .token:
+            if settings.usersFile == nil { _ = try ServerClient(settings) }
             if let path = settings.usersFile, settings.credentialAction != .add { _ = try UsersFile.read(path: path) }
         case .dns: break
         }
     }
 
     private func checkPublicServer() async throws {
-        warnAboutOpenPorts(
-            settings, try accessPolicy(settings, store: nil, logger: logger).configuration, logger: logger)
+        _ = try accessPolicy(settings, store: nil, logger: logger)
+        _ = try credentialSource(settings)
         try publicTLS(settings)?.validate()
         _ = try NotificationSettings(settings)
         _ = try netBoxClient(settings)

@@ -1,4 +1,4 @@
-// `weir user` and `weir token`: edit the users file. Running servers notice the change by themselves.
+// `weir user` and `weir token`: list and change the accounts of a running server, or of a users file.
 
 internal import Access
 internal import Bytes
@@ -10,57 +10,51 @@ internal import Settings
 struct CredentialCommand {
     private let settings: Settings
     private let kind: Credential.Kind
-    private let path: String
+    private let list: any AccountList
     private let name: String
 
-    init(_ settings: Settings, kind: Credential.Kind) {
-        (self.settings, self.kind) = (settings, kind)
-        (path, name) = (settings.usersFile ?? "", settings.credentialName ?? "")
+    init(_ settings: Settings, kind: Credential.Kind) throws {
+        self.settings = settings
+        self.kind = kind
+        name = settings.credentialName ?? ""
+        if let path = settings.usersFile {
+            list = FileAccounts(location: path)
+        } else {
+            list = ServerAccounts(location: settings.server, client: try ServerClient(settings))
+        }
     }
 
-    func run() throws {
+    func run() async throws {
         switch settings.credentialAction ?? .list {
-        case .add: try add(role: settings.role.flatMap { Role(rawValue: $0.rawValue) } ?? .read)
-        case .list: try list()
-        case .remove: try remove()
+        case .add: try await add(role: settings.role.flatMap { Role(rawValue: $0.rawValue) } ?? .read)
+        case .list: try await show()
+        case .remove:
+            try await list.remove(kind, named: name)
+            say("removed \(kind.rawValue) \(name) from \(list.location)\n")
         }
     }
 
-    /// Standard output gets the token and nothing else, so that it can be redirected into a file.
-    private func add(role: Role) throws {
-        let (credential, token): (Credential, String?) =
-            switch kind {
-            case .user: (try Credential.user(name, password: try password(), role: role), nil)
-            case .token: try Credential.newToken(name, role: role) as (Credential, String?)
-            }
-        var existed = false
-        try UsersFile.edit(path: path) { users in
-            existed = users.contains(kind, named: name)
-            return users.bytes(replacing: kind, named: name, with: credential)
+    private func add(role: Role) async throws {
+        let summary: String = "stored \(kind.rawValue) \(name) with the role \(role.rawValue) in \(list.location)"
+        switch kind {
+        case .user:
+            try await list.setUser(name, password: try password(), role: role)
+            say(summary + "\n")
+        case .token:
+            let token: String = try await list.newToken(name, role: role)
+            // Standard output gets the token and nothing else, so that it can be redirected into a file.
+            complain(summary + "; the token is shown only this once")
+            say(token + "\n")
         }
-        let summary =
-            "\(existed ? "replaced" : "added") \(kind.rawValue) \(name) with the role \(role.rawValue) in \(path)"
-        guard let token else { return say(summary + "\n") }
-        complain(summary + "; the token is shown only this once")
-        say(token + "\n")
     }
 
-    private func list() throws {
-        let users = try UsersFile.read(path: path)
-        for problem in users.problems { warn("\(path): \(problem)") }
-        let rows = [("NAME", "ROLE")] + users.credentials.filter { $0.kind == kind }.map { ($0.name, $0.role.rawValue) }
-        let width = rows.map(\.0.count).max() ?? 0
-        for (name, role) in rows { say(name + String(repeating: " ", count: width - name.count + 2) + role + "\n") }
-    }
-
-    private func remove() throws {
-        try UsersFile.edit(path: path) { users in
-            guard users.contains(kind, named: name) else {
-                throw CommandError("\(path) has no \(kind.rawValue) named \(name)")
-            }
-            return users.bytes(replacing: kind, named: name, with: nil)
+    private func show() async throws {
+        let rows: [(name: String, role: String)] = [("NAME", "ROLE")] + (try await list.accounts(kind))
+        let width: Int = rows.map(\.name.count).max() ?? 0
+        for (name, role) in rows {
+            let row: String = name + String(repeating: " ", count: width - name.count + 2) + role
+            say(escapingControlCharacters(row) + "\n")
         }
-        say("removed \(kind.rawValue) \(name) from \(path)\n")
     }
 
     private func password() throws -> String {

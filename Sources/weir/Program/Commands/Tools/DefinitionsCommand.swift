@@ -81,7 +81,9 @@ struct DefinitionsCommand {
     }
 
     private func request(_ method: String, _ path: String, body: [UInt8] = []) async throws -> JSONObject {
-        let response = try await ServerClient(settings).send(method, path, body: body)
+        let client = try ServerClient(settings)
+        let response = try await client.send(method, path, body: body)
+        if let refusal = client.refusal(of: response) { throw CommandError(refusal) }
         for header in response.headers where header.name.lowercased() == "warning" {
             let quoted = header.value.drop { $0 != "\"" }
             warn((try? RelaxedJSON.parse(Array(quoted.utf8), sizeMax: .max))?.text ?? header.value)
@@ -91,7 +93,6 @@ struct DefinitionsCommand {
         let message = json?["error"]?.object?["message"]?.text ?? "unexpected response with status \(response.status)"
         switch response.status {
         case 400: throw CommandError("\(file): \(message)")
-        case 401: throw CommandError("\(settings.server) requires a valid token: use --token-file FILE")
         case 404: throw CommandError("\(settings.server) has no /definitions endpoint; check --server")
         default: throw CommandError("\(settings.server): \(message)")
         }

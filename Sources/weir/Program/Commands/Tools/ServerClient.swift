@@ -18,20 +18,28 @@ struct ServerClient {
         client = try OutboundHTTPClient(authoritiesFile: settings.serverCA, isDirect: true)
     }
 
+    /// What to do about a response that refuses the caller; nil for any other.
+    func refusal(of response: OutboundResponse) -> String? {
+        guard response.status == 401 else { return nil }
+        guard headers.isEmpty else { return "\(server) rejects the token; `weir token add` creates one" }
+        return "\(server) requires credentials: run this command as the server's user (for a packaged service, with "
+            + "sudo -u weir), or use --token-file FILE. With a users file, that user needs a token too"
+    }
+
     func get(_ path: String, seconds: Double) async throws(OutboundError) -> OutboundResponse {
         var request = OutboundRequest(
             server + path, method: "GET", timeout: seconds, responseBytesMax: ServerClient.bodyBytesMax)
         request.headers = headers
+        request.roleLimit = .admin
         return try await client.send(request)
     }
 
-    /// For documents of definitions, which may change routes.
     func send(_ method: String, _ path: String, body: [UInt8] = []) async throws(OutboundError) -> OutboundResponse {
         var request = OutboundRequest(
             server + path, method: method, timeout: 120, responseBytesMax: Self.documentBytesMax)
         request.headers = headers
         request.body = body
-        request.roleLimit = .protect
+        request.roleLimit = .admin
         request.followsRedirects = false
         return try await client.send(request)
     }

@@ -1,0 +1,83 @@
+// Creates the user `admin` and the token `read` at the first start, and follows changes of their files or Secret.
+//
+// The store decides between coordinators that start at once: only the one whose hash it has writes the file.
+
+internal import DataFiles
+package import Logging
+
+package actor InitialAccounts {
+    package nonisolated let source: CredentialSource
+    private let store: AccountStore
+    private let logger: Logger
+    /// Random at first, and later what the source has. A Secret that a deployment tool has emptied gets it back.
+    private var secrets: [InitialCredential: String] = [:]
+    /// Those that have been compared with the store, and need not be hashed again.
+    private var settled: Set<InitialCredential> = []
+    /// Those that the source has.
+    private var published: Set<InitialCredential> = []
+
+    package init(_ source: CredentialSource, store: AccountStore, logger: Logger) {
+        self.source = source
+        self.store = store
+        self.logger = logger
+    }
+
+    /// Whether there is a user `admin`, as whom a login link logs in.
+    package var hasAdmin: Bool { store.current?.users.user(InitialCredential.adminPassword.accountName) != nil }
+
+    /// Where the password of `admin` is; nil if it is not there, or has been changed since.
+    package var passwordLocation: String? {
+        guard published.contains(.adminPassword), let accounts = store.current else { return nil }
+        guard let initial = accounts.initial[.adminPassword], accounts.users.user(initial.name) == initial else {
+            return nil
+        }
+        return source.location(of: .adminPassword)
+    }
+
+    /// Calls must not overlap.
+    package func synchronize() async throws {
+        for kind in InitialCredential.allCases { try await synchronize(kind) }
+    }
+
+    private func synchronize(_ kind: InitialCredential) async throws {
+        let known: String = secrets[kind] ?? kind.randomSecret()
+        secrets[kind] = known
+        let given: String? = try await source.read(kind, proposing: known)
+        let secret: String = given ?? known
+        if secret == known, settled.contains(kind) { return }
+        try await apply(kind, secret: secret, isGiven: given != nil)
+        if given != nil {
+            published.insert(kind)
+        } else if await isApplied(kind, secret: secret) {
+            try await source.writeFile(kind, secret: secret)
+            published.insert(kind)
+        }
+        secrets[kind] = secret
+        settled.insert(kind)
+    }
+
+    /// - Parameter isGiven: whether it comes from the source. A generated secret never replaces another.
+    private func apply(_ kind: InitialCredential, secret: String, isGiven: Bool) async throws {
+        try await store.storeUnstored()
+        let previous: Credential? = store.current?.initial[kind]
+        if previous != nil, !isGiven { return }
+        if await isApplied(kind, secret: secret) { return }
+        let credential: Credential = try await onFileThread { try kind.credential(secret: secret) }
+        try await store.update { accounts in
+            // Another coordinator may have been faster.
+            guard isGiven || accounts.initial[kind] == nil else { return }
+            accounts.initial[kind] = credential
+            // The operator may have added an account of that name while it could not be generated.
+            guard isGiven || !accounts.users.contains(credential.kind, named: credential.name) else { return }
+            try accounts.set(credential.kind, named: credential.name, to: credential)
+        }
+        guard previous != nil, let location = source.location(of: kind) else { return }
+        logger.notice(
+            "Applied a changed credential", metadata: ["account": "\(kind.accountName)", "from": "\(location)"])
+    }
+
+    private func isApplied(_ kind: InitialCredential, secret: String) async -> Bool {
+        guard let initial = store.current?.initial[kind] else { return false }
+        return await onFileThread { () throws(Never) in initial.matches(secret) }
+    }
+}
