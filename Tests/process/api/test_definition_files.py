@@ -198,7 +198,7 @@ def test_pruning(directory):
 
 
 def test_roles_and_audit_in_a_cluster(directory):
-    for role in "read", "write", "protect":
+    for role in "read", "write", "protect", "admin":
         (directory / role).write_text(add_token(directory / "users", role, role))
     headers = {"Authorization": f"Bearer {(directory / 'protect').read_text()}"}
     with clustered(workers=0, coordinators=2, options=["--users-file", directory / "users"]) as cluster:
@@ -210,10 +210,8 @@ def test_roles_and_audit_in_a_cluster(directory):
         equal(
             "a reader compares, but no secrets", [status("read", "diff", text) for text in (EXAMPLE, SECRETS)], [1, 2]
         )
-        equal("applying", [status(role, "apply", SECRETS) for role in ("read", "write", "protect")], [1, 1, 0])
+        equal("applying", [status(role, "apply", SECRETS) for role in ("read", "protect", "admin")], [1, 1, 0])
         equal("pruning a neighbor", status("write", "apply", EXAMPLE, "--prune"), 1)
         equal("other changes", status("write", "apply", EXAMPLE), 0)
         entries = {(one["user"], one["path"]) for one in follower.ask("/audit/json", headers=headers).json}
-        check(
-            "are audited", {("write", "/flow/pairs/json"), ("protect", "/bgp/neighbor/edge/json")} <= entries, entries
-        )
+        check("are audited", {("write", "/flow/pairs/json"), ("admin", "/bgp/neighbor/edge/json")} <= entries, entries)

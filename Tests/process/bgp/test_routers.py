@@ -5,6 +5,7 @@ import json
 import pathlib
 
 import pytest
+from security.accounts import STRANGER
 from weirtest import *
 from weirtest.routers import BIRD, FRR, WEIR_AS, ExaBGP, GoBGP, GoBGP6
 
@@ -427,8 +428,10 @@ def test_who_may_change():
     """A server that others can reach takes changes with the token alone."""
     path, token = "/bgp/route/victim/json", "0123456789abcdef0123"
     with serving("--sflow-port", "0") as server:
-        check("without a token there are no changes", "--admin-token-file" in put(server, path, ROUTE, 403).text)
-        put(server, "/%62gp/route/victim/json", ROUTE, 403)
+        check(
+            "without a token there are no changes", "weir token add" in put(server, path, ROUTE, 401, **STRANGER).text
+        )
+        put(server, "/%62gp/route/victim/json", ROUTE, 401, **STRANGER)
         for malformed in ["/%%36%32gp/route/victim/json", "/%6%32gp/route/victim/json", "/%62gp/route/victim%/json"]:
             put(server, malformed, ROUTE, 400)
     with temporary_directory() as directory:
@@ -440,15 +443,14 @@ def test_who_may_change():
         file.write_text(token + "\n")
         with serving("--sflow-port", "0", "--admin-token-file", file) as server:
             for wrong in [
-                {},
+                STRANGER,
                 {"Authorization": "Bearer x"},
                 {"Authorization": f"Basic {token}"},
                 {"Authorization": f"Bearer {token}x"},
             ]:
                 answer = put(server, path, ROUTE, 401, **wrong)
-                equal("refused with a challenge", answer.headers["www-authenticate"], "Bearer")
+                equal("refused with a challenge", answer.headers.get_all("www-authenticate")[-1], "Bearer")
             equal("nothing was changed", server.json("/bgp/route/json"), {})
             answer = put(server, path, ROUTE, 204, Authorization=f"Bearer {token}")
             check("a remark says that BGP is off", "--bgp-start" in answer.headers["warning"], dict(answer.headers))
-            equal("a DELETE needs it, too", server.ask(path, "DELETE").status, 401)
-            put(server, "/group/site/json", {"a": ["10.0.0.0/8"]})
+            equal("a DELETE needs it, too", server.ask(path, "DELETE", STRANGER).status, 401)

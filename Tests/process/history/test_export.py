@@ -140,7 +140,7 @@ def test_grafana_requests(fabric):
 
 def test_a_stop_resets_an_export_over_http_10(directory):
     """As nginx requests it by default. An orderly end of the connection would be the end of the body."""
-    with replayed(capture(directory / "a.pcap", steady("10.0.0.1", 100, 100))) as server:
+    with replayed(capture(directory / "a.pcap", steady("10.0.0.1", 100, 100)), "--anonymous-read") as server:
         client = socket.create_connection(("127.0.0.1", server.http))
         client.sendall(f"GET /history/samples/ALL/csv?{WIDE} HTTP/1.0\r\n\r\n".encode())
         check("it begins", client.recv(100).startswith(b"HTTP/1.0 200"))

@@ -112,7 +112,8 @@ def test_totals_equal_tshark(directory):
             equal("its rate", flow["rate"], flow["total"] / 10)
         equal("complete", (result["oneIn"], result["gaps"], result["truncated"]), (1, [], False))
 
-        equal("a capture needs admin", server.ask("/history/capture/ALL/pcapng").status, 403)
+        limited = {"Weir-Role-Limit": "protect"}
+        equal("a capture needs admin", server.ask("/history/capture/ALL/pcapng", headers=limited).status, 403)
     download = directory / "download.pcapng"
     with replayed(path, "--http-hostname", "127.0.0.1") as server:
         download.write_bytes(server.get("/history/capture/ALL/pcapng").body)

@@ -1,5 +1,5 @@
 """The page Routing in a real browser: sessions with their state and the reason why one is down, rules and routes at
-each neighbour, and the admin token, for which the pages ask once."""
+each neighbour."""
 
 import pytest
 from weirtest import *
@@ -10,7 +10,6 @@ pytestmark = pytest.mark.timeout(200)
 
 BODY = "document.body.innerText"
 BGP = ["--bgp-start", "--bgp-address", "127.0.0.1", "--bgp-port", "0", "--sflow-port", "0"]
-TOKEN = "0123456789abcdef0123"
 
 
 def fill(page, form, **fields):
@@ -29,9 +28,7 @@ def networks(page, server, router):
     """The router announces a route, and samples are for it."""
     route = {"prefix": "198.51.100.0/24", "nexthop": "192.0.2.1", "aspath": "65001-65002"}
     equal("the router has a route", router.ask("/bgp/route/net/json", "PUT", body=json.dumps(route)).status, 204)
-    answer = server.ask(
-        "/bgp/source/all/json", "PUT", {"Authorization": f"Bearer {TOKEN}"}, json.dumps({"neighbor": "edge1", "t": 60})
-    )
+    answer = server.ask("/bgp/source/all/json", "PUT", body=json.dumps({"neighbor": "edge1", "t": 60}))
     equal("its table is used", answer.status, 204)
     sequence = 0
 
@@ -47,26 +44,12 @@ def networks(page, server, router):
     check("the page shows where traffic belongs", True)
 
 
-def says_token(page):
-    page.wait("the token is asked for", "document.querySelector('dialog[open] [name=token]') !== null")
-    page.type("dialog [name=token]", "a wrong one")
-    page.click("dialog button.main")
-    page.wait(
-        "a wrong one is not enough",
-        "document.querySelectorAll('dialog[open]').length === 1 && document.querySelector('dialog [name=token]').value === ''",
-    )
-    page.type("dialog [name=token]", TOKEN)
-    page.click("dialog button.main")
-
-
 def test_routing():
     if not CHROMIUM:
         return skip("the page Routing", MISSING)
-    with temporary_directory() as directory, browsing() as browser:
-        file = pathlib.Path(directory, "token")
-        file.write_text(TOKEN)
+    with browsing() as browser:
         with (
-            serving(*BGP, "--admin-token-file", file) as server,
+            serving(*BGP) as server,
             serving("--http-hostname", "127.0.0.1", *BGP) as router,
         ):
             definition = {"address": "127.0.0.1", "as": 65000, "port": int(server.ready["bgp"])}
@@ -79,19 +62,18 @@ def test_routing():
             page.go(f"http://127.0.0.1:{server.http}/html/routing.html")
             page.wait("nothing is there yet", f"{BODY}.includes('No neighbors.') && {BODY}.includes('No rules.')")
             fill(page, "neighbor", name="edge1", address="127.0.0.1", **{"as": "65000", "localAs": "65001"})
-            says_token(page)
             page.wait("the reason is told", f"{table('neighbors')}.includes('bad peer AS')", 60)
             check("why a session is down is told in words", True)
             # Its own identifier would be the same as the router's, which is the same machine.
             definition = json.dumps({"address": "127.0.0.1", "as": 65000, "id": "10.0.0.1"})
             equal(
                 "the AS is mended",
-                server.ask("/bgp/neighbor/edge1/json", "PUT", {"Authorization": f"Bearer {TOKEN}"}, definition).status,
+                server.ask("/bgp/neighbor/edge1/json", "PUT", body=definition).status,
                 204,
             )
             page.wait("there is a session", f"{table('neighbors')}.includes('established')", 60)
             fill(page, "neighbor", name="edge2", address="127.0.0.9", **{"as": "65000"})
-            page.wait("the token is not asked for again", f"{table('neighbors')}.includes('edge2')")
+            page.wait("a second neighbor is added", f"{table('neighbors')}.includes('edge2')")
             fill(page, "rule", name="ntp", destination="203.0.113.7", protocol="=17", source_port="=123", ttl="3600")
             fill(page, "route", name="victim", prefix="203.0.113.7", nexthop="198.51.100.66", communities="blackhole")
             for place in ("rules", "routes"):
@@ -125,6 +107,6 @@ def test_routing():
             # What the browser itself says of refused requests.
             equal(
                 "the console tells of refusals only",
-                [line for line in page.console if "401" not in line and "400" not in line],
+                [line for line in page.console if "400" not in line],
                 [],
             )

@@ -164,8 +164,7 @@ def test_notifications():
             ("DELETE", "/protection/measures/json"),
             ("POST", "/protection/attacks/ntp_192.0.2.7/json"),
         ]:
-            equal(
-                f"{method} {path} needs a token where others can ask", server.ask(path, method, body="{}").status, 403
-            )
+            answer = server.ask(path, method, {"Weir-Role-Limit": "write"}, "{}")
+            equal(f"{method} {path} needs the role protect", answer.status, 403)
     with running("serve", "--notify", "smoke://here", "--http-port", "0", "--sflow-port", "0") as program:
         equal("an address that means nothing is refused", program.wait_exit(), 1)

@@ -8,6 +8,8 @@ from weirtest import wait_until, weir
 
 ROLES = ["read", "write", "protect", "admin"]
 PASSWORD = "correct horse: bättery"
+# With this header, a request of the server's own Unix user is like one from another machine.
+STRANGER = {"X-Forwarded-For": "192.0.2.9"}
 BGP = ["--bgp-start", "--bgp-port", "0", "--bgp-address", "127.0.0.1"]
 ROUTE = json.dumps({"prefix": "203.0.113.7", "nexthop": "198.51.100.66"})
 
@@ -43,6 +45,14 @@ def bearer(token):
 
 def basic(name, password=PASSWORD):
     return {"Authorization": "Basic " + base64.b64encode(f"{name}:{password}".encode()).decode()}
+
+
+def log_in(server, name, password=PASSWORD):
+    return server.ask("/login", "POST", body=json.dumps({"user": name, "password": password}))
+
+
+def cookie_of(answer):
+    return {"Cookie": answer.headers["set-cookie"].split(";")[0]}
 
 
 def headers_by_role(file):

@@ -13,15 +13,19 @@ import pytest
 from weirtest import check, equal, figure, serving, wait_until
 from weirtest.clusters import clustered
 
-from security.accounts import BGP, PASSWORD, ROUTE, add_token, add_user, basic, bearer, command, leader_and_follower
-
-
-def log_in(server, name, password=PASSWORD):
-    return server.ask("/login", "POST", body=json.dumps({"user": name, "password": password}))
-
-
-def cookie_of(answer):
-    return {"Cookie": answer.headers["set-cookie"].split(";")[0]}
+from security.accounts import (
+    BGP,
+    PASSWORD,
+    ROUTE,
+    add_token,
+    add_user,
+    basic,
+    bearer,
+    command,
+    cookie_of,
+    leader_and_follower,
+    log_in,
+)
 
 
 def test_users_file_commands(directory):
@@ -319,14 +323,6 @@ def test_audit_log_and_secrets(directory):
         shown = "\n".join([audit.text, *server.errors, *server.output, command("serve", *options, "--dump").stdout])
         secrets = [PASSWORD, token, md5, "hook-secret", session["Cookie"], basic("alice")["Authorization"][6:], "$2y$"]
         equal("no secret is shown", [secret for secret in secrets if secret in shown], [])
-
-
-def test_warning_without_users(directory):
-    add_token(directory / "users", "tool", "read")
-    for options, count in [([], 1), (["--http-hostname", "127.0.0.1"], 0), (["--users-file", directory / "users"], 0)]:
-        with serving("--sflow-port", "0", *options) as server:
-            server.terminate()
-            equal(f"warnings with {options}", sum("weir user add" in line for line in server.errors), count)
 
 
 def test_properties_of_applications_may_share_a_prefix_with_security_settings():

@@ -54,14 +54,11 @@ def test_webhooks_lack_the_role_protect(directory):
                 ("directly", attack, "403"),
                 ("at a redirect", redirect, "307: redirects are not followed"),
             ]:
-                defined, tested = relayed(
-                    server,
-                    ["PUT", "/notification/own/json", json.dumps({"url": url})],
-                    ["POST", "/notification/own/test/json"],
-                )
+                defined = server.ask("/notification/own/json", "PUT", body=json.dumps({"url": url})).status
+                [tested] = relayed(server, ["POST", "/notification/own/test/json"])
                 check(
                     f"the webhook is refused {name}",
-                    defined[0] == 204 and f"HTTP status {status}" in tested[1],
+                    defined == 204 and f"HTTP status {status}" in tested[1],
                     (defined, tested),
                 )
 

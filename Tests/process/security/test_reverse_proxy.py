@@ -36,15 +36,10 @@ def test_nginx_lends_no_loopback_rights(directory, setup):
             try:
                 wait_until("nginx listens", lambda: is_listening(proxy.http))
                 for host in ["weir.example.com", "localhost"]:
-                    equal(
-                        f"the role as {host}",
-                        proxy.ask("/session/json", headers={"Host": host}).json.get("role"),
-                        "write",
-                    )
-                    refused = proxy.ask("/bgp/route/a/json", "PUT", {"Host": host}, ROUTE)
+                    refused = proxy.ask("/agents/json", headers={"Host": host})
                     check(
-                        "the 403 gives cause and remedy",
-                        refused.status == 403 and "proxy" in refused.text and "--users-file" in refused.text,
+                        f"as {host}, the 401 gives cause and remedy",
+                        refused.status == 401 and "because" in refused.text and "weir token add" in refused.text,
                         refused.text,
                     )
             finally:

@@ -26,7 +26,7 @@ def slow_clients(server):
         client = socket.socket()
         client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
         client.connect(("127.0.0.1", server.http))
-        client.sendall(b"GET /dump/ALL/ALL/json HTTP/1.1\r\nHost: x\r\n" + (b"\r\n" if number % 2 else b"X-Slow: "))
+        client.sendall(b"GET /dump/ALL/ALL/json HTTP/1.1\r\nHost: localhost\r\n" + (b"\r\n" if number % 2 else b"X-Slow: "))
         clients.append(client)
     # Those that never finish their request are sent away after ten seconds, so on a slow machine they are not all here at once.
     wait_until("all have connected", lambda: server.analyzer()["httpConnectionsTotal"] > connections + CLIENTS)
