@@ -101,7 +101,7 @@ struct CoordinatorCommand {
         let name = nodeName(settings, port: clusterPort)
         view.name = name
         peers.identity.setName(name)
-        let address = PeerAddress(host: settings.clusterAddress ?? machineName(), port: clusterPort)
+        let address = PeerAddress(host: advertisedClusterAddress(settings), port: clusterPort)
         let node = CoordinatorNode(
             configuration(name: name, address, define), store: store, definitions: definitions,
             keptDefinitions: keptDefinitions, events: events, view: view, peers: peers, logger: logger)

@@ -128,6 +128,7 @@ struct CheckCommand {
     }
 
     private func checkClusterPort() throws {
+        try checkClusterAddresses(settings)
         if let name = settings.clusterSecretKubernetes, let path = settings.clusterSecretFile {
             try ClusterSecretMirror.check(secretName: name, path: path)
         } else {
