@@ -331,11 +331,12 @@ package final class SettingKeys: Sendable {
         "cluster.port", .optional(.port), default: nil, for: [.coordinator, .worker, .ingest],
         help: "TCP port for cluster traffic; 0 picks a free one. Defaults to 7343 for a coordinator, otherwise a free port")
     package let clusterHostname = SettingKey<String?>(
-        "cluster.hostname", .bindAddress, default: nil, for: [.coordinator, .worker, .ingest],
-        help: "Local address on which to listen for cluster traffic")
+        "cluster.hostname", .optional(.hostAddress), default: nil, for: [.coordinator, .worker, .ingest],
+        help: "Local address on which to listen for cluster traffic. Defaults to all with a cluster secret or certificates, "
+            + "and otherwise to 127.0.0.1")
     package let clusterAddress = SettingKey<String?>(
         "cluster.address", .optional(.hostAddress), default: nil, for: [.coordinator],
-        help: "Host name or address that this coordinator advertises to other nodes; defaults to the host name")
+        help: "Host name or address that this coordinator advertises to other nodes; defaults to the host name, or loopback")
     package let clusterTLSCert = SettingKey<String?>(
         "cluster.tls.cert", .optional(.file), default: nil, for: [.coordinator, .worker, .ingest],
         help:

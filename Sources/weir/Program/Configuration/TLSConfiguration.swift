@@ -25,8 +25,9 @@ func clusterSecret(_ settings: Settings, logger: Logger) throws -> ClusterSecret
 
 /// The address on which the cluster port listens; nil for all.
 func clusterListenAddress(_ settings: Settings) -> String? {
-    let isDefault: Bool = settings.origin(of: \.clusterHostname) == .default
-    return isDefault && ClusterPortProtection(settings) == .loopback ? "127.0.0.1" : settings.clusterHostname
+    let fallback: String = ClusterPortProtection(settings) == .loopback ? "127.0.0.1" : "all"
+    let host: String = settings.clusterHostname ?? fallback
+    return host.lowercased() == "all" ? nil : host
 }
 
 /// The host name or address at which other nodes reach a coordinator.
