@@ -27,16 +27,14 @@ package struct SecurityWarnings: Sendable {
     }
 
     private var current: [String] {
-        forgedSFlow + (cluster?.secretWarnings ?? [])
+        suspendedMitigation + (cluster?.secretWarnings ?? [])
     }
 
-    private var forgedSFlow: [String] {
-        guard definitions().mitigatesAutomatically, ingest().admission.isOpen else { return [] }
-        return [
-            "Automatic mitigation is enabled, but sFlow is accepted from any address: forged datagrams can "
-                + "trigger a mitigation. Set --sflow-allow or "
-                + "--sflow-allow-agents\(cluster == nil ? "" : " on every ingest node")."
-        ]
+    private var suspendedMitigation: [String] {
+        guard definitions().mitigatesAutomatically,
+            let obstacle = MitigationObstacle(cluster: cluster, admission: ingest().admission), obstacle.needsOperator
+        else { return [] }
+        return ["Automatic mitigation is suspended, and attacks need approval: \(obstacle)."]
     }
 
     package func route(indent: Int) -> Route {

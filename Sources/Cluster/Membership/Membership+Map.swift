@@ -164,8 +164,11 @@ extension Membership {
             !workers.contains(where: { $0.heartbeat.isDraining && map.hasShards($0.worker) })
         else { return [] }
         // By name: a process that another one has replaced can never join again.
-        return Set(workers.flatMap(\.ingestNodes.values)).subtracting(ingestNodes(now: now).map(\.join.name)).ordered { $0 < $1 }
+        return ingestNodesAtWorkers(now: now).subtracting(ingestNodes(now: now).map(\.join.name)).ordered { $0 < $1 }
     }
+
+    /// Names of the ingest nodes that reach a worker.
+    package func ingestNodesAtWorkers(now: Int64) -> Set<String> { Set(alive(.worker, now: now).flatMap(\.ingestNodes.values)) }
 
     /// Ingest nodes that may still send datagrams, whether heard lately or not.
     private func ingestNodes(now: Int64) -> [Member] {

@@ -25,6 +25,8 @@ extension DefinitionService {
         package var setForwarding: (@Sendable (DefinitionSet) -> Void)?
         /// While this is false, exports, forwarding and routing get no definitions. See `updateOutputs`.
         package var maySend: @Sendable () -> Bool = { true }
+        /// Why a change may not enable automatic mitigation; nil if it may.
+        package var mitigationRefusal: @Sendable () -> String? = { nil }
         /// Sends the complete set to other nodes, which compile it themselves. nil where there are none.
         package var spread: (@Sendable (DefinitionSet) async -> Void)?
 
@@ -42,6 +44,14 @@ extension DefinitionService {
             self.setFlows = setFlows
             self.setThresholds = setThresholds
             self.setExports = setExports
+        }
+
+        /// Settings that have it already stay changeable; the detector suspends it.
+        func checkMitigation(from old: DefinitionSet, to new: DefinitionSet) throws(DefinitionError) {
+            guard new.protection != old.protection, new.mitigatesAutomatically, !old.mitigatesAutomatically,
+                let refusal = mitigationRefusal()
+            else { return }
+            throw DefinitionError(.badValue, at: "protection", "the mode automatic needs an allow list: \(refusal)")
         }
     }
 }

@@ -117,6 +117,7 @@ package actor DefinitionService {
             await service.followFiles()
             let plan = try make(service.declared)
             let set = plan.new.begun(at: DefinitionService.now)
+            try service.targets.checkMitigation(from: plan.old, to: set)
             let kinds = DefinitionKind.allCases.filter { !set.isSame(as: plan.old, in: $0) }
             try await service.commit(set, service.programs.changed(from: plan.old, to: set), kinds: kinds)
             service.gracePeriods.data.subtract(plan.parsed.map(\.id))
@@ -210,6 +211,7 @@ package actor DefinitionService {
             let stored = set
             define.messages.forEach(report)
             set = try define.put(into: stored).begun(at: DefinitionService.now)
+            try targets.checkMitigation(from: stored, to: set)
             for (name, old) in stored.neighbors where old.password != nil && set.neighbors[name]?.password == nil {
                 report("the --define file has removed the password of the BGP neighbor \(name)")
             }
@@ -253,6 +255,7 @@ package actor DefinitionService {
         }.begun(
             at: DefinitionService.now)
         if let warning { throw warning }
+        try targets.checkMitigation(from: current, to: set)
         try await commit(set, programs.changed(from: current, to: set), kinds: document.kinds)
         if let script { for id in document.definitionIDs { gracePeriods.confirm(id, of: script) } }
     }
@@ -286,6 +289,7 @@ package actor DefinitionService {
                     let next = try set.applying(change, reservedMetricNames: reservedMetricNames).begun(
                         at: DefinitionService.now)
                     guard next.version != set.version else { return }
+                    try targets.checkMitigation(from: set, to: next)
                     programs = try programs.changed(from: set, to: next)
                     set = next
                 })

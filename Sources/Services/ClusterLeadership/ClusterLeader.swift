@@ -366,6 +366,7 @@ package actor ClusterLeader {
                     listener: sessions[member.join.name]?.listener.withLock { $0 },
                     forwarding: sessions[member.join.name]?.forwarding.withLock { $0 } ?? [],
                     aheadMilliseconds: clocks.aheadMilliseconds(of: member.join.name))
-            })
+            },
+            ingestNodesAtWorkers: membership.ingestNodesAtWorkers(now: now))
     }
 }

@@ -45,6 +45,8 @@ package struct ClusterSnapshot: Sendable {
     package let definitionsVersion: UInt64
     /// Members sorted by name.
     package let members: [Member]
+    /// The names of the ingest nodes that are connected to a worker, whether or not they reach the leader.
+    package let ingestNodesAtWorkers: Set<String>
 }
 
 package final class ClusterView: Sendable {

@@ -21,13 +21,16 @@ extension Protector {
         let speaker: Speaker?
         /// How often other coordinators have stopped responding to this one as their leader.
         let followerLosses: @Sendable () async -> Int
+        /// Why mitigations need approval even in the mode `automatic`; nil if they do not.
+        let mitigationObstacle: @Sendable () -> String?
 
         package init(
             queries: QueryCoordinator, definitions: DefinitionService, events: EventLog,
             logEvents: @escaping @Sendable ([ThresholdEvent]) async -> Void,
             datagrams: @escaping @Sendable () -> UInt64,
             prefixes: [String],
-            notifier: AttackNotifier, speaker: Speaker?, followerLosses: @escaping @Sendable () async -> Int
+            notifier: AttackNotifier, speaker: Speaker?, followerLosses: @escaping @Sendable () async -> Int,
+            mitigationObstacle: @escaping @Sendable () -> String?
         ) {
             self.queries = queries
             self.definitions = definitions
@@ -38,6 +41,7 @@ extension Protector {
             self.notifier = notifier
             self.speaker = speaker
             self.followerLosses = followerLosses
+            self.mitigationObstacle = mitigationObstacle
         }
     }
 }

@@ -108,6 +108,7 @@ package actor Protector {
         guard !Task.isCancelled else { return }
         // The policy may have changed while the shards were answering.
         _ = currentDetector(at: now)
+        detector.suspension = dependencies.mitigationObstacle()
         let events = detector.observe(samples, at: now, isComplete: isComplete, hasDatagrams: received != datagrams)
         datagrams = received
         await dependencies.logEvents(
@@ -322,7 +323,7 @@ package actor Protector {
             case .failure(let refusal)?: metadata["mitigation"] = "none: \(refusal)"
             case nil: break
             }
-            if let warning = attack.tunnelWarning { metadata["warning"] = "\(warning)" }
+            if let warning = attack.warning { metadata["warning"] = "\(warning)" }
             logger.warning(isOutgoing ? "Outgoing attack" : "Attack", metadata: metadata)
         case .grew: break
         case .actionChanged:

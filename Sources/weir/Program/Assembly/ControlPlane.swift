@@ -148,7 +148,8 @@ struct ControlPlane: Sendable {
                 queries: queries, definitions: definitions, events: node.events, logEvents: node.logEvents,
                 datagrams: { node.ingest().datagramsReceived }, prefixes: settings.protect, notifier: attacks,
                 speaker: node.speaker,
-                followerLosses: node.followerLosses),
+                followerLosses: node.followerLosses,
+                mitigationObstacle: { MitigationObstacle(cluster: node.cluster, admission: node.ingest().admission)?.description }),
             clock: clock, logger: logger)
         var sources = AlertSources(
             queries: queries, events: node.events, fabricThresholds: fabricThresholds, fabricMonitor: fabricMonitor

@@ -7,6 +7,7 @@ internal import AlertService
 internal import BGPSpeaker
 internal import Bytes
 internal import Clocks
+internal import ClusterLeadership
 internal import DataFiles
 internal import DatagramForwarding
 internal import Datagrams
@@ -147,6 +148,7 @@ struct ServeCommand {
         targets.setExports = { exports.set($0) }
         targets.setForwarding = { collectors.set($0) }
         targets.setRouting = { await speaker?.follow($0) }
+        targets.mitigationRefusal = { [settings] in mitigationRefusal(settings) }
         let service = DefinitionService(
             targets: targets, store: try dataDirectory(settings).map { try DefinitionStore(directory: $0) },
             files: addressFiles(settings), reverseNames: reverseNames(settings),
@@ -186,6 +188,11 @@ struct ServeCommand {
         supervisor.endStepping()
         ends.replayed(report)
     }
+}
+
+/// Why a single server may not enable automatic mitigation; nil if it may.
+func mitigationRefusal(_ settings: Settings) -> String? {
+    MitigationObstacle(cluster: nil, admission: allowLists(settings).admission)?.description
 }
 
 func expiry(_ settings: Settings) -> Expiry {
