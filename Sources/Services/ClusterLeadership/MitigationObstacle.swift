@@ -18,11 +18,16 @@ package enum MitigationObstacle: Equatable, Sendable, CustomStringConvertible {
     ///   - cluster: nil in a single server.
     ///   - admission: that of a single server.
     package init?(cluster: ClusterView?, admission: @autoclosure () -> Admission) {
-        guard let cluster else {
-            guard admission().isOpen else { return nil }
+        if let cluster {
+            self.init(cluster)
+        } else if admission().isOpen {
             self = .openServer
-            return
+        } else {
+            return nil
         }
+    }
+
+    fileprivate init?(_ cluster: ClusterView) {
         let ingestNodes: [ClusterSnapshot.Member] = cluster.snapshot?.members.filter { $0.join.role == .ingest } ?? []
         let open: [String] = ingestNodes.filter { $0.admission?.isOpen == true }.map(\.join.name)
         guard open.isEmpty else {
@@ -56,5 +61,13 @@ package enum MitigationObstacle: Equatable, Sendable, CustomStringConvertible {
     private static func listed(_ names: [String]) -> String {
         let others: Int = names.count - namedNodesMax
         return names.prefix(namedNodesMax).joined(separator: ", ") + (others > 0 ? " and \(others) more" : "")
+    }
+}
+
+extension ClusterView {
+    /// Why automatic mitigation may not be enabled; nil if it may. Definitions can precede the first ingest node.
+    package var mitigationRefusal: String? {
+        guard let obstacle = MitigationObstacle(self), obstacle.needsOperator else { return nil }
+        return obstacle.description
     }
 }
