@@ -60,10 +60,11 @@ struct CoordinatorCommand {
         let late = LateNode()
         let speaker = bgpSpeaker(settings, logger)
         let keptDefinitions = ClusterDefinitions(store: store, logger: logger)
+        var targets = DefinitionService.Targets(
+            setExports: { exports.set($0) }, setRouting: { await speaker?.follow($0) }, spread: { await late.node?.spread($0) })
+        targets.mitigationRefusal = { view.mitigationRefusal }
         let definitions = DefinitionService(
-            targets: DefinitionService.Targets(
-                setExports: { exports.set($0) }, setRouting: { await speaker?.follow($0) }, spread: { await late.node?.spread($0) }),
-            store: keptDefinitions, files: addressFiles(settings),
+            targets: targets, store: keptDefinitions, files: addressFiles(settings),
             reservedMetricNames: Set(Catalogue.standard.names), catalogue: standardCatalogue(settings),
             definitionsMax: settings.definitionsMax, report: reporter(logger))
 
