@@ -112,8 +112,10 @@ struct CheckCommand {
 
     /// Also loads the address databases, and compiles the flow definitions.
     private func checkDefinitions(store: DefinitionStore.Preview?, define: String?) async throws {
+        var targets = DefinitionService.Targets()
+        if settings.command == .serve { targets.mitigationRefusal = { [settings] in mitigationRefusal(settings) } }
         let service = DefinitionService(
-            targets: DefinitionService.Targets(), store: store, files: addressFiles(settings),
+            targets: targets, store: store, files: addressFiles(settings),
             reservedMetricNames: Set(Catalogue.standard.names), catalogue: standardCatalogue(settings),
             definitionsMax: settings.definitionsMax, report: warn)
         try await service.start(define: define.map(defineFile))
