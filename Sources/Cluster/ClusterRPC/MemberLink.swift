@@ -14,7 +14,8 @@ package protocol MemberDuties: Sendable {
     func heartbeat() async -> Heartbeat
     /// Carries out an order of the leader. Errors are reported in the next heartbeat's `error`.
     func follow(_ order: MemberOrder) async
-    /// Called after each attempt to join that was refused for a cause that needs an operator.
+    /// Called after each attempt to join that was refused for a cause that needs an operator, unless another
+    /// coordinator may still admit this member.
     func noteRefusal()
     /// What the sFlow allow lists have rejected; nil unless the member receives sFlow.
     var admission: Admission? { get }
@@ -165,8 +166,9 @@ package final class MemberLink: Sendable {
             }
             if Task.isCancelled { return }
             if error == MemberLink.otherShards { throw error }
-            if isRefusal(error) { duties.noteRefusal() }
             await pause(after: error, since: start, &search, &logged)
+            // One foreign coordinator among the addresses says nothing while another one may become the leader.
+            if search.isRejected, isRefusal(error) { duties.noteRefusal() }
         }
     }
 

@@ -31,6 +31,7 @@ package final class DefinitionStore: Sendable {
     /// Saves the users' definitions of the given kinds, all or none.
     package func save(_ set: DefinitionSet, kinds: [DefinitionKind]) throws(StoreError) {
         try directory.withLock { directory throws(StoreError) in
+            directory.recordFormatVersion()
             try StagedFiles(directory: directory).recover()
             if kinds.count == 1 { return try save(set, kinds[0], in: directory) }
             try StagedFiles(directory: directory).replace(kinds.map { kind throws(StoreError) in try file(of: kind, in: set) })

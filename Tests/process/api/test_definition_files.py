@@ -152,6 +152,13 @@ def test_the_stored_form_of_a_route_limit(directory):
         equal("an edited limit", server.json("/bgp/neighbor/edge/json")["maxRoutes"], 100)
 
 
+def test_exported_protection_settings_take_effect_at_once():
+    exported = {"mode": "watch", 'weir:members={"learnTunnels":false}': None}
+    with serving(*LOOPBACK) as server:
+        equal("accepted", server.ask("/protection/json", "PUT", body=json.dumps(exported)).status, 204)
+        equal("the folded setting is active", server.json("/protection/json")["learnTunnels"], False)
+
+
 def test_an_ended_mute_is_a_warning(directory):
     ended = {"kinds": ["errors"], "end": "2020-01-01T06:00:00Z"}
     warning = "end: 2020-01-01T06:00:00.000Z is in the past"

@@ -306,7 +306,7 @@ private struct DefinitionResource: Sendable {
                 if text.count > DefinitionRoutes.quickBytes {
                     try current.checkLists(of: kind, named: name, listedCount: RelaxedJSON.listedCount(text))
                 }
-                let json = try RelaxedJSON.parse(text, sizeMax: bytesMax, warn: responseWarnings.add)
+                let json = kind.restForm(of: try RelaxedJSON.parse(text, sizeMax: bytesMax, warn: responseWarnings.add))
                 var warnings = kind.emptySelectors(in: json).map { DefinitionWarning($0.error, isRefusal: false) }
                 return (try Definition(kind, json: edited?.addingSecrets(to: json) ?? json, &warnings), warnings)
             }

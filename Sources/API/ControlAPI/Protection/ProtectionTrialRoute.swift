@@ -72,7 +72,7 @@ package enum ProtectionTrialRoute {
 
     private static func settings(in request: RouteRequest) throws -> ProtectionDefinition? {
         guard request.http.body.readableBytes > 0 else { return nil }
-        let json = try request.json(bytesMax: 1 << 20)
+        let json = DefinitionKind.protection.restForm(of: try request.json(bytesMax: 1 << 20))
         var warnings: [DefinitionWarning] = []
         let settings: ProtectionDefinition
         do { settings = try ProtectionDefinition(json: json, &warnings) } catch {

@@ -135,7 +135,7 @@ export const range = {
  * @param {Interval & Pick<import('./history.js').Timeline, 'gaps'>} timeline
  */
 export function fittedStart({ from, to, gaps }) {
-  const isDefault = !/[?&](from|to|window)=/.test(location.search);
+  const isDefault = !/[?&](from|to)=/.test(location.search);
   const before = gaps.find((gap) => gap.from <= from && from < gap.to && gap.missingShards === gap.shards);
   return isDefault && before && before.to < to && !before.reason ? before.to : from;
 }
