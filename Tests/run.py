@@ -63,6 +63,7 @@ TYPED = [
     "Tests/process/weirtest/compatibility",
     "Tests/process/weirtest/equivalence",
     "Tests/process/weirtest/inputs.py",
+    "Tests/process/weirtest/kubernetes.py",
     "Tests/process/weirtest/laws",
     "Tests/process/weirtest/release_catalog.py",
 ]
@@ -90,8 +91,6 @@ EXTENDED_PARTS = ["process", "sweeps"]
 EXHAUSTIVE_PARTS = ["process", "debug", "fuzz"]
 # Two builds that share two slow cores take half an hour.
 BUILD_SECONDS = 3600.0
-# Without the shared folder, each release is built once.
-RELEASES_SECONDS = 3 * BUILD_SECONDS
 FUZZ_SECONDS = int(os.environ.get("FUZZ_SECONDS", "30"))
 
 # Whole modules for the dependencies too (see Package.swift). The package manager needs an index, but only of our code.
@@ -432,7 +431,6 @@ class Run:
             self.process_tests(program or PROGRAM, [str(self.process_folder), "--exhaustive", "-k", keyword])
 
     def process_and_bench(self) -> None:
-        self.step("released programs", "python3", "Tests/Releases/prepare.py", limit=RELEASES_SECONDS)
         if self.build_program():
             in_parallel([partial(self.process_by_load, PROGRAM), self.incident_bench], 2)
 

@@ -2,8 +2,8 @@
 # Runs the tests, from a fresh clone on Debian 12 with a Swift toolchain; installs what they need.
 #
 #     bash Tests/run.sh                     the core tests: lint, the Swift tests, and a process test of each main feature
-#     bash Tests/run.sh --extended          the process tests with real peers, browsers and releases; sweeps and benches
-#     bash Tests/run.sh --exhaustive        what CI leaves out: a debug build, more seeds and variants, old releases, fuzzing
+#     bash Tests/run.sh --extended          the process tests with real peers and browsers; sweeps and benches
+#     bash Tests/run.sh --exhaustive        what CI leaves out: a debug build, more seeds and variants, fuzzing
 #     bash Tests/run.sh --quick             the tests affected by uncommitted changes, with fewer seeds
 #     bash Tests/run.sh --only lint         one part: lint, swift, process or fuzz
 #     bash Tests/run.sh --filter Decoder    the Swift tests whose name matches, as with swift test --filter

@@ -8,7 +8,6 @@ import tomllib
 from collections.abc import Iterable
 
 from weirtest import CAPTURES
-from weirtest.release_catalog import has_full_history
 
 ALLOWED_SKIPS = pathlib.Path(__file__).with_name("allowed-skips.toml")
 # The values of `when`, and whether they hold for this run.
@@ -16,7 +15,6 @@ CONDITIONS = {
     "always": True,
     "root": os.geteuid() == 0,
     "no shared data": not CAPTURES.is_dir(),
-    "shallow clone": not has_full_history(),
 }
 
 

@@ -1,9 +1,7 @@
 """Replays a simulated fabric with faults into a released server and cluster. Writes what they have stored, and the
 release's responses when it is started on those files."""
 
-import argparse
 import json
-import os
 import pathlib
 import shutil
 import signal
@@ -15,6 +13,7 @@ import time
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "process"))
+from recording import pack, put, release_from_arguments, write_json
 from weirtest import CAPTURE_START, Rest, capture, datagram, wait_until, weir
 from weirtest.captures import replay
 from weirtest.clusters import Cluster
@@ -94,12 +93,16 @@ HISTORY_QUERIES = [
     f"/history/flows/10.0.1.1/json?keys=ipsource,ipdestination&n=3&exact=true&basedOn=samples&step=20m&{LAST_HOUR}",
     # The volumes of the periods around a shard move.
     f"{USAGE}?sum=true&step=5m&{between(DEPARTURE - 600, DEPARTURE + 300)}",
+    # In a cluster that hour is split between workers, so each port needs the polls that both have stored.
+    f"{USAGE}?{between(MIDNIGHT, END - 300)}",
 ]
 # These queries also need the records in the data directory or the cluster's store.
 RECORD_QUERIES = [
     INCIDENTS,
     "/inventory/json",
     "/labels/ALL/json",
+    "/name/json",
+    f"/history/flows/10.0.0.2/json?keys=ifname:inputifindex&aggMode=sum&step=20m&{ALWAYS}",
     DEDUPLICATED,
     f"{FLOWS}?aggMode=dedup&basedOn=summaries&step=1d&{LAST_DAY}",
     f"{FLOWS}?keys=label:agent:site,label:ipsource:zone&aggMode=sum&step=1h&{LAST_HOUR}",
@@ -141,20 +144,6 @@ class Simulation:
         return path
 
 
-def pack(archive: pathlib.Path, directory: pathlib.Path, *patterns: str) -> None:
-    names = sorted(path.name for pattern in patterns for path in directory.glob(pattern))
-    subprocess.run(["tar", "-C", directory, "--owner=0", "--group=0", "-cJf", archive, *names], check=True)
-
-
-def write_json(path: pathlib.Path, value: object) -> None:
-    path.write_text(json.dumps(value, indent=1, ensure_ascii=False) + "\n")
-
-
-def put(server: Rest, path: str, body: object) -> None:
-    response = server.ask(path, "PUT", body=json.dumps(body))
-    assert response.status == 204, response.text
-
-
 def store_counting_rules(server: Rest) -> None:
     """In a replay, only a query stores rules. They come from a topology that the fixture will not have, so that a
     version that infers them again gets other totals."""
@@ -177,6 +166,11 @@ def store_customers(server: Rest) -> None:
     assign("globex", ["leaf1:swp1"], f"?from={milliseconds(HANDOVER)}")
     response = server.ask(f"/label/hooli/json?from={milliseconds(RULE_DELETION)}", "DELETE")
     assert response.status == 204, response.text
+
+
+def rename_port(server: Rest) -> None:
+    """Replaces the name that a port has had since the start, so that the former one is only a dated fact."""
+    put(server, "/name/10.0.0.2/json", {"name": "core-b", "ports": {"swp1": "to-leaf1"}})
 
 
 def wait_stored(server: Rest) -> None:
@@ -221,9 +215,10 @@ def record_server(release: Release, simulation: Simulation) -> None:
             server.wait_line("replayed ", 100)
             store_counting_rules(server)
             store_customers(server)
+            rename_port(server)
             wait_merged(data)
             wait_stored(server)
-        pack(archive, data, "history", "*-*.json", "labels.json", "outages.json", "silences.json")
+        pack(archive, data, "history", "*-*.json", "labels.json", "names.json", "outages.json", "silences.json")
 
     expected: dict[str, object] = {}
     with data_directory(release) as (data, receiver):
@@ -249,9 +244,11 @@ def replay_stage(cluster: Cluster, path: pathlib.Path) -> None:
 
 def record_cluster(release: Release, simulation: Simulation, work: pathlib.Path) -> None:
     labels = json.loads((release.folder / "data/labels.json").read_text())["labels"]
+    names = json.loads((release.folder / "data/names.json").read_text())["names"]
     with cluster_in(work, "store", [*REMAINING_WORKERS, "departed"]) as cluster:
         leader = cluster.coordinators[0]
         put(leader, "/label/json", labels)
+        put(leader, "/name/json", names)
         replay_stage(cluster, simulation.capture(START, OUTAGE.start - STAGE_SECONDS))
         # The leader counts a silence from its last interruption, which must be one in the capture's time.
         leader.signal(signal.SIGSTOP)
@@ -273,10 +270,12 @@ def record_cluster(release: Release, simulation: Simulation, work: pathlib.Path)
         wait_merged(work / "bucket")
         cluster.workers[-1].terminate(60)
         cluster.wait_map(len(REMAINING_WORKERS))
+        rename_port(leader)
         ingest.terminate(60)
         replay_into(cluster, simulation.capture(DEPARTURE, END))
         store_customers(leader)
         wait_stored(leader)
+        cluster_id = leader.status()["clusterId"]
     archive = release.folder / "cluster.tar.xz"
     pack(archive, work, "bucket", "store", *REMAINING_WORKERS)
 
@@ -286,16 +285,13 @@ def record_cluster(release: Release, simulation: Simulation, work: pathlib.Path)
         queries = HISTORY_QUERIES + (RECORD_QUERIES if name == "same-cluster" else [])
         with successor(work / name, release.folder / "next.pcap") as server:
             expected[name] = responses(server, queries)
+    expected["same-cluster"]["/cluster/json"] = {"clusterId": cluster_id}
     write_json(release.folder / "cluster-answers.json", expected)
 
 
 def main() -> None:
-    releases = {release.name: release for release in RELEASES if release.version >= (0, 6)}
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("release", choices=releases)
-    release = releases[parser.parse_args().release]
+    release = release_from_arguments(__doc__, RELEASES[-1:])
     with tempfile.TemporaryDirectory() as work:
-        os.environ["WEIR"] = str(release.unpack(work))
         simulation = Simulation(pathlib.Path(work), SERVER_SAMPLING_RATE)
         shutil.copy(simulation.capture(END, END + 2), release.folder / "next.pcap")
         record_server(release, simulation)

@@ -13,12 +13,9 @@ from weirtest import (
     port_name,
     send_udp,
     serving,
-    wait_equal,
     wait_until,
 )
-from weirtest.clusters import clustered
 from weirtest.outbound import issue
-from weirtest.releases import mixed_with, release_of
 from weirtest.scripts import LOOPBACK
 
 from .mail_server import CREDENTIALS, PASSWORD, RECIPIENTS, mail_server
@@ -214,26 +211,3 @@ def test_invalid_definitions():
             response = server.ask(NOC, "PUT", body=json.dumps(valid | change))
             assert response.status == 400 and f"{member}: " in response.text, change
             assert "s3cr3t" not in response.text
-
-
-@mixed_with([release_of((0, 3))])
-def test_all_coordinators_must_know_the_format(directory, monkeypatch, release):
-    with mail_server() as mailbox, hooks() as hook, clustered(workers=0) as cluster:
-        leader = cluster.front
-        put(leader, NOC, url=hook.url("slack"), format="slack")
-        with monkeypatch.context() as patch:
-            patch.setenv("WEIR", str(release.unpack(directory)))
-            old = cluster.add_coordinator("old")
-        wait_equal("it follows", lambda: old.ask(NOC).status, 200, 30)
-        for path, definition in [
-            (NOC, mailbox.definition),
-            (NOC, {"url": hook.url("teams"), "format": "teams"}),
-            ("/mute/pods/json", {"kinds": ["workload_source_down"]}),
-        ]:
-            response = leader.ask(path, "PUT", body=json.dumps(definition))
-            assert response.status == 409 and "earlier release" in response.text, definition
-        put(leader, "/mute/links/json", kinds=["link_down"])
-        put(leader, NOC, url=hook.url("json"))
-        old.terminate()
-        assert failure(cluster.add_coordinator("new"), mailbox, tls=False) == ""
-        put(leader, "/mute/pods/json", kinds=["workload_source_down"])

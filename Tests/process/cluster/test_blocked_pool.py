@@ -13,9 +13,9 @@ import subprocess
 import pytest
 from weirtest import equal, wait_until, weir
 from weirtest.clusters import Etcd, clustered, request
+from weirtest.kubernetes import fake_kubernetes
 from weirtest.tables import message
 
-from cluster.test_encrypted_secrets import FakeKubernetes
 from cluster.test_secured_etcd import enable_users
 
 BGP = ["--bgp-start", "--bgp-address", "127.0.0.1", "--bgp-port", "0", "--http-hostname", "127.0.0.1"]
@@ -37,7 +37,7 @@ def build_library(directory):
 
 
 @contextlib.contextmanager
-def opened_store(kind, directory, monkeypatch):
+def opened_store(kind, directory):
     if kind == "etcd":
         if not shutil.which("etcd"):
             pytest.skip("etcd is not installed")
@@ -45,9 +45,7 @@ def opened_store(kind, directory, monkeypatch):
             enable_users(etcd, "secret")
             yield etcd.store.replace("://", "://weir:secret@")
     elif kind == "kubernetes":
-        with contextlib.closing(FakeKubernetes(directory)) as api:
-            monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
-            monkeypatch.setenv("KUBERNETES_SERVICE_PORT", str(api.port))
+        with fake_kubernetes(directory):
             yield kind
     else:
         yield f"file:{directory}/store"
@@ -100,7 +98,7 @@ def test_no_failover(directory, monkeypatch, store, busy):
 
     os.mkfifo(directory / "fifo")
     with (
-        opened_store(store, directory, monkeypatch) as address,
+        opened_store(store, directory) as address,
         clustered(workers=0, coordinators=0, store=address, options=["--shards", 16, "--min-workers", 2]) as cluster,
     ):
         leader = start("leader", cluster.add_coordinator, "leader", *BGP)

@@ -1,16 +1,12 @@
-"""Definitions in the cluster store: large ones, the cost of a change, a store that fills up, and the format of released
-versions."""
+"""Definitions in the cluster store: large ones, the cost of a change, and a store that fills up."""
 
 import base64
-import gzip
-import itertools
 import random
 import re
 import shutil
 
 import pytest
 from weirtest.clusters import *
-from weirtest.releases import RELEASES, mixed_with
 
 needs_etcd = pytest.mark.skipif(not shutil.which("etcd"), reason="etcd is not installed")
 RULE = {"match": {"destination": "192.0.2.1/32"}, "then": {"traffic-rate": "0"}}
@@ -73,10 +69,6 @@ def stored_values(cluster, etcd=None):
         path.stem: path.read_bytes().partition(b"\n")[2]
         for path in pathlib.Path(cluster.store[5:]).glob("definitions*.value")
     }
-
-
-def is_single_value(cluster):
-    return "version" in json.loads(gzip.decompress(stored_values(cluster)["definitions"]))
 
 
 @pytest.mark.parametrize("kind", ["file", pytest.param("etcd", marks=needs_etcd)])
@@ -194,77 +186,3 @@ def test_a_shared_etcd_retains_its_history_and_room_for_mitigations(directory, b
             rejected.text,
         )
         equal("etcd has raised no alarm", etcd.call("/v3/maintenance/alarm", {"action": "GET"}).get("alarms"), None)
-
-
-@mixed_with(RELEASES)
-def test_upgrade_and_downgrade(directory, monkeypatch, release):
-    program = release.unpack(directory)
-    reads_chunks = release.version >= (0, 2)
-    maps = {}
-
-    def add_old(name):
-        with monkeypatch.context() as patch:
-            patch.setenv("WEIR", str(program))
-            return cluster.add_coordinator(name)
-
-    def change(node):
-        maps[f"map/m{len(maps)}"] = incompressible(80, len(maps))
-        define(node, *list(maps.items())[-1])
-
-    def has_all(node):
-        for path, body in maps.items():
-            has(node, path, body)
-
-    def change_until_chunked(node):
-        versions = itertools.count(1)
-        wait_until(
-            "the new format is used",
-            lambda: put(node, "flow/f", {"value": "bytes", "t": next(versions)}) and not is_single_value(cluster),
-            30,
-        )
-
-    with clustered(workers=0, coordinators=0) as cluster:
-        first = add_old("old-1")
-        change(first)
-        second = add_old("old-2")
-        has_all(second)
-        first.terminate()
-        leader(cluster)
-        new = cluster.add_coordinator("new-1")
-        change(new)
-        has_all(new)
-
-        # The new version leads and the old one follows.
-        second.terminate()
-        leader(cluster)
-        second = add_old("old-2")
-        change(new)
-        if reads_chunks:
-            change_until_chunked(new)
-            change(new)
-        has_all(second)
-        equal("the format is the one that the old follower prefers", is_single_value(cluster), not reads_chunks)
-
-        second.terminate()
-        change_until_chunked(new)
-        other = cluster.add_coordinator("new-2")
-        change(other)
-        has_all(other)
-        other.terminate()
-        new.terminate()
-
-        # A downgrade.
-        before = stored_values(cluster)
-        old = add_old("old-3")
-        if reads_chunks:
-            has_all(old)
-        else:
-            wait_until("the old version rejects the new format", lambda: "newerStoreFormat" in "".join(old.errors))
-            check("and leaves it intact", stored_values(cluster) == before)
-            # The leader converts the definitions for the old follower, which can then lead.
-            new = cluster.add_coordinator("new-3")
-            has_all(old)
-            new.terminate()
-        change(old)
-        has_all(old)
-        equal("the old version has every definition", len(old.json("/map/json")), len(maps))

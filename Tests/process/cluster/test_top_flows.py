@@ -1,15 +1,14 @@
 """The top flows of a sparsely sampled fabric, where most flows are about as large as the largest: a cluster finds those
-of one server with few bytes, also during an upgrade."""
+of one server with few bytes."""
 
 import json
 
 import pytest
 from ingest.test_load_generators import compiled, run
-from weirtest import check, equal, serving, wait_equal, weir
+from weirtest import check, equal, serving, wait_equal
 from weirtest.captures import replay
 from weirtest.clusters import clustered, request
 from weirtest.compatibility.comparison import prometheus_series
-from weirtest.releases import mixed_with, release_of
 
 pytestmark = pytest.mark.timeout(240)
 
@@ -60,19 +59,3 @@ def test_sixteen_workers(fabric):
         print(f"{messages:.0f} messages, {size:.0f} bytes")
         check("at most four messages per worker", 16 <= messages <= 4 * 16)
         check("at most 200 kB", size <= 200_000)
-
-
-@mixed_with([release_of((0, 6))])
-@pytest.mark.parametrize("is_coordinator_released", [False, True])
-def test_during_an_upgrade(fabric, directory, monkeypatch, release, is_coordinator_released):
-    source, definitions, expected = fabric
-    current, released = str(weir()), str(release.unpack(directory))
-    options = [*definitions, "--min-workers", 3]
-    monkeypatch.setenv("WEIR", released if is_coordinator_released else current)
-    with clustered(workers=0, options=options) as cluster:
-        for number, program in enumerate([released, current, current], 1):
-            monkeypatch.setenv("WEIR", program)
-            cluster.add_worker(f"worker-{number}")
-        cluster.wait_map(3)
-        cluster.add_ingest("ingest-1", *source).wait_line("replayed ", 60)
-        compare(cluster.front, expected)

@@ -21,9 +21,8 @@ from weirtest import (
     wait_until,
 )
 from weirtest.captures import replay
-from weirtest.clusters import Node, clustered
+from weirtest.clusters import clustered
 from weirtest.floods import Flood, border
-from weirtest.releases import mixed_with, release_of
 from weirtest.switches import Network, interface, replayed
 
 from fabric.test_labels import define, put
@@ -404,19 +403,3 @@ def test_cluster(directory):
         wait_equal("a failover", lambda: follower.leads, True, 30)
         cluster.wait_map(2)
         check_named(follower)
-
-
-@mixed_with([release_of((0, 6))])
-def test_beside_a_worker_without_names(directory, release):
-    with clustered(workers=1) as cluster:
-        server = cluster.front
-        put(server, f"/name/{BARE}/json", NAMES[BARE])
-        cluster.workers.append(
-            Node("worker", *cluster.addresses, "--name", "old", executable=release.unpack(directory))
-        )
-        cluster.wait_map(2)
-        put(server, "/flow/all/json", {"value": "frames"})
-        cluster.add_ingest("ingest-1", *replay(two_switches(directory))).wait_line("replayed ", 100)
-        wait_equal("it has received the other definitions", lambda: len(server.json("/dump/ALL/all/json")), 2)
-        equal("a new name", server.ask(f"/name/{LEAF}/json", "PUT", body=json.dumps(NAMES[LEAF])).status, 409)
-        equal("a deletion", server.ask(f"/name/{BARE}/json", "DELETE").status, 204)

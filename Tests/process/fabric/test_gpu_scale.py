@@ -10,7 +10,6 @@ from weirtest import check, equal, running, wait_equal, wait_until
 from weirtest.captures import replay
 from weirtest.clusters import clustered
 from weirtest.rdma import Hop, Traffic, routed
-from weirtest.releases import mixed_with, releases_since
 from weirtest.switches import problems, replayed
 
 from .test_gpu_jobs import fabric, jobs_of, near, simulate
@@ -252,18 +251,3 @@ def test_hang_just_before_a_worker_fails():
             cluster.add_worker("worker-1")
             cluster.wait_map(1)
             wait_equal("the job", lambda: states(cluster.front), [("rdma-10.101.1.1", 24, "stalled")], 90)
-
-
-@mixed_with(releases_since((0, 3)))
-def test_worker_of_an_earlier_release(directory, monkeypatch, release):
-    path, _, _ = simulate(directory, "--duration", 100)
-    with replayed(path) as server:
-        expected = details(server)
-    with clustered(workers=0, options=["--min-workers", 2]) as cluster:
-        cluster.add_worker("new")
-        with monkeypatch.context() as patch:
-            patch.setenv("WEIR", str(release.unpack(directory)))
-            cluster.add_worker("old")
-        cluster.wait_map(2)
-        cluster.add_ingest("ingest-1", *replay(path)).wait_line("replayed ", 100)
-        wait_equal("the same as one process", lambda: details(cluster.front), expected, 30)

@@ -10,8 +10,7 @@ import pytest
 from alerts.test_causes import notifying
 from weirtest import CAPTURE_START, check, equal, framed, serving, wait_equal, weir
 from weirtest.captures import replay
-from weirtest.clusters import Node, clustered
-from weirtest.releases import mixed_with, release_of
+from weirtest.clusters import clustered
 from weirtest.switches import Network, frame, replayed
 
 RULES = {
@@ -243,24 +242,6 @@ def test_cluster(directory):
         key = "keys=label:inputifindex:tenant"
         wait_equal("workers follow", lambda: packets(follower, f"{key}&labels=current", "sum"), {"blue": 300})
         equal("the new leader knows the past", packets(follower, key, "sum"), {"red": 300})
-
-
-@mixed_with([release_of((0, 3))])
-def test_beside_a_worker_without_labels(directory, release):
-    with clustered(workers=1) as cluster:
-        cluster.workers.append(
-            Node("worker", *cluster.addresses, "--name", "old", executable=release.unpack(directory))
-        )
-        cluster.wait_map(2)
-        cluster.add_ingest("ingest-1", *replay(two_sites(directory))).wait_line("replayed ", 100)
-        server = cluster.front
-        put(server, "/label/json", RULES)
-        wait_equal("switches", lambda: packets(server, "keys=ipprotocol&label.site=*", "sum"), {"17": 1200})
-        for path in ["/dump/ALL/ifindex/json?label.tenant=red", "/history/flows/ALL/json?ifname=swp1"]:
-            equal(path, server.ask(path).status, 503)
-        threshold = {"metric": "ifinoctets", "value": 1, "filter": {"label.site": "ams"}}
-        for path, body in [("/flow/f/json", FLOWS["sites"]), ("/threshold/t/json", threshold)]:
-            equal(path, server.ask(path, "PUT", body=json.dumps(body)).status, 409)
 
 
 def test_ports_of_unknown_kind(directory):

@@ -10,9 +10,8 @@ from weirtest import ROOT, check, equal, skip, wait_equal, weir
 from weirtest import capture as write_capture
 from weirtest.browser import CHROMIUM, MISSING, browsing
 from weirtest.captures import replay, simulated
-from weirtest.clusters import Node, clustered
+from weirtest.clusters import clustered
 from weirtest.leaves import Leaves
-from weirtest.releases import mixed_with, release_of
 from weirtest.switches import replayed
 
 DOWNLOADED = """[...new Map(performance.getEntriesByType('resource').map(r => [r.name, r.decodedBodySize])).values()]
@@ -74,19 +73,15 @@ def check_list_that_workers_page(fabric, path):
     equal(f"{path}: a search", found, (matching[3:8], len(matching)))
 
 
-@mixed_with([release_of((0, 3))])
-def test_lists_beside_a_released_worker(directory, release):
+def test_lists_in_a_cluster(directory):
     path = write_capture(directory / "leaves.pcap", Leaves().datagrams(5))
-    with clustered(coordinators=2, workers=1) as cluster:
-        old = Node("worker", *cluster.addresses, "--name", "old", executable=release.unpack(directory))
-        cluster.workers.append(old)
-        cluster.wait_map(2)
+    with clustered(coordinators=2, workers=2) as cluster:
         cluster.add_ingest("ingest-1", *replay(path)).wait_line("replayed ", 100)
         for node in cluster.coordinators:
             wait_equal("agents", lambda node=node: node.json("/agents/totals/json")["agents"], 3)
             rows, count = listed(node, "/datasources/ALL/json?offset=1&limit=2")
             equal("data sources", (len(rows), count), (2, 8))
-            equal("a search for hosts", node.ask("/topology/hosts/ALL/json?search=a").status, 503)
+            equal("a search for hosts", node.ask("/topology/hosts/ALL/json?search=a").status, 200)
 
 
 def check_silent_loss_between_switches_with_different_turns(fabric):

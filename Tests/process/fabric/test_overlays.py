@@ -1,15 +1,15 @@
 """Fabrics whose leaves or hypervisors put the tenants' packets into tunnels."""
 
 import json
+import shutil
 import socket
 import struct
 
 import pytest
 from alerts.support import hooks, put
-from weirtest import check, equal, framed, serving, wait_equal, wait_until
-from weirtest.captures import replay
+from weirtest import CAPTURE_START, check, equal, serving, wait_equal, wait_until
 from weirtest.faults import simulate_faults
-from weirtest.releases import each_of, release_of
+from weirtest.release_catalog import release_of
 from weirtest.switches import Network, cables, mac, replayed
 
 VNI = 5000
@@ -81,37 +81,17 @@ def test_leaves_with_a_mac_address_for_each_port(directory, inner_ttl):
         check("why the spine does not count", "over a link from leaf1" in reasons[0], reasons)
 
 
-@each_of([release_of((0, 5))])
-def test_short_headers_and_lags_in_a_released_history(directory, release):
-    """Each leaf has a server at swp1, the member of the LAG swp5. That release also counts the spine's tunnels."""
-    net, times = Network(), range(1, 620)
-    member = framed(7, bytes(16) + struct.pack(">I4B", 5, *[0x3D] * 4) + bytes(32))
-    for near, far in (1, 2), (2, 1):
-        leaf, ends = f"leaf{near}", (f"10.255.0.{near}", f"10.255.0.{far}")
-        packet = udp(f"10.{near}.0.1", f"10.{far}.0.1")
-        net.receive(leaf, 1, mac(10 + near) + mac(near) + packet, 6, times=times)
-        net.receive("spine", near, (mac(30) + mac(20 + near) + vxlan(packet, 64, ends))[:64], far, times=times)
-        net.receive(f"leaf{far}", 6, (mac(20 + far) + mac(30) + vxlan(packet, 63, ends))[:64], 1, times=times)
-        for seconds in range(0, 621, 20):
-            for switch, port in (leaf, 1), (leaf, 5), (leaf, 6), ("spine", near):
-                net.poll(seconds, switch, port, *[member] * (port == 1), received=1000 * seconds, sent=1000 * seconds)
-    storage = "--data-dir", directory / "data"
-    path = "/history/flows/ALL/json?keys=agent&value=frames&aggMode=dedup"
-
-    def counted(response):
-        return {flow["key"] for flow in response["flows"] if flow["total"] > 0}
-
-    with serving(*replay(net.write(directory / "a.pcap"), *storage), executable=release.unpack(directory)) as old:
-        old.wait_line("replayed ", 100)
-        wait_equal("both links", lambda: len(cables(old.json("/topology/discovered/json"))), 2)
-        wrong = old.json(f"{path}&from=-10m")
-        check("the release counts the spine", net.agent("spine") in counted(wrong), wrong)
-        wait_until("its rules are stored", (directory / "data/counting-0.json").exists)
-        old.terminate()
-    with serving(*storage, "--sflow-port", 0) as server:
-        response = server.json(f"{path}&from={wrong['from']}&to={wrong['to']}")
-        equal("only the leaves count", counted(response), {net.agent("leaf1"), net.agent("leaf2")})
-        equal("and the graph decides the spine's ports", len(response["flows"]), 2)
+def test_short_headers_and_lags_in_a_released_history(directory):
+    """Two leaves each have a server at swp1, the member of the LAG swp5, and sample only 64 bytes of their tunnel.
+    Release 0.5, which stored this history and its counting rules, also counted the tunnel at the spine."""
+    shutil.unpack_archive(release_of((0, 5)).folder / "overlay.tar.xz", directory)
+    interval = f"from={1000 * (CAPTURE_START + 20)}&to={1000 * (CAPTURE_START + 620)}"
+    with serving("--data-dir", directory / "data", "--sflow-port", 0) as server:
+        path = f"/history/flows/ALL/json?keys=agent&value=frames&{interval}"
+        equal("the spine has samples too", len(server.json(f"{path}&aggMode=sum")["flows"]), 3)
+        flows = server.json(f"{path}&aggMode=dedup")["flows"]
+        equal("only the leaves count", {flow["key"] for flow in flows if flow["total"] > 0}, {"10.9.0.1", "10.9.0.3"})
+        equal("and the graph decides the spine's ports", len(flows), 2)
 
 
 def test_bridged_hypervisors_have_no_link(directory):

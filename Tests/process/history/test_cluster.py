@@ -1,10 +1,9 @@
-"""The history of a cluster equals that of one process, also across shard moves, a killed worker and an upgrade."""
+"""The history of a cluster equals that of one process, also across shard moves and a killed worker."""
 
 import pytest
 from weirtest import *
 from weirtest.captures import replay, simulated
 from weirtest.clusters import Node, clustered
-from weirtest.releases import RELEASES, mixed_with, releases_since
 from weirtest.traffic import Agent, Client
 from weirtest.wrong_clock import WrongClock
 
@@ -192,60 +191,3 @@ def test_changed_number_of_shards(directory):
                 worker.signal(signal.SIGTERM)
             for worker in cluster.workers:
                 worker.wait_exit(60)
-
-
-@mixed_with(RELEASES[:1])
-def test_upgrade_from_a_release_without_history(directory, release):
-    current = weir()
-    released = release.unpack(directory)
-    with serving("--sflow-port", "0") as single, clustered(workers=0, options=["--shards", 16]) as cluster:
-        os.environ["WEIR"] = str(released)
-        cluster.add_worker("worker-1")
-        cluster.wait_map(1)
-        os.environ["WEIR"] = current
-        with sending(cluster) as sender:
-            equal("a released worker has no history", cluster.front.json("/history/flows/ALL/json")["flows"], [])
-            cluster.add_worker("worker-2")
-            wait_settled(cluster, 2)
-            check("its shards are a gap", cluster.front.json("/history/json")["gaps"])
-            cluster.workers[0].terminate(60)
-            wait_settled(cluster, 1)
-        wait_equal(
-            "the live tables have everything",
-            lambda: sum(one["sFlowFlowSamples"] for one in cluster.front.json("/agents/json").values()),
-            32 * sender.rounds,
-        )
-        start = cluster.front.json("/history/json")["to"]
-        before = sender.rounds
-        for _ in range(10):
-            datagrams = [bytes(agent.flow_datagram()) for agent in sender.agents]
-            for port in (sender.port, single.sflow):
-                send_udp(port, datagrams)
-        expected = {agent.address: 10_000 for agent in sender.agents}
-        wait_equal("one process has the later datagrams", lambda: totals(single, COUNTS), expected)
-        wait_equal(
-            "and so has the upgraded cluster", lambda: totals(cluster.front, f"{COUNTS}&from={start - 1}"), expected
-        )
-        check("nothing is counted twice", max(totals(cluster.front, COUNTS).values()) < 1000 * (before + 10))
-
-
-@mixed_with(releases_since((0, 2)))
-def test_history_spans_released_workers(directory, release):
-    with clustered(workers=0, options=["--shards", 16]) as cluster:
-        with pytest.MonkeyPatch.context() as patch:
-            patch.setenv("WEIR", str(release.unpack(directory)))
-            cluster.add_worker("worker-1")
-        cluster.wait_map(1)
-        with sending(cluster) as sender:
-            wait_until("the released worker responds", lambda: totals(cluster.front, COUNTS))
-            cluster.front.ask("/flow/all/json", "PUT", body='{"value":"frames"}')
-            for path in ("/history/flows/ALL/json", "/activeflows/ALL/all/json"):
-                response = cluster.front.ask(f"{path}?aggMode=dedup")
-                if release.version >= (0, 3):
-                    equal(f"{path}: it supports dedup", response.status, 200)
-                else:
-                    is_rejected = response.status == 503 and "upgrade" in response.text
-                    check(f"{path}: it does not support dedup", is_rejected, response.text)
-            cluster.add_worker("worker-2")
-            wait_settled(cluster, 2)
-        wait_equal("every datagram is counted once", lambda: totals(cluster.front, COUNTS), sender.expected)

@@ -4,15 +4,13 @@ The traffic is replayed in parts, between which the workers change.
 """
 
 import json
-import os
 import random
 
 import pytest
-from weirtest import capture, check, equal, serving, wait_equal, weir
+from weirtest import capture, check, equal, wait_equal
 from weirtest.clusters import clustered
 from weirtest.customers import LETTERS, MIDNIGHT, Customers
 from weirtest.leaves import between
-from weirtest.releases import mixed_with, release_of
 
 from history.test_closed_periods import feed, wait_for_run
 from history.test_cluster import wait_settled
@@ -206,24 +204,3 @@ def test_a_worker_misses_a_host_name_that_changes_back(directory):
             exact = [row for row in cluster.front.json(path)["rows"] if "approximate" not in str(row["warnings"])]
             wrong = [row for row in exact if row["in"] != expected[row["agent"], row["ifname"]]]
             equal("inexact rows without a warning", wrong, [])
-
-
-@mixed_with([release_of((0, 6))])
-def test_rollback_ignores_retained_polls(directory, release):
-    """The worker has only the last half of its first hour."""
-    with clustered(workers=0, options=["--shards", 16]) as cluster:
-        operations = Operations(cluster, directory)
-        operations.network.run(HOUR // 2)
-        operations.network.sent.clear()
-        operations.start(1)
-        operations.run(HOUR)
-        cluster.ingests[-1].terminate(60)
-        equal("the worker stops", operations.workers[1].terminate(60), 0)
-    path = f"/history/usage/ALL/json?n=1000&step=5m&{between(MIDNIGHT, MIDNIGHT + HOUR)}"
-    results = []
-    for program in weir(), release.unpack(directory):
-        os.environ["WEIR"] = str(program)
-        with serving("--sflow-port", "0", "--history-dir", directory / "history-1") as server:
-            results.append(server.json(path)["rows"])
-    check("the hour has traffic", results[0][0]["in"]["p95"] > 0)
-    equal("both releases have the same bills", differences(*results), [])

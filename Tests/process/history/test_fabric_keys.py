@@ -10,7 +10,6 @@ import pytest
 from weirtest import *
 from weirtest.captures import replay
 from weirtest.clusters import clustered
-from weirtest.releases import mixed_with, releases_since
 
 from history.test_flows import replayed, totals
 
@@ -198,15 +197,13 @@ def test_percentiles(directory):
         equal("a cluster equals one server", results(cluster.front), results(server))
 
 
-@mixed_with(releases_since((0, 2)))
-def test_worker_of_an_earlier_release(directory, release):
+def test_keys_move_with_their_shards():
     with clustered(workers=1, options=["--shards", 16]) as cluster:
         frame = sample(1, ipv6(17, acknowledgement()))
         port = int(cluster.add_ingest("ingest-1", "--sflow-port", "0").ready["sflow"])
         wait_until("the ingest node has the map", lambda: cluster.ingests[0].probe("/readyz") == 200)
         send_udp(port, [datagram(f"10.0.0.{number}", 1, frame) for number in range(1, 33)])
         wait_until("the new keys are seen", lambda: "istrimmed" in cluster.front.json("/flowkeys/json"))
-        os.environ["WEIR"] = str(release.unpack(directory))
         cluster.add_worker("worker-2")
         cluster.wait_map(2)
         equal(
@@ -217,12 +214,5 @@ def test_worker_of_an_earlier_release(directory, release):
         for value in ("p99:bytes", "max:uetpsn", "count:workload:ipsource"):
             response = cluster.front.ask("/flow/new/json", "PUT", body=json.dumps({"value": value}))
             query = f"/history/flows/ALL/json?value={value}"
-            if release.version >= (0, 3):
-                equal(f"{value} is accepted", response.status, 204)
-                wait_equal("the history accepts it too", lambda: cluster.front.ask(query).status, 200)
-            else:
-                check(f"{value} is rejected", b"earlier release" in response.body)
-                wait_equal("the history rejects it too", lambda: cluster.front.ask(query).status, 503)
-        equal(
-            "other flows are accepted", cluster.front.ask("/flow/old/json", "PUT", body='{"value":"bytes"}').status, 204
-        )
+            equal(f"{value} is accepted", response.status, 204)
+            wait_equal("the history accepts it too", lambda: cluster.front.ask(query).status, 200)

@@ -3,7 +3,6 @@ wrong."""
 
 import pytest
 from weirtest.clusters import *
-from weirtest.releases import RELEASES, mixed_with
 from weirtest.traffic import *
 from weirtest.wrong_clock import *
 
@@ -77,37 +76,25 @@ def a_cluster(folder):
 
 
 @pytest.mark.skipif(not WrongClock.is_possible(), reason="no C compiler")
-@mixed_with(RELEASES[:1])
-def test_older_ingest_node(directory, release):
-    """Earlier versions stamp datagrams by their own clock: that cannot be mended from outside, and so it is told."""
-    program = release.unpack(directory)
+def test_a_wrong_clock_is_reported(directory):
+    """An ingest node has the time of its first leader, so it differs from a successor whose clock is 70 s ahead."""
     clock = WrongClock(directory, 70)
     with clustered(workers=1) as cluster:
-        cluster.ingests.append(
-            Node(
-                "ingest",
-                *cluster.addresses,
-                "--name",
-                "ingest-1",
-                "--sflow-port",
-                "0",
-                env=clock.environment,
-                executable=program,
-            )
-        )
-        what, path = "an older ingest node's clock is 70 s ahead", "/metric/ALL/max:ifinutilization/json"
-        wait_equal(f"{what}: answers say so", lambda: cluster.front.ask(path).headers["weir-wrong-clocks"], "1", 20)
+        ingest = cluster.add_ingest("ingest-1", "--sflow-port", "0")
+        wait_equal("the ingest node has joined", lambda: ingest.probe("/readyz"), 200)
+        options = ["--cluster-port", cluster.front.cluster, *cluster.options]
+        cluster.front.terminate()
+        leader = Coordinator(cluster.store, *options, env=clock.environment)
+        cluster.coordinators.append(leader)
+
+        def wrong_clocks():
+            return leader.get("/metric/ALL/max:ifinutilization/json").headers["weir-wrong-clocks"]
+
+        wait_equal("responses say so", wrong_clocks, "1", 20)
         metric = 'sflow_cluster_member_clock_ahead_seconds{name="ingest-1",role="ingest"} '
-        lines = cluster.front.get("/prometheus/cluster/txt").text.splitlines()
+        lines = leader.get("/prometheus/cluster/txt").text.splitlines()
         ahead = [float(line.removeprefix(metric)) for line in lines if line.startswith(metric)]
-        check(f"{what}: Prometheus has it", len(ahead) == 1 and 65 < ahead[0] < 75, ahead)
-        clock.set(0)
-        wait_equal(
-            f"{what}, and set right: no word of it",
-            lambda: cluster.front.ask(path).headers["weir-wrong-clocks"],
-            None,
-            20,
-        )
+        check("Prometheus has it", len(ahead) == 1 and -75 < ahead[0] < -65, ahead)
 
 
 def test_clocks():

@@ -1,16 +1,12 @@
 """The console counts each packet once by default, and says when its rates are lower bounds or those of single ports."""
 
-import os
 import re
 
 import pytest
 from history.test_dedup import untidy_networks
-from weirtest import check, equal, weir
-from weirtest.captures import replay
-from weirtest.clusters import clustered
+from weirtest import check, equal
 from weirtest.console import Console
-from weirtest.releases import mixed_with, release_of
-from weirtest.switches import Network, frame, replayed
+from weirtest.switches import replayed
 
 pytestmark = pytest.mark.timeout(240)
 
@@ -58,21 +54,3 @@ def test_totals(browser, directory):
             _, note = explore(console, f"keys=source&filter={condition}&agents={net.agents_of('vxlan')}")
             check(f"{condition}: a packet counts where it is first sampled", "busiest port" not in note, note)
         equal("no errors in the browser", console.page.console, [])
-
-
-@mixed_with([release_of((0, 2))])
-def test_a_worker_of_release_0_2(browser, directory, release):
-    net = Network()
-    net.receive("leaf1", 1, frame(1, 2))
-    with clustered(workers=0) as cluster:
-        current = weir()
-        os.environ["WEIR"] = str(release.unpack(directory))
-        cluster.add_worker("released")
-        os.environ["WEIR"] = current
-        cluster.wait_map(1)
-        cluster.add_ingest("ingest-1", *replay(net.write(directory / "net.pcap"))).wait_line("replayed ", 100)
-        console = Console(browser.page(), f"http://127.0.0.1:{cluster.front.http}/")
-        console.page.go(f"{console.base}html/index.html")
-        console.wait_text("#talkers", "10.1.0.1", "≥", "busiest port", "earlier release")
-        note = console.text("#traffic-note")
-        check("the Overview does not claim a total", "counted once" not in note and "at least" in note, note)

@@ -2,15 +2,12 @@
 
 import base64
 import concurrent.futures
-import contextlib
-import json
 import socket
-import urllib.request
 
 import pytest
-from cluster.test_encrypted_secrets import FakeKubernetes
 from weirtest import check, equal, running, wait_equal, wait_until
 from weirtest.clusters import clustered, free_port
+from weirtest.kubernetes import fake_kubernetes
 
 from security.accounts import command
 from security.test_cluster_secret import OTHER, SECRET, has_complete_results, open_stream, written
@@ -20,10 +17,8 @@ EMPTY = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "weir-cluste
 
 
 @pytest.fixture
-def api(directory, monkeypatch):
-    with contextlib.closing(FakeKubernetes(directory)) as api:
-        monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
-        monkeypatch.setenv("KUBERNETES_SERVICE_PORT", str(api.port))
+def api(directory):
+    with fake_kubernetes(directory) as api:
         yield api
 
 
@@ -40,9 +35,7 @@ def stored(api):
 
 
 def replace(api, secret):
-    url = f"https://127.0.0.1:{api.port}{SECRETS}/weir-cluster"
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=api.tls))
-    opener.open(urllib.request.Request(url, json.dumps(secret).encode(), method="PUT")).close()
+    api.call(f"{SECRETS}/weir-cluster", secret, "PUT")
 
 
 def is_listening(port):

@@ -19,6 +19,7 @@ from .harness import server_of
 
 REMAINING_WORKERS = ["worker-1", "worker-2"]
 PCAP_HEADER_BYTES = 24
+PCAP_BIG_ENDIAN_MAGIC = b"\xa1\xb2"
 
 
 @contextlib.contextmanager
@@ -33,11 +34,15 @@ def cluster_in(work: pathlib.Path, store: str, workers: list[str]) -> Iterator[C
             cluster.add_worker(name, "--data-dir", work / name, "--history-disk-max", "1G", *bucket)
         cluster.wait_map(len(workers), 60)
         yield cluster
-        for nodes in (cluster.ingests, cluster.workers, cluster.coordinators):
-            for node in nodes:
-                node.signal(signal.SIGTERM)
-            for node in nodes:
-                assert node.wait_exit(60) == 0, cluster.log()
+        shut_down(cluster)
+
+
+def shut_down(cluster: Cluster) -> None:
+    for nodes in (cluster.ingests, cluster.workers, cluster.coordinators):
+        for node in nodes:
+            node.signal(signal.SIGTERM)
+        for node in nodes:
+            assert node.wait_exit(60) == 0, cluster.log()
 
 
 def replay_into(cluster: Cluster, capture: pathlib.Path) -> Node:
@@ -48,11 +53,18 @@ def replay_into(cluster: Cluster, capture: pathlib.Path) -> Node:
 
 
 @contextlib.contextmanager
+def clock_at(capture: pathlib.Path, work: pathlib.Path) -> Iterator[None]:
+    """Until a replay begins, the leader would have the machine's date, at which it would expire the stored records."""
+    content = capture.read_bytes()
+    byte_order = ">" if content.startswith(PCAP_BIG_ENDIAN_MAGIC) else "<"
+    [first_timestamp] = struct.unpack_from(f"{byte_order}I", content, PCAP_HEADER_BYTES)
+    with mock.patch.dict(os.environ, WrongClock(work, first_timestamp - int(time.time())).environment):
+        yield
+
+
+@contextlib.contextmanager
 def same_cluster(work: pathlib.Path, capture: pathlib.Path) -> Iterator[Rest]:
-    # Until the replay begins, the leader has the machine's date, at which it would expire the stored records.
-    [first_timestamp] = struct.unpack_from(">I", capture.read_bytes(), PCAP_HEADER_BYTES)
-    clock = WrongClock(work, first_timestamp - int(time.time()))
-    with mock.patch.dict(os.environ, clock.environment), cluster_in(work, "store", REMAINING_WORKERS) as cluster:
+    with clock_at(capture, work), cluster_in(work, "store", REMAINING_WORKERS) as cluster:
         replay_into(cluster, capture)
         yield cluster.coordinators[0]
 

@@ -1,15 +1,13 @@
-"""A shard moves between this version and the released ones while it receives samples that they count differently."""
+"""A shard moves while it receives custom flows, and samples whose data source is a bridge."""
 
 import itertools
 import json
-import os
 import socket
 import struct
 import time
 
-from weirtest import datagram, equal, framed, opaque, wait_until, weir
+from weirtest import datagram, equal, framed, opaque, wait_until
 from weirtest.clusters import clustered
-from weirtest.releases import RELEASES, mixed_with
 from weirtest.traffic import Client, packet_sample
 
 BRIDGE = 2 << 24 | 1000
@@ -32,12 +30,8 @@ class Bridge(Client):
         time.sleep(0.0005)
 
 
-@mixed_with(RELEASES)
-def test_mixed_workers(directory, release):
-    current = weir()
-    released = release.unpack(directory)
+def test_moved_samples(directory):
     (directory / "define.json").write_text(json.dumps({"flows": {"all": {"value": "frames", "t": 60}}}))
-    os.environ["WEIR"] = str(released)
     with (
         clustered(workers=1, options=["--define", directory / "define.json", "--shards", 16]) as cluster,
         socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender,
@@ -46,19 +40,11 @@ def test_mixed_workers(directory, release):
         bridge.start()
         try:
             wait_until("samples arrive", lambda: cluster.front.json("/dump/ALL/all/json"))
-            for number, (what, program) in enumerate(
-                [("to this version", current), ("to the release", str(released))], 2
-            ):
-                os.environ["WEIR"] = program
-                cluster.add_worker(f"worker-{number}")
-                cluster.wait_map(2)
-                cluster.workers[-2].terminate(60)
-                cluster.wait_map(1)
-                equal(f"{what}: no shard is lost", cluster.front.status()["lostShards"], 0)
-                equal(
-                    f"{what}: no transfer is repeated",
-                    [line for line in cluster.workers[-1].errors if "shard=" in line],
-                    [],
-                )
+            successor = cluster.add_worker("worker-2")
+            cluster.wait_map(2)
+            cluster.workers[0].terminate(60)
+            cluster.wait_map(1)
+            equal("no shard is lost", cluster.front.status()["lostShards"], 0)
+            equal("no transfer is repeated", [line for line in successor.errors if "shard=" in line], [])
         finally:
             bridge.stop()

@@ -1,13 +1,11 @@
-"""Port state that release 0.3 packs into other values survives an upgrade, a rollback and a failover."""
+"""The state of LAG members and optics survives a handover and a failover."""
 
 import itertools
 import socket
 import struct
 
-import pytest
-from weirtest import counters_sample, datagram, equal, framed, wait_equal, wait_until, weir
+from weirtest import counters_sample, datagram, equal, framed, wait_equal, wait_until
 from weirtest.clusters import clustered
-from weirtest.releases import mixed_with, releases_since
 from weirtest.switches import interface, mac, problems
 
 AGENT = "10.0.0.1"
@@ -40,15 +38,11 @@ def port_state(server):
     }
 
 
-@mixed_with(releases_since((0, 3)))
-@pytest.mark.parametrize("coordinator", ["released", "current"])
-def test_mixed_port_state(directory, monkeypatch, coordinator, release):
-    programs = {"current": weir(), "released": str(release.unpack(directory))}
+def test_port_state(directory):
     sequence = itertools.count(1)
     new_ports = itertools.count(10)
 
-    def add_worker(version):
-        monkeypatch.setenv("WEIR", programs[version])
+    def add_worker():
         return cluster.add_worker(f"worker-{len(cluster.workers) + 1}")
 
     def poll(port, *records):
@@ -72,22 +66,21 @@ def test_mixed_port_state(directory, monkeypatch, coordinator, release):
         return sum(member.get("replicaShards", 0) for member in members) == 16
 
     (directory / "define.json").write_text('{"thresholds": {"port": {"metric": "ifspeed", "value": 1}}}')
-    monkeypatch.setenv("WEIR", programs[coordinator])
     with (
         clustered(workers=0, replicas=2, options=["--shards", 16, "--define", directory / "define.json"]) as cluster,
         socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as source,
     ):
-        owner = add_worker("released")
+        owner = add_worker()
         cluster.wait_map(1)
         ingest = cluster.add_ingest("ingest-1", "--sflow-port", "0")
         # These ports are not polled again, so later workers know them only from snapshots.
         for port, record in 2 * [(1, lag(0x3D)), (2, lag(0x0D)), (3, optics(minimum=400)), (4, optics(minimum=10))]:
             poll(port, record)
         verify("at first")
-        for what, version in [("upgrade", "current"), ("replacement", "current"), ("rollback", "released")]:
-            successor = add_worker(version)
+        for what in "handover", "failover":
+            successor = add_worker()
             wait_until(f"{what}: every shard has a replica", is_replicated, 30)
-            if what == "rollback":
+            if what == "failover":
                 owner.kill()
             else:
                 owner.terminate(60)
