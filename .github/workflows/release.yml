@@ -66,5 +66,5 @@ jobs:
           done
           cd release
           sha256sum weir* >SHA256SUMS
-          notes="$GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/deploy/docs/backup-and-upgrading.md#upgrade-steps"
+          notes="$GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/deploy/docs/changelog.md"
           gh release create "$GITHUB_REF_NAME" --draft --verify-tag --title "Weir ${GITHUB_REF_NAME#v}" --notes "[Release notes]($notes). The aarch64 files are untested." ./*
