@@ -5,7 +5,7 @@ import re
 
 import pytest
 from deployment.test_monitoring import BGP, PROMETHEUS, ask, configuration, prometheus, value
-from protection.support import put
+from protection.support import ALLOW_LIST, put
 from weirtest.clusters import *
 from weirtest.faults import simulate_faults
 
@@ -173,7 +173,7 @@ class Monitored:
 def test_single_server(directory):
     database = write_database(directory / "racks.mmdb")
     with (
-        serving(*BGP, "--sflow-port", "0", "--geo-country", database, "--geo-asn", database) as server,
+        serving(*BGP, *ALLOW_LIST, "--sflow-port", "0", "--geo-country", database, "--geo-asn", database) as server,
         contextlib.ExitStack() as ends,
     ):
         monitored = Monitored(ends, directory, server)
@@ -198,7 +198,7 @@ def test_cluster(directory):
         clustered(workers=2, replicas=2, options=["--prometheus-type", *BGP]) as cluster,
         contextlib.ExitStack() as ends,
     ):
-        ingest = cluster.add_ingest("ingest-1", "--sflow-port", "0")
+        ingest = cluster.add_ingest("ingest-1", "--sflow-port", "0", *ALLOW_LIST)
         follower = cluster.add_coordinator("coordinator-2")
         wait_until("the follower knows the leader", lambda: follower.status().get("leader"), 20)
         monitored = Monitored(ends, directory, follower, cluster)

@@ -124,7 +124,7 @@ def test_another_server_reads_the_archive(bucket, directory):
             "usage/ALL/json?n=10",
         ]
     ]
-    with replayed(path, *options(bucket.port, directory / "first")) as server:
+    with replayed(path, *options(bucket.port, directory / "first"), "--history-payload") as server:
         expected = [server.json(query) for query in queries]
         check("there is data", all(one.get("flows") or one.get("rows") or one["series"] for one in expected), expected)
         check("also from summaries", "summaries" in expected[2]["basedOn"], expected[2])

@@ -44,11 +44,11 @@ def send(server, first, count):
 
 def storage_is_up(server):
     text = server.get("/prometheus/analyzer/txt").text
-    return {name: value == "1" for name, value in re.findall(r'history_storage_up{storage="(.*)"} (.*)', text)}
+    return {name: value == "1" for name, value in re.findall(r'history_storage_up{storage="(disk|bucket)"} (.*)', text)}
 
 
 def test_restart_and_crash(directory):
-    options = ["--sflow-port", "0", "--history-dir", directory]
+    options = ["--sflow-port", "0", "--history-dir", directory, "--history-payload"]
     with serving(*options) as server:
         send(server, 1, 100)
         equal("a clean stop", server.terminate(), 0)
@@ -75,7 +75,7 @@ def test_disk_extends_memory(directory, memory_directory):
         sorted([*steady("10.0.0.1", 20, 300, incompressible(12)), *polls(60, 2, "10.0.0.2")], key=lambda one: one[0]),
     )
     history = memory_directory / "history"
-    options = ["--history-memory", "1M", "--history-dir", history]
+    options = ["--history-memory", "1M", "--history-dir", history, "--history-payload"]
     queries = [
         f"/history/{kind}/json?from={START}&to={START + 60_000}"
         for kind in ["flows/ALL", "flows/10.0.0.1", "metric/ALL/ifinoctets"]
@@ -139,7 +139,7 @@ def test_disk_extends_memory(directory, memory_directory):
 
 
 def test_damage_is_logged_once_with_its_name(directory):
-    options = ["--sflow-port", "0", "--history-dir", directory, "--no-history-payload"]
+    options = ["--sflow-port", "0", "--history-dir", directory]
     with serving(*options) as server:
         send(server, 1, 100)
         server.terminate()

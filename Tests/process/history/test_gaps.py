@@ -30,7 +30,7 @@ def until(directory, datagrams, seconds, since=0):
 @contextlib.contextmanager
 def damaged(directory, datagrams, damage):
     """Records the datagrams in three runs. `damage` gets the batches that the second one wrote."""
-    options, written = ["--history-dir", directory / "history", "--http-hostname", "127.0.0.1"], []
+    options, written = ["--history-dir", directory / "history", "--history-payload", "--http-hostname", "127.0.0.1"], []
     for seconds in (SECONDS // 3, 2 * SECONDS // 3, SECONDS):
         # A short overlap continues the history without a gap. A long one would replace it.
         with replayed(until(directory, datagrams, seconds, since=seconds - SECONDS // 3 - 40), *options) as server:

@@ -19,8 +19,8 @@ def dns_query(sequence):
     return framed(1, struct.pack(">8I", sequence, 1, 1000, 1000 * sequence, 0, 1, 2, 1) + record)
 
 
-@pytest.mark.parametrize("has_payload", [False, True])
-def test_payload_is_persisted_on_request(directory, has_payload):
+@pytest.mark.parametrize(("has_payload", "is_named"), [(False, False), (False, True), (True, False)])
+def test_payload_is_persisted_on_request(directory, has_payload, is_named):
     path = capture(
         directory / "a.pcap",
         [(n, AGENT, datagram(AGENT, n + 1, packet(2 * n + 1), dns_query(2 * n + 2))) for n in range(11)],
@@ -31,6 +31,7 @@ def test_payload_is_persisted_on_request(directory, has_payload):
         "--http-hostname",
         "127.0.0.1",
         *(["--history-payload"] if has_payload else []),
+        *(["--history-dir", directory / "data" / "history"] if is_named else []),
     ]
     interval = f"from={START}&to={START + 10_000}"
     queries = {key: f"/history/flows/ALL/json?keys={key}&{interval}" for key in ["ipsource", "dnsqname", "tcpseqno"]}
@@ -97,7 +98,7 @@ def test_retention(directory):
         (10 * n + 5, AGENT, datagram(AGENT, n + 1, packet(n + 1, 1 + n // 36), uptime=10_000 * n)) for n in range(108)
     ]
     datagrams += polls(1080, 1, "10.0.0.2")
-    options = ["--history-dir", directory / "history", "--http-hostname", "127.0.0.1"]
+    options = ["--history-dir", directory / "history", "--history-payload", "--http-hostname", "127.0.0.1"]
     sources, expected = "keys=ipsource&value=frames&from=0", {"10.0.0.2": 18_000, "10.0.0.3": 36_000}
     expired = f"from={START}&to={START + 500_000}"
     with replayed(until(directory, datagrams, 1020), *options) as server:

@@ -69,7 +69,7 @@ def test_restart_on_a_full_disk(disk):
 def test_tiny_disk_retains_the_newest_samples(directory, disk):
     subprocess.run(["mount", "-o", "remount,size=640k", disk], check=True)
     sample = incompressible(100)
-    options = ["--history-dir", disk / "history", "--history-payload=no"]
+    options = ["--history-dir", disk / "history"]
     for run in range(6):
         numbers = range(1 + 1200 * run, 1 + 1200 * (run + 1))
         datagrams = [(n / 20, f"10.0.0.{1 + n % 4}", datagram(f"10.0.0.{1 + n % 4}", n, sample(n))) for n in numbers]

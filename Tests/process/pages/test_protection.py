@@ -2,6 +2,7 @@
 it stopped, and one button takes everything back."""
 
 import pytest
+from protection import support
 from weirtest import *
 from weirtest.browser import CHROMIUM, MISSING, browsing
 from weirtest.console import Console
@@ -40,9 +41,7 @@ def origins(browser):
     """Countries and networks of the senders, what was done, and how it was before."""
     senders = [f"{network}.{number}" for network in ["198.51.100", "192.0.2"] for number in [7, 25, 77, 200]]
     with (
-        serving(
-            "--sflow-port", "0", "--protect", "203.0.113.0/24", "--http-hostname", "127.0.0.1", *GEOGRAPHY
-        ) as server,
+        serving(*support.SERVER, "--protect", "203.0.113.0/24", *GEOGRAPHY) as server,
         border(server.sflow, Flood("tcp", "203.0.113.0/24", 50_000)) as edge,
     ):
         body = {

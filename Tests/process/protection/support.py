@@ -2,7 +2,10 @@
 
 import json
 
-SERVER = ["--http-hostname", "127.0.0.1", "--sflow-port", "0"]
+ALLOW_LIST = ["--sflow-allow", "127.0.0.0/8,::1"]
+# Only with a replay can this one mitigate automatically.
+OPEN_SERVER = ["--http-hostname", "127.0.0.1", "--sflow-port", "0"]
+SERVER = [*OPEN_SERVER, *ALLOW_LIST]
 BGP = ["--bgp-start", "--bgp-address", "127.0.0.1", "--bgp-port", "0"]
 PREFIXES = ["192.0.2.0/24", "2001:db8::/48"]
 

@@ -6,7 +6,7 @@ from weirtest.clusters import *
 from weirtest.floods import Flood, border
 from weirtest.routers import GoBGP
 
-from .support import all_established
+from .support import ALLOW_LIST, all_established
 
 pytestmark = pytest.mark.timeout(280)
 
@@ -71,7 +71,7 @@ def plant():
 
         coordinators = [start("127.0.0.1"), start("127.0.0.6")]
         addresses = [word for node in coordinators for word in ("--coordinator", f"127.0.0.1:{node.cluster}")]
-        for role, arguments in [("worker", []), ("ingest", ["--sflow-port", "0"])]:
+        for role, arguments in [("worker", []), ("ingest", ["--sflow-port", "0", *ALLOW_LIST])]:
             node = Node(role, *addresses, "--name", role, *arguments)
             stack.callback(node.kill)
         first, second = coordinators

@@ -7,7 +7,7 @@ import pytest
 from weirtest import check, equal, serving
 from weirtest.inputs import input_file
 
-from .support import SERVER, report
+from .support import OPEN_SERVER, report
 
 pytestmark = pytest.mark.timeout(200)
 
@@ -52,7 +52,7 @@ def test_field_capture(case, directory):
     protection = {"groups": SITE, "mode": "automatic", **settings}
     define.write_text(json.dumps({"topology": protection.pop("topology", {}), "protection": protection}))
     with serving(
-        *SERVER, "--replay", capture, "--replay-pace", "fast", "--replay-end", "hold", "--define", define
+        *OPEN_SERVER, "--replay", capture, "--replay-pace", "fast", "--replay-end", "hold", "--define", define
     ) as server:
         server.wait_line("replayed", 120)
         found = report(server)
@@ -85,7 +85,7 @@ def test_flood_through_open_vswitch(has_topology, directory):
         json.dumps({"topology": json.loads((field / "ovs.topology.json").read_text()) if has_topology else {}})
     )
     replay = ["--replay", field / "ovs-flood.pcap", "--replay-pace", "fast", "--replay-end", "hold"]
-    with serving(*SERVER, *replay, "--define", define, "--protect", "203.0.113.0/24") as server:
+    with serving(*OPEN_SERVER, *replay, "--define", define, "--protect", "203.0.113.0/24") as server:
         server.wait_line("replayed", 120)
         attacks = report(server)["attacks"]
         equal("it is detected", [one["target"] for one in attacks], ["203.0.113.9"])

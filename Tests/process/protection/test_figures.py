@@ -15,6 +15,8 @@ ATTACKS = int(os.environ.get("ATTACKS", "2"))
 
 pytestmark = pytest.mark.timeout(280 if ATTACKS < 5 else 36000)
 SPEAKING = [
+    "--sflow-allow",
+    "127.0.0.0/8",
     "--http-hostname",
     "127.0.0.1",
     "--bgp-start",

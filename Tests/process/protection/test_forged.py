@@ -7,6 +7,8 @@ import socket
 from weirtest import datagram, equal, serving, wait_equal, wait_until
 from weirtest.floods import Border, Flood, border
 
+from .support import SERVER
+
 POLICY = {
     "groups": {"site": {"prefixes": ["192.0.2.0/24"]}},
     "mode": "automatic",
@@ -28,7 +30,7 @@ def attacks(server):
 
 def test_one_datagram_is_no_attack():
     with (
-        serving("--http-hostname", "127.0.0.1", "--sflow-port", "0") as server,
+        serving(*SERVER) as server,
         border(server.sflow, Flood("ntp", "192.0.2.7", 5_000)) as edge,
     ):
         equal("the policy is accepted", server.ask("/protection/json", "PUT", body=json.dumps(POLICY)).status, 204)

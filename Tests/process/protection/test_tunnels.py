@@ -6,7 +6,7 @@ import random
 from weirtest import *
 from weirtest.floods import GRE, Border, frame
 
-from .support import SERVER, ongoing, report
+from .support import OPEN_SERVER, ongoing, report
 
 RATE = 16384
 SAMPLES_PER_SECOND = 12
@@ -52,7 +52,7 @@ def write(path, seconds, flows):
 def test_floods_inside_tunnels(directory):
     define = directory / "define.json"
     define.write_text(json.dumps({"protection": {"mode": "automatic", "tunnels": DECLARED}}))
-    options = [*SERVER, *PROTECT, "--define", define, "--data-dir", directory / "data"]
+    options = [*OPEN_SERVER, *PROTECT, "--define", define, "--data-dir", directory / "data"]
     flows = [
         (LEARNED, "tcp", "10.1.1.1", 0),
         (LEARNED, "ntp", "10.1.1.11", 65),

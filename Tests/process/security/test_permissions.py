@@ -225,7 +225,8 @@ def test_inputs_of_mitigation(directory):
     token = "0123456789abcdef0123"
     (directory / "token").write_text(token)
     wide, topology = '{"all":["0.0.0.0/0"]}', '{"links":{}}'
-    with serving("--sflow-port", "0", "--admin-token-file", directory / "token", *BGP) as server:
+    options = ["--sflow-port", "0", "--sflow-allow", "127.0.0.1", "--admin-token-file", directory / "token"]
+    with serving(*options, *BGP) as server:
 
         def protect(mode):
             body = json.dumps({"group": "site", "mode": mode})

@@ -2,8 +2,7 @@
 
 import socket
 
-import pytest
-from weirtest import check, counters_sample, datagram, equal, generic_interface, serving, wait_equal, wait_until
+from weirtest import check, counters_sample, datagram, equal, generic_interface, serving, wait_equal
 from weirtest.clusters import clustered
 
 from security.accounts import command
@@ -16,7 +15,6 @@ LISTS = [
     "--sflow-allow-agents",
     "192.0.2.0/24,2001:db8::1",
 ]
-AUTOMATIC = '{"groups":{"site":{"prefixes":["203.0.113.0/24"]}},"mode":"automatic"}'
 
 
 def send(port, source, *payloads):
@@ -73,30 +71,3 @@ def test_single_process():
 def test_cluster():
     with clustered(workers=1) as cluster:
         check_lists(cluster.front, cluster.add_ingest("ingest-1", *LISTS).ready["sflow"])
-
-
-def has_warned(program):
-    return any("--sflow-allow" in line for line in program.errors)
-
-
-@pytest.mark.parametrize(
-    "options",
-    [[], ["--sflow-allow", "127.0.0.1"], ["--sflow-allow-agents", "192.0.2.1"]],
-    ids=["none", "sources", "agents"],
-)
-def test_automatic_mode_warns_without_a_list(options):
-    with serving("--sflow-port", "0", "--http-hostname", "127.0.0.1", *options) as server:
-        equal("no warning without mitigation", server.json("/warnings/json"), [])
-        equal("automatic mode", server.ask("/protection/json", "PUT", body=AUTOMATIC).status, 204)
-        equal("warnings", len(server.json("/warnings/json")), 0 if options else 1)
-        if not options:
-            wait_until("it is logged", lambda: has_warned(server))
-
-
-def test_one_open_ingest_node_is_enough_for_the_warning():
-    with clustered(workers=1, options=["--http-hostname", "127.0.0.1"]) as cluster:
-        cluster.add_ingest("ingest-1", *LISTS)
-        equal("automatic mode", cluster.front.ask("/protection/json", "PUT", body=AUTOMATIC).status, 204)
-        equal("no warning", cluster.front.json("/warnings/json"), [])
-        cluster.add_ingest("ingest-2", "--sflow-port", "0")
-        wait_until("a warning", lambda: cluster.front.json("/warnings/json") and has_warned(cluster.front))

@@ -221,13 +221,13 @@ def test_login_returns_to_the_manual(secured, directory, browser):
     page.wait("the requested page is shown", "document.querySelector('article h1')?.textContent === 'Labels'", 30)
 
 
-def test_console_shows_the_warning_about_open_sflow(browser):
-    with serving("--sflow-port", "0", "--http-hostname", "127.0.0.1") as server:
+def test_console_shows_that_mitigation_is_suspended(browser, directory):
+    options = ["--sflow-port", "0", "--http-hostname", "127.0.0.1", "--data-dir", directory]
+    with serving(*options, "--sflow-allow", "127.0.0.1") as server:
         body = '{"groups":{"site":{"prefixes":["203.0.113.0/24"]}},"mode":"automatic"}'
         equal("automatic mode", server.ask("/protection/json", "PUT", body=body).status, 204)
+    with serving(*options) as server:
         page = browser.page()
         page.go(f"http://127.0.0.1:{server.http}/html/protection.html")
-        check(
-            "the banner", page.wait("a banner", "document.getElementById('warnings').innerText").count("--sflow-allow")
-        )
+        check("the banner", "sflow.allow" in page.wait("a banner", "document.getElementById('warnings').innerText"))
         screenshot(page, "open-sflow")

@@ -166,6 +166,7 @@ def test_soak():
             # The history is full within the first quarter.
             "--history-memory",
             "2M",
+            "--history-payload",
             "--history-dir",
             f"{directory}/history",
             "--history-disk-max",
