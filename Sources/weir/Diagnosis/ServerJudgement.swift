@@ -110,7 +110,7 @@ package struct ServerJudgement: Sendable {
             findings.append(
                 .hint(
                     "\(counted(now.warmingShards, "shard")) restarted empty: results lack their agents until those report again.",
-                    advice: "This ends within a minute. With --replicas 2, a worker failure loses no data."))
+                    advice: "This ends within a minute. With two workers and replicas, a worker failure loses no data."))
         }
         if now.isFrozen {
             findings.append(
