@@ -78,7 +78,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The history's {{ $labels.storage }} is failing: /history/json has the error"
+          summary: "The history's storage ({{ $labels.storage }}) is failing or nearly full: the incident in Weir says what to do"
       - alert: WeirDefinitionsDamaged
         expr: sflow_definitions_damaged > 0
         labels: { severity: critical }

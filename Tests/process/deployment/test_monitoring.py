@@ -21,8 +21,12 @@ def run(*command):
 
 
 def configuration(directory, port, seconds=2, smoothing=15):
-    """deploy/prometheus/prometheus.yml with another port, shorter intervals and smoothing time, and otherwise unchanged."""
+    """deploy/prometheus/prometheus.yml with another port and token file, shorter intervals and smoothing time, and otherwise unchanged."""
+    server = Rest()
+    server.http = port
+    (directory / "token").write_text(server.ask("/tokens/prometheus/json", "POST", body='{"role":"read"}').json["token"])
     text = (DEPLOY / "prometheus/prometheus.yml").read_text().replace("localhost:8008", f"127.0.0.1:{port}")
+    text = text.replace("/etc/prometheus/weir.token", str(directory / "token"))
     text = re.sub(r"_interval: \w+", f"_interval: {seconds}s", text)
     text = re.sub(r"( +)value: .*\n", rf'\g<0>\1t: ["{smoothing}"]\n', text)
     (directory / "prometheus.yml").write_text(text)
@@ -125,9 +129,8 @@ def rules(port):
     equal("nothing that is well raises an alert", fires, [])
 
 
-def checked_by_promtool():
-    folder = DEPLOY / "prometheus"
-    for command in (["check", "config", folder / "prometheus.yml"], ["test", "rules", folder / "rules-test.yml"]):
+def checked_by_promtool(folder):
+    for command in (["check", "config", folder / "prometheus.yml"], ["test", "rules", DEPLOY / "prometheus/rules-test.yml"]):
         done = run(PROMTOOL, *map(str, command))
         check(f"promtool {command[0]} {command[1]}", done.returncode == 0, done.stdout + done.stderr)
 
@@ -160,7 +163,6 @@ def test_monitoring():
     without_a_leader()
     if not PROMTOOL or not PROMETHEUS:
         return skip("monitoring", "no promtool or prometheus on the path (Debian package prometheus)")
-    checked_by_promtool()
     with temporary_directory() as name, clustered(
             workers=2, coordinators=2, replicas=2, options=["--prometheus-type", *BGP]) as cluster, serving(
             *BGP, "--sflow-port", "0") as server:
@@ -170,6 +172,7 @@ def test_monitoring():
         peering(cluster, server)
         folder = pathlib.Path(name)
         jobs = configuration(folder, cluster.front.http)
+        checked_by_promtool(folder)
         with prometheus(folder) as port:
             wait_until("Prometheus answers", lambda: ask(port, "targets"), 30)
             wait_until("every job is scraped", lambda: {

@@ -13,13 +13,14 @@ rule_files:
 scrape_configs:
   # Interfaces: one series for each metric and each port of each switch.
   - job_name: weir-interfaces
-    # How all jobs connect. For a server with users, uncomment `authorization`; the token needs the role read. For a server with
-    # TLS, use https here and in the URL of http_sd_configs, and uncomment `tls_config` if its CA is private.
+    # How all jobs connect. weir.token is a copy of the file read-token in Weir's data directory; for a demo, delete that line.
+    # Between machines, use https here and in the URL of http_sd_configs, and uncomment `tls_config`: weir-ca.pem is a copy of
+    # tls/certificate.pem in that directory, or your own CA.
     <<: &connection
       scheme: http
       <<: &credentials
         follow_redirects: false
-        # authorization: { type: Bearer, credentials_file: /etc/prometheus/weir.token }
+        authorization: { type: Bearer, credentials_file: /etc/prometheus/weir.token }
         # tls_config: { ca_file: /etc/prometheus/weir-ca.pem }
     metrics_path: /prometheus/metrics/ALL/ifinoctets,ifoutoctets,ifinutilization,ifoututilization,ifinerrors,ifouterrors,ifindiscards,ifoutdiscards,ifspeed/txt
     params:
