@@ -28,7 +28,10 @@ systemd-nspawn --quiet --boot --directory "$root" --private-network --register n
 container=$!
 inside() { nsenter --all --target "$(pgrep -x -P $container systemd)" env -i PATH=/usr/sbin:/usr/bin "$@"; }
 trap '[ $? = 0 ] || inside journalctl -n 40 --no-pager || true; kill $container && wait; rm -rf "$work"' EXIT
-api() { inside curl -fsS --max-time 30 "${@:2}" "http://127.0.0.1:8008$1"; }
+# The server's own user needs no credentials.
+api() { inside runuser -u weir -- curl -fsS --max-time 30 "${@:2}" "http://127.0.0.1:8008$1"; }
+refuses_root() { [ "$(inside curl -s -o /dev/null -w '%{http_code}' http://127.0.0.1:8008/agents/json)" = 401 ]; }
+admits() { inside curl -fsS --user "admin:$(<"$root$1")" http://127.0.0.1:8008/users/json; }
 holds() { api "$1" | jq -en "input | $2"; }
 runs() { [ "$(api /version)" = "$1" ]; }
 process() { inside systemctl show --value -p MainPID "$1"; }
@@ -42,6 +45,8 @@ check_server() {
     local before token script=/app/faults/scripts/calls.js
     eventually "BGP listens on port 179" accepts_bgp
     eventually "the history records" records
+    eventually "another user is refused" refuses_root
+    eventually "the generated password is accepted" admits /var/lib/weir/admin-password
     echo 'apps.memory.max = 100M' >>"$root/etc/weir/weir.conf"
     inside systemctl reload-or-restart weir
     eventually "the history survives reload-or-restart" has_history
@@ -72,6 +77,8 @@ check_cluster() {
     inside systemctl disable --quiet --now weir
     inside systemctl enable --quiet --now "${units[@]}"
     eventually "the cluster records" records
+    eventually "the coordinator refuses another user" refuses_root
+    eventually "it accepts the generated password" admits /var/lib/weir/coordinator/admin-password
     eventually "the coordinator listens on port 179" accepts_bgp
     before=$(process weir-worker@1)
     inside "$@"
@@ -85,7 +92,7 @@ inside dpkg --install /opt/old.deb
 eventually "the last release starts" runs "$(dpkg-deb -f "$2" Version)"
 api /flow/pairs/json -X PUT -d '{"keys":"ipsource,ipdestination","value":"bytes"}'
 enable_bgp weir
-inside dpkg --install /opt/new.deb </dev/null
+inside dpkg --force-confold --install /opt/new.deb
 eventually "the upgrade runs $version" runs "$version"
 eventually "it retains the definitions" holds /flow/json .pairs
 check_server

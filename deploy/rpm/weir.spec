@@ -22,6 +22,19 @@ and flows in memory, and serves network-wide queries over a REST API.
 getent group weir >/dev/null || groupadd --system weir
 getent passwd weir >/dev/null || useradd --system --gid weir --home-dir /var/lib/weir --shell /sbin/nologin --comment Weir weir
 
+%post
+set -e
+secret=/etc/weir/cluster-secret
+if [ ! -e "$secret" ]; then
+    (umask 077 && od -An -v -N32 -tx1 /dev/urandom | tr -d ' \n' >"$secret.new")
+    echo >>"$secret.new"
+    chgrp weir "$secret.new"
+    chmod 640 "$secret.new"
+    mv "$secret.new" "$secret"
+fi
+echo "Weir's first start writes the password of the user admin to /var/lib/weir/admin-password"
+echo "(on a coordinator, to /var/lib/weir/coordinator/admin-password). Log in at http://localhost:8008/."
+
 %preun
 [ "$1" = 0 ] || exit 0
 [ ! -d /run/systemd/system ] || systemctl stop 'weir*.service' || true

@@ -104,6 +104,10 @@ post() {
         echo "discarded ${file##*/}, which Weir or a proxy rejects with status $status" >&2
         rm -f "$file"
         ;;
+    401 | 403)
+        echo "Weir requires a token with the role write: set WEIR_TOKEN_FILE in weir.conf" >&2
+        return 1
+        ;;
     # Other reports must go on, because the ends of jobs free the memory.
     507) echo "no room for ${file##*/} in Weir: raise --workloads-memory" >&2 ;;
     *) return 1 ;;

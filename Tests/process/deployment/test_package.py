@@ -1,6 +1,7 @@
 """Installs, upgrades and removes the Debian package with the real dpkg below a separate folder. Only systemctl is
 simulated: it records its arguments, and knows which units run. Also tests the image where docker cannot build one."""
 
+import re
 import shutil
 
 from weirtest import *
@@ -28,6 +29,9 @@ start | restart) for unit in "$@"; do touch "$PLAYED/active/$unit"; done ;;
 stop) rm -f "$PLAYED"/active/weir*.service ;;
 esac
 """
+# There is no group weir here, so this one stands in for it.
+GROUP = 6343
+CHGRP = f'#!/bin/sh\n[ "$1" = weir ] && exec chown :{GROUP} "$2"\n'
 WANTS = "etc/systemd/system/multi-user.target.wants"
 
 
@@ -49,12 +53,18 @@ class Machine:
         for name, text in {
             "systemctl": SYSTEMCTL,
             "adduser": "#!/bin/sh\n",
+            "chgrp": CHGRP,
             "deluser": "#!/bin/sh\n",
         }.items():
             (self.played / "bin" / name).write_text(text)
             (self.played / "bin" / name).chmod(0o755)
 
-    def dpkg(self, *arguments: str) -> None:
+    @property
+    def environment(self) -> dict[str, str]:
+        path = f"{self.played}/bin:{os.environ['PATH']}:/usr/sbin:/sbin"
+        return {**os.environ, "PATH": path, "PLAYED": str(self.played)}
+
+    def dpkg(self, *arguments: str) -> str:
         done = subprocess.run(
             [
                 "dpkg",
@@ -67,15 +77,19 @@ class Machine:
             capture_output=True,
             text=True,
             timeout=60,
-            env={
-                **os.environ,
-                "PATH": f"{self.played}/bin:{os.environ['PATH']}:/usr/sbin:/sbin",
-                "PLAYED": str(self.played),
-            },
+            env=self.environment,
         )
         check(
             f"dpkg {arguments[0]} {pathlib.Path(arguments[-1]).name}", done.returncode == 0, done.stdout + done.stderr
         )
+        return done.stdout
+
+    def cluster_secret(self) -> str:
+        """Also checks that it has 256 bits, and that only root and the group weir can read it."""
+        path = self.root / "etc/weir/cluster-secret"
+        equal("the secret's mode and group", (path.stat().st_mode & 0o777, path.stat().st_gid), (0o640, GROUP))
+        check("the secret's format", re.fullmatch(r"[0-9a-f]{64}\n", path.read_text()))
+        return path.read_text()
 
     @property
     def running(self) -> list[str]:
@@ -150,6 +164,24 @@ def test_package_and_image_have_the_version_of_the_program(directory) -> None:
     check("image tag", "/weir:7.8 " in (directory / "log").read_text(), (directory / "log").read_text())
 
 
+def test_rpm_generates_a_secret_once(directory: pathlib.Path) -> None:
+    if os.geteuid() != 0:
+        return skip("the Debian package", "needs root")
+    script = (ROOT / "deploy/rpm/weir.spec").read_text().partition("\n%post\n")[2].partition("\n%")[0]
+
+    def install(machine: Machine) -> str:
+        (machine.root / "etc/weir").mkdir(parents=True, exist_ok=True)
+        command = ["sh", "-c", script.replace("/etc/", f"{machine.root}/etc/")]
+        output = subprocess.check_output(command, env=machine.environment, text=True, timeout=60)
+        check("it says where the password is", "/var/lib/weir/admin-password" in output, output)
+        return machine.cluster_secret()
+
+    first, second = Machine(directory / "first"), Machine(directory / "second")
+    secret = install(first)
+    equal("an upgrade preserves it", install(first), secret)
+    check("another machine gets another", install(second) != secret)
+
+
 def test_package() -> None:
     with temporary_directory() as name:
         image_without_a_daemon(pathlib.Path(name))
@@ -166,7 +198,8 @@ def test_package() -> None:
             depends,
         )
         machine = Machine(folder)
-        machine.dpkg("--install", first)
+        check("it says where the password is", "/var/lib/weir/admin-password" in machine.dpkg("--install", first))
+        secret = machine.cluster_secret()
         for path in [
             "man/man1/weir.1.gz",
             "bash-completion/completions/weir",
@@ -210,6 +243,7 @@ def test_package() -> None:
         machine.dpkg("--install", second)
         machine.dpkg("--remove", "weir")
         check("an upgrade and a removal preserve the history", history.exists())
+        equal("and the cluster secret", machine.cluster_secret(), secret)
         machine.dpkg("--purge", "weir")
         equal(
             "a purge leaves nothing",

@@ -15,8 +15,9 @@ from deployment.test_kubernetes import FOLDER, pods, read, run, tool
 DEBIAN = ROOT / "deploy/debian"
 
 
-def unit(root, name, instance="", settings=""):
-    """Creates the state directory as systemd does. Returns the unit's options, its environment and that directory."""
+def unit(root, name, instance="", settings="", omitted="coordinator|cluster.secret.file"):
+    """Creates the state directory as systemd does. Returns the unit's options, its environment and that directory.
+    `omitted` matches the settings that are removed from its configuration."""
 
     def expand(path):
         text = path.read_text().replace("%S", "/var/lib").replace("%i", instance).replace("%H", "host")
@@ -28,17 +29,18 @@ def unit(root, name, instance="", settings=""):
     options = values("ExecStart")[0].split()[2:]
     configuration, state = (
         pathlib.Path(options[options.index("--config") + 1]),
-        root / "var/lib" / values("StateDirectory")[0],
+        root / "var/lib" / "".join(values("StateDirectory")),
     )
     for folder in configuration.parent, state:
         folder.mkdir(parents=True, exist_ok=True)
-    configuration.write_text(re.sub(r"(?m)^coordinator =.*", "", expand(DEBIAN / configuration.name)) + settings)
+    configuration.write_text(re.sub(rf"(?m)^({omitted}) =.*", "", expand(DEBIAN / configuration.name)) + settings)
     environment = {key: value for key, value in os.environ.items() if key != "KUBERNETES_SERVICE_HOST"}
+    environment["STATE_DIRECTORY"] = str(state) if values("StateDirectory") else ""
     return options, environment | dict(value.split("=", 1) for value in values("Environment")), state
 
 
 def pod(root, overlay, owner, name):
-    """The same for a container and its volume, without the options that name ports."""
+    """The same for a container and its volume, without the settings that name ports or Secrets."""
     kubectl, validator = tool("kubectl"), tool("kubernetes-validate")
     if not kubectl or not validator:
         pytest.skip("k8s: no kubectl on the path" if not kubectl else "no kubernetes-validate on the path (PyPI)")
@@ -46,16 +48,18 @@ def pod(root, overlay, owner, name):
     container = next(
         template["spec"]["containers"][0] for one, template in pods(objects) if one["metadata"]["name"] == owner
     )
-    mount, volume = container["volumeMounts"][0]["mountPath"], root / name
+    mount = next(one["mountPath"] for one in container["volumeMounts"] if one["name"] == "data")
+    volume = root / name
     volume.mkdir(exist_ok=True)
     options = [
         word.replace(mount, str(volume)).replace("$(POD_NAME)", name)
         for word in container["args"][1:]
-        if not re.match(r"--(coordinator|\w+-port)=", word)
+        if not re.match(r"--(coordinator|credentials-kubernetes|\w+-port)=", word)
     ]
     variables = {
         one["name"]: one["value"].replace(mount, str(volume)) for one in container.get("env", []) if "value" in one
     }
+    variables.pop("WEIR_CLUSTER_SECRET_FILE", None)
     return options, os.environ | variables | {"KUBERNETES_SERVICE_HOST": "127.0.0.1"}, volume
 
 
@@ -68,12 +72,11 @@ def archive(root):
 SERVERS = {
     "debian": lambda root: unit(root, "weir.service"),
     "archive": archive,
-    "single-persistent": lambda root: pod(root, "single-persistent", "weir", "weir"),
     "single": lambda root: pod(root, "single", "weir", "weir"),
 }
 WORKERS = {
     "debian": lambda root, number: unit(root, "weir-worker@.service", str(number)),
-    "persistent": lambda root, number: pod(root, "persistent", "weir-worker", f"weir-worker-{number}"),
+    "hostnetwork": lambda root, number: pod(root, "hostnetwork", "weir-worker", f"weir-worker-{number}"),
 }
 
 
@@ -85,11 +88,9 @@ def test_restart_of_a_server(directory, installation):
         sender.turn()
         wait_equal("the traffic is recorded", lambda: totals(server, COUNTS), sender.expected)
         equal("exit status", server.terminate(60), 0)
-    # A pod that fills its emptyDir is evicted.
-    persists = installation != "single"
-    equal("the history directory exists", (state / "history").exists(), persists)
+    check("the history directory exists", (state / "history").exists())
     with serving(*options, "--sflow-port", "0", env=environment, cwd=directory) as server:
-        wait_equal("the history after the restart", lambda: totals(server, COUNTS), sender.expected if persists else {})
+        wait_equal("the history after the restart", lambda: totals(server, COUNTS), sender.expected)
 
 
 @pytest.mark.parametrize("installation", WORKERS)
