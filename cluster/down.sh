@@ -43,5 +43,5 @@ if [ -n "$still" ]; then
     echo "Still running: $still" >&2
     exit 1
 fi
-rm -rf "$nodes" "$folder/store"
+rm -rf "$nodes" "$state"
 echo "The cluster is stopped; logs are in $folder/logs"

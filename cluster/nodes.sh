@@ -4,8 +4,11 @@
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 source "$top/deploy/packages.sh"
 
-# The folder for logs, the store and the list of nodes. Each cluster needs its own.
-folder="${CLUSTER_FOLDER:-$weir_cache/cluster}"
+# The folder for logs, the state and the list of nodes. Each cluster needs its own.
+folder=${CLUSTER_FOLDER:-$weir_cache/cluster}
+[[ $folder == /* ]] || folder=$PWD/$folder
+# The store, the credentials and the nodes' data directories, which last as long as the cluster.
+state="$folder/state"
 # The list has one line per node: name, process, start time of the process (clock ticks since boot), address, namespace or "-".
 nodes="$folder/nodes"
 

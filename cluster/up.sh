@@ -4,7 +4,7 @@
 #
 #     bash cluster/up.sh [--loopback] [--coordinators 2] [--workers 3] [--ingests 2] [--replicas 2]
 #
-# WEIR names the binary (default: built by deploy/build.sh), CLUSTER_FOLDER the directory for logs, store and node list.
+# WEIR names the binary (default: built by deploy/build.sh), CLUSTER_FOLDER the directory for logs, state and node list.
 set -euo pipefail
 source "$(dirname "${BASH_SOURCE[0]}")/nodes.sh"
 
@@ -26,8 +26,10 @@ if [ -e "$nodes" ]; then
 fi
 weir=${WEIR:-$(bash "$top/deploy/build.sh")}
 mkdir -p "$folder"
-rm -rf "$folder/logs" "$folder/store"
-mkdir "$folder/logs" "$folder/store"
+rm -rf "$folder/logs" "$state"
+mkdir -m 700 "$folder/logs" "$state" "$state/store"
+od -An -v -N32 -tx1 /dev/urandom | tr -d ' \n' >"$state/cluster-secret"
+export STATE_DIRECTORY=$state WEIR_CLUSTER_SECRET_FILE=$state/cluster-secret
 : >"$nodes"
 # If the start fails, ends everything that has been started.
 trap 'echo "Failed to start the cluster; logs are in $folder/logs" >&2; bash "$top/cluster/down.sh"' EXIT
@@ -93,16 +95,22 @@ port() { [ -z "$loopback" ] && echo "$1" || echo 0; }
 
 # --- Store -------------------------------------------------------------------------------------------------------------
 
-store="file:$folder/store"
-if unpack etcd etcd-server; then
+store="file:$state/store"
+if unpack etcd etcd-server && unpack openssl openssl; then
     place etcd
-    client="http://$address:2379" peer="http://$address:2380"
-    [ -z "$loopback" ] || client="http://$address:$(free_port)" peer="http://$address:$(free_port)"
-    launch etcd etcd --data-dir "$folder/store" --listen-client-urls "$client" --advertise-client-urls "$client" \
-        --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" --initial-cluster "default=$peer"
-    store="etcd:$client"
+    client="https://$address:2379" peer="https://$address:2380"
+    [ -z "$loopback" ] || client="https://$address:$(free_port)" peer="https://$address:$(free_port)"
+    # The store has the users, so etcd admits only clients with this certificate, which is also its own.
+    cert=$state/etcd.pem key=$state/etcd.key
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365 -subj /O=Weir \
+        -addext "subjectAltName=IP:$address" -out "$cert" -keyout "$key" 2>"$folder/logs/openssl.log"
+    launch etcd etcd --data-dir "$state/store" --listen-client-urls "$client" --advertise-client-urls "$client" \
+        --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" --initial-cluster "default=$peer" \
+        --client-cert-auth --trusted-ca-file "$cert" --cert-file "$cert" --key-file "$key" \
+        --peer-client-cert-auth --peer-trusted-ca-file "$cert" --peer-cert-file "$cert" --peer-key-file "$key"
+    store="etcd:$client?ca=$cert&cert=$cert&key=$key"
 else
-    echo "etcd is not available; the coordinators will use a file store." >&2
+    echo "etcd or openssl is not available; the coordinators will use a file store." >&2
 fi
 
 # --- Nodes -------------------------------------------------------------------------------------------------------------
@@ -130,15 +138,19 @@ done
 for number in $(seq "$workers"); do ready "worker-$number" name >/dev/null; done
 trap - EXIT
 
+# Only on loopback does a coordinator recognize its own user.
+curl=curl
+[ -n "$loopback" ] || curl="curl --oauth2-bearer \"\$(cat '$state/coordinator/read-token')\""
 cat <<TEXT
 Pages and REST: ${urls[*]}
 sFlow (UDP):    ${inlets[*]}
-Store:          $store
+Login:          admin, with the password in $state/coordinator/admin-password
+Store:          ${store%%\?*}
 Logs:           $folder/logs
 
     $weir simulate --target ${inlets[0]}
-    curl '${urls[0]}/cluster/json'
-    curl -i '${urls[0]}/metric/ALL/max:ifinutilization/json'
+    $curl '${urls[0]}/cluster/json'
+    $curl -i '${urls[0]}/metric/ALL/max:ifinutilization/json'
     bash cluster/break.sh kill worker-1
     bash cluster/down.sh
 TEXT
