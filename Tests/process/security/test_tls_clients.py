@@ -114,7 +114,6 @@ def test_prometheus(secured, directory):
     """The shipped configuration, edited as its comments say."""
     text = (ROOT / "deploy/prometheus/prometheus.yml").read_text()
     for old, new in {
-        "# authorization:": "authorization:",
         "# tls_config:": "tls_config:",
         "scheme: http": "scheme: https",
         "url: http:": "url: https:",
