@@ -262,20 +262,27 @@ private func moved(slots: Int, ports: UInt32, rate: (UInt32, Int) -> Float = noi
     }
 
     /// Even if all rates are noise, and all other layers want more room.
-    @Test func aYearOf5000PortsFitsIntoTheDefaultDirectory() {
+    @Test func thirteenMonthsOf18000PortsFitIntoTheDefaultDirectory() {
         let history = RecordedHistory()
         // A worker would also retain the polls of its first hour.
         history.store.beginOwnershipOfAllShards()
         history.poll(slots: 0..<12, ports: 5_000)
         history.poll(slots: 12..<14, ports: 0)
         history.maintain()
-        let year = 366 * 24 * history.store.state.withLock { $0.layers[Layer.usage].sealedBytes }
+        let hourOf5000: Int = history.store.state.withLock { $0.layers[Layer.usage].sealedBytes }
+        let needed: Int = Int(UsageProtection.period / PortHour.length) * hourOf5000 * 18 / 5
         let segment = (10 << 30) / 256
         var bytes = Array(repeating: 256 * segment, count: Layer.count)
-        while bytes.reduce(0, +) > 10 << 30, let layer = Layer.toShrink(bytes: bytes, oldest: { _ in (segment, 0) }) {
+        bytes[Layer.usage] = needed
+        bytes[Layer.counterGaps] = needed / 20
+        let room = Int(Double(10 << 30) * UsageProtection.directoryShare)
+        while bytes.reduce(0, +) > 10 << 30,
+            let layer = UsageProtection().layerToShrink(
+                bytes: bytes, protectedBytesMax: room, oldest: { _ in (segment, 1) })
+        {
             bytes[layer] -= segment
         }
-        #expect(year > 0 && year <= bytes[Layer.usage] - segment)
+        #expect(needed > 0 && bytes[Layer.usage] == needed && bytes[Layer.counterGaps] == needed / 20)
     }
 
     @Test(arguments: [10, 47, 500, 1_400, 20_000], [false, true])

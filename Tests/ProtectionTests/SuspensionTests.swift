@@ -1,0 +1,35 @@
+// Automatic mitigation while the samples could be forged.
+
+import Bytes
+import Testing
+
+@testable import Protection
+
+struct SuspensionTests {
+    @Test func aNewAttackNeedsApprovalUntilTheSuspensionEnds() throws {
+        var network = Simulation(try automatic())
+        let syn = try key("192.0.2.1", "syn")
+        network.detector.suspension = "no allow list"
+        network.set(syn, packets: 1e6, bytes: 60)
+        network.run(seconds: 5)
+        let attack = try #require(network.attack(syn))
+        #expect(network.mitigations == [] && network.detector.needsApproval(attack))
+        #expect(attack.warning?.hasSuffix("no allow list") == true)
+        network.detector.suspension = nil
+        network.run(seconds: 1)
+        #expect(network.mitigations == ["ddos_discard_syn_192.0.2.1"] && network.attack(syn)?.warning == nil)
+    }
+
+    @Test func anActiveMitigationStaysAndEscalatesOnlyWithApproval() throws {
+        var network = Simulation(try automatic { $0.actions = [.limit, .discard] })
+        let syn = try key("192.0.2.1", "syn")
+        network.set(syn, packets: 1e6, bytes: 60)
+        network.run(seconds: 1)
+        network.detector.suspension = "no allow list"
+        network.run(seconds: 30)
+        #expect(network.mitigations == ["ddos_limit_syn_192.0.2.1"])
+        _ = network.detector.decide(.mitigate, about: syn)
+        network.run(seconds: 15)
+        #expect(network.mitigations == ["ddos_discard_syn_192.0.2.1"])
+    }
+}
