@@ -344,6 +344,8 @@ let package = Package(
             "Services/RecordStorage", ["Bytes", "Clocks", "ClusterStore", "DataFiles", "JSON", "Supervision", logging],
             common + requests),
         module(
+            "Services/Backup", ["ClusterLeadership", "CZlib", "DataFiles", "History", "JSON", "Supervision"], common + requests),
+        module(
             "Services/NetBox",
             [
                 "ActiveDefinitions", "AgentRecords", "Bytes", "Clocks", "DataFiles", "Definitions", "FabricHealth", "JSON", "Labels",
@@ -455,9 +457,9 @@ let package = Package(
         program(
             "weir/Program",
             [
-                "Access", "ActiveDefinitions", "AgentRecords", "AlertAPI", "AlertService", "APISupport", "Applications", "Benchmarks",
-                "BGP", "BGPSpeaker", "Bytes", "Capture", "Clocks", "ClusterLeadership", "ClusterRPC", "ClusterStore", "ControlAPI",
-                "CSocket", "DataFiles", "DatagramForwarding", "Datagrams", "Definitions", "Diagnosis", "EventLogs", "FabricAPI",
+                "Access", "ActiveDefinitions", "AgentRecords", "AlertAPI", "AlertService", "APISupport", "Applications", "Backup",
+                "Benchmarks", "BGP", "BGPSpeaker", "Bytes", "Capture", "Clocks", "ClusterLeadership", "ClusterRPC", "ClusterStore",
+                "ControlAPI", "CSocket", "DataFiles", "DatagramForwarding", "Datagrams", "Definitions", "Diagnosis", "EventLogs", "FabricAPI",
                 "FabricHealth", "FlowExport", "FlowLanguage", "GPUMonitoring", "History", "HistoryAPI", "HistoryStorage", "HostLocation",
                 "HTTPRouter", "Ingest", "JSON", "LabelAPI", "Labels", "Membership", "MetricCatalogue", "Monitors", "NetBox", "NetworkModel",
                 "NetworkTopology", "Notifications", "ObjectStorage", "OutboundHTTP", "Prometheus", "ProtectionService", "Queries",

@@ -20,6 +20,7 @@ package struct AnalyzerRoutes: Sendable {
     package var alerts: AlertService?
     /// Adds the metrics of lost definitions.
     package var definitions: DefinitionService?
+    package var awaitsPromotion: @Sendable () -> Bool = { false }
 
     package init(_ statistics: ServerStatistics, prefix: String) {
         self.statistics = statistics
@@ -42,8 +43,15 @@ package struct AnalyzerRoutes: Sendable {
             let dependencies = await alerts?.dependencyText() ?? ""
             let losses = await definitions?.prometheusText() ?? ""
             let server = AnalyzerText(try await statistics.snapshot(process)).text
-            return .text(server + forwardingText(statistics.forwarding) + dependencies + losses + deliveries)
+            let forwarding: String = forwardingText(statistics.forwarding)
+            return .text(server + promotionText + forwarding + dependencies + losses + deliveries)
         }
+    }
+
+    private var promotionText: String {
+        let name: String = "sflow_analyzer_unpromoted"
+        let help: String = "1 while this is a restored or adopted copy that sends nothing."
+        return PrometheusText.family(name, help: help, type: "gauge") + "\(name) \(awaitsPromotion() ? 1 : 0)\n"
     }
 
     private func forwardingText(_ collectors: [ForwardingStatistics]) -> String {

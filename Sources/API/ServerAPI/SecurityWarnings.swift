@@ -16,18 +16,29 @@ package struct SecurityWarnings: Sendable {
     private let ingest: @Sendable () -> IngestCounters.Snapshot
     /// nil in a single process.
     private let cluster: ClusterView?
+    private let outbound: OutboundGate
 
     package init(
         definitions: @escaping @Sendable () -> DefinitionSet,
-        ingest: @escaping @Sendable () -> IngestCounters.Snapshot, cluster: ClusterView?
+        ingest: @escaping @Sendable () -> IngestCounters.Snapshot, cluster: ClusterView?, outbound: OutboundGate
     ) {
+        self.outbound = outbound
         self.definitions = definitions
         self.ingest = ingest
         self.cluster = cluster
     }
 
+    private var unpromotedCopy: [String] {
+        guard outbound.awaitsPromotion else { return [] }
+        return [
+            "This is a restored or adopted copy that is not promoted: it sends no notifications, heartbeats, BGP "
+                + "updates, flow records, forwarded sFlow or SNMP requests, runs no scripts, and does not write to the "
+                + "bucket. If it replaces its original, run `weir promote`."
+        ]
+    }
+
     private var current: [String] {
-        suspendedMitigation + (cluster?.secretWarnings ?? [])
+        unpromotedCopy + suspendedMitigation + (cluster?.secretWarnings ?? [])
     }
 
     private var suspendedMitigation: [String] {

@@ -24,6 +24,8 @@ package enum MemberOrder: Sendable {
     case deviceNames(EncodedMessage)
     /// The leader's identity, which the member adopts. Sent before `welcome`, and again when it has changed.
     case identity(ClusterIdentity)
+    /// For workers: whether they may write to the bucket, which those of a copy must not until it is promoted.
+    case outbound(isAllowed: Bool)
 }
 
 extension MemberOrder: WireCodable {
@@ -61,6 +63,9 @@ extension MemberOrder: WireCodable {
         case .identity(let identity):
             writer.write(byte: 22)
             writer.write(identity)
+        case .outbound(let isAllowed):
+            writer.write(byte: 23)
+            writer.write(isAllowed)
         }
     }
 
@@ -77,6 +82,7 @@ extension MemberOrder: WireCodable {
         case 20: self = .tenantPorts(try reader.value())
         case 21: self = .deviceNames(try reader.value())
         case 22: self = .identity(try reader.value())
+        case 23: self = .outbound(isAllowed: try reader.value())
         default: throw reader.fault(.badValue)
         }
     }

@@ -89,6 +89,10 @@ final class Transfer: Sendable {
         }
 
         private func append(body bytes: UnsafeRawBufferPointer) {
+            if let receive = transfer.request.receive, !isError {
+                if !receive(Array(bytes)) { failure = (.cancelled, "cancelled") }
+                return
+            }
             guard let limit = transfer.request.responseBytesMax else {
                 if isError { response.body += bytes.prefix(Reader.errorBytesMax - response.body.count) }
                 isSufficient = !isError || response.body.count == Reader.errorBytesMax

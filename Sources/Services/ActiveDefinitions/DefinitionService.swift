@@ -32,7 +32,7 @@ package actor DefinitionService {
     package nonisolated var active: DefinitionSet { latest.withLock { $0 } }
     private var programs: FlowPrograms
     private var files: AddressFiles
-    private let targets: Targets
+    let targets: Targets
     private let store: (any DefinitionKeeper)?
     private let reservedMetricNames: Set<String>
     private let catalogue: Catalogue
@@ -43,7 +43,7 @@ package actor DefinitionService {
     /// Changes for the next turn.
     private var waiting: [Waiting] = []
     /// The routing plan of `current`.
-    private var plan = RoutingPlan()
+    private(set) var plan = RoutingPlan()
     private var gracePeriods = GracePeriods()
     /// Kinds with active changes that the cluster store does not have yet.
     private var unreplicated: Set<DefinitionKind> = []
@@ -160,19 +160,6 @@ package actor DefinitionService {
 
     package func reopenFiles() async throws { try await inTurn { await $0.followFiles() } }
 
-    /// Call it when `Targets.maySend` has changed.
-    package func updateOutputs() async {
-        try? await inTurn { service in
-            let outbound: DefinitionSet = service.outbound(service.current)
-            service.targets.setExports?(outbound.flows.dictionary)
-            service.targets.setForwarding?(outbound)
-            await service.targets.setRouting?(service.outboundPlan)
-        }
-    }
-
-    private func outbound(_ set: DefinitionSet) -> DefinitionSet { targets.maySend() ? set : .empty }
-    private var outboundPlan: RoutingPlan { targets.maySend() ? plan : RoutingPlan() }
-
     /// Unit: seconds since the Unix epoch.
     package static var now: Double { Double(StateClock(.machine).now) / 1e9 }
 
@@ -263,9 +250,8 @@ package actor DefinitionService {
     func remove(_ removals: [DefinitionChange]) async throws {
         guard !removals.isEmpty else { return }
         let set = current.applying(removals: removals)
-        let kinds = Set(removals.map(\.kind))
-        try await commit(
-            set, programs.changed(from: current, to: set), kinds: DefinitionKind.allCases.filter(kinds.contains))
+        let kinds = DefinitionKind.allCases.filter(Set(removals.map(\.kind)).contains)
+        try await commit(set, programs.changed(from: current, to: set), kinds: kinds)
     }
 
     private func makeWaitingChanges() async {
@@ -361,8 +347,7 @@ package actor DefinitionService {
     }
 
     private func keep(_ set: DefinitionSet, kinds: [DefinitionKind]) async throws {
-        guard let store, !kinds.isEmpty else { return }
-        try await store.keep(set, kinds: kinds)
+        if !kinds.isEmpty { try await store?.keep(set, kinds: kinds) }
     }
 
     /// Activates a set on this node and on all others.

@@ -19,7 +19,7 @@ package actor ClusterDefinitions: DefinitionKeeper {
         var enforcesReserve = false
     }
 
-    private static let key = "definitions"
+    static let key = "definitions"
     private static let retryPause = Duration.seconds(1)
 
     private let store: ReservingStore
@@ -46,6 +46,16 @@ package actor ClusterDefinitions: DefinitionKeeper {
         let text = try await readDecrypted()?.text
         if let warning = unreadableWarning { throw StoreFault(.damaged, warning) }
         return text
+    }
+
+    /// Writes the definitions of a backup to a store that has none.
+    func create(_ text: [UInt8]) async throws {
+        let loaded: DefinitionStore.Loaded = try restore(text, reservedMetricNames: [])
+        for message in loaded.messages { logger.warning("\(message)") }
+        _ = try await store.keyring?.refresh()
+        let writer = DocumentWriter(ClusterDefinitions.key, in: store.usingReserve, replacing: nil)
+        let sections = DefinitionSections(loaded.set)
+        try await write(sections, in: Term(writer: writer, stored: sections))
     }
 
     // MARK: Secrets

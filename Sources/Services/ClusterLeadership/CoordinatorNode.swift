@@ -14,7 +14,7 @@ package import Membership
 internal import NetworkTopology
 package import Queries
 package import ShardEngine
-internal import Supervision
+package import Supervision
 internal import Transport
 internal import Wire
 
@@ -25,6 +25,8 @@ package actor CoordinatorNode {
         package var version = ""
         /// If the store has this cluster ID, it is a copy that gets a new one.
         package var adoptedID: ClusterID?
+        /// Follows the store.
+        package var outbound: OutboundGate = OutboundGate(isOpen: nil)
         /// A leader replaces the numbers of shards and replicas in `membership` and `terms` with these.
         package var layout = ClusterLayout()
         package var membership: Membership.Configuration
@@ -110,7 +112,8 @@ package actor CoordinatorNode {
             candidate: configuration.candidate, incarnation: peers.identity.incarnation, version: configuration.version,
             shardCount: configuration.layout.registeredShardCount)
         registry = ClusterRegistry(
-            registration, adopting: configuration.adoptedID, store: store.usingReserve, roster: view.roster, peers: peers, logger: logger)
+            registration, adopting: configuration.adoptedID, store: store.usingReserve, outbound: configuration.outbound,
+            roster: view.roster, peers: peers, logger: logger)
     }
 
     nonisolated var roster: CoordinatorRoster { view.roster }
@@ -247,6 +250,8 @@ package actor CoordinatorNode {
                 name: configuration.candidate.name, membership, terms: terms, store: store.usingReserve,
                 kept: stored, sequencer: sequencer, identity: identity, view: view, logger: logger
             ) { [weak self] in await self?.putDemoTopology() }
+            let outbound: OutboundGate = configuration.outbound
+            await leader.publish(.outbound(isAllowed: outbound.isOpen))
             // `spread` uses this object until the definitions are loaded; members are admitted only after that.
             starting = leader
             defer { starting = nil }
@@ -261,6 +266,7 @@ package actor CoordinatorNode {
                 async let monitoring: Void = monitorSecrets()
                 await withTaskGroup(of: Void.self) { group in
                     group.addTask { await leader.run() }
+                    group.addTask { await outbound.follow { await leader.publish(.outbound(isAllowed: $0)) } }
                     group.addTask { await leader.keptMap.waitForConflict() }
                     group.addTask { await sequencer.kept.waitForConflict() }
                     group.addTask { await keptDefinitions.waitForConflict() }

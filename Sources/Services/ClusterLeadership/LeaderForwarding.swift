@@ -47,7 +47,7 @@ package struct LeaderForwarding: Sendable {
             // Monitoring of the cluster reports its leader, and having none is a valid result.
             return route.hasPrefix("/prometheus/cluster/") ? nil : leaderlessResponse(route, election.absence())
         }
-        let isDownload = route.hasPrefix("/history/samples/") || route.hasPrefix("/history/capture/")
+        let isDownload = ["/history/samples/", "/history/capture/", "/backup"].contains(where: route.hasPrefix)
         var headers = caller
         if isDownload { headers.add(ForwardedDownload.field, "true") }
         do {
@@ -87,7 +87,7 @@ package struct LeaderForwarding: Sendable {
         let prefixes = [
             "/history/compare/", "/history/labels/", "/setup/", "/views/", "/view/",
             "/events/", "/flows/", "/cluster/", "/analyzer/", "/prometheus/analyzer/", "/prometheus/cluster/",
-            "/audit/", "/warnings/",
+            "/audit/", "/warnings/", "/backup",
             "/jobs/", "/job/", "/prometheus/jobs/",
             "/bgp/topprefixes", "/bgp/topnetworks", "/protection/attacks", "/protection/measures",
             "/protection/mitigations",

@@ -12,18 +12,28 @@ struct MemberFeeds {
         case tenantPorts(EncodedMessage)
         /// Unless it is complete, workers retain the names that they have from earlier leaders.
         case deviceNames(DeviceDirectory, isComplete: Bool)
+        /// Until it is allowed, workers do not write to the bucket, and ingest nodes get no forwarding definitions.
+        case outbound(isAllowed: Bool)
     }
 
-    private var forwarding: (version: UInt64, document: [UInt8]) = (0, Array("{}".utf8))
+    private var forwarding: (version: UInt64, document: [UInt8]) = (0, MemberFeeds.emptyDocument)
+    private var isOutboundAllowed: Bool = true
     private var tenantPorts: EncodedMessage?
     private var deviceNames: DeviceDirectory = [:], areNamesComplete = false
+
+    private static let emptyDocument: [UInt8] = Array("{}".utf8)
+
+    private var forwardingOrder: MemberOrder {
+        .definitions(version: forwarding.version, document: isOutboundAllowed ? forwarding.document : Self.emptyDocument)
+    }
 
     /// Sent directly after the welcome; an ingest node waits for the first of these orders before it takes datagrams.
     func greet(_ session: MemberSession) {
         guard session.role == .ingest else {
+            session.send(.outbound(isAllowed: isOutboundAllowed))
             return send(updates(changed: deviceNames, prunes: areNamesComplete), to: [session])
         }
-        session.send(.definitions(version: forwarding.version, document: forwarding.document))
+        session.send(forwardingOrder)
         if let tenantPorts { session.send(.tenantPorts(tenantPorts)) }
     }
 
@@ -34,7 +44,13 @@ struct MemberFeeds {
         switch update {
         case .forwarding(let version, let document):
             guard document != forwarding.document else { return false }
-            (forwarding, order) = ((version, document), .definitions(version: version, document: document))
+            forwarding = (version, document)
+            order = forwardingOrder
+        case .outbound(let isAllowed):
+            guard isAllowed != isOutboundAllowed else { return false }
+            isOutboundAllowed = isAllowed
+            for session in sessions where session.role == .worker { session.send(.outbound(isAllowed: isAllowed)) }
+            order = forwardingOrder
         case .tenantPorts(let ports):
             guard ports != tenantPorts else { return false }
             (tenantPorts, order) = (ports, .tenantPorts(ports))

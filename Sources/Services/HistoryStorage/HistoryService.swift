@@ -14,7 +14,7 @@ package final class HistoryService: Sendable {
         /// Unit: bytes.
         package var memoryMax: Int, diskMax: Int
         package var directory: String?
-        /// If false, the history continues in memory when the directory cannot be opened.
+        /// If false, the history continues in memory when a full disk prevents creating the directory.
         package var requiresDirectory = true
         /// Whether datagrams are written in their original form too.
         package var writesPayload = false
@@ -86,10 +86,7 @@ package final class HistoryService: Sendable {
                 writer = try SegmentWriter(
                     path: path, bytesMax: configuration.diskMax, writesPayload: configuration.writesPayload,
                     store: store, threads: pool("weir-history"), retention: period, logger: logger)
-            } catch let error as StoreError where error.reason == .inUseElsewhere {
-                // The lock of a crashed machine expires, so a restart will succeed. Running on would store nothing.
-                throw error
-            } catch  where !configuration.requiresDirectory {
+            } catch let error as StoreError where error.reason == .diskFull && !configuration.requiresDirectory {
                 logger.error(
                     "Failed to open the history directory; the history is in memory only",
                     metadata: ["error": "\(error)"])
@@ -114,13 +111,21 @@ package final class HistoryService: Sendable {
         merges = isPersistent ? MergeThread(store, scans: scans, logger: logger) : nil
         maintenance.withLock { _ = expire(&$0) }
         merges?.start(mergeWriter)
+        let backups: RunningBackups = RunningBackups { [weak self] includesSamples in
+            guard let self else { throw HistoryBackupError("the process is stopping") }
+            return try snapshot(includesSamples: includesSamples)
+        }
+        if isPersistent { store.backups = backups }
         startThread(named: "weir-compaction") { [self] in
             while compactions.take(interval: .zero) != nil { store.compactIfFull() }
             // The last write must not overlap with a compaction.
             stopping.signal()
         }
         startThread(named: "weir-history") { [self] in
-            while !stopping.wait(atMost: .milliseconds(250)) { maintain(isLast: false) }
+            while !stopping.wait(atMost: .milliseconds(250)) {
+                maintain(isLast: false)
+                backups.expire()
+            }
             maintain(isLast: true)
             stopped.signal()
         }
@@ -153,6 +158,17 @@ package final class HistoryService: Sendable {
         merges?.stop()
         maintenance.withLock { $0.writer?.flush(isLast: true) }
         _ = uploads.upload(within: HistoryService.handoverWaitMax)
+    }
+
+    /// Writes what is only in memory, and returns the directory as it is then. Blocks.
+    private func snapshot(includesSamples: Bool) throws -> DirectorySnapshot {
+        try maintenance.withLock { maintenance in
+            guard let writer = maintenance.writer else { fatalError("BUG: a backup without a directory") }
+            if store.seen == nil { writer.flushFacts() } else { writer.flush(isLast: true) }
+            guard let reader = store.disk as? SegmentReader else { fatalError("BUG: a directory without a reader") }
+            if let error = reader.writeError { throw HistoryBackupError(error) }
+            return try DirectorySnapshot(reader, in: writer.directory, includesSamples: includesSamples)
+        }
     }
 
     /// Records in the directory, if there is one, to which cluster it belongs. Blocks.

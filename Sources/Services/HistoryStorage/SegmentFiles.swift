@@ -23,7 +23,7 @@ final class SegmentFiles: SegmentSource {
 
     func note(_ error: any Error, reading name: String) { damage?.note(error, reading: name) }
 
-    private func open(_ name: String) throws(SystemError) -> Descriptor {
+    func open(_ name: String) throws(SystemError) -> Descriptor {
         do { return try directory.open(name) } catch {
             var files = self
             while let next = files.successor.withLock({ $0 }) {

@@ -20,7 +20,14 @@ extension ServerJudgement {
                     "If these are your devices, add them to \(option) and restart the process that receives sFlow. "
                     + "Otherwise block them in a firewall.")
         }
-        return rejections + now.warnings.map { .hint($0, advice: "See the security page of the manual.") }
+        return rejections + now.warnings.map(finding(ofWarning:))
+    }
+
+    /// A real recovery that stays silent misses every incident.
+    private static func finding(ofWarning text: String) -> Finding {
+        text.hasSuffix("`weir promote`.")
+            ? .fault(text, advice: "During a restore drill this is intended. See the backup page of the manual.")
+            : .hint(text, advice: "See the security page of the manual.")
     }
 }
 

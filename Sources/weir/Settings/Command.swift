@@ -1,6 +1,6 @@
 /// The program's commands, and the arguments that each takes.
 package enum Command: String, CaseIterable, Sendable {
-    case serve, coordinator, worker, ingest, definitions, app, user, token, simulate, bench, doctor, dns
+    case serve, coordinator, worker, ingest, definitions, backup, restore, promote, app, user, token, simulate, bench, doctor, dns
 
     /// Completes "weir serve: …" in the help.
     var summary: String {
@@ -10,6 +10,9 @@ package enum Command: String, CaseIterable, Sendable {
         case .worker: "run a cluster worker, which holds the metrics and flows of its shards"
         case .ingest: "run a cluster ingest node, which receives sFlow and forwards it to the workers"
         case .definitions: "export, diff or apply the definitions of a running server or cluster"
+        case .backup: "write the state and usage of a running server or cluster to one file"
+        case .restore: "restore a backup to a stopped server, a cluster's store or a worker"
+        case .promote: "let a restored or adopted copy send notifications, BGP updates and everything else"
         case .app: "install, list, create and remove applications"
         case .user: "add, list and remove users of the API and web UI"
         case .token: "add, list and remove API tokens"
@@ -23,7 +26,8 @@ package enum Command: String, CaseIterable, Sendable {
     /// Names of the settings that take the arguments without a name, in order.
     var positionals: [String] {
         switch self {
-        case .serve, .coordinator, .worker, .ingest, .simulate: []
+        case .serve, .coordinator, .worker, .ingest, .simulate, .promote: []
+        case .backup, .restore: ["backup.file"]
         case .definitions: ["definitions.action", "definitions.file"]
         case .app: ["app.action", "app.source"]
         case .user, .token: ["action", "account"]
@@ -58,6 +62,8 @@ package enum Command: String, CaseIterable, Sendable {
             if settings.replay == nil { conflicts.append("weir bench: expected --replay FILE") }
             return conflicts
         case .doctor, .user, .token, .definitions: return []
+        case .promote: return []
+        case .backup, .restore: return settings.backupFile == nil ? ["weir \(rawValue): expected a file, or - for a pipe"] : []
         case .app:
             guard let action = settings.appAction, action != .list, settings.appSource == nil else { return [] }
             return ["weir app \(action.rawValue): expected \(action == .install ? "a source" : "a name")"]

@@ -69,7 +69,7 @@ struct Resolver {
     ) -> Bool {
         let origin = assignment.origin
         // Applications had properties such as `format` before `weir definitions` took that name.
-        if commands == [.definitions], command != .definitions, origin.acceptsForeignProperties {
+        if commands.isSubset(of: [.definitions, .backup, .restore]), !commands.contains(command), origin.acceptsForeignProperties {
             settings.set(property: assignment.name, to: assignment.value)
             return false
         }

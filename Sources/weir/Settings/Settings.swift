@@ -41,6 +41,10 @@ package struct Settings: Sendable {
         value(for: DefinitionsKeys.shared[keyPath: path])
     }
 
+    package subscript<Value>(dynamicMember path: KeyPath<BackupKeys, SettingKey<Value>>) -> Value {
+        value(for: BackupKeys.shared[keyPath: path])
+    }
+
     private func value<Value>(for key: SettingKey<Value>) -> Value {
         (fabricDefault(of: key.setting) ?? values[key.setting.name])?.text.flatMap(key.kind.parse) ?? key.defaultValue
     }

@@ -205,7 +205,7 @@ package final class SettingKeys: Sendable {
         "define", .optional(.file), default: nil, for: [.serve, .coordinator, .bench],
         help: "YAML or JSON file with flows, thresholds and other definitions to load at startup")
     package let dataDir = SettingKey<String?>(
-        "data.dir", .optional(.directory), default: nil, for: [.serve, .coordinator, .worker, .app],
+        "data.dir", .optional(.directory), default: nil, for: [.serve, .coordinator, .worker, .app, .restore],
         help: "Directory for definitions, credentials and the history; /dev/null stores nothing. Defaults to ~/.local/state/weir, "
             + "for a cluster node to a folder in it, and for a demo or replay to none")
     package let executors = SettingKey<Int>(
@@ -256,15 +256,15 @@ package final class SettingKeys: Sendable {
         help: "Memory for the history of datagrams and port counters; 0 disables it. Defaults to 256M or a quarter of memory.max, "
             + "whichever is less")
     package let historyDir = SettingKey<String?>(
-        "history.dir", .optional(.directory), default: nil, for: [.serve, .worker],
+        "history.dir", .optional(.directory), default: nil, for: [.serve, .worker, .restore],
         help: "Directory in which the history is persisted; each process needs its own. Defaults to the folder history in data.dir")
     /// Bytes.
     package let historyDiskMax = SettingKey<Int>(
         "history.disk.max", .bytes(0...1 << 46), default: 10 << 30, for: [.serve, .worker],
         help: "Size limit of the history directory; 0 disables it. A pod's emptyDir has a history only if this is set")
-    package let historyPayload = SettingKey<Bool?>(
-        "history.payload", .optional(.boolean), default: nil, for: [.serve, .worker],
-        help: "Also persist the original datagrams, including the payload in sampled headers. Defaults to true only if history.dir is set")
+    package let historyPayload = SettingKey<Bool>(
+        "history.payload", .boolean, default: false, for: [.serve, .worker],
+        help: "Also persist the original datagrams, including the payload in sampled headers")
     /// Seconds.
     package let historyRetention = SettingKey<Int?>(
         "history.retention", .optional(.retention(requiresUnit: false)), default: nil, for: [.serve, .worker],
@@ -321,7 +321,7 @@ package final class SettingKeys: Sendable {
         help: "Maximum size of the send queue per worker; above half of it, datagrams are downsampled and weighted to compensate. "
             + "Defaults to 64M or three seconds of traffic, whichever is larger")
     package let clusterName = SettingKey<String?>(
-        "cluster.name", .optional(.clusterName), default: nil, for: [.coordinator, .worker, .ingest],
+        "cluster.name", .optional(.clusterName), default: nil, for: [.coordinator, .worker, .ingest, .restore],
         help: "Name that separates clusters in one etcd or Kubernetes namespace; defaults to weir. A worker or ingest node with a name "
             + "joins no other cluster")
     package let clusterAdopt = SettingKey<String?>(
@@ -338,17 +338,17 @@ package final class SettingKeys: Sendable {
         "cluster.address", .optional(.hostAddress), default: nil, for: [.coordinator],
         help: "Host name or address that this coordinator advertises to other nodes; defaults to the host name, or loopback")
     package let clusterTLSCert = SettingKey<String?>(
-        "cluster.tls.cert", .optional(.file), default: nil, for: [.coordinator, .worker, .ingest],
+        "cluster.tls.cert", .optional(.file), default: nil, for: [.coordinator, .worker, .ingest, .restore],
         help:
             """
             Certificate of this node (PEM), followed by any intermediates; together with the key and CA it enables mutual TLS between \
             nodes
             """)
     package let clusterTLSKey = SettingKey<String?>(
-        "cluster.tls.key", .optional(.file), default: nil, for: [.coordinator, .worker, .ingest],
+        "cluster.tls.key", .optional(.file), default: nil, for: [.coordinator, .worker, .ingest, .restore],
         help: "Private key for this node's certificate (PEM)")
     package let clusterTLSCA = SettingKey<String?>(
-        "cluster.tls.ca", .optional(.file), default: nil, for: [.coordinator, .worker, .ingest],
+        "cluster.tls.ca", .optional(.file), default: nil, for: [.coordinator, .worker, .ingest, .restore],
         help:
             """
             CA certificates (PEM) for verifying other nodes; use a CA dedicated to this cluster. The TLS files are reloaded when they \
@@ -358,7 +358,7 @@ package final class SettingKeys: Sendable {
         "name", .optional(.nodeName), default: nil, for: [.coordinator, .worker, .ingest],
         help: "Name of this node in the cluster; defaults to the host name and cluster port")
     package let store = SettingKey<String?>(
-        "store", .optional(.text), default: nil, for: [.coordinator], isSecret: { !$0.hasPrefix("file:") && hasCredentials($0) },
+        "store", .optional(.text), default: nil, for: [.coordinator, .restore], isSecret: { !$0.hasPrefix("file:") && hasCredentials($0) },
         help: "Store for the shard map, definitions and leader election: file:DIR, etcd:http://HOST:2379[,…] or kubernetes. "
             + "Defaults to the folder cluster in data.dir")
     package let exportDefinitions = SettingKey<Bool>(
@@ -472,7 +472,7 @@ package final class SettingKeys: Sendable {
         "agent", .optional(.text), default: nil, for: [.doctor],
         help: "Address or name of the agent to diagnose; usually given as an argument. Defaults to all agents")
     package let server = SettingKey<String>(
-        "server", .serverAddress, default: "http://localhost:8008", for: [.doctor, .app, .user, .token, .definitions],
+        "server", .serverAddress, default: "http://localhost:8008", for: [.doctor, .app, .user, .token, .definitions, .backup, .promote],
         help: "URL of the REST API")
     package let nodePort = SettingKey<Int>(
         "node.port", .port, default: 30343, for: [.doctor],

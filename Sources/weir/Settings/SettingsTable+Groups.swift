@@ -25,6 +25,7 @@ extension SettingsTable {
             WorkloadKeys.shared.group,
             NetBoxKeys.shared.group,
             DefinitionsKeys.shared.group,
+            BackupKeys.shared.group,
             SettingGroup(
                 "Applications", keys.appAction, keys.appSource, keys.appsDir, keys.scriptFile, keys.scriptStore,
                 keys.appsSecondsMax,

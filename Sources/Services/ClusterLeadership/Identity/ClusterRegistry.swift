@@ -6,6 +6,7 @@ internal import ClusterRPC
 internal import ClusterStore
 internal import Logging
 internal import Membership
+internal import Supervision
 internal import Wire
 
 /// Why this process must not be a coordinator of the cluster in its store.
@@ -18,6 +19,7 @@ actor ClusterRegistry {
     /// The ID that a copy of a store gives up.
     nonisolated let adoptedID: ClusterID?
     private let store: any ClusterStore
+    private let outbound: OutboundGate
     private let roster: CoordinatorRoster
     private let peers: PeerDialer
     private let logger: Logger
@@ -33,8 +35,9 @@ actor ClusterRegistry {
 
     init(
         _ own: ClusterRecord.Coordinator, adopting adoptedID: ClusterID?, store: any ClusterStore,
-        roster: CoordinatorRoster, peers: PeerDialer, logger: Logger
+        outbound: OutboundGate, roster: CoordinatorRoster, peers: PeerDialer, logger: Logger
     ) {
+        self.outbound = outbound
         self.own = own
         self.adoptedID = adoptedID
         self.store = store
@@ -48,6 +51,7 @@ actor ClusterRegistry {
     /// Keeps this coordinator registered until the task is cancelled.
     func run() async throws(RegistrationRefusal) {
         try await registerEventually()
+        async let _: Void = followPromotion()
         await replaceFailedCoordinator(ofAnyName: true)
         for await case .value(let stored) in store.watch(ClusterRecord.key) {
             if let record = try? ClusterRecord(stored), (try? registering(in: record)) == record {
@@ -80,10 +84,21 @@ actor ClusterRegistry {
     /// - Throws: `RegistrationRefusal`, or `StoreFault`.
     func register() async throws {
         try await change { record in record = try registering(in: record) }
+        // Not earlier: until the adoption, the store of a copy looks like that of its original.
+        outbound.adoptIfUndecided(record: try await store.read(PromotionRecord.key)?.bytes)
         guard !hasCheckedShards else { return }
         let earlier = roster.record.coordinators.prefix { $0.incarnation != own.incarnation }
         try await ShardCountCheck(own: own, store: store, peers: peers).run(earlier: Array(earlier))
         hasCheckedShards = true
+    }
+
+    /// Also writes the record of a copy again if the store loses it.
+    private func followPromotion() async {
+        for await case .value(let stored) in store.watch(PromotionRecord.key) {
+            outbound.adopt(record: stored?.bytes)
+            guard stored == nil, outbound.awaitsPromotion else { continue }
+            _ = try? await store.write(PromotionRecord.key, PromotionRecord.pending, expecting: nil)
+        }
     }
 
     private func registering(in stored: ClusterRecord) throws(RegistrationRefusal) -> ClusterRecord {
@@ -180,6 +195,10 @@ actor ClusterRegistry {
             var record = before
             try edit(&record)
             do throws(StoreFault) {
+                // First, so that no crash leaves a copy that has its own ID and may send.
+                if adoptedID != nil, before.id == adoptedID {
+                    try await store.overwrite(PromotionRecord.key, with: PromotionRecord.pending)
+                }
                 if record != before {
                     _ = try await store.write(ClusterRecord.key, record.encoded(.tagged), expecting: stored?.revision)
                 }

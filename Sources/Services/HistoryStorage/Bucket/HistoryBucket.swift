@@ -12,6 +12,8 @@ package final class HistoryBucket: HistoryArchives {
     package struct Configuration: Sendable {
         let objects: any ObjectStore
         package var uploadsPayload = false
+        /// While this is false, the bucket is only read.
+        package var mayWrite: @Sendable () -> Bool = { true }
         package var cacheBytes = 0
         /// Replaces the retention periods of the archives that no process updates. Unit: seconds.
         package var retentionOverride: Int?
@@ -151,6 +153,12 @@ package final class HistoryBucket: HistoryArchives {
                 return false
             }
         }
+    }
+
+    /// The part of `synchronize` that queries need, which changes nothing in the bucket. Blocks.
+    func inspect(_ store: HistoryStore) {
+        guard let catalog = try? probe() else { return }
+        work.withLock { findOverlap(with: store, in: catalog, &$0) }
     }
 
     /// Makes the hourly work due.

@@ -9,15 +9,21 @@ final class UploadThread: Sendable {
     /// Signalled after the next complete upload.
     private let waiters = Mutex<[Semaphore]>([])
     private let isStopped = Atomic(false)
+    private let mayWrite: @Sendable () -> Bool
 
     private static let retryInterval = Duration.seconds(5)
 
     init(_ bucket: HistoryBucket, store: HistoryStore) {
+        mayWrite = bucket.configuration.mayWrite
         startThread(named: "weir-bucket") { [self] in
             let interval = bucket.configuration.uploadInterval
             var due = ContinuousClock.now
             var served: [Semaphore] = []
             while !isStopped.load(ordering: .relaxed) {
+                guard mayWrite() else {
+                    inspectUntilWritable(bucket, store)
+                    continue
+                }
                 served += waiters.withLock { exchange(&$0, with: []) }
                 let start = ContinuousClock.now
                 let isNeeded = start >= due || !served.isEmpty || bucket.readFailure != nil
@@ -30,9 +36,21 @@ final class UploadThread: Sendable {
         }
     }
 
-    /// Blocks until what is on disk now is in the bucket.
+    private func inspectUntilWritable(_ bucket: HistoryBucket, _ store: HistoryStore) {
+        var due: ContinuousClock.Instant = .now
+        while !mayWrite(), !isStopped.load(ordering: .relaxed) {
+            if due <= .now {
+                bucket.inspect(store)
+                due = .now + (bucket.readFailure == nil ? bucket.configuration.uploadInterval : Self.retryInterval)
+            }
+            wake.wait(atMost: .milliseconds(250))
+        }
+    }
+
+    /// Blocks until what is on disk now is in the bucket, if that may be written.
     /// - Returns: false if that takes too long.
     func upload(within limit: Duration) -> Bool {
+        guard mayWrite() else { return true }
         let waiter = Semaphore()
         waiters.withLock { $0.append(waiter) }
         wake.signal()

@@ -28,6 +28,8 @@ package final class WorkerNode: Sendable {
         package var catalogue: Catalogue
         package var peers: PeerDialer
         /// Called when the worker has joined; returns nil if no history is recorded.
+        /// Follows the leader's.
+        package var outbound: OutboundGate = OutboundGate(isOpen: nil)
         package var history: @Sendable () -> HistoryService? = { nil }
         /// Activates a definition document in a pool; throws an error for the leader if that is not possible.
         package var adoptDefinitions: @Sendable (_ document: [UInt8], ExecutorPool, Catalogue) async throws -> Void
@@ -135,6 +137,7 @@ extension WorkerNode: MemberDuties {
                 return state.deviceNames
             }
             await running?.pool.setDeviceNames(names)
+        case .outbound(let isAllowed): parts.outbound.set(isOpen: isAllowed)
         case .released: state.withLock { $0.isReleased = true }
         case .taken, .heard, .refused, .tenantPorts, .identity: break
         }

@@ -64,7 +64,7 @@ struct APIRoutes: Sendable {
         statistics.forwardingReports = node.forwarding
         self.statistics = statistics
         securityWarnings = SecurityWarnings(
-            definitions: queries.definitions, ingest: node.ingest, cluster: node.cluster)
+            definitions: queries.definitions, ingest: node.ingest, cluster: node.cluster, outbound: node.outbound)
 
         traffic = Self.trafficService(control, statistics)
         labels = LabelResolver(control.labels)
@@ -224,6 +224,7 @@ struct APIRoutes: Sendable {
         var analyzer = AnalyzerRoutes(statistics, prefix: prefix)
         analyzer.alerts = control.alerts
         analyzer.definitions = definitions
+        analyzer.awaitsPromotion = { [outbound = control.node.outbound] in outbound.awaitsPromotion }
         let others: [Route] = [
             ScrapeTargets.route(queries, indent: indent), LabelInfoRoute.route(resolver, prefix: prefix),
             JobMetricsRoute.route(control.gpuJobs), BGPRoute.route(speaker),

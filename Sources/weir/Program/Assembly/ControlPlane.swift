@@ -54,6 +54,9 @@ struct ControlPlane: Sendable {
         var logEvents: @Sendable ([ThresholdEvent]) async -> Void
         var publishTenantPorts: @Sendable ([TenantPort]) async -> Void
         var publishDeviceNames: SNMPPoller.Publisher
+        var outbound: OutboundGate
+        /// nil in a single server.
+        var store: ReservingStore?
         /// The sFlow socket of a single server.
         var listener: @Sendable () -> SFlowListener? = { nil }
         /// How often other coordinators have stopped responding to this one as their leader.
@@ -65,6 +68,7 @@ struct ControlPlane: Sendable {
     }
 
     let node: Node
+    let recordWrites: WritePause
     let supervisor: Supervisor
     let queries: QueryCoordinator
     let scrapedFlows: TemporaryFlows, consoleFlows: TemporaryFlows
@@ -85,6 +89,8 @@ struct ControlPlane: Sendable {
     let jobs: [Job]
 
     init(_ settings: Settings, _ node: Node, supervisor: Supervisor, logger: Logger) throws {
+        recordWrites = WritePause()
+        let node: Node = node.observing(recordWrites)
         self.node = node
         self.supervisor = supervisor
         let clock = supervisor.clock
@@ -141,7 +147,7 @@ struct ControlPlane: Sendable {
         }
 
         let notifications = try NotificationSettings(settings)
-        let notifier = Notifier(notifications.transport.send, clock: clock, logger: logger)
+        let notifier = Notifier(notifications.transport.send, clock: clock, logger: logger) { node.outbound.isOpen }
         let attacks = AttackNotifier(notifier, receivers: notifications.receivers, template: notifications.template)
         protector = Protector(
             Protector.Dependencies(
@@ -174,7 +180,8 @@ struct ControlPlane: Sendable {
             workloads.job, workloadRetentionJob(settings, workloads, history: queries.history), workloadHosts.job,
             pods.job, storage.job, storage.provenanceJob, netBox?.job,
             TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job,
-            poller.job { [labels] in labels.definiteTable },
+            poller.job { [labels] in labels.definiteTable }.running(whileOpen: node.outbound),
+            Job(continuous: "promotion") { _ in await node.outbound.follow { _ in await definitions.updateOutputs() } },
             fabricMonitor.job(adaptingWarmingOf: node.cluster, logger: logger),
             adoption?.job, hosts.job, labels.facts.job, labels.job, labels.facts.gapsJob, counting.job,
             traits.job, fabricMonitor.dropReasonsJob, fabricMonitor.trafficJob,
@@ -201,6 +208,12 @@ extension FabricMonitor {
 }
 
 extension Job {
+    fileprivate func running(whileOpen gate: OutboundGate) -> Job {
+        var job: Job = self
+        job.run = { [run] clock in if gate.isOpen { try await run(clock) } }
+        return job
+    }
+
     fileprivate var withReservedQueries: Job {
         var job = self
         job.run = { [run] clock in try await QueryClass.$current.withValue(.job) { try await run(clock) } }
@@ -211,6 +224,13 @@ extension Job {
 extension ControlPlane.Node {
     /// Datagrams that wait for longer than this may be missed by the checks. Unit: milliseconds.
     private static let lagMax = 5000
+
+    fileprivate func observing(_ pause: WritePause) -> ControlPlane.Node {
+        var node: ControlPlane.Node = self
+        node.records = records.observing(pause)
+        node.priorityRecords = priorityRecords?.observing(pause)
+        return node
+    }
 
     fileprivate var collectorStatus: CollectorStatus {
         var status = CollectorStatus()

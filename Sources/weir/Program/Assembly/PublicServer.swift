@@ -53,9 +53,10 @@ final class PublicServer: Sendable {
         alerts = control.alerts
         let late = LateServer()
         let node = control.node
-        // Scripts query as soon as they load, which needs a shard map.
+        // Scripts query as soon as they load, which needs a shard map. They can send anything, so a copy runs none.
         let scriptLeader = LeaderStatus {
-            node.cluster.map { $0.map != nil } ?? true ? await control.supervisor.leader.term() : nil
+            guard node.outbound.isOpen else { return nil }
+            return node.cluster.map { $0.map != nil } ?? true ? await control.supervisor.leader.term() : nil
         }
         let applications = applicationService(
             settings, definitions: node.definitions, clusterStore: scriptStore,
@@ -77,6 +78,7 @@ final class PublicServer: Sendable {
                 Router(builtIn, access: access, logger: logger), node, control.queries,
                 externalPort: settings.sflowExternalPort)
             builtIn += [api.setupRoute(diagnosis)] + ViewRoutes.routes(views, indent: api.indent)
+            builtIn += BackupRoutes(settings: settings, control: control, audit: auditStorage, logger: logger).routes
             let match = api.matchTranslation
             builtIn = (builtIn + [match.route]).map(match.applied).map(\.reportingCPUTime)
             return ApplicationRoutes.deferring(builtIn, to: Router(own, access: access, logger: logger), applications)

@@ -15,13 +15,15 @@ final class WorkerVolume: Sendable {
     /// nil if the directory is new, comes from an earlier release or a single server, or is being adopted.
     let clusterID: ClusterID?
     private let settings: Settings
+    private let outbound: OutboundGate
     private let logger: Logger
     private let service = Mutex<HistoryService?>(nil)
 
     /// Each write of the history also checks the file; this covers a worker that records nothing.
     private static let recheckInterval = Duration.seconds(30)
 
-    init(_ settings: Settings, logger: Logger) throws {
+    init(_ settings: Settings, outbound: OutboundGate, logger: Logger) throws {
+        self.outbound = outbound
         self.settings = settings
         self.logger = logger
         try checkHistory(settings)
@@ -53,7 +55,7 @@ final class WorkerVolume: Sendable {
     }
 
     private func open() throws {
-        let history = try historyService(settings, logger: logger)
+        let history = try historyService(settings, outbound: outbound, logger: logger)
         service.withLock { $0 = history }
     }
 

@@ -7,6 +7,7 @@ internal import HistoryStorage
 internal import Logging
 internal import ObjectStorage
 internal import Settings
+internal import Supervision
 
 /// 0 if the history is disabled. Unit: bytes.
 func historyMemory(_ settings: Settings) -> Int { settings.historyMemory ?? min(256 << 20, memoryMax(settings) / 4) }
@@ -27,7 +28,7 @@ func checkHistory(_ settings: Settings) throws {
                 "--history-bucket requires a history directory: set --history-dir, or --data-dir and --history-disk-max"
             )
         }
-        guard writesPayload(settings) || !settings.historyBucketPayload else {
+        guard settings.historyPayload || !settings.historyBucketPayload else {
             throw CommandError("--history-bucket-payload requires --history-payload")
         }
         _ = try historyBucket(settings) { _ in }
@@ -69,8 +70,6 @@ func historyDirectory(_ settings: Settings) -> String? {
     return hasUnknownRoom ? nil : data + "/history"
 }
 
-private func writesPayload(_ settings: Settings) -> Bool { settings.historyPayload ?? (settings.historyDir != nil) }
-
 /// nil without a bucket. It sends no request.
 private func historyBucket(_ settings: Settings, onReload: @escaping @Sendable ((any Error)?) -> Void) throws
     -> HistoryBucket.Configuration?
@@ -102,9 +101,9 @@ private func historyBucket(_ settings: Settings, onReload: @escaping @Sendable (
 }
 
 /// nil if the history is disabled.
-func historyService(_ settings: Settings, clock: StateClock = StateClock(.machine), logger: Logger) throws
-    -> HistoryService?
-{
+func historyService(
+    _ settings: Settings, clock: StateClock = StateClock(.machine), outbound: OutboundGate, logger: Logger
+) throws -> HistoryService? {
     try checkHistory(settings)
     guard historyMemory(settings) > 0 else {
         logger.notice("The history is disabled, so loops, storms and black holes at ports are not detected")
@@ -123,11 +122,12 @@ func historyService(_ settings: Settings, clock: StateClock = StateClock(.machin
         executors: executorCount(settings))
     configuration.processMemoryMax = memoryMax(settings)
     configuration.rdmaMemoryMax = settings.rdmaMemory ?? memoryMax(settings) / 4
-    configuration.writesPayload = writesPayload(settings)
+    configuration.writesPayload = settings.historyPayload
     configuration.bucket = try historyBucket(settings) { failure in
         guard let failure else { return logger.notice("Reloaded the credentials of the history bucket") }
         logger.error("Failed to reload the credentials of the history bucket", metadata: ["error": "\(failure)"])
     }
+    configuration.bucket?.mayWrite = { outbound.isOpen }
     configuration.retention = settings.historyRetention
     configuration.clock = clock
     // A full disk must not prevent the start for a directory that was not requested.

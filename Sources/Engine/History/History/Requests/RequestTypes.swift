@@ -5,6 +5,6 @@ package enum RequestTypes {
         SurveyRequest.self, CellsRequest.self, FlowSeriesRequest.self, PortsRequest.self, PortDigestRequest.self,
         DatagramsRequest.self, SampleRowsRequest.self, PinRequest.self, ArchiveListRequest.self, StorageRequest.self,
         FactPagesRequest.self, ReportedDevicesRequest.self, LAGChangesRequest.self, CoverageRequest.self,
-        SubAgentStatusRequest.self, RetireSubAgentRequest.self, MissingDatabasesRequest.self,
+        SubAgentStatusRequest.self, RetireSubAgentRequest.self, MissingDatabasesRequest.self, BackupRequest.self,
     ]
 }

@@ -49,6 +49,7 @@ package final class HistoryStore: Sendable {
         var coveredSince: Int64?
         var disk: (any DiskSnapshot)?
         var archives: (any HistoryArchives)?
+        var backups: (any HistoryBackups)?
         /// Why there is no disk although there should be one.
         var directoryError: String?
         /// Times before this one were recorded before a restart.

@@ -60,8 +60,10 @@ struct CoordinatorCommand {
         let late = LateNode()
         let speaker = bgpSpeaker(settings, logger)
         let keptDefinitions = ClusterDefinitions(store: store, logger: logger)
+        let outbound: OutboundGate = OutboundGate(isOpen: nil)
         var targets = DefinitionService.Targets(
             setExports: { exports.set($0) }, setRouting: { await speaker?.follow($0) }, spread: { await late.node?.spread($0) })
+        targets.maySend = { outbound.isOpen }
         targets.mitigationRefusal = { view.mitigationRefusal }
         let definitions = DefinitionService(
             targets: targets, store: keptDefinitions, files: addressFiles(settings),
@@ -79,7 +81,7 @@ struct CoordinatorCommand {
                 records: .cluster(store) { await supervisor.leader.isLeader },
                 priorityRecords: .cluster(store.usingHalfOfReserve) { await supervisor.leader.isLeader }, cluster: view,
                 speaker: speaker, logEvents: { await late.node?.log($0) }, publishTenantPorts: { await late.node?.publish($0) },
-                publishDeviceNames: { await late.node?.publish($0, isComplete: $1) },
+                publishDeviceNames: { await late.node?.publish($0, isComplete: $1) }, outbound: outbound, store: store,
                 followerLosses: { await late.node?.followerLosses ?? 0 }),
             supervisor: supervisor, logger: logger)
         let http = try PublicServer(
@@ -104,7 +106,7 @@ struct CoordinatorCommand {
         peers.identity.setName(name)
         let address = PeerAddress(host: advertisedClusterAddress(settings), port: clusterPort)
         let node = CoordinatorNode(
-            configuration(name: name, address, define), store: store, definitions: definitions,
+            configuration(name: name, address, define, outbound), store: store, definitions: definitions,
             keptDefinitions: keptDefinitions, events: events, view: view, peers: peers, logger: logger)
         late.node = node
         // The election stops as soon as everything is stored, so that another coordinator can take over at once.
@@ -155,7 +157,9 @@ struct CoordinatorCommand {
         }
     }
 
-    private func configuration(name: String, _ address: PeerAddress, _ define: DefineFile?) -> CoordinatorNode.Configuration {
+    private func configuration(name: String, _ address: PeerAddress, _ define: DefineFile?, _ outbound: OutboundGate)
+        -> CoordinatorNode.Configuration
+    {
         let (shards, replicas) = (ClusterLayout.standardShardCount, ClusterLayout.standardReplicas)
         let expiry = expiry(settings)
         var terms = ClusterTerms(
@@ -170,6 +174,7 @@ struct CoordinatorCommand {
             demoTopology: { try Definition.topology(of: [FabricSimulator(FabricConfiguration())]) })
         configuration.layout = ClusterLayout(shardCount: settings.shards > 0 ? settings.shards : nil, replicas: settings.replicas)
         configuration.version = Weir.version
+        configuration.outbound = outbound
         configuration.adoptedID = adoptedClusterID(settings)
         return configuration
     }

@@ -47,14 +47,16 @@ struct ServeCommand {
         let exports = flowExports(logger)
         let events = EventLog(eventsMax: settings.eventsMax, flowsMax: settings.flowsMax, exports: exports)
         let order = settings.replay == nil ? nil : ReplayOrder(events)
-        let history = try historyService(settings, clock: clock, logger: logger)
+        let outbound: OutboundGate = try await serverOutboundGate(settings)
+        let history = try historyService(settings, clock: clock, outbound: outbound, logger: logger)
         history?.store.beginOwnershipOfAllShards()
         let pool = makePool(order ?? events, history)
         let counters = IngestCounters(allowLists: allowLists(settings))
         let speaker = bgpSpeaker(settings, logger, deliver: { await pool.setRoutes($0) })
         let access = try accessPolicy(settings, store: nil, logger: logger)
         let collectors = DatagramForwarder(isLive: settings.replay == nil && settings.demo == .no)
-        let definitions = try await startDefinitions(pool: pool, exports: exports, speaker: speaker, collectors: collectors)
+        let definitions = try await startDefinitions(
+            pool: pool, exports: exports, speaker: speaker, collectors: collectors, outbound: outbound)
         let demo = try DemoScenario(settings, hasHistory: history != nil)
         try await demo?.define(in: definitions)
         let demoHistory = demo.flatMap { DemoHistory($0, before: pool.history, logger: logger) }
@@ -67,7 +69,8 @@ struct ServeCommand {
             definitions: definitions, ingest: { counters.snapshot }, forwarding: { collectors.statistics },
             records: dataDirectory(settings).map(RecordBackend.directory) ?? .none, speaker: speaker,
             logEvents: { if !$0.isEmpty { events.accept(Outbox(events: $0), of: 0) } }, publishTenantPorts: { collectors.set($0) },
-            publishDeviceNames: { names, _ in if settings.snmpIfname { await pool.setDeviceNames(names) } }, workloads: pool.workloads)
+            publishDeviceNames: { names, _ in if settings.snmpIfname { await pool.setDeviceNames(names) } }, outbound: outbound,
+            workloads: pool.workloads)
         node.listener = { counters.listener }
         node.deliverLabels = { await pool.setLabels($0) }
         let control = try ControlPlane(settings, node, supervisor: supervisor, logger: logger)
@@ -141,10 +144,11 @@ struct ServeCommand {
     }
 
     /// Starts the definitions, which are in force when this returns.
-    private func startDefinitions(pool: ExecutorPool, exports: FlowExports, speaker: Speaker?, collectors: DatagramForwarder) async throws
-        -> DefinitionService
-    {
+    private func startDefinitions(
+        pool: ExecutorPool, exports: FlowExports, speaker: Speaker?, collectors: DatagramForwarder, outbound: OutboundGate
+    ) async throws -> DefinitionService {
         var targets = pool.definitionTargets(catalogue: standardCatalogue(settings))
+        targets.maySend = { outbound.isOpen }
         targets.setExports = { exports.set($0) }
         targets.setForwarding = { collectors.set($0) }
         targets.setRouting = { await speaker?.follow($0) }

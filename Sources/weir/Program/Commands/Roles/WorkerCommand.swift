@@ -42,7 +42,7 @@ struct WorkerCommand {
         var parts = WorkerNode.Parts(
             incarnation: incarnation, executors: executorCount(settings), agentsMax: settings.agentsMax,
             memoryMax: memoryMax(settings), catalogue: .standard, peers: peers, adoptDefinitions: definitions.adopt)
-        let volume = try WorkerVolume(settings, logger: logger)
+        let volume = try WorkerVolume(settings, outbound: parts.outbound, logger: logger)
         peers.identity.update { $0.id = volume.clusterID }
         parts.history = { volume.history }
         let node = WorkerNode(parts, supervisor: supervisor, logger: logger)

@@ -52,7 +52,7 @@ struct CheckCommand {
         case .user, .token:
             if settings.usersFile == nil { _ = try ServerClient(settings) }
             if let path = settings.usersFile, settings.credentialAction != .add { _ = try UsersFile.read(path: path) }
-        case .dns: break
+        case .dns, .backup, .restore, .promote: break
         }
     }
 

@@ -34,6 +34,18 @@ struct ServerClient {
         return try await client.send(request)
     }
 
+    /// - Parameter receive: gets the body of a successful response in parts, and returns whether to continue.
+    func download(_ path: String, receive: @escaping @Sendable ([UInt8]) -> Bool) async throws(OutboundError)
+        -> OutboundResponse
+    {
+        var request = OutboundRequest(server + path, method: "GET", timeout: 86_400, responseBytesMax: nil)
+        request.headers = headers
+        request.roleLimit = .admin
+        request.followsRedirects = false
+        request.receive = receive
+        return try await client.send(request)
+    }
+
     func send(_ method: String, _ path: String, body: [UInt8] = []) async throws(OutboundError) -> OutboundResponse {
         var request = OutboundRequest(
             server + path, method: method, timeout: 120, responseBytesMax: Self.documentBytesMax)

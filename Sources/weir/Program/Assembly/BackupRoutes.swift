@@ -1,0 +1,120 @@
+// The routes of `weir backup` and `weir promote`. They are here because a backup involves nearly all services.
+
+internal import Access
+internal import ActiveDefinitions
+internal import AlertService
+internal import APISupport
+internal import Backup
+internal import Clocks
+internal import ClusterLeadership
+internal import DataFiles
+internal import History
+internal import HTTPRouter
+internal import Logging
+internal import Membership
+internal import Monitors
+internal import NIOCore
+internal import QueryDistribution
+internal import RecordStorage
+internal import Settings
+internal import Supervision
+internal import Timestamps
+internal import Transport
+internal import WorkloadService
+
+struct BackupRoutes: Sendable {
+    let settings: Settings
+    let control: ControlPlane
+    let audit: AuditStorage
+    let logger: Logger
+
+    var routes: [Route] { [backup, promote] }
+
+    private var backup: Route {
+        Route(
+            .get, "/backup", needs: .admin, group: "Server", summary: "Download a backup",
+            details: "For `weir restore`. It has all secrets. Use `weir backup`, which verifies that it is complete.",
+            queryParameters: [Route.Parameter("samples", "With `true`, also the samples of the history.")],
+            answer: .file, problems: [409: "The server stores nothing.", 503: "A worker or the store is unavailable."]
+        ) { request in
+            let includesSamples: Bool = try request.isSet("samples")
+            let stream: BackupStream
+            do {
+                stream = try await beginBackup(includesSamples: includesSamples)
+            } catch {
+                throw error as? HTTPProblem ?? HTTPProblem(503, "cannot make a complete backup: \(error)")
+            }
+            let caller: String = request.http.remoteAddress.map { "\($0)" } ?? "unknown"
+            logger.notice("Sending a backup", metadata: ["client": "\(caller)", "samples": "\(includesSamples)"])
+            let headers: HTTPHeaderFields = [
+                "content-type": "application/octet-stream", "cache-control": "no-cache, no-store",
+            ]
+            let body: HTTPBodyStream = HTTPBodyStream { await stream.next().map { ByteBuffer(bytes: $0) } }
+            return HTTPResponse(status: 200, headers: headers, body: .stream(body))
+        }
+    }
+
+    private var promote: Route {
+        Route(
+            .post, "/promote", needs: .admin, group: "Server", summary: "Promote a restored or adopted copy",
+            details: "It then sends notifications, BGP updates and everything else. No effect if it is not such a copy.",
+            answer: .nothing, problems: [503: "The promotion could not be stored."]
+        ) { _ in
+            let node: ControlPlane.Node = control.node
+            guard node.outbound.awaitsPromotion else { return HTTPResponse(status: 204) }
+            do {
+                try await (node.priorityRecords ?? node.records).write(PromotionRecord.key, PromotionRecord.promoted)
+            } catch {
+                throw HTTPProblem(503, "cannot store the promotion: \(error)")
+            }
+            node.outbound.set(isOpen: true)
+            logger.notice("Promoted this copy; it now sends notifications, BGP updates and everything else")
+            return HTTPResponse(status: 204)
+        }
+    }
+
+    private func beginBackup(includesSamples: Bool) async throws -> BackupStream {
+        let cluster: BackupManifest.Cluster? = try control.node.cluster.map(Self.completeCluster)
+        let histories: [HistoryBackup] = try await control.queries.history.backups(includesSamples: includesSamples)
+        try await storePendingChanges()
+        let manifest: BackupManifest = BackupManifest(
+            release: Weir.version, created: Timestamp.text(StateClock(.machine).now, decimals: 0), cluster: cluster,
+            histories: histories.map { $0.nodeName ?? "" }, includesSamples: includesSamples)
+        return BackupStream(manifest, try await contents(), histories: histories)
+    }
+
+    /// The history does not move with the shards, so it is not enough that each of them has a worker.
+    private static func completeCluster(_ view: ClusterView) throws -> BackupManifest.Cluster {
+        guard let snapshot = view.snapshot, let map = view.map, !map.workers.isEmpty else {
+            throw BackupError("the cluster has no workers yet")
+        }
+        let mapped: Set<String> = Set(map.workers.map(\.name))
+        let workers: [ClusterSnapshot.Member] = snapshot.members.filter { $0.join.role == .worker }
+        let unmapped: [String] = workers.filter { !$0.heartbeat.isDraining }.map(\.join.name).filter { !mapped.contains($0) }
+        if let name = (unmapped + snapshot.absent.map(\.name)).min() { throw BackupError("the worker \(name) is missing") }
+        return BackupManifest.Cluster(shardCount: map.shardCount, replicas: map.replicas)
+    }
+
+    /// A full store must not prevent the backup of what it has, so only the facts, which bills need, are required.
+    private func storePendingChanges() async throws {
+        _ = await control.labels.current()
+        let services: [any PersistentService] = [
+            control.fabricMonitor, control.counting, control.labels, control.workloads, control.alerts, audit,
+        ]
+        for service in services where await service.persistence.isLoaded { try? await service.flush(limitedBy: .machine) }
+        try await control.labels.facts.synchronize()
+    }
+
+    private func contents() async throws -> BackupContents {
+        let pause: WritePause = control.recordWrites
+        if let store = control.node.store {
+            return BackupContents(try await pause.during { try await StoreContents(of: store, logger: logger) })
+        }
+        guard let path = dataDirectory(settings) else {
+            throw HTTPProblem(409, "this server has no data directory, so it has nothing to back up")
+        }
+        return try await control.node.definitions.inTurn { _ in
+            try await pause.during { try await onFileThread { try BackupContents(dataDirectory: path) } }
+        }
+    }
+}
