@@ -14,6 +14,7 @@ from security.accounts import (
     RELAY,
     ROLES,
     ROUTE,
+    STRANGER,
     bearer,
     headers_by_role,
     install,
@@ -39,13 +40,16 @@ def expected_role(method, path):
     if path in OPEN:
         return None
     if special := {
-        "/users/json": "admin",
         "/history/capture/{agents}/pcapng": "admin",
         "/history/protection/json": "read",
         "/audit/json": "protect",
         "/definitions/diff/json": "read",
     }.get(path):
         return special
+    if path.startswith(("/users/", "/tokens/")):
+        return "admin"
+    if method != "GET" and path.startswith(("/forwarding/", "/tenant/", "/notification/")) and "/test/" not in path:
+        return "admin"
     if method == "GET" or path.startswith("/temporaryflow/"):
         return "read"
     return "protect" if path.startswith(("/bgp/", "/protection/")) else "write"
@@ -137,9 +141,11 @@ def test_every_route_from_a_script(directory, options, caller, role):
             if "302" in description["responses"]:
                 del requests[1]  # the HTTP client of scripts cannot follow relative redirects
             answer = server.ask(f"{SCRIPT}?requests={urllib.parse.quote(json.dumps(requests))}", headers=roles[caller])
-            if answer.status != 200 or [outcome(*one) for one in answer.json] != [
-                expected(role, expected_role(method, pattern))
-            ] * len(requests):
+            needed = [expected_role(method, pattern)] * len(requests)
+            if needed[0] == "admin" and path.startswith(("/forwarding/", "/tenant/")):
+                needed[0] = "protect"  # as `setForward` does it
+            outcomes = [expected(role, one) for one in needed]
+            if answer.status != 200 or [outcome(*one) for one in answer.json] != outcomes:
                 wrong.append((method, path, answer.text))
         equal(f"the script has the role {role}", wrong, [])
 
@@ -168,8 +174,8 @@ def test_scripts_cannot_bypass_apps_bgp_on_loopback(directory):
 def test_path_spellings(version):
     with serving("--sflow-port", "0", *BGP) as server:
         for path, status in {
-            "/bgp/route/a/json": "403",
-            "/%62gp/route/a/json": "403",
+            "/bgp/route/a/json": "401",
+            "/%62gp/route/a/json": "401",
             "/%%36%32gp/route/a/json": "400",
             "/%2562gp/route/a/json": "404",
             "//bgp/route/a/json": "404",
@@ -182,6 +188,8 @@ def test_path_spellings(version):
                     "-s",
                     version,
                     "--path-as-is",
+                    "-H",
+                    "Via: 1.1 proxy",
                     "-o",
                     "/dev/null",
                     "-w",
@@ -218,7 +226,7 @@ def test_routes_of_applications(directory):
         answer = server.ask(
             "/app/router/scripts/main.js/json", "POST", body=json.dumps([["PUT", "/bgp/route/a/json", ROUTE]])
         )
-        equal("without users, applications work as released", answer.json[0][0], 204)
+        equal("for the owner, applications work as released", answer.json[0][0], 204)
 
 
 def test_inputs_of_mitigation(directory):
@@ -226,6 +234,7 @@ def test_inputs_of_mitigation(directory):
     (directory / "token").write_text(token)
     wide, topology = '{"all":["0.0.0.0/0"]}', '{"links":{}}'
     options = ["--sflow-port", "0", "--sflow-allow", "127.0.0.1", "--admin-token-file", directory / "token"]
+    options += ["--anonymous-write", "0.0.0.0/0"]
     with serving(*options, *BGP) as server:
 
         def protect(mode):
@@ -235,11 +244,13 @@ def test_inputs_of_mitigation(directory):
         protect("watch")
         equal(
             "without mitigation the topology is open, as released",
-            server.ask("/topology/json", "PUT", body=topology).status,
+            server.ask("/topology/json", "PUT", STRANGER, topology).status,
             204,
         )
         protect("automatic")
-        equal("the protected group cannot be created", server.ask("/group/site/json", "PUT", body=wide).status, 401)
+        equal(
+            "the protected group cannot be created", server.ask("/group/site/json", "PUT", STRANGER, wide).status, 401
+        )
         equal(
             "except with the token",
             server.ask("/group/site/json", "PUT", bearer(token), '{"web":["192.0.2.0/24"]}').status,
@@ -252,14 +263,14 @@ def test_inputs_of_mitigation(directory):
             ("PUT", "/topology/json", topology),
             ("DELETE", "/topology/json", None),
         ]:
-            answer = server.ask(path, method, body=body)
+            answer = server.ask(path, method, STRANGER, body)
             check(
                 f"{method} {path} needs protect, and says why",
                 answer.status == 401 and "protect because" in answer.text,
                 answer.text,
             )
         equal("the group is unchanged", server.json("/group/site/json"), {"web": ["192.0.2.0/24"]})
-        equal("other groups are open, as released", server.ask("/group/other/json", "PUT", body=wide).status, 204)
+        equal("other groups are open, as released", server.ask("/group/other/json", "PUT", STRANGER, wide).status, 204)
 
 
 @pytest.mark.parametrize("mode", ["reader", "read_only_server"])
