@@ -9,8 +9,8 @@ extension Setting {
         "config",
         // Authentication and authorization
         "users.file", "admin.token.file", "anonymous.write", "http.readonly", "apps.bgp",
-        "auth.proxy", "auth.proxy.user.header", "auth.proxy.groups.header", "auth.proxy.roles", "auth.proxy.default.role",
-        "credentials.kubernetes", "cluster.secret.file", "cluster.secret.kubernetes",
+        "auth.proxy", "auth.proxy.user.header", "auth.proxy.groups.header", "auth.proxy.roles",
+        "auth.proxy.default.role", "credentials.kubernetes", "cluster.secret.file", "cluster.secret.kubernetes",
         // Credentials for other servers
         "token.file", "netbox.token.file", "workloads.kubernetes.token.file", "history.bucket.credentials.file",
         "snmp.credentials", "snmp.authpasswd", "snmp.privpasswd",

@@ -89,7 +89,7 @@ package final class SNMPKeys: Sendable {
 }
 
 extension Settings {
-    /// Why no community may be sent; nil if it may. It is not encrypted, and anyone can become an agent by sending sFlow.
+    /// Why no community may be sent; nil if it may. It is clear text, and any sender of sFlow becomes an agent.
     package var snmpCommunityRefusal: String? {
         let pollsOnlyLoopback: Bool = command == .serve && (self.replay != nil || self.demo != .no)
         guard self.snmpIfname, self.snmpAllow.isEmpty, !pollsOnlyLoopback else { return nil }
