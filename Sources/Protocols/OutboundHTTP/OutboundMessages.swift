@@ -18,7 +18,7 @@ package struct OutboundRequest: Sendable {
     package var roleLimit = RoleLimit.write
     /// For endless responses: called with the body so far, whenever it has grown. True ends the request successfully.
     package var isSufficient: (@Sendable ([UInt8]) -> Bool)?
-    /// For downloads: gets the body of a successful response in parts, which are not retained. False aborts the request.
+    /// For downloads: gets the body of a successful response in parts. False aborts the request.
     package var receive: (@Sendable ([UInt8]) -> Bool)?
     /// Only a request with an envelope may use SMTP, so that the URLs of scripts cannot.
     private(set) var envelope: MailEnvelope?

@@ -75,7 +75,9 @@ package struct BackupDecoder: Sendable {
             try admit(frame)
             if frame.entry != .manifest, frame.entry != .end { frames.append(frame) }
         }
-        guard current != .end || position == buffer.count else { throw BackupError("the backup has data after its end") }
+        guard current != .end || position == buffer.count else {
+            throw BackupError("the backup has data after its end")
+        }
         return frames
     }
 
@@ -83,7 +85,8 @@ package struct BackupDecoder: Sendable {
     package func finish() throws -> BackupManifest {
         guard hasSignature else { throw Self.notABackup }
         guard current == .end, let manifest else { throw BackupError("the backup is incomplete: it was cut off") }
-        for history in manifest.histories.indices where !entries.contains(.historyFile(history: history, name: "index")) {
+        for history in manifest.histories.indices where !entries.contains(.historyFile(history: history, name: "index"))
+        {
             throw BackupError("the backup is incomplete: it lacks the index of a history")
         }
         return manifest
@@ -124,7 +127,8 @@ package struct BackupDecoder: Sendable {
 
     private mutating func admit(_ frame: BackupFrame) throws {
         guard frame.entry != .failure else {
-            throw BackupError("the server could not complete the backup: \(String(decoding: frame.bytes, as: UTF8.self))")
+            throw BackupError(
+                "the server could not complete the backup: \(String(decoding: frame.bytes, as: UTF8.self))")
         }
         let isRepeated: Bool = frame.entry != current && !entries.insert(frame.entry).inserted
         guard !isRepeated, isExpected(frame.entry) else { throw Self.unexpected(frame.entry.name) }

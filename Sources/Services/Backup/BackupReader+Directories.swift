@@ -9,7 +9,9 @@ extension BackupReader {
     {
         let data: RestoredDirectory = try RestoredDirectory(
             path: dataDirectory, mayReplace: mayReplace, isReplaced: DataFileNames.isReplaced)
-        let history: RestoredDirectory = try RestoredDirectory(path: historyDirectory, mayReplace: mayReplace) { _ in true }
+        let history: RestoredDirectory = try RestoredDirectory(path: historyDirectory, mayReplace: mayReplace) { _ in
+            true
+        }
         try forEachFrame { frame in
             if case .dataFile(let path) = frame.entry { try data.stage(frame.bytes, at: path) }
             if case .historyFile(_, let name) = frame.entry { try history.stage(frame.bytes, at: [name]) }
@@ -23,7 +25,9 @@ extension BackupReader {
         guard let number = manifest.histories.firstIndex(of: worker) else {
             throw BackupError("the backup has no worker \(worker); it is of \(manifest.summary)")
         }
-        let history: RestoredDirectory = try RestoredDirectory(path: historyDirectory, mayReplace: mayReplace) { _ in true }
+        let history: RestoredDirectory = try RestoredDirectory(path: historyDirectory, mayReplace: mayReplace) { _ in
+            true
+        }
         try forEachFrame { frame in
             if case .historyFile(number, let name) = frame.entry { try history.stage(frame.bytes, at: [name]) }
         }

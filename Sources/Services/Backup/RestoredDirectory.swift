@@ -59,7 +59,9 @@ final class RestoredDirectory {
     /// From here until `finish`, no release starts with this directory.
     /// - Returns: the folder with the former data, if there was any.
     func install() throws -> String? {
-        do throws(SystemError) { try open?.file.synchronize() } catch { throw StoreError(cannot: "write to \(path)", error) }
+        do throws(SystemError) { try open?.file.synchronize() } catch {
+            throw StoreError(cannot: "write to \(path)", error)
+        }
         let former: [String] = present
         let aside: String? = former.isEmpty ? nil : try makeAsideFolder()
         try directory.replace(FormatVersion.name, with: FormatVersion.interruptedRestore)

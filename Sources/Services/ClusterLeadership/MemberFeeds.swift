@@ -24,7 +24,8 @@ struct MemberFeeds {
     private static let emptyDocument: [UInt8] = Array("{}".utf8)
 
     private var forwardingOrder: MemberOrder {
-        .definitions(version: forwarding.version, document: isOutboundAllowed ? forwarding.document : Self.emptyDocument)
+        .definitions(
+            version: forwarding.version, document: isOutboundAllowed ? forwarding.document : Self.emptyDocument)
     }
 
     /// Sent directly after the welcome; an ingest node waits for the first of these orders before it takes datagrams.

@@ -1,5 +1,5 @@
-// The files of a history directory at one moment, as a backup reads them. Like a scan, it delays no write: segments only
-// grow, replaced files stay readable through their descriptors, and the index comes last, without what was evicted.
+// The files of a history directory at one moment, as a backup reads them. It delays no write: segments only grow,
+// replaced files stay readable through their descriptors, and the index comes last, without what was evicted.
 
 internal import DataFiles
 internal import History

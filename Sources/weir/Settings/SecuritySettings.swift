@@ -87,10 +87,12 @@ package final class SecurityKeys: Sendable {
         "password.stdin", .boolean, default: false, for: [.user], scope: .commandLineOnly,
         help: "Read the password from standard input instead of prompting for it")
     package let tokenFile = SettingKey<String?>(
-        "token.file", .optional(.file), default: nil, for: [.doctor, .app, .user, .token, .definitions, .backup, .promote],
+        "token.file", .optional(.file), default: nil,
+        for: [.doctor, .app, .user, .token, .definitions, .backup, .promote],
         help: "File with an API token for the server")
     package let serverCA = SettingKey<String?>(
-        "server.ca", .optional(.file), default: nil, for: [.doctor, .app, .user, .token, .definitions, .backup, .promote],
+        "server.ca", .optional(.file), default: nil,
+        for: [.doctor, .app, .user, .token, .definitions, .backup, .promote],
         help: "CA certificates (PEM) for an HTTPS server; defaults to the system trust store")
 
     var group: SettingGroup {
@@ -123,7 +125,9 @@ extension Command {
         if !settings.authProxyRoles.isEmpty, settings.authProxy.isEmpty {
             conflicts.append("auth.proxy.roles requires auth.proxy")
         }
-        if [.doctor, .app, .user, .token, .definitions, .backup, .promote].contains(self), hasCredentials(settings.server) {
+        if [.doctor, .app, .user, .token, .definitions, .backup, .promote].contains(self),
+            hasCredentials(settings.server)
+        {
             conflicts.append("server: the URL must not contain credentials; use --token-file FILE")
         }
         guard self == .user || self == .token else { return conflicts }

@@ -57,7 +57,8 @@ struct BackupRoutes: Sendable {
     private var promote: Route {
         Route(
             .post, "/promote", needs: .admin, group: "Server", summary: "Promote a restored or adopted copy",
-            details: "It then sends notifications, BGP updates and everything else. No effect if it is not such a copy.",
+            details:
+                "It then sends notifications, BGP updates and everything else. No effect if it is not such a copy.",
             answer: .nothing, problems: [503: "The promotion could not be stored."]
         ) { _ in
             let node: ControlPlane.Node = control.node
@@ -90,8 +91,12 @@ struct BackupRoutes: Sendable {
         }
         let mapped: Set<String> = Set(map.workers.map(\.name))
         let workers: [ClusterSnapshot.Member] = snapshot.members.filter { $0.join.role == .worker }
-        let unmapped: [String] = workers.filter { !$0.heartbeat.isDraining }.map(\.join.name).filter { !mapped.contains($0) }
-        if let name = (unmapped + snapshot.absent.map(\.name)).min() { throw BackupError("the worker \(name) is missing") }
+        let unmapped: [String] = workers.filter { !$0.heartbeat.isDraining }.map(\.join.name).filter {
+            !mapped.contains($0)
+        }
+        if let name = (unmapped + snapshot.absent.map(\.name)).min() {
+            throw BackupError("the worker \(name) is missing")
+        }
         return BackupManifest.Cluster(shardCount: map.shardCount, replicas: map.replicas)
     }
 
@@ -101,7 +106,9 @@ struct BackupRoutes: Sendable {
         let services: [any PersistentService] = [
             control.fabricMonitor, control.counting, control.labels, control.workloads, control.alerts, audit,
         ]
-        for service in services where await service.persistence.isLoaded { try? await service.flush(limitedBy: .machine) }
+        for service in services where await service.persistence.isLoaded {
+            try? await service.flush(limitedBy: .machine)
+        }
         try await control.labels.facts.synchronize()
     }
 

@@ -155,7 +155,9 @@ struct ControlPlane: Sendable {
                 datagrams: { node.ingest().datagramsReceived }, prefixes: settings.protect, notifier: attacks,
                 speaker: node.speaker,
                 followerLosses: node.followerLosses,
-                mitigationObstacle: { MitigationObstacle(cluster: node.cluster, admission: node.ingest().admission)?.description }),
+                mitigationObstacle: {
+                    MitigationObstacle(cluster: node.cluster, admission: node.ingest().admission)?.description
+                }),
             clock: clock, logger: logger)
         var sources = AlertSources(
             queries: queries, events: node.events, fabricThresholds: fabricThresholds, fabricMonitor: fabricMonitor

@@ -22,7 +22,8 @@ struct BackupCommand {
         let output: BackupOutput = try BackupOutput(settings.backupFile ?? "-")
         let state: Mutex<(decoder: BackupDecoder, failure: (any Error)?)> = Mutex((BackupDecoder(), nil))
         do {
-            let response: OutboundResponse = try await client.download("/backup?samples=\(settings.backupSamples)") { bytes in
+            let response: OutboundResponse = try await client.download("/backup?samples=\(settings.backupSamples)") {
+                bytes in
                 state.withLock { state in
                     do {
                         try state.decoder.check(bytes)
@@ -82,7 +83,9 @@ private final class BackupOutput: Sendable {
     deinit { if let temporary { unlink(temporary) } }
 
     func write(_ bytes: [UInt8]) throws(StoreError) {
-        do throws(SystemError) { try file.writeAll(bytes) } catch { throw StoreError(cannot: "write to \(name)", error) }
+        do throws(SystemError) { try file.writeAll(bytes) } catch {
+            throw StoreError(cannot: "write to \(name)", error)
+        }
     }
 
     func finish() throws(StoreError) {

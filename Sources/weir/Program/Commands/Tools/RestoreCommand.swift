@@ -1,4 +1,4 @@
-// `weir restore`: writes a backup to the directories of a server, to a cluster's store, or to the directory of one worker.
+// `weir restore`: writes a backup to a server's directories, a cluster's store, or one worker's directory.
 
 internal import Backup
 internal import ClusterLeadership
@@ -51,7 +51,8 @@ struct RestoreCommand {
             throw CommandError("weir restore --worker: expected the worker's --data-dir or --history-dir")
         }
         try Self.becomeOwner(of: path)
-        let folders: [String] = try backup.restoreWorker(worker, historyDirectory: path, mayReplace: settings.restoreReplace)
+        let folders: [String] = try backup.restoreWorker(
+            worker, historyDirectory: path, mayReplace: settings.restoreReplace)
         report("the history of \(worker) at \(backup.manifest.created)", in: path, movedTo: folders)
     }
 
@@ -62,12 +63,15 @@ struct RestoreCommand {
         let logger: Logger = makeLogger(settings)
         let store: ReservingStore = ReservingStore(try clusterStore(settings), logger: logger)
         let restore: StoreContents.Restore = StoreContents.Restore(
-            map: ShardMap(shardCount: cluster.shardCount, replicas: cluster.replicas), mayReplace: settings.restoreReplace,
+            map: ShardMap(shardCount: cluster.shardCount, replicas: cluster.replicas),
+            mayReplace: settings.restoreReplace,
             isPromoted: settings.restorePromote)
         try await contents.restore(to: store, restore, logger: logger)
         await store.close()
         report("the store of a cluster at \(manifest.created)", in: store.title, movedTo: [])
-        for worker in manifest.histories { say("Its worker \(worker) has a history: restore that with --worker \(worker)\n") }
+        for worker in manifest.histories {
+            say("Its worker \(worker) has a history: restore that with --worker \(worker)\n")
+        }
         reportPromotion()
     }
 
