@@ -1,4 +1,4 @@
-// Dangerous combinations of settings and definitions, for the log, the console and `weir doctor`.
+// Dangerous settings and definitions, and expiring certificates, for the log, the console and `weir doctor`.
 
 package import ClusterLeadership
 package import Definitions
@@ -9,7 +9,7 @@ package import Logging
 internal import Membership
 package import Supervision
 internal import Synchronization
-internal import Transport
+package import Transport
 
 package struct SecurityWarnings: Sendable {
     private let definitions: @Sendable () -> DefinitionSet
@@ -17,15 +17,18 @@ package struct SecurityWarnings: Sendable {
     /// nil in a single process.
     private let cluster: ClusterView?
     private let outbound: OutboundGate
+    private let certificates: [CertificateExpiry]
 
     package init(
         definitions: @escaping @Sendable () -> DefinitionSet,
-        ingest: @escaping @Sendable () -> IngestCounters.Snapshot, cluster: ClusterView?, outbound: OutboundGate
+        ingest: @escaping @Sendable () -> IngestCounters.Snapshot, cluster: ClusterView?, outbound: OutboundGate,
+        certificates: [PeerTLS]
     ) {
         self.outbound = outbound
         self.definitions = definitions
         self.ingest = ingest
         self.cluster = cluster
+        self.certificates = certificates.map(CertificateExpiry.init)
     }
 
     private var unpromotedCopy: [String] {
@@ -38,7 +41,16 @@ package struct SecurityWarnings: Sendable {
     }
 
     private var current: [String] {
-        unpromotedCopy + suspendedMitigation + (cluster?.secretWarnings ?? [])
+        unpromotedCopy + suspendedMitigation + (cluster?.secretWarnings ?? []) + expiringCertificates
+    }
+
+    private var expiringCertificates: [String] {
+        let own: [String] = certificates.flatMap(\.warnings)
+        guard let cluster else { return own }
+        let ofMembers: [String] = (cluster.snapshot?.members ?? []).flatMap { member in
+            member.heartbeat.warnings.map { "\(member.join.name): \($0)" }
+        }
+        return own + cluster.followerWarnings.current + ofMembers
     }
 
     private var suspendedMitigation: [String] {

@@ -61,12 +61,8 @@ extension HTTP2Handler {
         var message = "header \(PeerProtocol.headerName) is missing: the client is not a Weir node"
         if headers[PeerProtocol.headerName] != nil {
             message = PeerProtocol.mismatch(with: headers)
-            // A stranger must not be able to raise an alert about refused nodes.
-            if authenticationFailure == nil {
-                acceptor.note(ProtocolMismatch(remoteAddress: remoteAddress, message: message))
-            } else {
-                server.noteRejection(of: remoteAddress, message)
-            }
+            // Also without authentication, which a node of another protocol may do differently.
+            acceptor.note(ProtocolMismatch(remoteAddress: remoteAddress, message: message))
         }
         refuse(StreamRefusal(status: PeerProtocol.refusalStatus, message: message), stream: id)
     }

@@ -12,7 +12,7 @@ package protocol StreamAcceptor: Sendable {
     /// `send`, or by the first `receive`, since the client waits for the response before it sends.
     func serve(_ stream: MessageStream) async throws
 
-    /// Called on the network thread when the server has refused an authenticated client that speaks another protocol.
+    /// Called on the network thread when the server has refused a client that speaks another protocol.
     func note(_ mismatch: ProtocolMismatch)
 }
 

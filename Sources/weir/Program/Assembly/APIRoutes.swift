@@ -64,7 +64,8 @@ struct APIRoutes: Sendable {
         statistics.forwardingReports = node.forwarding
         self.statistics = statistics
         securityWarnings = SecurityWarnings(
-            definitions: queries.definitions, ingest: node.ingest, cluster: node.cluster, outbound: node.outbound)
+            definitions: queries.definitions, ingest: node.ingest, cluster: node.cluster, outbound: node.outbound,
+            certificates: [publicTLS(settings), peerTLS(settings)].compactMap { $0 })
 
         traffic = Self.trafficService(control, statistics)
         labels = LabelResolver(control.labels)
