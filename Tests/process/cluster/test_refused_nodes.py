@@ -102,16 +102,10 @@ def test_another_protocol_is_reported(directory):
     with clustered(workers=1, options=["--shards", 8], node_options=secret_file(directory / "own", SECRET)) as cluster:
         front = cluster.front
 
-        def join(secret=None):
-            return streams.post(front.cluster, "/weir/member", ["weir-protocol: 8, 9"], secret=secret)
-
-        equal("a stranger is refused", join().status, 400)
-        equal("and not listed", front.status()["refusedNodes"], [])
-        logs(front, "protocol 10, and the other 9")
-
         def persistent_refusals():
-            join(SECRET)
+            # Without TLS, like a 0.7 node.
+            assert streams.post(front.cluster, "/weir/member", ["weir-protocol: 8, 9"]).status == 400
             return [(node["name"], node["reason"]) for node in front.status()["refusedNodes"] if node["persistent"]]
 
-        wait_equal("a node of the cluster is listed", persistent_refusals, [("127.0.0.1", "other_protocol")], 40)
+        wait_equal("it is listed", persistent_refusals, [("127.0.0.1", "other_protocol")], 40)
         told("weir doctor", doctor(front.http), 1, "127.0.0.1 has been refused", "protocol 10, and the other 9")

@@ -59,7 +59,7 @@ def test_it_is_replaced_only_when_unsuitable(directory):
 
 def test_expiring_certificates_are_reported(directory):
     authority = Authority(directory, "ours")
-    own, workers = authority.sign("coordinator"), authority.sign("worker")
+    leader, follower, worker = map(authority.sign, ["leader", "follower", "worker"])
 
     def expire(files):
         shutil.copyfile(files[0], files[0] + ".valid")
@@ -67,12 +67,14 @@ def test_expiring_certificates_are_reported(directory):
             file.write(expired(files[0], files[1]))
         install([files[0] + ".expired"], files)
 
-    with clustered(workers=0, options=["--shards", 8, *options(own)]) as cluster:
-        cluster.add_worker("worker-1", *options(workers))
+    with clustered(workers=0, coordinators=0, options=["--shards", 8]) as cluster:
+        front = cluster.add_coordinator("leader", *options(leader))
+        cluster.add_worker("worker", *options(worker))
         cluster.wait_map(1)
-        front = cluster.front
+        standby = cluster.add_coordinator("follower", *options(follower))
+        wait_until("the follower is connected", lambda: standby.ask("/warnings/json").status == 200)
         equal("none at first", front.json("/warnings/json"), [])
-        for files, prefix in [(workers, "worker-1: "), (own, "")]:
+        for files, prefix in [(worker, "worker: "), (follower, "follower: "), (leader, "")]:
             expire(files)
             text = f"{prefix}The TLS certificate in {files[0]} has expired"
             wait_until("a warning", lambda text=text: text in " ".join(front.json("/warnings/json")))

@@ -10,7 +10,7 @@ from weirtest.clusters import clustered, free_port
 from weirtest.kubernetes import fake_kubernetes
 
 from security.accounts import command
-from security.test_cluster_secret import OTHER, SECRET, has_complete_results, open_stream, written
+from security.test_cluster_secret import NO_HANDSHAKE, OTHER, SECRET, has_complete_results, open_stream, written
 
 SECRETS = "/api/v1/namespaces/weir/secrets"
 EMPTY = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "weir-cluster", "labels": {"owner": "helm"}}}
@@ -72,8 +72,10 @@ def test_changes_of_the_secret(api, directory):
         wait_until("an invalid value is reported", lambda: "invalid cluster secret" in cluster.log(), 30)
         equal("and not used", file.read_text(), SECRET)
         replace(api, with_value(OTHER))
-        wait_equal("a new value revokes the old one", lambda: open_stream(node, "/weir/member", SECRET), "401", 30)
-        check("and is accepted", open_stream(node, "/weir/member", OTHER) != "401")
+        wait_equal(
+            "a new value revokes the old one", lambda: open_stream(node, "/weir/member", SECRET), NO_HANDSHAKE, 30
+        )
+        check("and is accepted", open_stream(node, "/weir/member", OTHER) not in ("401", NO_HANDSHAKE))
 
     api.call("/control", {"failing": ["secrets"]})
     with clustered(workers=0, options=options(file)) as cluster:
