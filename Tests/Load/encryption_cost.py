@@ -14,8 +14,8 @@ import tempfile
 
 TOOLS = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(TOOLS.parent / "process"))
-from weirtest import wait_until  # noqa: E402
-from weirtest.clusters import Cluster, clustered  # noqa: E402
+from weirtest import wait_until
+from weirtest.clusters import Cluster, clustered
 
 DEFINITIONS = {"flows": {"pair": {"keys": "ipsource,ipdestination", "value": "bytes"}}}
 
@@ -26,7 +26,9 @@ def start(stack: contextlib.ExitStack, work: pathlib.Path, *node_options: object
     cluster.add_worker("worker", "--executors", 1, "--history-memory", 0)
     cluster.wait_map(1)
     ingest = cluster.add_ingest("ingest", "--sflow-address", "127.0.0.1", "--sflow-port", 0)
-    wait_until("the ingest node is ready", lambda: ingest.probe("/readyz") == 200)
+    wait_until("the ingest node has joined", lambda: any("Joined the cluster" in line for line in ingest.errors))
+    port = f":{int(ingest.ready['sflow']):04X} "
+    wait_until("it listens", lambda: port in pathlib.Path("/proc/net/udp").read_text())
     return cluster
 
 
@@ -45,7 +47,7 @@ def measure(clusters: list[Cluster], work: pathlib.Path, rate: int, count: int) 
     before = [(cpu_seconds(cluster), processed(cluster)) for cluster in clusters]
     commands = [[work / "udpblast", work / "load.pcap", one.ingests[0].ready["sflow"], rate, count] for one in clusters]
     senders = [subprocess.Popen(list(map(str, command)), stdout=subprocess.DEVNULL) for command in commands]
-    if any([sender.wait() for sender in senders]):
+    if {sender.wait() for sender in senders} != {0}:
         sys.exit("udpblast failed")
     wait_until("no datagram waits", lambda: all(is_drained(cluster) for cluster in clusters), 60)
     counts = [processed(cluster) - earlier for cluster, (_, earlier) in zip(clusters, before, strict=True)]
