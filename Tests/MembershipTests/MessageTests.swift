@@ -66,7 +66,7 @@ import Wire
         let terms = ClusterTerms(shardCount: 1024, replicas: 2, expiryMinimum: 1, expiryMaximum: 2)
         let orders: [MemberOrder] = [
             .welcome(terms), .map(Self.map()), .definitions(version: 3, document: [123, 125]), .taken(number: 8), .released,
-            .tenantPorts(EncodedMessage(0)), .deviceNames(EncodedMessage(0)),
+            .tenantPorts(EncodedMessage(0)), .deviceNames(EncodedMessage(0)), .outbound(isAllowed: false),
             .identity(ClusterIdentity(id: .random(), name: "weir")),
             .heard(number: 7), .refused("a worker of that name is here"),
         ]

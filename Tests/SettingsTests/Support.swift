@@ -57,6 +57,9 @@ extension Setting {
         if commands.contains(.doctor) { return ["doctor"] }
         if commands.contains(.app) { return ["app"] + (name == "app.source" ? [] : ["--app-source", "x"]) }
         if commands.contains(.definitions) { return ["definitions"] }
+        if let command = [Command.backup, .restore].first(where: commands.contains) {
+            return [command.rawValue] + (name == "backup.file" ? [] : ["weir.backup"])
+        }
         if commands.contains(.dns) { return ["dns"] + (name == "collectors" ? [] : ["collector.example"]) }
         return ["bench"] + (name == "job" ? [] : ["decode"]) + (name == "replay" ? [] : ["--replay", "a.pcap"])
     }

@@ -164,6 +164,18 @@ def damaged_destinations(recording):
             recording.record_healthy()
 
 
+@scenario("WeirCopyNotPromoted")
+def unpromoted_copy(recording):
+    data = recording.directory / "data"
+    data.mkdir()
+    (data / "promotion.json").write_text('{"promoted":false}')
+    with serving(*SERVER, "--data-dir", data, **QUIET) as server, Switch(server.sflow):
+        recording.watch(server)
+        recording.record(6, "WeirCopyNotPromoted")
+        server.ask("/promote", "POST")
+        recording.record_healthy()
+
+
 @scenario("WeirReceivesNothing")
 def no_usable_sflow(recording):
     with serving(*SERVER, "--sflow-allow-agents", "10.0.0.0/8") as server:

@@ -43,6 +43,8 @@ def expected_role(method, path):
         "/history/capture/{agents}/pcapng": "admin",
         "/history/protection/json": "read",
         "/audit/json": "protect",
+        "/backup": "admin",
+        "/promote": "admin",
         "/definitions/diff/json": "read",
     }.get(path):
         return special

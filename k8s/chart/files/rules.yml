@@ -84,6 +84,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Definitions in {{ $labels.source }} were not loaded, so alerts may be missing: restore them, then remove the damaged copy"
+      - alert: WeirCopyNotPromoted
+        expr: sflow_analyzer_unpromoted > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Weir is a restored or adopted copy and sends nothing: unless this is a drill, run weir promote"
       - alert: WeirDestinationMissing
         expr: sflow_notifications_destination_missing > 0
         for: 5m

@@ -1,0 +1,151 @@
+"""A restored server or cluster has the bills and the state of its original."""
+
+import contextlib
+import json
+import random
+import shutil
+
+import pytest
+from alerts.support import put
+from cluster.test_encrypted_secrets import SECRET, FakeKubernetes
+from history.test_closed_periods import feed, wait_for_run
+from history.test_cluster import wait_settled
+from history.test_cluster_bills import HOUR, QUERIES, differences
+from history.test_flows import replayed
+from weirtest import CAPTURE_START, capture, check, equal, serving, wait_equal
+from weirtest.clusters import Etcd, clustered
+from weirtest.customers import LETTERS, MIDNIGHT, Customers
+from weirtest.leaves import between
+
+from backup.support import LOOPBACK, at, fail, files, succeed
+
+pytestmark = pytest.mark.timeout(200)
+INTERVAL = between(MIDNIGHT + 600, MIDNIGHT + 2 * HOUR + 1500)
+STATE = ["/label/json", "/notification/json", "/flow/json", "/workloads/json", "/views/json"]
+
+
+def traffic():
+    """Two hours that are stored as usage, and the beginning of one that is not."""
+    network = Customers(random.Random(1), polling=60)
+    network.run(MIDNIGHT + 2 * HOUR + 1800 - network.now)
+    return network
+
+
+def configure(node, network):
+    for letter in LETTERS:
+        put(node, f"/label/{letter}/json", **network.rule(letter))
+    put(node, "/notification/noc/json", url="http://127.0.0.1:1/s3cret")
+    put(node, "/flow/pairs/json", keys="ipsource", value="bytes")
+    # Only the dated facts say to whom these ports belonged before.
+    rule = network.rule(LETTERS[0]) | {"labels": {"customer": "successor"}}
+    put(node, f"/label/{LETTERS[0]}/json?from={1000 * (CAPTURE_START + MIDNIGHT + HOUR)}", **rule)
+
+
+def observe(node):
+    bills = {query: node.json(f"/history/usage/ALL/json?{query}&{INTERVAL}")["rows"] for query in QUERIES}
+    return bills | {path: node.json(path) for path in STATE}
+
+
+def observe_original(node):
+    observed = observe(node)
+    customers = {row["labels"]["customer"]: row["in"]["bytes"] for row in observed[QUERIES[-1]]}
+    check("both owners of the ports have a bill", len(customers) > len(LETTERS) and all(customers.values()), customers)
+    return observed
+
+
+def expect(node, original):
+    wait_equal("bills and state", lambda: differences(observe(node), original), [], 30)
+
+
+def flows(node):
+    return node.json(f"/history/flows/ALL/json?keys=ipsource&aggMode=sum&exact=true&{INTERVAL}")["flows"]
+
+
+def test_server(directory):
+    network, data = traffic(), directory / "data"
+    for path in "apps/tool/html/index.html", "store/tool~main.js/counter":
+        (data / path).parent.mkdir(parents=True)
+        (data / path).write_text(path * 100_000)
+    with replayed(capture(directory / "all.pcap", network.sent), "--data-dir", data) as server:
+        configure(server, network)
+        original, original_flows = observe_original(server), flows(server)
+        check("there are samples", original_flows)
+        succeed("backup", directory / "usage", *at(server))
+        with_samples = succeed("backup", "-", "--samples", *at(server))
+        audit = server.json("/audit/json")
+    equal("the file is private", (directory / "usage").stat().st_mode & 0o777, 0o600)
+
+    succeed("restore", directory / "usage", "--data-dir", directory / "small")
+    succeed("restore", "-", "--data-dir", directory / "full", stdin=with_samples)
+    for name, expected_flows in ("small", []), ("full", original_flows):
+        with serving(*LOOPBACK, "--data-dir", directory / name) as copy:
+            expect(copy, original)
+            equal("flows", flows(copy), expected_flows)
+            wait_equal("the audit log", lambda copy=copy: copy.json("/audit/json"), audit)
+            equal("no file is damaged", copy.json("/history/json").get("diskError"), None)
+        for folder in "apps", "store":
+            check(f"the folder {folder}", files(directory / name / folder) == files(data / folder))
+
+
+@pytest.fixture
+def store(request, directory, monkeypatch):
+    if request.param == "file":
+        yield f"file:{directory}/store"
+    elif request.param == "etcd":
+        if not shutil.which("etcd"):
+            pytest.skip("etcd is not installed")
+        with Etcd(str(directory)) as etcd:
+            yield etcd.store
+    else:
+        with contextlib.closing(FakeKubernetes(directory)) as api:
+            monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
+            monkeypatch.setenv("KUBERNETES_SERVICE_PORT", str(api.port))
+            api.call("/api/v1/namespaces/weir/secrets", SECRET)
+            yield "kubernetes"
+            check("no ConfigMap has a secret", not api.reveals_secrets())
+
+
+@pytest.mark.parametrize("store", ["file", "etcd", "kubernetes"], indirect=True)
+def test_cluster(directory, store):
+    network, backup, workers = traffic(), directory / "backup", ["worker-1", "worker-2"]
+    with clustered(workers=0, coordinators=2, options=["--shards", 12], store=store) as cluster:
+        for name in workers:
+            cluster.add_worker(name, "--history-dir", directory / name)
+        wait_settled(cluster, 2)
+        feed(cluster, directory, network.sent)
+        configure(cluster.front, network)
+        wait_for_run(cluster.front, "counter-gaps")
+        original, original_id = observe_original(cluster.front), cluster.front.status()["clusterId"]
+        follower = next(node for node in cluster.coordinators if not node.leads)
+        succeed("backup", backup, *at(follower))
+
+        before = backup.read_bytes()
+        cluster.workers[1].kill()
+        fail("worker-2", "backup", backup, *at(follower))
+        check("the last backup remains", backup.read_bytes() == before and not list(directory.glob("backup.*")))
+        for node in cluster.coordinators:
+            node.terminate()
+
+    fail("worker-1, worker-2", "restore", backup)
+    fail("--replace", "restore", backup, "--store", store)
+    succeed("restore", backup, "--store", store, "--replace")
+    with clustered(workers=0, store=store) as copy:
+        for name in workers:
+            succeed("restore", backup, "--worker", name, "--data-dir", directory / "new" / name)
+            copy.add_worker(f"new-{name}", "--data-dir", directory / "new" / name)
+        status = copy.wait_map(2)
+        equal("the number of shards", status["shards"], 12)
+        check("it is another cluster", status["clusterId"] != original_id)
+        expect(copy.front, original)
+        check("that is not promoted", "weir promote" in json.dumps(copy.front.json("/warnings/json")))
+
+
+def test_a_running_cluster_is_not_replaced(directory):
+    with clustered(workers=1, options=["--shards", 4]) as cluster:
+        succeed("backup", directory / "backup", *at(cluster.front))
+        put(cluster.front, "/flow/later/json", value="bytes")
+        fail("stop all coordinators", "restore", directory / "backup", "--store", cluster.store, "--replace")
+        check(
+            "it has its definitions",
+            b"later" in succeed("coordinator", "--store", cluster.store, "--export-definitions"),
+        )
