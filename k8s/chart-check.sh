@@ -11,6 +11,8 @@ if [ $# -lt 3 ]; then
     exit 2
 fi
 source "$top/deploy/checks.sh"
+# For the commit of the last release.
+source "$top/k8s/testbed-upgrade.sh"
 testbed=$1
 weir=${WEIR:-$(bash "$top/deploy/build.sh")}
 tag() { tar -xOf "$1" manifest.json | jq -r '.[0].RepoTags[0] | split(":")[1]'; }
@@ -25,6 +27,7 @@ trap '[ $? = 0 ] || kubectl get pods,pvc,events; "$testbed/down.sh"; rm -rf "$wo
 kubectl config set-context --current --namespace weir
 kubectl apply -k "$top/k8s/namespace"
 helm package "$top/k8s/chart" --destination "$work"
+package=$(echo "$work"/weir-*.tgz)
 
 # The testbed has no volume provisioner.
 for number in 1 2 3; do
@@ -41,7 +44,7 @@ kubectl create secret tls weir-tls --cert "$work/cert" --key "$work/key"
 kubectl create secret generic weir-cluster --from-literal "secret=$(openssl rand -hex 32)"
 
 deploy() {
-    helm upgrade --install weir "$work"/weir-*.tgz --wait --timeout 4m \
+    helm upgrade --install weir "${chart:-$package}" --wait --timeout 4m \
         --set secrets.users=weir-users,secrets.tls=weir-tls,secrets.cluster=weir-cluster \
         --set http.service.type=NodePort,http.service.externalTrafficPolicy=Cluster "$@"
 }
@@ -59,7 +62,8 @@ cluster_secret() { kubectl get secret weir-cluster -o json | jq -re .data.secret
 has_history() { holds '/history/flows/ALL/json?keys=ipsource&from=-30m' 'tostring | test("10\\.1\\.")'; }
 
 part_cluster() {
-    deploy --set-string "image.tag=$old"
+    git -C "$top" archive "$release" k8s/chart | tar -x -C "$work"
+    chart=$work/k8s/chart deploy
     eventually "the installed cluster runs $old" runs "$old"
     eventually "a flow is defined" api /flow/pairs/json -X PUT -d '{"keys":"ipsource,ipdestination","value":"bytes"}'
     # The changelog's upgrade with all nodes stopped. The autoscaler restores the two workers.
@@ -89,13 +93,15 @@ part_single() {
 
 part_adoption() {
     kubectl apply -k "$top/k8s/overlays/hostnetwork"
-    deploy --take-ownership --force-conflicts --wait=legacy --set sflow.hostNetwork=true,persistence.enabled=false,secrets.cluster=
+    deploy --take-ownership --server-side=false --set sflow.hostNetwork=true,secrets.cluster=
     eventually "the chart takes over the overlay hostnetwork" receives 6343
+    deploy --set sflow.hostNetwork=true,secrets.cluster=,worker.maxReplicas=8,ingest.resources.limits.memory=600Mi
+    eventually "the next upgrade changes what kubectl has set" receives 6343
 }
 
 # It deletes the cluster secret that the other parts use, so it comes last.
 part_generated() {
-    local values=(--set 'secrets.cluster=,clusterSecret.generate=true,persistence.enabled=false') secret
+    local values=(--set 'secrets.cluster=,persistence.enabled=false') secret
     kubectl delete secret weir-cluster
     deploy "${values[@]}"
     eventually "the cluster port has a secret" holds /cluster/security/json '.clusterPort == "secret"'
@@ -106,7 +112,7 @@ part_generated() {
     helm rollback weir --wait --timeout 4m
     eventually "so does a rollback" test "$(cluster_secret)" = "$secret"
     # Argo CD renders the chart without access to the cluster, and applies the result.
-    helm get values weir -o yaml | helm template weir "$work"/weir-*.tgz --namespace weir --values - >"$work/rendered"
+    helm get values weir -o yaml | helm template weir "$package" --namespace weir --values - >"$work/rendered"
     kubectl apply -f "$work/rendered"
     eventually "and applying the rendered chart" test "$(cluster_secret)" = "$secret"
     eventually "which leaves no drift" kubectl diff -f "$work/rendered"

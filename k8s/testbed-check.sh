@@ -6,8 +6,8 @@
 #
 # FOLDER (or WEIR_TESTBED) has the scripts of a throw-away Kubernetes in network namespaces: up.sh, down.sh, load-image.sh,
 # inside.sh. This script starts and stops it, as root; its nodes n1 and n2 are 10.77.0.11 and 10.77.0.12, and all traffic stays
-# in its namespaces. The parts are recommended, closing, namespaces, failures, partition, nodeport, rolling, applications,
-# secure and upgrade; by default all run. The upgrade starts from PROGRAM, a build of the last release. WEIR
+# in its namespaces. The parts are defaults, ingest, secrets, namespaces, failures, partition, nodeport, rolling, applications,
+# components and upgrade; by default all run. The first and the last start from PROGRAM, a build of the last release. WEIR
 # names the program to test; otherwise deploy/build.sh builds it.
 set -Eeuo pipefail
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
@@ -20,12 +20,12 @@ while [ $# -gt 0 ]; do
     case $1 in
     --testbed) testbed=${2:-} && shift ;;
     --released) released=${2:-} && shift ;;
-    recommended | closing | namespaces | failures | partition | nodeport | rolling | applications | secure | upgrade) parts+=("$1") ;;
+    defaults | ingest | secrets | namespaces | failures | partition | nodeport | rolling | applications | components | upgrade) parts+=("$1") ;;
     *) usage ;;
     esac
     shift || usage
 done
-[ ${#parts[@]} -gt 0 ] || parts=(recommended closing namespaces failures partition nodeport rolling applications secure upgrade)
+[ ${#parts[@]} -gt 0 ] || parts=(defaults ingest secrets namespaces failures partition nodeport rolling applications components upgrade)
 [ -x "$testbed/up.sh" ] || usage
 testbed=$(realpath "$testbed")
 weir=${WEIR:-$(bash "$top/deploy/build.sh")}
@@ -73,7 +73,20 @@ scheme=http credentials=()
 cluster() { place n1 curl -sf --connect-timeout 2 --max-time 20 "${credentials[@]}" "${@:2}" "$scheme://$service:8008$1"; }
 single() { place out curl -sf --max-time 5 "${@:2}" "http://127.0.0.1:8008$1"; }
 namespace=weir
-find_service() { service=$(kubectl -n "$namespace" get service weir -o jsonpath='{.spec.clusterIP}'); }
+# secret_value SECRET KEY
+secret_value() { kubectl -n "$namespace" get secret "$1" -o json | jq -re --arg key "$2" '.data[$key] // empty | @base64d'; }
+# Also logs in, if the installation has generated a password.
+find_service() {
+    local password
+    service=$(kubectl -n "$namespace" get service weir -o jsonpath='{.spec.clusterIP}')
+    credentials=()
+    if password=$(secret_value weir-credentials admin-password 2>/dev/null); then credentials=(--user "admin:$password"); fi
+}
+# doctor NODE
+doctor() {
+    secret_value weir-credentials read-token >"$work/read-token"
+    bash "$testbed/inside.sh" "$1" "$weir" doctor --server "http://$service:8008" --token-file "$work/read-token" || true
+}
 
 # check_status WHAT STATUS PATH [OPTION...] : like `check`, for the status of a response. A new service is reachable only some time after
 # its pods are ready, so this waits for a response of Weir; until then, curl reports the status 000.
@@ -109,7 +122,7 @@ settle() {
 poll() {
     : >"$work/polls"
     while sleep 0.2; do
-        place n1 curl -s -o /dev/null --max-time 5 -w '%{http_code} %{time_total} %header{weir-shards}\n' \
+        place n1 curl -s -o /dev/null --max-time 5 "${credentials[@]}" -w '%{http_code} %{time_total} %header{weir-shards}\n' \
             "http://$service:8008/metric/ALL/max:ifinutilization/json" || true
     done >>"$work/polls" &
     processes+=($!)
@@ -169,7 +182,7 @@ same() {
 # start_traffic HOST:PORT : starts the simulated fabric outside of the cluster, and a single process that receives the same
 # datagrams.
 start_traffic() {
-    nsenter --net=/run/netns/k8st-out -- "$weir" serve --sflow-port 6343 --http-port 8008 >"$work/single.log" 2>&1 &
+    nsenter --net=/run/netns/k8st-out -- "$weir" serve --data-dir /dev/null --sflow-port 6343 --http-port 8008 >"$work/single.log" 2>&1 &
     processes+=($!)
     soon 20 single /version
     nsenter --net=/run/netns/k8st-out -- python3 "$top/k8s/testbed-tee.py" 7000 127.0.0.1:6343 "$1" 10.77.0.5{0..7} &
@@ -193,7 +206,20 @@ define_flow() {
 # manifests OVERLAY [MANIFESTS] : with smaller CPU requests, because both nodes of the testbed share two processors. OVERLAY is a
 # name or an absolute path.
 manifests() { (cd "${2:-$top/k8s}/overlays" && kubectl kustomize "$1") | sed 's/cpu: \("1"\|250m\)$/cpu: 50m/'; }
-apply() { manifests "$@" | kubectl apply -f - >/dev/null; }
+apply() { provide_volumes && manifests "$@" | kubectl apply -f - >/dev/null; }
+
+# The testbed has no volume provisioner, so this stocks enough unused volumes for the most workers that a part has.
+provide_volumes() {
+    local count folder
+    count=$(kubectl get persistentvolumes -o json | jq '[.items[] | select(.spec.claimRef == null)] | length')
+    for (( ; count < 4; count++)); do
+        folder=$(mktemp -d "$work/volume.XXXXXX")
+        chown 6343:6343 "$folder"
+        jq -n --arg path "$folder" '{apiVersion: "v1", kind: "PersistentVolume", metadata: {generateName: "volume-"},
+            spec: {capacity: {storage: "12Gi"}, accessModes: ["ReadWriteOnce"], hostPath: {path: $path}}}'
+    done | jq -s '{apiVersion: "v1", kind: "List", items: .}' >"$work/volumes.json"
+    [ "$(jq '.items | length' "$work/volumes.json")" = 0 ] || kubectl create -f "$work/volumes.json" >/dev/null
+}
 
 # overlay_with OVERLAY COMPONENT... : writes an overlay that adds these components, and prints its path.
 overlay_with() {
@@ -205,21 +231,13 @@ overlay_with() {
     echo "$folder"
 }
 
-# finish_rollout WHAT : the commands that follow the apply in the manual's rolling upgrade of a cluster on the host network.
+# finish_rollout WHAT : waits for the rollouts of a cluster on the host network.
 finish_rollout() {
     local workload
-    for workload in deployment/weir-coordinator statefulset/weir-worker daemonset/weir-ingest-a; do
+    for workload in deployment/weir-coordinator statefulset/weir-worker daemonset/weir-ingest-{a,b}; do
         check "$1: $workload is rolled out" kubectl -n weir rollout status "$workload" --timeout=240s
     done
-    kubectl -n weir delete pod -l weir/set=b >/dev/null
     check "$1: all pods are ready" soon 90 pods_are_ready
-}
-
-# roll WHAT OVERLAY
-roll() {
-    apply "$2"
-    finish_rollout "$1"
-    settle 2
 }
 
 # store_backup : prints the manual's backup of the store.
@@ -236,7 +254,7 @@ load_image() {
 # start OVERLAY [MANIFESTS]
 start() {
     apply "$@"
-    check "the autoscaler starts two workers, and all pods become ready" soon 120 eval "kubectl -n weir get pod weir-worker-1 && pods_are_ready"
+    check "the autoscaler starts two workers, and all pods become ready" soon 180 eval "kubectl -n weir get pod weir-worker-1 && pods_are_ready"
     find_service
     settle 2
 }
@@ -325,10 +343,8 @@ part_failures() {
     check "every response meanwhile was complete" all_were_whole
 
     title "Ingest pods are replaced, both sets of each node"
-    kubectl -n weir rollout restart daemonset/weir-ingest-a >/dev/null
-    check "the first set was replaced" kubectl -n weir rollout status daemonset/weir-ingest-a --timeout=120s
-    kubectl -n weir delete pod -l weir/set=b --wait=true >/dev/null
-    check "the second set was replaced" soon 60 pods_are_ready
+    kubectl -n weir rollout restart daemonset/weir-ingest-{a,b} >/dev/null
+    finish_rollout "ingest pods replaced"
     same "ingest pods replaced"
     said seen "lost: $(total cluster sFlowDatagramsLost) of $(total cluster sFlowDatagramsReceived) datagrams"
     asked
@@ -412,14 +428,13 @@ part_nodeport() {
 
     title "A stale conntrack entry, and weir doctor on the node"
     node2() { bash "$testbed/inside.sh" n2 "$@"; }
-    diagnosis() { node2 "$weir" doctor --server "http://$service:8008" || true; }
     node2 conntrack -I -p udp -s 10.77.0.57 -d 10.77.0.12 --sport 5555 --dport 30343 -r 10.77.0.12 -q 10.77.0.57 \
         --reply-port-src 30343 --reply-port-dst 5555 -t 120 -u UNREPLIED >/dev/null 2>&1 || true
-    diagnosis >"$work/diagnosis"
+    doctor n2 >"$work/diagnosis"
     check "weir doctor names the blackholed agent" grep -q 'Datagrams from 10.77.0.57 to NodePort 30343 are blackholed' "$work/diagnosis"
     sed 's/^/              /' "$work/diagnosis"
     node2 conntrack -D -p udp --orig-port-dst 30343 >/dev/null 2>&1 || true
-    diagnosis >"$work/diagnosis"
+    doctor n2 >"$work/diagnosis"
     check "its advice resolves the finding" eval '! grep -q "are blackholed" "$work/diagnosis"'
 
     title "overlays/host-agents, with the simulator in the place of hsflowd"
@@ -450,8 +465,8 @@ part_applications() {
     check "with what it has stored" [ "$(count)" -gt "$before" ]
 }
 
-part_secure() {
-    title "overlays/secure"
+part_components() {
+    title "overlays/nodeport with a users file, a certificate and an agent list"
     token=$("$weir" token add check --role write --users-file "$work/users" 2>/dev/null | tail -n 1)
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 1 -subj /CN=weir -addext subjectAltName=DNS:weir \
         -keyout "$work/key.pem" -out "$work/cert.pem" 2>/dev/null
@@ -459,10 +474,9 @@ part_secure() {
         kubectl apply -k "$top/k8s/namespace"
         kubectl -n weir create secret generic weir-users --from-file="$work/users"
         kubectl -n weir create secret tls weir-tls --cert "$work/cert.pem" --key "$work/key.pem"
-        kubectl -n weir create secret generic weir-cluster --from-literal=secret="$(openssl rand -hex 32)"
         kubectl -n weir create configmap weir-sflow --from-literal=agents=10.0.0.0/8
     } >/dev/null
-    apply secure
+    apply "$(overlay_with nodeport users-file certificate agent-list)"
     check "all pods become ready" soon 120 eval "kubectl -n weir get pod weir-worker-1 && pods_are_ready"
     find_service
     scheme=https credentials=(--cacert "$work/cert.pem" --resolve "weir:8008:$service") service=weir
@@ -476,6 +490,7 @@ part_secure() {
     scheme=http credentials=()
 }
 
+source "$top/k8s/testbed-defaults.sh"
 source "$top/k8s/testbed-secret.sh"
 source "$top/k8s/testbed-namespaces.sh"
 source "$top/k8s/testbed-rolling.sh"
@@ -485,6 +500,7 @@ title "Kubernetes"
 # The output consists of several variables, which must be split.
 # shellcheck disable=SC2046
 export $(bash "$testbed/up.sh")
+route_agents_to_pods
 load_image "$weir"
 said seen "nodes $(kubectl get nodes -o jsonpath='{range .items[*]}{.metadata.name} {.status.nodeInfo.kubeletVersion} {end}')"
 for part in "${parts[@]}"; do

@@ -1,10 +1,10 @@
 # shellcheck shell=bash disable=SC2154,SC2034
 # The part of testbed-check.sh with two installations, in the namespaces weir and staging. They have no network policy
-# and no secret, so only the cluster identity separates them.
+# and the same secret, so only the cluster identity separates them.
 
 # within NAMESPACE COMMAND... : runs a command whose queries go to the installation in that namespace.
 within() {
-    local namespace=$1 service
+    local namespace=$1 service credentials
     find_service
     "${@:2}"
 }
@@ -14,7 +14,8 @@ install_in() {
     mkdir -p "$work/$1"
     jq -n --arg namespace "$1" --arg base "$(realpath --relative-to "$work/$1" "$top/k8s/base")" \
         '{namespace: $namespace, resources: [$base], patches: [{target: {kind: "NetworkPolicy"},
-          patch: "{kind: NetworkPolicy, metadata: {name: any}, $patch: delete}"}]}' >"$work/$1/kustomization.yaml"
+          patch: "{kind: NetworkPolicy, metadata: {name: any}, $patch: delete}"}, {target: {name: "weir-cluster"},
+          patch: "{kind: Secret, metadata: {name: any}, stringData: {secret: shared-by-both-installations}}"}]}' >"$work/$1/kustomization.yaml"
     apply "$work/$1"
 }
 
@@ -145,7 +146,7 @@ end_agents_of_staging() {
 }
 
 part_namespaces() {
-    title "Two installations without a network policy or a secret"
+    title "Two installations with the same secret, and without a network policy"
     install_in weir
     check "weir works" soon 180 within weir is_working
     install_in staging

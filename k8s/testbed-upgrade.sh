@@ -26,6 +26,7 @@ start_all_nodes() {
         check "$workload is rolled out" kubectl -n weir rollout status "$workload" --timeout=180s
     done
     check "all pods are ready" soon 90 pods_are_ready
+    find_service
     check "all members run $("$1" --version)" soon 30 all_run "$1"
 }
 
@@ -50,7 +51,7 @@ check_upgrade_with_stop() {
 check_rolling_upgrade() {
     title "All nodes are replaced one at a time, as in an upgrade that retains the protocol"
     compare_with_traffic
-    kubectl -n weir rollout restart deployment/weir-coordinator statefulset/weir-worker daemonset/weir-ingest-a >/dev/null
+    kubectl -n weir rollout restart deployment/weir-coordinator statefulset/weir-worker daemonset/weir-ingest-{a,b} >/dev/null
     finish_rollout "rolling upgrade"
     check "the previous coordinators have ended" soon 60 coordinators_are_replaced
     settle 3
@@ -72,7 +73,7 @@ check_restore() {
 
 check_stalled_upgrade() {
     title "The new manifests are applied without a stop"
-    apply hostnetwork
+    check "Kubernetes refuses to add volumes to the workers" eval '! apply hostnetwork'
     check "the rollout stalls" eval '! kubectl -n weir rollout status deployment/weir-coordinator --timeout=30s'
     check "the last release still returns complete results" soon 30 is_complete
     stop_all_nodes
@@ -81,13 +82,18 @@ check_stalled_upgrade() {
     check "the definitions are retained" has_only_flow before
 }
 
+# start_release OVERLAY
+start_release() {
+    git -C "$top" archive "$release" k8s | tar -x -C "$work"
+    load_image "$released"
+    start "$1" "$work/k8s"
+}
+
 part_upgrade() {
     local workers
     title "The last release, with more workers than the autoscaler's minimum"
     [ -n "$released" ] || { said skip "--released names no program" && return; }
-    git -C "$top" archive "$release" k8s | tar -x -C "$work"
-    load_image "$released"
-    start hostnetwork "$work/k8s"
+    start_release hostnetwork
     kubectl -n weir scale statefulset/weir-worker --replicas=3 >/dev/null
     settle 3
     check "a flow is defined" cluster /flow/before/json -X PUT -d '{"keys":"ipsource","value":"bytes"}'

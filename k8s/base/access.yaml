@@ -1,5 +1,5 @@
-# What coordinators may do with the API server: keep the map and the definitions (ConfigMaps), elect a leader (Lease), and use
-# the encryption key (one Secret). Workers and ingest nodes get no token at all.
+# What coordinators may do with the API server: store the map and the definitions (ConfigMaps), elect a leader (Lease), and fill
+# the Secrets of secrets.yaml. Workers and ingest nodes get no token at all.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -19,15 +19,8 @@ rules:
     verbs: [list, create, update]
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [weir-weir-encryption-key]
+    resourceNames: [weir-credentials, weir-cluster, weir-weir-encryption-key]
     verbs: [get, update]
----
-# The first coordinator stores a random key here, which encrypts the secrets in the ConfigMaps. It has no `data`, so that applying
-# this file again retains the key.
-apiVersion: v1
-kind: Secret
-metadata:
-  name: weir-weir-encryption-key
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -50,11 +50,15 @@ spec:
             - --cluster-address=$(POD_IP)
             - --cluster-port=7343
             - --http-port=8008
-            - --replicas=2
             - --min-workers=2
             - --prometheus-type
             # A terminating pod gets requests until every node has updated the service.
             - --shutdown-delay=5
+            - --data-dir=/dev/null
+            - --credentials-kubernetes=weir-credentials
+            # Copied from the API, because a mounted Secret stays empty until the kubelet refreshes it.
+            - --cluster-secret-kubernetes=weir-cluster
+            - --cluster-secret-file=/run/weir/secret
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
@@ -82,6 +86,10 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          volumeMounts:
+            - { name: cluster-secret-mirror, mountPath: /run/weir }
+      volumes:
+        - { name: cluster-secret-mirror, emptyDir: { medium: Memory, sizeLimit: 1Mi } }
 ---
 # People, scripts and Prometheus ask here.
 apiVersion: v1

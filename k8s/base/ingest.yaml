@@ -53,6 +53,7 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - { name: WEIR_CLUSTER_SECRET_FILE, value: /etc/weir/cluster/secret }
             # A terminating pod receives datagrams until its readiness probe has failed and kube-proxy has moved its flows.
             - { name: WEIR_SHUTDOWN_DELAY, value: "15" }
           ports:
@@ -77,6 +78,14 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          volumeMounts:
+            - { name: cluster-secret, mountPath: /etc/weir/cluster, readOnly: true }
+      volumes:
+        # With `items`, the kubelet starts the pod only once a coordinator has generated the secret.
+        - name: cluster-secret
+          secret:
+            secretName: weir-cluster
+            items: [{ key: secret, path: secret }]
 ---
 # For agents inside of the cluster; overlays open it to those outside.
 apiVersion: v1

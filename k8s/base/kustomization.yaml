@@ -6,6 +6,7 @@ namespace: weir
 resources:
   - ../namespace
   - access.yaml
+  - secrets.yaml
   - coordinator.yaml
   - worker.yaml
   - ingest.yaml

@@ -1,5 +1,5 @@
-# Who may connect: anybody to the sFlow port and to the REST API, only Weir's own pods to the cluster ports, which trust whom
-# they talk to. Kubelet's probes come from a pod's own node, which network plugins let through.
+# Who may connect: anybody to the sFlow port and to the REST API, only Weir's own pods to the cluster ports.
+# Kubelet's probes come from a pod's own node, which network plugins let through.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,5 +1,5 @@
-# Workers keep the shards, in memory. A StatefulSet, because a worker that comes back under its name gets its shards again, and
-# because scaling in takes the youngest: it hands its shards over before it ends.
+# Workers have the shards in memory, and their history on a volume. A StatefulSet, because a worker that comes back under its name
+# gets its shards again, and because scaling in takes the youngest: it hands its shards over before it ends.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -17,8 +17,8 @@ spec:
     spec:
       serviceAccountName: weir-member
       automountServiceAccountToken: false
-      # Handing shards over takes 20 s at most.
-      terminationGracePeriodSeconds: 40
+      # Handing shards over takes 20 s at most; then the history is written to disk.
+      terminationGracePeriodSeconds: 60
       # Without this every Service's address comes as WEIR_…, and weir refuses settings that it does not know.
       enableServiceLinks: false
       securityContext:
@@ -26,6 +26,8 @@ spec:
         runAsUser: 6343
         runAsGroup: 6343
         fsGroup: 6343
+        # Otherwise every mount makes the files accessible to the group.
+        fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
       # Copies on different nodes and zones where there are any; on one node all the same.
@@ -52,12 +54,21 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - { name: WEIR_CLUSTER_SECRET_FILE, value: /etc/weir/cluster/secret }
+            - { name: WEIR_DATA_DIR, value: /data }
+            # It must be below the size of the volume.
+            - { name: WEIR_HISTORY_DISK_MAX, value: 10G }
             # Threads that own shards: as many as processors are asked for, not as many as the machine has.
             - name: WEIR_EXECUTORS
               # The API server stores a missing divisor as 0, which Argo CD reports as drift.
               valueFrom: { resourceFieldRef: { resource: requests.cpu, divisor: "1" } }
           ports:
             - { name: cluster, containerPort: 7343 }
+          # The history is opened before the port, which can take long on a slow volume.
+          startupProbe:
+            httpGet: { path: /healthz, port: cluster }
+            periodSeconds: 2
+            failureThreshold: 150
           # Whether the process answers at all: a restart helps against nothing else.
           livenessProbe:
             httpGet: { path: /healthz, port: cluster }
@@ -77,6 +88,25 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: cluster-secret, mountPath: /etc/weir/cluster, readOnly: true }
+      volumes:
+        # With `items`, the kubelet starts the pod only once a coordinator has generated the secret.
+        - name: cluster-secret
+          secret:
+            secretName: weir-cluster
+            items: [{ key: secret, path: secret }]
+  volumeClaimTemplates:
+    # The API server adds apiVersion and kind, which Argo CD would report as drift.
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 12Gi }
 ---
 # Gives the pods their names; nobody connects through it.
 apiVersion: v1

@@ -74,19 +74,14 @@ netbox:
   # An existing Secret whose key `token` is an API token.
   secret: ""
 
-# Names of existing Secrets.
+# Names of your own Secrets, to use instead of what Weir generates.
 secrets:
-  # Key `users`, as written by `weir user add`. Enables authentication.
+  # Key `users`, as written by `weir user add --users-file`.
   users: ""
-  # Keys `tls.crt` and `tls.key`. Enables HTTPS.
+  # Keys `tls.crt` and `tls.key`, for HTTPS.
   tls: ""
-  # Key `secret`, which the nodes of a cluster present to each other. It overrides clusterSecret.generate.
+  # Key `secret`, which authenticates the nodes of a cluster.
   cluster: ""
-
-clusterSecret:
-  # Authenticates the cluster port with a secret that the coordinators generate in the Secret weir-cluster. Enable it in every
-  # new installation. A running cluster needs two upgrades: see "Close the cluster port" in deploy/docs/helm.md.
-  generate: false
 
 # Attributes traffic to the pods of this Kubernetes cluster. It grants permission to list and watch pods in all namespaces.
 workloads:
@@ -148,7 +143,7 @@ ingress:
 serviceMonitor:
   enabled: false
   labels: {}
-  # With secrets.users: a Secret whose key `token` is an API token with the role read.
+  # A Secret whose key `token` is an API token, instead of the generated read token. Required with secrets.users.
   tokenSecret: ""
   # With secrets.tls: the operator's TLS configuration, such as `ca` and `serverName`.
   tlsConfig: {}

@@ -16,29 +16,19 @@ from weirtest import ROOT, Server, serving
 
 from deployment import test_kubernetes as manifests
 
-SECURE = "secrets.users=weir-users,secrets.tls=weir-tls,secrets.cluster=weir-cluster"
+OWN_SECRETS = "secrets.users=weir-users,secrets.tls=weir-tls"
 AGENTS = (
-    "ingest.env[0].name=WEIR_SFLOW_ALLOW_AGENTS,ingest.env[0].valueFrom.configMapKeyRef.name=weir-sflow,"
-    "ingest.env[0].valueFrom.configMapKeyRef.key=agents"
+    "{0}.env[0].name=WEIR_SFLOW_ALLOW_AGENTS,{0}.env[0].valueFrom.configMapKeyRef.name=weir-sflow,"
+    "{0}.env[0].valueFrom.configMapKeyRef.key=agents"
 )
 HOST_NETWORK = "sflow.hostNetwork=true,sflow.service.type=ClusterIP"
 VOLATILE = "persistence.enabled=false"
-GENERATED = "clusterSecret.generate=true"
 OVERLAYS = {
-    "nodeport": [VOLATILE],
-    "secure": [VOLATILE, SECURE, AGENTS],
-    "loadbalancer": [VOLATILE, SECURE, AGENTS, "http.service.type=LoadBalancer"],
-    "hostnetwork": [VOLATILE, HOST_NETWORK],
-    "applications": [
-        VOLATILE,
-        HOST_NETWORK,
-        "coordinator.imageRepository=weir-apps,coordinator.resources.limits.memory=2Gi",
-    ],
-    "persistent": [HOST_NETWORK],
-    "recommended": [VOLATILE, HOST_NETWORK, GENERATED],
-    "recommended-persistent": [HOST_NETWORK, GENERATED],
-    "single": [VOLATILE, "mode=single"],
-    "single-persistent": ["mode=single"],
+    "nodeport": [],
+    "loadbalancer": ["http.service.type=LoadBalancer"],
+    "hostnetwork": [HOST_NETWORK],
+    "applications": [HOST_NETWORK, "coordinator.imageRepository=weir-apps,coordinator.resources.limits.memory=2Gi"],
+    "single": ["mode=single"],
 }
 # Kubernetes' defaults, and what only one of the tools needs.
 IGNORED = [
@@ -89,51 +79,42 @@ def test_no_drift(overlay: str) -> None:
     assert normalized(objects(helm(*OVERLAYS[overlay]))) == normalized(expected)
 
 
-def test_generated_cluster_secret() -> None:
-    rendered = objects(helm(GENERATED))
-    assert rendered["Secret/weir-cluster"].keys() == {"apiVersion", "kind", "metadata"}, "an apply would reset its data"
-    assert helm(GENERATED).stdout == helm(GENERATED).stdout, "Argo CD would report drift"
-    for name in "StatefulSet/weir-worker", "Deployment/weir-ingest":
-        (volume,) = rendered[name]["spec"]["template"]["spec"]["volumes"]
-        required = {"secretName": "weir-cluster", "items": [{"key": "secret", "path": "secret"}]}
-        assert volume["secret"] == required, f"{name} must not start without the secret"
-    for other in "secrets.cluster=mine", "mode=single":
-        assert objects(helm(GENERATED, other)) == objects(helm(other)), other
-    assert objects(helm("clusterSecret=null")) == objects(helm()), "--reuse-values of an earlier chart"
+@pytest.mark.parametrize(("overlay", "receiver"), [("hostnetwork", "ingest"), ("single", "server")])
+def test_no_drift_of_components(directory: pathlib.Path, overlay: str, receiver: str) -> None:
+    expected = objects(manifests.run(tool("kubectl"), "kustomize", manifests.with_components(directory, overlay)))
+    assert normalized(objects(helm(*OVERLAYS[overlay], OWN_SECRETS, AGENTS.format(receiver)))) == normalized(expected)
 
 
-def test_cluster_secret_components(directory: pathlib.Path) -> None:
-    def coordinator_and_worker(overlay: str, *components: str) -> list[dict]:
-        k8s = os.path.relpath(ROOT / "k8s", directory)
-        kustomization = {
-            "resources": [f"{k8s}/overlays/{overlay}"],
-            "components": [f"{k8s}/components/{name}" for name in components],
-        }
-        (directory / "kustomization.yaml").write_text(json.dumps(kustomization))
-        rendered = objects(manifests.run(tool("kubectl"), "kustomize", directory))
-        names = "Deployment/weir-coordinator", "StatefulSet/weir-worker"
-        return [rendered[name]["spec"]["template"]["spec"] for name in names]
+def test_generated_secrets() -> None:
+    for assignment, names in {
+        "mode=cluster": ["weir-credentials", "weir-cluster", "weir-weir-encryption-key"],
+        "secrets.cluster=weir-cluster": ["weir-credentials", "weir-weir-encryption-key"],
+        "mode=single": ["weir-credentials"],
+        "mode=single,bucket.serviceAccount.enabled=true": ["weir-credentials"],
+    }.items():
+        done = helm(assignment)
+        assert done.stdout == helm(assignment).stdout, "Argo CD would report drift"
+        rendered = objects(done)
+        assert len(rendered) == len(re.findall(r"(?m)^kind: ", done.stdout)), "an object is rendered twice"
+        secrets = [one for one in rendered.values() if one["kind"] == "Secret"]
+        assert sorted(one["metadata"]["name"] for one in secrets) == sorted(names)
+        for secret in secrets:
+            assert secret.keys() == {"apiVersion", "kind", "metadata"}, "an upgrade would reset its data"
+            assert secret["metadata"]["annotations"] == {"helm.sh/resource-policy": "keep"}
+        (role,) = (one for one in rendered.values() if one["kind"] == "Role")
+        assert role["rules"][-1]["resourceNames"] == names
+        assert f"ServiceAccount/{role['metadata']['name']}" in rendered
 
-    for pod in coordinator_and_worker("nodeport", "cluster-secret", "cluster-secret-optional"):
-        assert {"name": "WEIR_CLUSTER_SECRET_OPTIONAL", "value": "true"} in pod["containers"][0]["env"]
-    coordinator, worker = coordinator_and_worker("recommended", "secure")
-    assert all(len(volume) == 2 for volume in coordinator["volumes"]), "each volume has a name and one source"
-    assert "--cluster-secret-file=/run/weir/secret" in coordinator["containers"][0]["args"]
-    assert [volume["secret"].keys() for volume in worker["volumes"]] == [{"secretName", "items"}]
+
+def test_own_cluster_secret() -> None:
+    for owner, template in manifests.pods(objects(helm("secrets.cluster=mine")).values()):
+        assert template["spec"]["volumes"] == [{"name": "cluster-secret", "secret": {"secretName": "mine"}}], owner
+        assert "--cluster-secret" not in json.dumps(template), owner
 
 
-def test_first_installation_has_a_cluster_secret() -> None:
-    kustomize = re.search(r"kubectl apply -k (\S+)", (ROOT / "deploy/docs/kubernetes.md").read_text())
-    install = re.search(r"helm install [^`]+", (ROOT / "deploy/docs/helm.md").read_text())
-    assert kustomize and install
-    for done in (
-        manifests.run(tool("kubectl"), "kustomize", ROOT / kustomize[1]),
-        helm(*re.findall(r"--set (\S+)", install[0])),
-    ):
-        for owner, template in manifests.pods(objects(done).values()):
-            container = json.dumps(template["spec"]["containers"])
-            assert re.search("cluster.secret.file", container, re.IGNORECASE), owner["metadata"]["name"]
-            assert not re.search("cluster.secret.optional", container, re.IGNORECASE), owner["metadata"]["name"]
+def test_worker_without_a_volume_stores_nothing() -> None:
+    (worker,) = objects(helm(VOLATILE))["StatefulSet/weir-worker"]["spec"]["template"]["spec"]["containers"]
+    assert {"name": "WEIR_DATA_DIR", "value": "/dev/null"} in worker["env"]
 
 
 def test_invalid_values() -> None:
@@ -215,12 +196,10 @@ def test_network_policy_admits_the_host_network() -> None:
         "{0.0.0.0/0}": any_source | {"from": [{"ipBlock": {"cidr": "0.0.0.0/0"}}]},
         "{192.0.2.0/24}": any_source | {"from": [{"ipBlock": {"cidr": "192.0.2.0/24"}}]},
     }.items():
-        rendered = objects(helm(HOST_NETWORK, GENERATED, f"networkPolicy.nodeNetworks={networks}"))
+        rendered = objects(helm(HOST_NETWORK, f"networkPolicy.nodeNetworks={networks}"))
         for role in "coordinator", "worker":
             assert rendered[f"NetworkPolicy/weir-{role}"]["spec"]["ingress"][-1] == rule, networks
-    for values, is_open in {(HOST_NETWORK, SECURE): True, (HOST_NETWORK,): False, (GENERATED,): False}.items():
-        rules = objects(helm(*values))["NetworkPolicy/weir-worker"]["spec"]["ingress"]
-        assert (any_source in rules) == is_open, values
+    assert any_source not in objects(helm())["NetworkPolicy/weir-worker"]["spec"]["ingress"]
 
 
 def test_ip_families() -> None:
@@ -352,7 +331,7 @@ def test_options_match_the_kubernetes_schema(directory: pathlib.Path) -> None:
     }
     options = "ingress.enabled=true,ingress.host=weir.example,ingress.tlsSecret=a,sflow.service.type=LoadBalancer,persistence.storageClass=a"
     rendered = objects(
-        helm("mode=single,workloads.enabled=true,image.pullSecrets={a}", SECURE, options, values={"server": role})
+        helm("mode=single,workloads.enabled=true,image.pullSecrets={a}", OWN_SECRETS, options, values={"server": role})
     )
     pod = rendered["Deployment/weir"]["spec"]["template"]["spec"]
     (subject,) = rendered["ClusterRoleBinding/weir-workloads"]["subjects"]
@@ -381,6 +360,15 @@ def test_monitoring(server: Server) -> None:
     sizes = {job["job_name"]: job.get("params", {}).get("n") for job in configuration["scrape_configs"]}
     for one in endpoints:
         assert one["params"].get("n") == sizes[one["relabelings"][0]["replacement"]]
+
+
+def test_monitor_sends_a_token() -> None:
+    for assignment, credentials in {
+        "mode=cluster": {"name": "weir-credentials", "key": "read-token"},
+        "secrets.users=a,serviceMonitor.tokenSecret=b": {"name": "b", "key": "token"},
+    }.items():
+        endpoints = objects(helm("serviceMonitor.enabled=true", assignment))["ServiceMonitor/weir"]["spec"]["endpoints"]
+        assert endpoints and all(one["authorization"] == {"credentials": credentials} for one in endpoints)
 
 
 def test_chart_is_self_contained(directory: pathlib.Path) -> None:

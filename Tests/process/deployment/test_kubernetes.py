@@ -112,7 +112,7 @@ def host_agent(objects: list) -> None:
 
 
 def secrets(directory):
-    """Files as the Secrets of overlays/secure have them, below a directory that stands for /etc/weir."""
+    """Files as the mounted Secrets have them, below a directory that stands for /etc/weir."""
     for folder in "users", "tls", "cluster":
         (directory / folder).mkdir()
     add_token(directory / "users/users", "prometheus", "read")
@@ -121,21 +121,57 @@ def secrets(directory):
         file.rename(directory / "tls" / name)
 
 
-def secured(objects):
-    for owner, template in pods(objects):
-        container, role = template["spec"]["containers"][0], template["metadata"]["labels"]["app.kubernetes.io/component"]
-        variables = {variable["name"]: variable.get("value", "") for variable in container["env"]}
-        wanted = {"coordinator": ["WEIR_USERS_FILE", "WEIR_HTTP_TLS_CERT", "WEIR_HTTP_TLS_KEY"], "ingest": ["WEIR_SFLOW_ALLOW_AGENTS"]}
-        check(f"secure: {owner['metadata']['name']} is secured", variables.keys() >= {"WEIR_CLUSTER_SECRET_FILE", *wanted.get(role, [])}, variables)
-        volumes = {volume["name"] for volume in template["spec"]["volumes"] if "secret" in volume}
-        mounted = {mount["mountPath"] for mount in container["volumeMounts"] if mount["name"] in volumes}
-        equal(f"secure: {role}: its files are in Secrets", {os.path.dirname(path) for path in variables.values() if path.startswith("/")}, mounted)
+def with_components(directory: pathlib.Path, overlay: str) -> pathlib.Path:
+    """Writes an overlay that adds the components for one's own users, certificate and agents."""
+    folder = directory / overlay
+    folder.mkdir()
+    k8s = os.path.relpath(FOLDER, folder)
+    components = [f"{k8s}/components/{name}" for name in ("users-file", "certificate", "agent-list")]
+    (folder / "kustomization.yaml").write_text(json.dumps({"resources": [f"{k8s}/overlays/{overlay}"], "components": components}))
+    return folder
+
+
+def role_of(template: dict) -> str | None:
+    return template["metadata"]["labels"].get("app.kubernetes.io/component")
+
+
+def closed(name: str, objects: list) -> None:
+    """Every API has credentials and every node the cluster secret, in Secrets that Weir may fill and that no apply resets."""
+    secrets = {one["metadata"]["name"]: one for one in objects if one["kind"] == "Secret"}
+    for secret in secrets.values():
+        equal(f"{name}: members of a Secret", set(secret), {"apiVersion", "kind", "metadata"})
+    rules = [rule for one in objects if one["kind"] == "Role" for rule in one["rules"] if rule["resources"] == ["secrets"]]
+    equal(f"{name}: Secrets that Weir may fill", {secret for rule in rules for secret in rule["resourceNames"]}, set(secrets))
+    for _, template in pods(objects):
+        role, spec = role_of(template), template["spec"]
+        (container,) = spec["containers"]
+        equal(f"{name}: {role}: empty variables", [one for one in container.get("env", []) if one.get("value") == ""], [])
+        equal(f"{name}: {role}: has a token", spec["automountServiceAccountToken"], role in ("coordinator", "server"))
+        if role in ("coordinator", "server"):
+            check(f"{name}: {role}: credentials", "--credentials-kubernetes=weir-credentials" in container["args"] and "weir-credentials" in secrets)
+        if role == "coordinator":
+            check(f"{name}: generates the cluster secret", "--cluster-secret-kubernetes=weir-cluster" in container["args"] and "weir-cluster" in secrets)
+        if role in ("worker", "ingest"):
+            required = {"secretName": "weir-cluster", "items": [{"key": "secret", "path": "secret"}]}
+            check(f"{name}: {role}: waits for the cluster secret", {"name": "cluster-secret", "secret": required} in spec["volumes"])
+            check(f"{name}: {role}: uses it", {"name": "WEIR_CLUSTER_SECRET_FILE", "value": "/etc/weir/cluster/secret"} in container["env"])
+
+
+def rollouts(name: str, objects: list) -> None:
+    """An apply replaces every pod, and never stops both ingest pods of a node."""
+    check(f"{name}: no pod waits to be deleted", "OnDelete" not in json.dumps(objects))
+    sets = {one["metadata"]["labels"]["weir/set"]: one["spec"] for one in objects if "weir/set" in one["metadata"].get("labels", {})}
+    if not sets:
+        return
+    first, second = (sets[key]["template"]["spec"]["containers"][0] for key in "ab")
+    equal(f"{name}: set b surges", sets["b"]["updateStrategy"]["rollingUpdate"], {"maxSurge": 1, "maxUnavailable": 0})
+    check(f"{name}: two of its pods fit on a node", {"name": "CLUSTER_PORT", "value": "0"} in second["env"] and "ports" not in second)
+    equal(f"{name}: it waits for set a", second["startupProbe"]["httpGet"], first["readinessProbe"]["httpGet"])
 
 
 def volumes(name, objects):
-    """Only the persistent overlays claim volumes: the others need no storage class, and an existing StatefulSet cannot gain a claim."""
+    """Workers and the single server have a volume, and no other pod has one."""
     claims = {one["metadata"]["name"]: one for one in objects if one["kind"] == "PersistentVolumeClaim"}
-    count = 0
     for owner, template in pods(objects):
         claimed = {claim["metadata"]["name"]: claim for claim in owner["spec"].get("volumeClaimTemplates", [])}
         for volume in template["spec"].get("volumes", []):
@@ -143,13 +179,12 @@ def volumes(name, objects):
             if "persistentVolumeClaim" in volume:
                 claimed[volume["name"]] = claims[volume["persistentVolumeClaim"]["claimName"]]
         container = template["spec"]["containers"][0]
-        count += len(claimed)
+        equal(f"{name}: {owner['metadata']['name']}: volume claims", len(claimed), int(role_of(template) in ("worker", "server")))
         for volume, claim in claimed.items():
             check(f"{name}: the claim is mounted", {"name": volume, "mountPath": "/data"} in container["volumeMounts"])
             limit = next(one["value"] for one in container["env"] if one["name"] == "WEIR_HISTORY_DISK_MAX")
             size = claim["spec"]["resources"]["requests"]["storage"]
             check(f"{name}: the history and its reserve fit", int(limit.removesuffix("G")) + 1 < int(size.removesuffix("Gi")), (limit, size))
-    equal(f"{name}: volume claims", count, int(name.endswith("persistent")))
     for one in objects:
         if one["kind"] == "HorizontalPodAutoscaler":
             equal(f"{name}: the autoscaler removes no worker", one["spec"]["behavior"]["scaleDown"].get("selectPolicy"), "Disabled")
@@ -168,10 +203,12 @@ def arguments(name, objects, directory):
                 given[variable["name"]] = variable.get("value", "").replace("/etc/weir", str(directory)) or (
                     values[source["fieldRef"]["fieldPath"]] if "fieldRef" in source else "192.0.2.0/24" if "configMapKeyRef" in source else "1")
             words = [re.sub(r"\$\((\w+)\)", lambda match: given[match[1]], word) for word in container["args"]]
+            words = [word.replace("=/run/weir", f"={directory}").replace("=/data", f"={directory}/data") for word in words]
+            given = {key: f"{directory}/data" if value == "/data" else value for key, value in given.items()}
             done = run(weir(), *words, "--check", env={**os.environ, **given}, cwd="/")
-            # Volumes and the service account, which is checked last, do not exist outside a pod.
+            # The service account does not exist outside a pod.
             check(f"{name}: {owner['metadata']['name']}: weir takes its arguments",
-                  done.returncode == 0 or "/data" in done.stderr or "kubernetes store only works inside a pod" in done.stderr, done.stderr)
+                  done.returncode == 0 or "only works inside a pod" in done.stderr, done.stderr)
 
 
 def test_kubernetes(directory):
@@ -179,6 +216,7 @@ def test_kubernetes(directory):
     if not kubectl:
         return skip("k8s", "no kubectl on the path")
     folders = [FOLDER / "base", *sorted((FOLDER / "overlays").iterdir())]
+    folders.append(with_components(directory, "nodeport").rename(directory / "components"))
     outputs = {}
     for folder in folders:
         done = run(kubectl, "kustomize", str(folder))
@@ -189,16 +227,15 @@ def test_kubernetes(directory):
         return skip("k8s: schemas and the rest", "no kubernetes-validate on the path (PyPI)")
     schemas(validator, directory, outputs)
     secrets(directory)
-    secured(read(validator, outputs["secure"]))
     for name, text in outputs.items():
         objects = read(validator, text)
         selectors(name, objects)
         security(name, objects)
+        closed(name, objects)
+        rollouts(name, objects)
         volumes(name, objects)
         arguments(name, objects, directory)
         exposed = [one for one in objects if one["kind"] == "Service" and one["spec"].get("type") == "LoadBalancer"]
         equal(f"{name}: ports at a load balancer", [port["port"] for one in exposed for port in one["spec"]["ports"]], [8008] * (name == "loadbalancer"))
-        if exposed:
-            secured(objects)
         if name == "host-agents":
             host_agent(objects)

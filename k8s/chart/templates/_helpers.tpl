@@ -96,8 +96,3 @@ sflow.external.address: { valueFrom: { fieldRef: { fieldPath: status.hostIP } } 
 {{- $account := (.Values.bucket).serviceAccount | default dict }}
 {{- if or $account.enabled $account.annotations }}weir-{{ ternary "server" "worker" (eq .Values.mode "single") }}{{ end }}
 {{- end }}
-
-{{/* "true" if the coordinators generate the cluster secret. With --reuse-values, clusterSecret can be missing. */}}
-{{- define "weir.generatesClusterSecret" -}}
-{{- if and (eq .Values.mode "cluster") (.Values.clusterSecret).generate (not .Values.secrets.cluster) }}true{{ end }}
-{{- end }}

@@ -24,6 +24,8 @@ clusterPort.
   {{- end }}
 {{- else if $isServer }}
   {{- $volumes = append $volumes (dict "name" "data" "emptyDir" (dict "sizeLimit" "64Mi")) }}
+{{- else if eq .role "worker" }}
+  {{- $_ := set $settings "data.dir" "/dev/null" }}
 {{- end }}
 {{- if or $isPersistent $isServer }}
   {{- $mounts = append $mounts (dict "name" "data" "mountPath" "/data") }}
@@ -39,7 +41,7 @@ clusterPort.
     {{- $mounts = append $mounts (dict "name" .volume "mountPath" $directory "readOnly" true) }}
   {{- end }}
 {{- end }}
-{{- if include "weir.generatesClusterSecret" .root }}
+{{- if not (or $isServer $values.secrets.cluster) }}
   {{- if $hasAPI }}
     {{- $volumes = append $volumes (dict "name" "cluster-secret-mirror" "emptyDir" (dict "medium" "Memory" "sizeLimit" "1Mi")) }}
     {{- $mounts = append $mounts (dict "name" "cluster-secret-mirror" "mountPath" "/run/weir") }}
@@ -79,8 +81,7 @@ clusterPort.
   {{- $volumes = append $volumes (dict "name" "definitions" "configMap" (dict "name" "weir-definitions")) }}
   {{- $mounts = append $mounts (dict "name" "definitions" "mountPath" "/etc/weir/definitions" "readOnly" true) }}
 {{- end }}
-{{- $watchesPods := and $hasAPI $values.workloads.enabled }}
-{{- if $watchesPods }}
+{{- if and $hasAPI $values.workloads.enabled }}
   {{- $_ := set $settings "workloads.kubernetes" true }}
   {{- with $values.workloads.labels }}{{ $_ := set $settings "workloads.kubernetes.labels" (join "," .) }}{{ end }}
 {{- end }}
@@ -136,8 +137,7 @@ clusterPort.
 {{- $live := dict "path" "/healthz" "port" (.clusterPort | default "cluster") }}
 {{- $ready := dict "path" "/readyz" "port" $live.port }}
 {{- if $isServer }}
-  {{- $live = dict "path" "/version" "port" "http" }}
-  {{- if $values.secrets.tls }}{{ $_ := set $live "scheme" "HTTPS" }}{{ end }}
+  {{- $live = dict "path" "/version" "port" "http" "scheme" "HTTPS" }}
   {{- $ready = $live }}
 {{- end -}}
 
@@ -152,10 +152,10 @@ template:
   spec:
     {{- if $bucketAccount }}
     serviceAccountName: {{ $bucketAccount }}
-    {{- else if or (not $isServer) $watchesPods }}
+    {{- else }}
     serviceAccountName: weir-{{ ternary .role "member" $hasAPI }}
     {{- end }}
-    automountServiceAccountToken: {{ or (eq .role "coordinator") $watchesPods }}
+    automountServiceAccountToken: {{ $hasAPI }}
     terminationGracePeriodSeconds: {{ $gracePeriod }}
     enableServiceLinks: false
     securityContext: {{ merge dict ($values.podSecurityContext | default dict) (ternary (dict "fsGroupChangePolicy" "OnRootMismatch") dict $isPersistent) | toJson }}
@@ -230,6 +230,13 @@ template:
           periodSeconds: 2
           failureThreshold: 150
         {{- end }}
+        {{- if eq (toString .set) "b" }}
+        startupProbe:
+          httpGet: { path: /readyz, port: 7344 }
+          initialDelaySeconds: 10
+          periodSeconds: 2
+          failureThreshold: 43200
+        {{- else }}
         livenessProbe:
           httpGet: {{ toJson $live }}
           periodSeconds: 10
@@ -241,6 +248,7 @@ template:
           {{- if not $isServer }}
           failureThreshold: 2
           {{- end }}
+        {{- end }}
         resources: {{ toJson $role.resources }}
         securityContext:
           allowPrivilegeEscalation: false

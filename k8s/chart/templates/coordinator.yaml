@@ -9,8 +9,9 @@ spec:
   strategy:
     rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }
   {{- $args := list "coordinator" "--store=kubernetes" "--name=$(POD_NAME)" "--cluster-address=$(POD_IP)" "--cluster-port=7343"
-    "--http-port=8008" "--replicas=2" "--min-workers=2" "--prometheus-type" "--shutdown-delay=5" }}
-  {{- if include "weir.generatesClusterSecret" . }}
+    "--http-port=8008" "--min-workers=2" "--prometheus-type" "--shutdown-delay=5" "--data-dir=/dev/null"
+    "--credentials-kubernetes=weir-credentials" }}
+  {{- if not .Values.secrets.cluster }}
     {{- $args = concat $args (list "--cluster-secret-kubernetes=weir-cluster" "--cluster-secret-file=/run/weir/secret") }}
   {{- end }}
   {{- include "weir.pods" (dict "root" . "role" "coordinator" "args" $args) | nindent 2 }}

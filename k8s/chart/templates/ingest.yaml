@@ -2,7 +2,7 @@
 {{- $args := list "ingest" "--coordinator=weir-coordinator:7343" "--name=$(POD_NAME)" }}
 {{- if .Values.sflow.hostNetwork }}
 {{- $args = concat $args (list "--cluster-port=$(CLUSTER_PORT)" "--sflow-port=6343" "--sflow-port-shared") }}
-{{- range $set, $port := dict "a" 7344 "b" 7345 }}
+{{- range $set, $port := dict "a" 7344 "b" 0 }}
 ---
 apiVersion: apps/v1
 kind: DaemonSet
@@ -13,7 +13,8 @@ spec:
   {{- if eq $set "a" }}
   updateStrategy: { type: RollingUpdate, rollingUpdate: { maxUnavailable: 1 } }
   {{- else }}
-  updateStrategy: { type: OnDelete }
+  updateStrategy: { type: RollingUpdate, rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } }
+  minReadySeconds: 10
   {{- end }}
   {{- include "weir.pods" (dict "root" $ "role" "ingest" "args" $args "set" $set "clusterPort" $port) | nindent 2 }}
 {{- end }}

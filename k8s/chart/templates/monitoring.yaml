@@ -32,10 +32,12 @@ spec:
       scheme: https
       tlsConfig: {{ merge dict $monitor.tlsConfig (dict "serverName" (printf "weir.%s.svc" $.Release.Namespace)) | toJson }}
       {{- end }}
-      {{- if or $.Values.secrets.users $monitor.tokenSecret }}
       authorization:
+        {{- if or $.Values.secrets.users $monitor.tokenSecret }}
         credentials: { name: {{ required "with secrets.users, set serviceMonitor.tokenSecret" $monitor.tokenSecret | quote }}, key: token }
-      {{- end }}
+        {{- else }}
+        credentials: { name: weir-credentials, key: read-token }
+        {{- end }}
       relabelings:
         - { action: replace, targetLabel: job, replacement: {{ $job.job_name }} }
         {{- if $isEdge }}

@@ -1,9 +1,7 @@
 {{- if and (eq .Values.mode "cluster") .Values.networkPolicy.enabled }}
-{{- /* With Cilium no ipBlock matches a node, so only a rule without `from` admits every address. It also admits
-all pods, so the port must be authenticated. */}}
+{{- /* With Cilium no ipBlock matches a node, so only a rule without `from` admits every address. */}}
 {{- $nodeNetworks := .Values.networkPolicy.nodeNetworks }}
-{{- $hasSecret := or .Values.secrets.cluster (include "weir.generatesClusterSecret" .) }}
-{{- $admitsAnySource := and $hasSecret (has "0.0.0.0/0" $nodeNetworks) (has "::/0" $nodeNetworks) }}
+{{- $admitsAnySource := and (has "0.0.0.0/0" $nodeNetworks) (has "::/0" $nodeNetworks) }}
 {{- range concat (list "coordinator" "worker") (ternary list (list "ingest") .Values.sflow.hostNetwork) }}
 ---
 apiVersion: networking.k8s.io/v1

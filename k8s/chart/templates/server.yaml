@@ -9,7 +9,8 @@ spec:
   replicas: 1
   strategy:
     type: Recreate
-  {{- $args := list "serve" "--sflow-port=6343" "--http-port=8008" "--data-dir=/data" "--prometheus-type" }}
+  {{- $args := list "serve" "--sflow-port=6343" "--http-port=8008" "--data-dir=/data" "--prometheus-type"
+    "--credentials-kubernetes=weir-credentials" }}
   {{- include "weir.pods" (dict "root" . "role" "server" "args" $args) | nindent 2 }}
 {{- if .Values.persistence.enabled }}
 ---

@@ -18,12 +18,4 @@ metadata:
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $name }} }
 subjects:
   - { kind: ServiceAccount, name: {{ $account }}, namespace: {{ quote .Release.Namespace }} }
-{{- if and (eq .Values.mode "single") (not (include "weir.bucketAccount" .)) }}
----
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  name: {{ $account }}
-automountServiceAccountToken: false
-{{- end }}
 {{- end }}

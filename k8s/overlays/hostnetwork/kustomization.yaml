@@ -1,4 +1,4 @@
-# sFlow at UDP port 6343 of every node, in the node's own network. The cluster port has no secret: overlays/recommended adds one.
+# sFlow at UDP port 6343 of every node, in the node's own network.
 #
 # On each node two ingest pods share the port (SO_REUSEPORT, setting sflow.port.shared), so that one receives while the other is
 # replaced. No address translation and no connection tracking is involved: senders' addresses are kept, an agent that began to
@@ -28,16 +28,13 @@ patches:
       kind: NetworkPolicy
       metadata: { name: weir-ingest, namespace: weir }
       $patch: delete
-  # Ingest pods have their nodes' addresses, and no policy can name those: before you narrow 0.0.0.0/0, read
-  # "Network policies" in k8s/README.md.
+  # Ingest pods have their nodes' addresses, which with Cilium no ipBlock matches. So this rule has no `from`, and the cluster
+  # secret protects the port. To narrow it, read "Network policies" in k8s/README.md.
   - target: { kind: NetworkPolicy, name: weir-(coordinator|worker) }
     patch: |
       - op: add
         path: /spec/ingress/-
         value:
-          from:
-            - ipBlock: { cidr: 0.0.0.0/0 }
-            - ipBlock: { cidr: "::/0" }
           ports:
             - { port: cluster }
 images:

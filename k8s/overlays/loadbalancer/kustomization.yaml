@@ -1,9 +1,8 @@
-# overlays/secure with the console and the API behind a load balancer, at port 8008. The load balancer passes TLS through, so the
-# certificate must have its name.
+# overlays/nodeport with the console and the API behind a load balancer, at port 8008. The load balancer passes TLS through.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - ../secure
+  - ../nodeport
 patches:
   - patch: |
       apiVersion: v1

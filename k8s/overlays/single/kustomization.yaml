@@ -4,6 +4,8 @@ kind: Kustomization
 namespace: weir
 resources:
   - ../../namespace
+  - access.yaml
+  - claim.yaml
   - server.yaml
 images:
   - name: weir

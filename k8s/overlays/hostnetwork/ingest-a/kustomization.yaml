@@ -1,4 +1,5 @@
-# One of the two ingest pods of a node. Replaced node by node as soon as the set changes.
+# One of the two ingest pods of a node. It is replaced node by node, while the other one receives. The rollout stops at the
+# first node whose new pod does not join.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 nameSuffix: -a
@@ -21,5 +22,13 @@ patches:
               - name: weir
                 env:
                   - { name: CLUSTER_PORT, value: "7344" }
-                livenessProbe: { httpGet: { port: 7344 } }
-                readinessProbe: { httpGet: { port: 7344 } }
+                # Whether the process answers at all: a restart helps against nothing else.
+                livenessProbe:
+                  httpGet: { path: /healthz, port: 7344 }
+                  periodSeconds: 10
+                  timeoutSeconds: 5
+                  failureThreshold: 6
+                readinessProbe:
+                  httpGet: { path: /readyz, port: 7344 }
+                  periodSeconds: 2
+                  failureThreshold: 2

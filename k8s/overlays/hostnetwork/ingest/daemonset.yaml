@@ -1,4 +1,4 @@
-# What both ingest pods of a node have in common; ../ingest-a and ../ingest-b give them their names and cluster ports.
+# What both ingest pods of a node have in common; ../ingest-a and ../ingest-b give them their names, cluster ports and probes.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -43,16 +43,7 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
-          # Whether the process answers at all: a restart helps against nothing else.
-          livenessProbe:
-            httpGet: { path: /healthz, port: 0 }
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: { path: /readyz, port: 0 }
-            periodSeconds: 2
-            failureThreshold: 2
+            - { name: WEIR_CLUSTER_SECRET_FILE, value: /etc/weir/cluster/secret }
           resources:
             requests: { cpu: 250m, memory: 128Mi }
             limits: { memory: 512Mi }
@@ -61,3 +52,11 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          volumeMounts:
+            - { name: cluster-secret, mountPath: /etc/weir/cluster, readOnly: true }
+      volumes:
+        # With `items`, the kubelet starts the pod only once a coordinator has generated the secret.
+        - name: cluster-secret
+          secret:
+            secretName: weir-cluster
+            items: [{ key: secret, path: secret }]
