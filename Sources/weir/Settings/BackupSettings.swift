@@ -10,6 +10,9 @@ package final class BackupKeys: Sendable {
     package let backupSamples = SettingKey<Bool>(
         "samples", .boolean, default: false, for: [.backup], scope: .commandLineOnly,
         help: "Also back up the samples of the history, which are needed for past flows but not for bills")
+    package let backupAllowsGaps = SettingKey<Bool>(
+        "allow.gaps", .boolean, default: false, for: [.backup], scope: .commandLineOnly,
+        help: "Back up a cluster although the history of a former worker is missing")
     package let restoreWorker = SettingKey<String?>(
         "worker", .optional(.text), default: nil, for: [.restore], scope: .commandLineOnly,
         help: "Restore the history of this worker of a cluster")
@@ -21,6 +24,7 @@ package final class BackupKeys: Sendable {
         help: "Send notifications, BGP updates and everything else from the start, without weir promote")
 
     var group: SettingGroup {
-        SettingGroup("Backup", backupFile, backupSamples, restoreWorker, restoreReplace, restorePromote)
+        SettingGroup(
+            "Backup", backupFile, backupSamples, backupAllowsGaps, restoreWorker, restoreReplace, restorePromote)
     }
 }

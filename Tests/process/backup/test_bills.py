@@ -12,7 +12,7 @@ from history.test_closed_periods import feed, wait_for_run
 from history.test_cluster import wait_settled
 from history.test_cluster_bills import HOUR, QUERIES, differences
 from history.test_flows import replayed
-from weirtest import CAPTURE_START, capture, check, equal, serving, wait_equal
+from weirtest import CAPTURE_START, capture, check, equal, serving, wait_equal, wait_until
 from weirtest.clusters import Etcd, clustered
 from weirtest.customers import LETTERS, MIDNIGHT, Customers
 from weirtest.leaves import between
@@ -138,6 +138,20 @@ def test_cluster(directory, store):
         check("it is another cluster", status["clusterId"] != original_id)
         expect(copy.front, original)
         check("that is not promoted", "weir promote" in json.dumps(copy.front.json("/warnings/json")))
+
+
+def test_a_worker_has_left_with_its_history(directory):
+    with clustered(workers=0, options=["--shards", 12]) as cluster:
+        for name in "worker-1", "worker-2":
+            cluster.add_worker(name, "--history-dir", directory / name)
+        wait_settled(cluster, 2)
+        feed(cluster, directory, traffic().sent)
+        equal("a worker stops", cluster.workers[1].terminate(60), 0)
+        wait_settled(cluster, 1)
+        # It serves its history for a moment longer.
+        wait_until("it is gone", lambda: cluster.front.json("/history/json")["gaps"])
+        fail("--allow-gaps", "backup", directory / "backup", *at(cluster.front))
+        succeed("backup", directory / "backup", "--allow-gaps", *at(cluster.front))
 
 
 def test_a_running_cluster_is_not_replaced(directory):

@@ -28,19 +28,26 @@ struct BackupRoutes: Sendable {
     let audit: AuditStorage
     let logger: Logger
 
+    /// Failovers leave shorter gaps. Unit: nanoseconds.
+    private static let missingWorkerTimeMin: Int = 3_600_000_000_000
+
     var routes: [Route] { [backup, promote] }
 
     private var backup: Route {
         Route(
             .get, "/backup", needs: .admin, group: "Server", summary: "Download a backup",
             details: "For `weir restore`. It has all secrets. Use `weir backup`, which verifies that it is complete.",
-            queryParameters: [Route.Parameter("samples", "With `true`, also the samples of the history.")],
+            queryParameters: [
+                Route.Parameter("samples", "With `true`, also the samples of the history."),
+                Route.Parameter("allowGaps", "With `true`, also if no running worker has the past of some shards."),
+            ],
             answer: .file, problems: [409: "The server stores nothing.", 503: "A worker or the store is unavailable."]
         ) { request in
             let includesSamples: Bool = try request.isSet("samples")
+            let allowsGaps: Bool = try request.isSet("allowGaps")
             let stream: BackupStream
             do {
-                stream = try await beginBackup(includesSamples: includesSamples)
+                stream = try await beginBackup(includesSamples: includesSamples, allowsGaps: allowsGaps)
             } catch {
                 throw error as? HTTPProblem ?? HTTPProblem(503, "cannot make a complete backup: \(error)")
             }
@@ -74,9 +81,10 @@ struct BackupRoutes: Sendable {
         }
     }
 
-    private func beginBackup(includesSamples: Bool) async throws -> BackupStream {
+    private func beginBackup(includesSamples: Bool, allowsGaps: Bool) async throws -> BackupStream {
         let cluster: BackupManifest.Cluster? = try control.node.cluster.map(Self.completeCluster)
         let histories: [HistoryBackup] = try await control.queries.history.backups(includesSamples: includesSamples)
+        if !allowsGaps { try await requireHistoryOfAllShards() }
         try await storePendingChanges()
         let manifest: BackupManifest = BackupManifest(
             release: Weir.version, created: Timestamp.text(StateClock(.machine).now, decimals: 0), cluster: cluster,
@@ -98,6 +106,19 @@ struct BackupRoutes: Sendable {
             throw BackupError("the worker \(name) is missing")
         }
         return BackupManifest.Cluster(shardCount: map.shardCount, replicas: map.replicas)
+    }
+
+    /// The leader forgets a worker that has stopped or failed, whose volume may still have a part of the bills.
+    private func requireHistoryOfAllShards() async throws {
+        guard control.node.cluster != nil else { return }
+        let gaps: [HistoryGap]
+        do { gaps = try await control.queries.history.status().gaps } catch HistoryError.disabled { return }
+        let partial: Intervals = Intervals(union: gaps.filter { $0.shardCount < $0.neededCount }.map(\.interval))
+        guard let gap = partial.ranges.last(where: { $0.count >= Self.missingWorkerTimeMin }) else { return }
+        let times: [String] = [gap.lowerBound, gap.upperBound].map { Timestamp.text($0, decimals: 0) }
+        throw BackupError(
+            "no running worker has the history of some shards from \(times[0]) to \(times[1]); start the worker that "
+                + "has it, or use --allow-gaps if it is lost")
     }
 
     /// A full store must not prevent the backup of what it has, so only the facts, which bills need, are required.

@@ -20,9 +20,10 @@ struct BackupCommand {
     func run() async throws {
         let client: ServerClient = try ServerClient(settings)
         let output: BackupOutput = try BackupOutput(settings.backupFile ?? "-")
+        let path: String = "/backup?samples=\(settings.backupSamples)&allowGaps=\(settings.backupAllowsGaps)"
         let state: Mutex<(decoder: BackupDecoder, failure: (any Error)?)> = Mutex((BackupDecoder(), nil))
         do {
-            let response: OutboundResponse = try await client.download("/backup?samples=\(settings.backupSamples)") {
+            let response: OutboundResponse = try await client.download(path) {
                 bytes in
                 state.withLock { state in
                     do {
