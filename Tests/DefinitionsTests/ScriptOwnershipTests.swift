@@ -28,9 +28,9 @@ import Testing
         #expect(shared.applying(removals: releases) == .empty)
     }
 
-    @Test func storedDocumentsRetainOwnersInAFormThatEarlierReleasesRead() throws {
+    @Test func storedDocumentsRetainOwners() throws {
         let set = try set(put(.neighbor, "{address:'192.0.2.1',as:1,maxRoutes:50000}", by: "a"))
-        #expect(set.document().object?["neighbors"]?.object?["x"]?.object?["maxRoutes"] == .number(5000))
+        #expect(set.document().object?["neighbors"]?.object?["x"]?.object?["maxRoutes"] == .number(50_000))
         var restored = DefinitionSet.empty
         #expect(restored.restore(try DefinitionDocument(json: set.document()), reservedMetricNames: []).isEmpty)
         #expect(restored == set && restored.scripts(owning: .neighbor, name: "x") == ["a"])

@@ -98,15 +98,16 @@ private func expectAlive(_ peers: TestPeers) async throws {
 
     @Test func refusals() async throws {
         try await withPeers { peers in
+            let headers: HTTPHeaderFields = [PeerProtocol.headerName: PeerProtocol.version]
             let plain = await open("/test/refuse", by: peers.client)
-            #expect(plain == PeerError(.refused, "no room for you", status: 409))
+            #expect(plain == PeerError(.refused, "no room for you", status: 409, headers: headers))
             let loud = await open("/test/refuse-loudly", by: peers.client)
             #expect(loud?.status == 503 && loud?.message.utf8.count == 1024)
             // It is too late for an error message; the response header may have been sent already.
             let late = await peerError { () async throws(PeerError) in try await peers.client.open("/test/refuse-late").receive() }
             #expect(late?.reason == .closed)
             let elsewhere = await open("/nowhere", by: peers.client)
-            #expect(elsewhere == PeerError(.refused, "no message stream endpoint at /nowhere", status: 404))
+            #expect(elsewhere == PeerError(.refused, "no message stream endpoint at /nowhere", status: 404, headers: headers))
             #expect(peers.clientCounters.snapshot.failures[.refused] == 3)
             #expect(peers.serverCounters.snapshot.failures[.refused] == 3)
             #expect(peers.serverCounters.snapshot.traffic["/test/refuse"]?.streamsTotal == 1)
