@@ -21,7 +21,8 @@ func prepareDirectories(_ settings: Settings) throws -> Settings {
     do throws(StoreError) {
         // Coordinators share their directory. A server locks it again when it loads its definitions.
         _ = try DataDirectory(path: path, shared: settings.command == .coordinator)
-    } catch  where error.reason == .inUse {
+    } catch {
+        guard error.reason == .inUse else { throw error }
         throw CommandError(
             "the data directory \(path) is in use by another Weir server; stop it, or \(dataDirectoryAdvice)")
     }
@@ -67,8 +68,8 @@ private func claimingWorkerDirectory(_ settings: Settings) throws -> Settings {
             let directory = try DataDirectory(path: path)
             claimedWorkerDirectory.withLock { $0 = directory }
             return settings.with(dataDirectory: path)
-        } catch  where error.reason == .inUse || error.reason == .inUseElsewhere {
-            continue
+        } catch {
+            guard error.reason == .inUse || error.reason == .inUseElsewhere else { throw error }
         }
     }
     throw CommandError(
