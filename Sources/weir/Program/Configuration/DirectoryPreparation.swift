@@ -31,8 +31,8 @@ func prepareDirectories(_ settings: Settings) throws -> Settings {
 
 /// Changes nothing. All directories are checked before any is opened, because opening one changes its files.
 func checkDirectories(_ settings: Settings) throws {
-    // A worker stores only its history.
-    if settings.command != .worker, let path = dataDirectory(settings) {
+    // A worker stores only its history, but locks its default directory.
+    if settings.command != .worker || claimsWorkerDirectory(settings), let path = dataDirectory(settings) {
         try DirectoryAccess(path: path, isUsed: isOfDataDirectory).check(alternative: dataDirectoryAdvice)
     }
     if settings.command == .coordinator {
@@ -55,11 +55,15 @@ private func isOfDataDirectory(_ name: String) -> Bool {
     return names.contains(name) || name.hasSuffix(".json")
 }
 
+private func claimsWorkerDirectory(_ settings: Settings) -> Bool {
+    guard settings.command == .worker, settings.dataDir == nil, settings.historyDir == nil else { return false }
+    return historyMemory(settings) > 0 && historyDirectory(settings) != nil
+}
+
 /// The default name of a worker may have a random port, so workers without a name take the first numbered directory
 /// that is free. It does not matter which gets which: queries read the history of all workers.
 private func claimingWorkerDirectory(_ settings: Settings) throws -> Settings {
-    guard settings.command == .worker, settings.dataDir == nil, settings.historyDir == nil else { return settings }
-    guard historyMemory(settings) > 0, historyDirectory(settings) != nil else { return settings }
+    guard claimsWorkerDirectory(settings) else { return settings }
     let names: [String] = settings.name.map { [$0] } ?? (1...workersPerUserMax).map { String($0) }
     for path in names.lazy.compactMap({ workerDirectory(named: $0) }) {
         try DirectoryAccess(path: path, isUsed: { _ in false }).check(alternative: dataDirectoryAdvice)
