@@ -11,10 +11,10 @@ import select
 import subprocess
 
 import pytest
-from cluster.test_encrypted_secrets import FakeKubernetes
 from weirtest import Rest, check, equal, serving, wait_equal, wait_until, weir
 from weirtest.browser import CHROMIUM, MISSING, browsing
 from weirtest.clusters import clustered
+from weirtest.kubernetes import fake_kubernetes
 
 from security.accounts import PASSWORD, STRANGER, basic, bearer, command, cookie_of, leader_and_follower, log_in
 
@@ -149,18 +149,15 @@ def test_coordinators_share_their_accounts(directory):
             )
 
 
-def test_a_kubernetes_secret_and_an_outage(directory, monkeypatch):
+def test_a_kubernetes_secret_and_an_outage(directory):
     options = ["--credentials-kubernetes", "weir-credentials"]
     with (
-        contextlib.closing(FakeKubernetes(directory)) as api,
+        contextlib.ExitStack() as api_server,
         clustered(workers=0, coordinators=0, store="kubernetes", options=options) as cluster,
     ):
-        monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
-        monkeypatch.setenv("KUBERNETES_SERVICE_PORT", str(api.port))
+        api = api_server.enter_context(fake_kubernetes(directory))
         given = {"admin-password": base64.b64encode(PASSWORD.encode()).decode()}
-        api.call(
-            SECRETS, {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "weir-credentials"}, "data": given}
-        )
+        api.create({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "weir-credentials"}, "data": given})
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(cluster.add_coordinator, "ab"))
         wait_until("both name the Secret", lambda: cluster.log().count("of the Secret weir-credentials") >= 2, 30)
@@ -168,7 +165,7 @@ def test_a_kubernetes_secret_and_an_outage(directory, monkeypatch):
         for node in cluster.coordinators:
             equal(node.name, [role(node, bearer(token)), role(node, basic("admin"))], ["read", "admin"])
 
-        api.process.kill()
+        api_server.close()
         node = cluster.coordinators[0]
         callers = [bearer(token), basic("admin"), cookie_of(log_in(node, "admin")), bearer("unknown")]
         equal("during an outage", [role(node, one) for one in callers], ["read", "admin", "admin", 401])
