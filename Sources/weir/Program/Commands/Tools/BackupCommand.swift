@@ -20,6 +20,7 @@ struct BackupCommand {
     func run() async throws {
         let client: ServerClient = try ServerClient(settings)
         let output: BackupOutput = try BackupOutput(settings.backupFile ?? "-")
+        defer { output.discardIfUnfinished() }
         let path: String = "/backup?samples=\(settings.backupSamples)&allowGaps=\(settings.backupAllowsGaps)"
         let state: Mutex<(decoder: BackupDecoder, failure: (any Error)?)> = Mutex((BackupDecoder(), nil))
         do {
@@ -81,7 +82,7 @@ private final class BackupOutput: Sendable {
         (name, temporary) = (path, partial)
     }
 
-    deinit { if let temporary { unlink(temporary) } }
+    func discardIfUnfinished() { if let temporary { unlink(temporary) } }
 
     func write(_ bytes: [UInt8]) throws(StoreError) {
         do throws(SystemError) { try file.writeAll(bytes) } catch {
