@@ -22,7 +22,7 @@ def unreadable_definitions(directory, unprivileged):
     names = sorted(path.name for path in directory.iterdir())
     equal("the file stays where it is", names, ["flows.json"])
     os.chown(file, NOBODY, NOBODY)
-    with serving("--sflow-port", "0", "--data-dir", str(directory), **unprivileged) as server:
+    with serving("--sflow-port", "0", "--anonymous-read", "--data-dir", str(directory), **unprivileged) as server:
         equal("and is used when it may be read", list(server.json("/flow/json")), ["tcp"])
 
 
@@ -43,7 +43,7 @@ def test_ordinary_user():
         unreadable_definitions(pathlib.Path(name) / "data", unprivileged)
         nodes = []
         try:
-            nodes.append(coordinator := Coordinator(f"file:{store}", "--name", "coordinator-1", **unprivileged))
+            nodes.append(coordinator := Coordinator(f"file:{store}", "--name", "coordinator-1", "--anonymous-read", **unprivileged))
             address = f"127.0.0.1:{coordinator.cluster}"
             for number in (1, 2):
                 nodes.append(Node("worker", "--coordinator", address, "--name", f"worker-{number}", **unprivileged))
