@@ -47,13 +47,15 @@ def tunnel(port: int, secret: str) -> Iterator[int]:
         thread.join()
 
 
-def post(port: int, path: str, headers: Iterable[str], body: bytes = b"", secret: str | None = None) -> StreamResponse:
+def post(
+    port: int, path: str, headers: Iterable[str], body: bytes = b"", secret: str | None = None, host: str = "127.0.0.1"
+) -> StreamResponse:
     if secret:
         with tunnel(port, secret) as entrance:
             return post(entrance, path, headers, body)
     options = [word for header in headers for word in ("--header", header)]
     command = ["curl", "--silent", "--include", "--max-time", "3", "--http2-prior-knowledge", "--data-binary", "@-"]
-    url = f"http://127.0.0.1:{port}{path}"
+    url = f"http://{host}:{port}{path}"
     output = subprocess.run([*command, *options, url], input=body, capture_output=True, timeout=30, check=False).stdout
     text = output.decode(errors="replace")
     status = re.match(r"HTTP/2 (\d+)", text)

@@ -148,6 +148,20 @@ def test_reports_are_queued_during_an_outage(directory):
         equal("the queue is empty", list(directory.glob("state/*.json")), [])
 
 
+def test_reports_are_queued_until_there_is_a_token(directory):
+    with serving(*LOCAL) as server:
+        # Like a request from SlurmUser, a forwarded one is not the owner's.
+        (directory / ".curlrc").write_text('header = "X-Forwarded-For: 192.0.2.1"\n')
+        config = f"WEIR_URL=http://127.0.0.1:{server.http}; export CURL_HOME={directory}"
+        run(directory, "prolog", config, job="1")
+        check("the log says what to do", "set WEIR_TOKEN_FILE" in (directory / "log").read_text())
+        (directory / "token").write_text(
+            server.ask("/tokens/slurm/json", "POST", body='{"role":"write"}').json["token"]
+        )
+        run(directory, "prolog", f"{config}; WEIR_TOKEN_FILE={directory}/token", job="2")
+        equal("both jobs are reported", {job["name"] for job in listed(server)}, {"hpc-1", "hpc-2"})
+
+
 @pytest.mark.parametrize("status", [413, 507])
 def test_rejected_reports_do_not_block_the_queue(directory, status):
     class Handler(http.server.BaseHTTPRequestHandler):
