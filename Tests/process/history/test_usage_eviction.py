@@ -8,7 +8,7 @@ from weirtest import *
 from history.test_flows import START, incompressible, replayed, totals
 from history.test_usage import HOUR
 
-AGENTS, PORTS, HOURS, SLOTS_PER_HOUR = 5, 100, 22, 12
+AGENTS, PORTS, HOURS, SLOTS_PER_HOUR = 10, 100, 12, 12
 
 
 def traffic():
@@ -40,6 +40,8 @@ def test_a_full_directory_retains_the_bills(directory, memory_directory):
     datagrams, counted = traffic()
     options = ["--history-dir", memory_directory, "--history-disk-max", "1M"]
     with replayed(capture(directory / "a.pcap", datagrams), *options) as server:
+        [summary] = wait_until("an incident opens", lambda: shortages(server), 60)
+        check("which says what to do", "raise history.disk.max to at least" in summary, summary)
         server.terminate()
     start, end = START + 1000 * HOUR, START + 1000 * (HOUR + 3600 * (HOURS - 1))
     with serving("--sflow-port", "0", *options) as server:
@@ -48,8 +50,6 @@ def test_a_full_directory_retains_the_bills(directory, memory_directory):
         volume = counted[(HOURS - 1) * SLOTS_PER_HOUR] - counted[0]
         equal("the bill is complete", (row["in"]["bytes"], row["coverage"]), pytest.approx((volume, 1), rel=1e-3))
         check("recent samples are stored too", totals(server, f"value=frames&from={end - 7_200_000}&to={end}"))
-        [summary] = wait_until("an incident opens", lambda: shortages(server), 60)
-        check("which says what to do", "raise history.disk.max to at least" in summary, summary)
     with serving("--sflow-port", "0", *options[:2]) as server:
         metric = 'sflow_history_storage_up{storage="usage"} 1'
         wait_until("a larger limit ends it", lambda: metric in server.get("/prometheus/analyzer/txt").text, 20)
