@@ -63,7 +63,7 @@ struct RestoreCommand {
         let logger: Logger = makeLogger(settings)
         let store: ReservingStore = ReservingStore(try clusterStore(settings), logger: logger)
         let restore: StoreContents.Restore = StoreContents.Restore(
-            map: ShardMap(shardCount: cluster.shardCount, replicas: cluster.replicas),
+            map: ShardMap(epoch: 1, shardCount: cluster.shardCount, replicas: cluster.replicas),
             mayReplace: settings.restoreReplace,
             isPromoted: settings.restorePromote)
         try await contents.restore(to: store, restore, logger: logger)
