@@ -59,7 +59,7 @@ import Testing
             "{\"flows\":{\"tcp\":{\"val",
             "is corrupt: line 1, column 18: expected a closing quote for the string that starts here"
         ),
-        ("\u{0}\u{0}\u{0}\u{0}", "is corrupt: line 1, column 1: expected UTF-8 text"),
+        ("\u{0}\u{0}\u{0}\u{0}", "is corrupt: line 1, column 1: expected UTF-8 text; save the file or request body as UTF-8"),
         ("{flows:[]}", "is corrupt: flows: expected an object keyed by name, found an array"),
         (
             "[]",

@@ -114,13 +114,14 @@ import Testing
     }
 }
 
-/// A file system with one page for each kind of definition and one to spare, unmounted with the last reference; nil without the permission to mount.
+/// A file system with one page for each kind of definition, one for the format version and one to spare, unmounted with the last
+/// reference; nil without the permission to mount.
 private final class TinyDisk {
     let scratch: Scratch
 
     init?() throws {
         scratch = try Scratch()
-        guard mount("tmpfs", scratch.path, "tmpfs", 0, "nr_blocks=\(DefinitionKind.allCases.count + 1)") == 0 else { return nil }
+        guard mount("tmpfs", scratch.path, "tmpfs", 0, "nr_blocks=\(DefinitionKind.allCases.count + 2)") == 0 else { return nil }
     }
 
     deinit { umount2(scratch.path, 2) }

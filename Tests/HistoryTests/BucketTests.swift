@@ -247,7 +247,9 @@ import Testing
             objects.fail(after: requests)
             let result = try await reader.history.flows(HistoryFlowsQuery(keys: "agent"))
             #expect(result.flows.map(\.samples) == [80], "the local samples, after \(requests) requests")
-            #expect(result.gaps.first?.interval == start..<start + 200 * second)
+            // Until the archives are known, another installation may have had traffic at the local times too.
+            let ends = [start + 200 * second, start + 209 * second + 1]
+            #expect(ends.contains { result.gaps.first?.interval == start..<$0 })
             #expect(reader.bucket.health == .failing("unreachable"))
             objects.recover()
             #expect(reader.upload())
