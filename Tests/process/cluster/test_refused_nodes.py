@@ -58,6 +58,8 @@ def test_a_refused_node_closes_its_port_until_it_joins_again(directory):
             node = Node("ingest", *cluster.addresses, *secret_file(own, SECRET), *shared_port(port))
             ends.callback(node.kill)
             wait_equal("it is ready", lambda: node.probe("/readyz"), 200)
+            stream = 'sflow_cluster_streams{stream="/weir/envelopes"} 1'
+            wait_until("it reaches the worker", lambda: stream in request(node.cluster, "/prometheus/cluster/txt").text)
 
             secret_file(directory / "cluster", OTHER_SECRET)
             former = cluster.front
