@@ -37,7 +37,7 @@ check_everything_is_closed() {
     check_port_is_closed
 }
 
-record_traffic() { place out "$weir" simulate --target 10.77.0.11:6343 --duration 5; }
+record_traffic() { place out "$weir" simulate --target 10.77.0.11:6343 --duration 5 --polling 2; }
 recorded_bytes() { cluster "/history/flows/ALL/json?keys=ipsource&from=$1&to=$2" | jq -cSe '[.. | objects | select(has("key")) | {key, total}] | select(length > 0)'; }
 has_recorded() { [ "$(recorded_bytes "$1" "$2")" = "$3" ]; }
 claims() { kubectl -n weir get persistentvolumeclaims -o jsonpath='{.items[*].metadata.uid}'; }
