@@ -35,7 +35,7 @@ package final class UDPReceiver: DatagramSource, Sendable {
     private enum PortState { case open, closed, stopped }
 
     package let port: Int
-    private let configuration: Configuration
+    let configuration: Configuration
     private let portState = Mutex(PortState.open)
     package let listener: DatagramForwarder.Listener?
     package let receiveBufferBytes: Int

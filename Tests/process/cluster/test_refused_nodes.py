@@ -14,8 +14,12 @@ def secret_file(path, secret):
     return ["--cluster-secret-file", path]
 
 
+def exclusive_port(port):
+    return ["--sflow-address", "127.0.0.1", "--sflow-port", port]
+
+
 def shared_port(port):
-    return ["--sflow-address", "127.0.0.1", "--sflow-port", port, "--sflow-port-shared"]
+    return [*exclusive_port(port), "--sflow-port-shared"]
 
 
 def logs(node, text):
@@ -50,12 +54,14 @@ def test_a_node_that_never_joins_leaves_a_shared_port_alone(directory):
             all_agents_arrive(cluster.front, port, "10.0.0")
 
 
-def test_a_refused_node_closes_its_port_until_it_joins_again(directory):
+@pytest.mark.parametrize("is_shared", [False, True])
+def test_a_refused_node_closes_its_port_until_it_joins_again(directory, is_shared):
     port, secret = free_port(), secret_file(directory / "cluster", SECRET)
     with clustered(workers=1, options=["--shards", 8], node_options=secret) as cluster:
         own = directory / "own"
         with contextlib.ExitStack() as ends:
-            node = Node("ingest", *cluster.addresses, *secret_file(own, SECRET), *shared_port(port))
+            options = shared_port(port) if is_shared else exclusive_port(port)
+            node = Node("ingest", *cluster.addresses, *secret_file(own, SECRET), *options)
             ends.callback(node.kill)
             wait_equal("it is ready", lambda: node.probe("/readyz"), 200)
             stream = 'sflow_cluster_streams{stream="/weir/envelopes"} 1'
@@ -67,14 +73,15 @@ def test_a_refused_node_closes_its_port_until_it_joins_again(directory):
             cluster.add_coordinator(former.name, "--cluster-port", former.cluster)
             logs(node, "the cluster secret is wrong")
             cluster.wait_map(1)
-            all_agents_arrive(cluster.front, port, "10.0.0")
-
-            cluster.workers[0].kill()
+            if not is_shared:
+                all_agents_arrive(cluster.front, port, "10.0.0")
+                cluster.workers[0].kill()
             logs(node, "Closed the sFlow port")
             wait_equal("the port is free", lambda: socket_count(port), 0)
             equal("it is not ready", node.probe("/readyz"), 503)
 
-            cluster.add_worker("worker-1")
+            if not is_shared:
+                cluster.add_worker("worker-1")
             secret_file(own, OTHER_SECRET)
             wait_equal("it is ready again", lambda: node.probe("/readyz"), 200, 30)
             wait_until("it has the new map", lambda: has_current_map(cluster, node), 30)

@@ -107,10 +107,11 @@ package final class IngestNode: MemberDuties {
         }
     }
 
-    /// A refused node gets no further maps. It loses nothing for as long as it reaches every worker of its last one, so a
-    /// foreign coordinator at a reused address does not interrupt it.
+    /// On a shared port, an admitted node takes over. Otherwise nobody does, so the node goes on while it loses nothing, as it
+    /// does without any coordinator.
     package func noteRefusal() {
-        if forwarder?.reachesAllWorkers == false { port?.close() }
+        guard let port else { return }
+        if port.isShared || forwarder?.reachesAllWorkers == false { port.close() }
     }
 
     /// - Returns: the first error; the other definitions are active.

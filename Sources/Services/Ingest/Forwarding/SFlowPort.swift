@@ -16,6 +16,7 @@ package struct SFlowPort: Sendable {
     }
 
     var isOpen: Bool { receiver.isPortOpen }
+    var isShared: Bool { receiver.configuration.sharesPort }
 
     func open() {
         if change(toOpen: true) { logger.notice("Listening, sFlow port \(receiver.port)") }
