@@ -86,6 +86,10 @@ import Transport
         #expect(try await role("192.0.2.0/24", from: "2001:db8::1") == nil)
         #expect(try await role("192.0.2.0/24", from: "198.51.100.5", ["x-forwarded-for": "192.0.2.5"]) == nil)
         #expect(try await role("192.0.2.0/24", from: "192.0.2.5", ["x-forwarded-for": "198.51.100.5"]) == nil)
+        #expect(try await role("192.0.2.0/24", from: "192.0.2.5", ["origin": "http://rebound.example"]) == nil)
+        #expect(try await role("192.0.2.0/24", from: "192.0.2.5", ["sec-fetch-site": "cross-site"]) == nil)
+        let loopback: AddressPrefix = try #require(AddressPrefix("127.0.0.1/32"))
+        #expect(try await self.role([:], version: .http10) { $0.anonymousWriters = [loopback] } == nil)
         #expect(try await role("0.0.0.0/0", from: "192.0.2.5", ["x-forwarded-for": "198.51.100.5"]) == .write)
     }
 }

@@ -9,10 +9,14 @@ extension AccessPolicy {
         if configuration.usersPath == nil, request.isFromOwnUser, objectionToOwner(request, for: route) == nil {
             return Caller(name: "owner", role: .admin, authentication: .owner, address: address)
         }
+        // `anonymous.write` is for scripts. A browser in such a network acts for any page that it shows.
+        if request.headers["origin"] != nil || request.headers["sec-fetch-site"] != nil {
+            return .anonymous(role: anonymousRole(of: nil, isRelayed: false), address: address)
+        }
         // Only a trusted proxy's word for the client's address counts.
         let hasClientAddress: Bool = address != request.remoteAddress
-        let isRelayed: Bool = !hasClientAddress && ProxyDetection.forwardingHeader(in: request) != nil
-        return .anonymous(role: anonymousRole(of: address, isRelayed: isRelayed), address: address)
+        let hasProxy: Bool = ProxyDetection.forwardingHeader(in: request) != nil || request.version == .http10
+        return .anonymous(role: anonymousRole(of: address, isRelayed: hasProxy && !hasClientAddress), address: address)
     }
 
     /// - Parameter isRelayed: whether the address is that of a proxy, whose client may be in any network.

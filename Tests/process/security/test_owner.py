@@ -95,7 +95,9 @@ def test_requests_on_behalf_of_others():
         equal("probes", [server.ask(path, headers=STRANGER).status for path in ["/status", "/version"]], [200, 200])
 
 
-def test_the_demo_lets_anyone_read():
+def test_the_demo_lets_anyone_read(directory):
+    with serving(*BRIEF_DEMO, "--data-dir", directory) as server:
+        equal("not beside stored data", server.ask("/agents/json", headers=STRANGER).status, 401)
     with serving(*BRIEF_DEMO) as server:
         equal("reading", server.ask("/agents/json", headers=STRANGER).status, 200)
         equal("writing", server.ask("/flow/a/json", "PUT", STRANGER, FLOW).status, 401)

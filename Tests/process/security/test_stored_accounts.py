@@ -8,6 +8,7 @@ import os
 import pty
 import re
 import select
+import shutil
 import subprocess
 
 import pytest
@@ -98,6 +99,28 @@ def test_files_win_over_restored_accounts(directory):
             [role(server, one) for one in callers],
             ["admin", 401, "read"],
         )
+
+
+def test_a_replaced_file_is_never_applied_again(directory):
+    file = directory / "admin-password"
+    with started(directory):
+        leaked, _ = generated(directory)
+    for password in PASSWORD, leaked:
+        file.write_text(password + "\n")
+        with started(directory) as server:
+            equal("roles", [role(server, basic("admin")), role(server, basic("admin", leaked))], ["admin", 401])
+            server.terminate()
+    check("the log says so", any("replaced earlier" in line for line in server.errors), server.errors)
+
+
+def test_a_file_that_cannot_be_written_is_generated_later(directory):
+    obstacle = directory / "read-token.new"
+    (obstacle / "x").mkdir(parents=True)
+    with started(directory):
+        check("there is no token yet", not (directory / "read-token").exists())
+    shutil.rmtree(obstacle)
+    with started(directory) as server:
+        equal("now there is", role(server, bearer(generated(directory)[1])), "read")
 
 
 @pytest.mark.skipif(not CHROMIUM, reason=MISSING)

@@ -218,6 +218,8 @@ def test_login_returns_to_the_manual(secured, directory, browser):
     page.go(f"{secured.url}/manual/deploy/docs/labels.md")
     log_in(page, "alice")
     page.wait("the requested page is shown", "document.querySelector('article h1')?.textContent === 'Labels'", 30)
+    page.command("Page.navigate", {"url": f"{secured.url}/html/login.html?next=html/flows.html"})
+    page.wait("with a session, the login page leads on", "location.pathname.endsWith('flows.html')", 30)
 
 
 def test_console_shows_that_mitigation_is_suspended(browser, directory):

@@ -38,6 +38,9 @@ package actor AccountStore {
 
     package init(_ backend: Backend) { self.backend = backend }
 
+    /// Whether other processes write too.
+    nonisolated var isShared: Bool { if case .cluster = backend { true } else { false } }
+
     /// nil until the store has been read.
     nonisolated var current: Accounts? { state.withLock { $0.accounts } }
 

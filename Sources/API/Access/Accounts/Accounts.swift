@@ -15,6 +15,7 @@ struct Accounts: Sendable {
     static let credentialsMax: Int = 1000, sessionsMax: Int = 1500
     /// So that one user's logins do not end the sessions of others.
     static let sessionsPerUserMax: Int = 50
+    private static let supersededMax: Int = 16
     private static let bytesMax: Int = 1 << 20
 
     private(set) var users = UsersFile()
@@ -22,7 +23,14 @@ struct Accounts: Sendable {
     private(set) var sessions: [String: Session] = [:]
     /// What each `InitialCredential` was when it was last applied. Only another value is applied again, so a changed
     /// password stays changed and a removed account stays removed.
-    var initial: [InitialCredential: Credential] = [:]
+    private(set) var initial: [InitialCredential: Credential] = [:]
+    /// Earlier values of `initial`. They may have leaked, and another coordinator may still have their files.
+    private(set) var superseded: [Credential] = []
+
+    mutating func setInitial(_ kind: InitialCredential, to credential: Credential) {
+        guard let previous = initial.updateValue(credential, forKey: kind) else { return }
+        superseded = Array((superseded + [previous]).suffix(Accounts.supersededMax))
+    }
 
     /// - Parameter credential: nil removes it.
     mutating func set(_ kind: Credential.Kind, named name: String, to credential: Credential?) throws {
@@ -71,6 +79,8 @@ extension Accounts {
             else { throw damage }
             initial[kind] = try Credential(line: line)
         }
+        guard case .string(let supersededLines)? = document["superseded"] else { throw damage }
+        superseded = try supersededLines.split(separator: "\n").map { try Credential(line: String($0)) }
         for member in storedSessions.members {
             guard case .string(let user)? = member.value.object?["user"],
                 case .number(let number)? = member.value.object?["expiry"], let expiry = Int(exactly: number)
@@ -95,6 +105,7 @@ extension Accounts {
         document.set("version", .number(1))
         document.set("credentials", .string(users.credentials.map { $0.line + "\n" }.joined()))
         document.set("initial", .object(storedInitial))
+        document.set("superseded", .string(superseded.map { $0.line + "\n" }.joined()))
         document.set("sessions", .object(storedSessions))
         return JSONValue.object(document).bytes(indent: 0)
     }

@@ -34,22 +34,34 @@ package actor InitialAccounts {
         return source.location(of: .adminPassword)
     }
 
+    /// Whether the source lacks the valid read token, although the account exists.
+    package var lacksReadToken: Bool {
+        guard source.location(of: .readToken) != nil, !published.contains(.readToken) else { return false }
+        guard let accounts = store.current, let initial = accounts.initial[.readToken] else { return false }
+        return accounts.users.credential(.token, named: initial.name) == initial
+    }
+
     /// Calls must not overlap.
     package func synchronize() async throws {
+        try await store.storeUnstored()
         for kind in InitialCredential.allCases { try await synchronize(kind) }
     }
 
     private func synchronize(_ kind: InitialCredential) async throws {
         let known: String = secrets[kind] ?? kind.randomSecret()
         secrets[kind] = known
-        let given: String? = try await source.read(kind, proposing: known)
+        var given: String? = try await source.read(kind, proposing: known)
+        // Nobody competes with a single server, so it writes the file first, and no failure can lose the secret.
+        if given == nil, !store.isShared, let accounts = store.current, accounts.initial[kind] == nil {
+            try await source.writeFile(kind, secret: known)
+            given = known
+        }
         let secret: String = given ?? known
         if secret == known, settled.contains(kind) { return }
         try await apply(kind, secret: secret, isGiven: given != nil)
-        if given != nil {
-            published.insert(kind)
-        } else if await isApplied(kind, secret: secret) {
-            try await source.writeFile(kind, secret: secret)
+        published.remove(kind)
+        if await isApplied(kind, secret: secret) {
+            if given == nil { try await source.writeFile(kind, secret: secret) }
             published.insert(kind)
         }
         secrets[kind] = secret
@@ -58,15 +70,18 @@ package actor InitialAccounts {
 
     /// - Parameter isGiven: whether it comes from the source. A generated secret never replaces another.
     private func apply(_ kind: InitialCredential, secret: String, isGiven: Bool) async throws {
-        try await store.storeUnstored()
         let previous: Credential? = store.current?.initial[kind]
         if previous != nil, !isGiven { return }
         if await isApplied(kind, secret: secret) { return }
+        if await isSuperseded(secret) {
+            let location: String = source.location(of: kind) ?? kind.rawValue
+            return logger.warning("Ignored \(location): it was replaced earlier. Delete it, or give it a new value")
+        }
         let credential: Credential = try await onFileThread { try kind.credential(secret: secret) }
         try await store.update { accounts in
             // Another coordinator may have been faster.
             guard isGiven || accounts.initial[kind] == nil else { return }
-            accounts.initial[kind] = credential
+            accounts.setInitial(kind, to: credential)
             // The operator may have added an account of that name while it could not be generated.
             guard isGiven || !accounts.users.contains(credential.kind, named: credential.name) else { return }
             try accounts.set(credential.kind, named: credential.name, to: credential)
@@ -74,6 +89,11 @@ package actor InitialAccounts {
         guard previous != nil, let location = source.location(of: kind) else { return }
         logger.notice(
             "Applied a changed credential", metadata: ["account": "\(kind.accountName)", "from": "\(location)"])
+    }
+
+    private func isSuperseded(_ secret: String) async -> Bool {
+        let superseded: [Credential] = store.current?.superseded ?? []
+        return await onFileThread { () throws(Never) in superseded.contains { $0.matches(secret) } }
     }
 
     private func isApplied(_ kind: InitialCredential, secret: String) async -> Bool {

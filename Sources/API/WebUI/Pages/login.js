@@ -46,6 +46,13 @@ form.addEventListener('submit', (event) => {
   logIn({ user: username.value, password: password.value });
 });
 
+/** A link with `http:` leads here despite a session, because its cookie is sent only with TLS. */
+async function resumeSession() {
+  const response = await fetch(new URL('session/json', base), { headers: { 'x-requested-with': 'weir' } });
+  if (response.ok && (await response.json()).authentication === 'session') location.replace(destination());
+}
+
 // A login link has its code in the fragment, which reaches no proxy and no access log.
 const code = new URLSearchParams(location.hash.slice(1)).get('code');
 if (code) logIn({ code });
+else if (location.protocol === 'https:') resumeSession();

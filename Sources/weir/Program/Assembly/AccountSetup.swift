@@ -55,7 +55,14 @@ actor AccountSetup {
         if let location = await initial.passwordLocation {
             logger.notice("Log in as admin with the password in \(location)")
         } else {
-            logger.info("To set a password, run `weir user add NAME --role admin` as the user who runs this server")
+            logger.notice("To set a password, run `weir user add NAME --role admin` as the user who runs this server")
+        }
+        if await initial.lacksReadToken {
+            logger.notice(
+                """
+                The file read-token is not on this node. If no other has it, replace the token with \
+                `weir token add read --role read`
+                """)
         }
         // Only for a person who is watching: others may be able to read a journal.
         guard isatty(STDERR_FILENO) == 1, await initial.hasAdmin else { return }

@@ -29,6 +29,10 @@ func accessPolicy(_ settings: Settings, store: (any ClusterStore)?, logger: Logg
 /// Simulated traffic is no secret, unless the settings say who may read.
 private func isOpenDemo(_ settings: Settings) -> Bool {
     guard settings.command == .serve, settings.demo != .no else { return false }
+    // These may have the data of a real network.
+    guard dataDirectory(settings) == nil, settings.historyDir == nil, settings.historyBucket == nil else {
+        return false
+    }
     return settings.usersFile == nil && settings.authProxy.isEmpty && settings.properties["anonymous.read"] == nil
 }
 
