@@ -91,6 +91,8 @@ def test_a_cluster_records_its_versions(directory: pathlib.Path) -> None:
         cluster.add_worker("worker-1", "--data-dir", directory / "volume")
         equal("a worker's history has the version", (directory / "volume/history" / NAME).read_text(), CURRENT)
         wait_equal("and so has the store", lambda: read_version(store), CURRENT)
+        # A polling watch would miss a value that is deleted as soon as it is written.
+        wait_until("the cluster is established", lambda: cluster.front.ask("/cluster/json").json.get("clusterId"), 20)
         (store / f"{NAME}.value").unlink()
         wait_equal("also after it was restored without one", lambda: read_version(store), CURRENT)
 
