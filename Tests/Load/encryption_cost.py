@@ -44,17 +44,13 @@ def cpu_seconds(cluster: Cluster) -> float:
 
 def measure(clusters: list[Cluster], work: pathlib.Path, rate: int, count: int) -> list[float]:
     """Microseconds per datagram of each cluster."""
-    before = [(cpu_seconds(cluster), processed(cluster)) for cluster in clusters]
+    before = list(map(cpu_seconds, clusters))
     commands = [[work / "udpblast", work / "load.pcap", one.ingests[0].ready["sflow"], rate, count] for one in clusters]
     senders = [subprocess.Popen(list(map(str, command)), stdout=subprocess.DEVNULL) for command in commands]
     if {sender.wait() for sender in senders} != {0}:
         sys.exit("udpblast failed")
-    wait_until("no datagram waits", lambda: all(is_drained(cluster) for cluster in clusters), 60)
-    counts = [processed(cluster) - earlier for cluster, (_, earlier) in zip(clusters, before, strict=True)]
-    if min(counts) < 0.99 * count:
-        sys.exit(f"only {counts} of {count} datagrams were processed: choose a lower --rate")
-    seconds = [cpu_seconds(cluster) - earlier for cluster, (earlier, _) in zip(clusters, before, strict=True)]
-    return [1e6 * used / done for used, done in zip(seconds, counts, strict=True)]
+    wait_until("no datagram is lost (else lower --rate)", lambda: set(map(processed, clusters)) == {count})
+    return [1e6 * (cpu_seconds(cluster) - earlier) / count for cluster, earlier in zip(clusters, before, strict=True)]
 
 
 def run_round(work: pathlib.Path, rate: int, count: int) -> list[float]:
@@ -64,14 +60,10 @@ def run_round(work: pathlib.Path, rate: int, count: int) -> list[float]:
         return measure(clusters, work, rate, count)
 
 
-def is_drained(cluster: Cluster) -> bool:
-    return processed(cluster) == processed(cluster)
-
-
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("executable")
-    parser.add_argument("--rate", type=int, default=40_000, help="datagrams per second for each cluster")
+    parser.add_argument("--rate", type=int, default=10_000, help="datagrams per second for each cluster")
     parser.add_argument("--seconds", type=int, default=5, help="length of a round")
     parser.add_argument("--rounds", type=int, default=5, help="number of rounds")
     arguments = parser.parse_args()
