@@ -13,6 +13,8 @@ extension RecordedHistory {
     /// is down from 900 s on.
     fileprivate init(seconds: UInt32, ports: UInt32, bytesMax: Int = 64 << 20) {
         self.init(bytesMax: bytesMax)
+        // A worker would retain the polls of its first hour as usage, which is evicted last.
+        store.beginOwnershipOfAllShards()
         let maintenance = HistoryMaintenance(store)
         var number: UInt32 = 0
         for round in 0...seconds / 20 {
