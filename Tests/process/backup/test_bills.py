@@ -1,13 +1,11 @@
 """A restored server or cluster has the bills and the state of its original."""
 
-import contextlib
 import json
 import random
 import shutil
 
 import pytest
 from alerts.support import put
-from cluster.test_encrypted_secrets import SECRET, FakeKubernetes
 from history.test_closed_periods import feed, wait_for_run
 from history.test_cluster import wait_settled
 from history.test_cluster_bills import HOUR, QUERIES, differences
@@ -15,6 +13,7 @@ from history.test_flows import replayed
 from weirtest import CAPTURE_START, capture, check, equal, serving, wait_equal, wait_until
 from weirtest.clusters import Etcd, clustered
 from weirtest.customers import LETTERS, MIDNIGHT, Customers
+from weirtest.kubernetes import ENCRYPTION_KEY_SECRET, fake_kubernetes
 from weirtest.leaves import between
 
 from backup.support import LOOPBACK, at, fail, files, succeed
@@ -27,6 +26,8 @@ STATE = ["/label/json", "/notification/json", "/flow/json", "/workloads/json", "
 def traffic():
     """Two hours that are stored as usage, and the beginning of one that is not."""
     network = Customers(random.Random(1), polling=60)
+    # Enough for each worker to have some.
+    network.switches += [network.new_switch() for _ in range(5)]
     network.run(MIDNIGHT + 2 * HOUR + 1800 - network.now)
     return network
 
@@ -43,7 +44,11 @@ def configure(node, network):
 
 def observe(node):
     bills = {query: node.json(f"/history/usage/ALL/json?{query}&{INTERVAL}")["rows"] for query in QUERIES}
-    return bills | {path: node.json(path) for path in STATE}
+    stored = {path: node.json(path) for path in STATE}
+    for rule in stored["/label/json"].values():
+        # The ports that it matches now.
+        del rule["state"]
+    return bills | stored
 
 
 def observe_original(node):
@@ -97,18 +102,16 @@ def store(request, directory, monkeypatch):
         with Etcd(str(directory)) as etcd:
             yield etcd.store
     else:
-        with contextlib.closing(FakeKubernetes(directory)) as api:
-            monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
-            monkeypatch.setenv("KUBERNETES_SERVICE_PORT", str(api.port))
-            api.call("/api/v1/namespaces/weir/secrets", SECRET)
+        with fake_kubernetes(directory) as api:
+            api.create(ENCRYPTION_KEY_SECRET)
             yield "kubernetes"
-            check("no ConfigMap has a secret", not api.reveals_secrets())
+            check("no ConfigMap has a secret", not api.reveals("s3cret"))
 
 
 @pytest.mark.parametrize("store", ["file", "etcd", "kubernetes"], indirect=True)
 def test_cluster(directory, store):
     network, backup, workers = traffic(), directory / "backup", ["worker-1", "worker-2"]
-    with clustered(workers=0, coordinators=2, options=["--shards", 12], store=store) as cluster:
+    with clustered(workers=0, coordinators=2, options=["--shards", 48], store=store) as cluster:
         for name in workers:
             cluster.add_worker(name, "--history-dir", directory / name)
         wait_settled(cluster, 2)
@@ -132,16 +135,17 @@ def test_cluster(directory, store):
     with clustered(workers=0, store=store) as copy:
         for name in workers:
             succeed("restore", backup, "--worker", name, "--data-dir", directory / "new" / name)
-            copy.add_worker(f"new-{name}", "--data-dir", directory / "new" / name)
+            copy.add_worker(f"new-{name}", "--history-dir", directory / "new" / name / "history")
         status = copy.wait_map(2)
-        equal("the number of shards", status["shards"], 12)
-        check("it is another cluster", status["clusterId"] != original_id)
+        equal("the number of shards", status["shards"], 48)
+        copy_id = wait_until("it has an ID", lambda: copy.front.status().get("clusterId"))
+        check("of its own", copy_id != original_id)
         expect(copy.front, original)
         check("that is not promoted", "weir promote" in json.dumps(copy.front.json("/warnings/json")))
 
 
 def test_a_worker_has_left_with_its_history(directory):
-    with clustered(workers=0, options=["--shards", 12]) as cluster:
+    with clustered(workers=0, options=["--shards", 48]) as cluster:
         for name in "worker-1", "worker-2":
             cluster.add_worker(name, "--history-dir", directory / name)
         wait_settled(cluster, 2)

@@ -47,7 +47,13 @@ class Receivers:
             "notification/noc": {"url": self.hook.url("noc")},
             "notification/watchdog": {"url": self.hook.url("watchdog"), "heartbeat": 10},
             "forwarding/tap": {"address": "127.0.0.1", "port": self.port("forwarding")},
-            "flow/exported": {"keys": "ipsource", "value": "bytes", "activeTimeout": 1, "ipfixCollectors": collector},
+            "flow/exported": {
+                "keys": "ipsource",
+                "value": "bytes",
+                "activeTimeout": 1,
+                "log": True,
+                "ipfixCollectors": collector,
+            },
             "bgp/neighbor/edge": {"address": "127.0.0.1", "as": 65000, "port": self.port("bgp")},
         }
         for path, body in definitions.items():
@@ -98,7 +104,9 @@ def provoke(copy, port, receivers):
     wait_until("both incidents are open", lambda: "lasting" in firing(copy) and "brief" in firing(copy), 30)
     equal("a threshold is deleted", copy.ask("/threshold/brief/json", "DELETE").status, 204)
     wait_until("its incident is resolved", lambda: "brief" not in firing(copy), 30)
-    wait_until("there are flow records", lambda: send_sample(port) or copy.analyzer()["flowsGenerated"] > 1, 30)
+    wait_until(
+        "there are flow records", lambda: send_sample(port) or copy.json("/analyzer/json")["flowsGenerated"] > 1, 30
+    )
     check("a test notification fails", "promoted" in copy.ask("/notification/noc/test/json", "POST").text)
     equal("nothing has arrived", receivers.reached(), set())
 
@@ -116,7 +124,7 @@ def promote(copy, port, receivers):
     succeed("promote", *at(copy))
     wait_equal("everything arrives", lambda: send_sample(port) or receivers.reached(), OUTPUTS, 40)
     wait_until("the open incident is sent", lambda: "lasting" in str(receivers.hook.received["noc"]))
-    wait_equal("nothing else waits", lambda: copy.json("/notification/noc/json")["status"]["queued"], 0)
+    wait_equal("nothing else waits", lambda: copy.json("/notification/noc/json")["state"]["queued"], 0)
     check("the resolved one is not", "brief" not in str(receivers.hook.received["noc"]))
     equal("the metric", is_unpromoted(copy), False)
 
@@ -147,12 +155,13 @@ def test_server(directory, receivers):
 def test_cluster(directory, receivers, method):
     store, options = directory / "store", ["--shards", 4, *receivers.options]
     with clustered(workers=1, options=["--shards", 4, *BGP], store=f"file:{directory}/original") as original:
+        original_id = wait_until("it has an ID", lambda: original.front.status().get("clusterId"))
         with receivers.defined_in(original.front):
             if method == "restore":
                 succeed("restore", "-", "--store", f"file:{store}", stdin=succeed("backup", "-", *at(original.front)))
             else:
                 shutil.copytree(directory / "original", store, ignore=shutil.ignore_patterns("*.new"))
-                options += ["--cluster-adopt", original.front.status()["clusterId"]]
+                options += ["--cluster-adopt", original_id]
         with clustered(workers=0, coordinators=3, options=options, store=f"file:{store}") as copy:
             copy.add_worker("worker", "--history-dir", directory / "history", *receivers.bucket_options)
             copy.wait_map(1)
