@@ -109,7 +109,8 @@ import Testing
         #expect(
             messages(["frobnicate"])
                 == [
-                    "unknown command frobnicate; expected serve, coordinator, worker, ingest, definitions, app, user, token, simulate, bench, doctor, dns, help, version, "
+                    "unknown command frobnicate; expected serve, coordinator, worker, ingest, definitions, backup, restore, promote, "
+                        + "app, user, token, simulate, bench, doctor, dns, help, version, "
                         + "completion, man or reference"
                 ])
         #expect(messages(["help", "bnech"]) == ["unknown command bnech; did you mean bench?"])

@@ -10,7 +10,7 @@ import Testing
     @Test func everyKeyIsInTheTableOnce() {
         let keys: [Any] = [
             SettingKeys.shared, SecurityKeys.shared, SNMPKeys.shared, GPUSimulationKeys.shared, WorkloadKeys.shared, NetBoxKeys.shared,
-            DefinitionsKeys.shared,
+            DefinitionsKeys.shared, BackupKeys.shared,
         ]
         let members = keys.reduce(0) {
             $0 + Mirror(reflecting: $1).children.count
@@ -137,9 +137,10 @@ import Testing
                 file += "\(setting.name) = \(setting.name == "metrics.timeout.max" ? "700" : value)\n"
             }
             let needs = "job = decode\nreplay = x.pcap\nwrite = y.pcap\ncoordinator = c:7343\ncollectors = a.example\nusers.file = u\n"
-            let first = try resolve([command.rawValue, "--config=f"], files: ["f": needs + file]).settings
+            let arguments = [command.rawValue, "--config=f"] + ([.backup, .restore].contains(command) ? ["weir.backup"] : [])
+            let first = try resolve(arguments, files: ["f": needs + file]).settings
             let dump = Self.table.dump(first)
-            let second = try resolve([command.rawValue, "--config=f"], files: ["f": dump])
+            let second = try resolve(arguments, files: ["f": dump])
             #expect(second.warnings.isEmpty)
             for setting in Self.inFiles where setting.commands.contains(command) {
                 let text = first.value(of: setting).text, isSecret = text.map(setting.isSecret) ?? false

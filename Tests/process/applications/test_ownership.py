@@ -112,7 +112,7 @@ def test_reload_and_removal(directory):
         files = {path.name for path in pathlib.Path(directory).glob("*.json")}
         equal(
             "no other definition is",
-            files - {f"{name}-0.json" for name in ["audit", "incidents", "inventory", "collector"]},
+            files - {f"{name}-0.json" for name in ["audit", "incidents", "inventory", "collector"]} - {"accounts.json"},
             {"flows.json"},
         )
 
