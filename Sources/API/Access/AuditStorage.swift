@@ -48,7 +48,7 @@ package actor AuditStorage: PersistentService {
             self.savedID.withLock { $0 = nil }
             await self.endOutdatedTerm()
         }
-        job.onStop = { await self.finish() }
+        job.onStop = { await self.storePendingEntries() }
         return job
     }
 
@@ -94,7 +94,7 @@ package actor AuditStorage: PersistentService {
     package func unloadStorage() async { await store.unload() }
 
     /// The server's log has the entries too, so an unavailable store is not worth a delay.
-    private func finish() async {
+    package func storePendingEntries() async {
         guard persistence.isLoaded else { return }
         try? await JobClock.machine.withStoreLimit { try await self.save(at: nil) }
     }

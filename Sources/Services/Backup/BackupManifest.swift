@@ -22,8 +22,14 @@ package struct BackupManifest: Equatable, Sendable {
     /// The names of the workers that have one. That of a single server is empty.
     package let histories: [String]
     package let includesSamples: Bool
+    /// For users, such as "from … to …"; nil if nothing has been recorded.
+    package let usagePeriod: String?
 
-    package init(release: String, created: String, cluster: Cluster?, histories: [String], includesSamples: Bool) {
+    package init(
+        release: String, created: String, cluster: Cluster?, histories: [String], includesSamples: Bool,
+        usagePeriod: String?
+    ) {
+        self.usagePeriod = usagePeriod
         self.release = release
         self.created = created
         self.cluster = cluster
@@ -33,8 +39,9 @@ package struct BackupManifest: Equatable, Sendable {
 
     package var summary: String {
         let source: String = cluster == nil ? "a server" : "a cluster"
-        let contents: String = includesSamples ? "usage and samples" : "usage but no samples"
-        let workers: String = cluster == nil ? "" : " from \(histories.joined(separator: ", "))"
+        let usage: String = usagePeriod.map { "usage \($0)" } ?? "no usage"
+        let contents: String = usage + (includesSamples ? " and samples" : " and no samples")
+        let workers: String = cluster == nil ? "" : ", of \(histories.joined(separator: ", "))"
         let history: String = histories.isEmpty ? "without a history" : "with \(contents)\(workers)"
         return "\(source) at \(created), \(history)"
     }
@@ -46,6 +53,7 @@ package struct BackupManifest: Equatable, Sendable {
         object.set("created", .string(created))
         object.set("histories", .array(histories.map(JSONValue.string)))
         object.set("samples", .bool(includesSamples))
+        if let usagePeriod { object.set("usage", .string(usagePeriod)) }
         if let cluster {
             object.set("shards", .number(Double(cluster.shardCount)))
             object.set("replicas", .number(Double(cluster.replicas)))
@@ -74,6 +82,7 @@ package struct BackupManifest: Equatable, Sendable {
         guard case .array(let names)? = object["histories"] else { throw invalid("histories") }
         histories = try names.map { try text($0, "histories") }
         includesSamples = object["samples"] == .bool(true)
+        usagePeriod = try object["usage"].map { try text($0, "usage") }
         cluster = try object["shards"].map { _ in
             Cluster(shardCount: try number("shards", in: 1...65_536), replicas: try number("replicas", in: 1...2))
         }

@@ -4,7 +4,9 @@ internal import Supervision
 
 extension BackupReader {
     /// - Returns: the folders to which former data was moved.
-    package func restoreServer(dataDirectory: String, historyDirectory: String, mayReplace: Bool, isPromoted: Bool)
+    package func restoreServer(
+        dataDirectory: String, historyDirectory: String, mayReplace: Bool, discardsHistory: Bool, isPromoted: Bool
+    )
         throws -> [String]
     {
         let data: RestoredDirectory = try RestoredDirectory(
@@ -12,6 +14,7 @@ extension BackupReader {
         let history: RestoredDirectory = try RestoredDirectory(path: historyDirectory, mayReplace: mayReplace) { _ in
             true
         }
+        if discardsHistory { try history.discard() }
         try forEachFrame { frame in
             if case .dataFile(let path) = frame.entry { try data.stage(frame.bytes, at: path) }
             if case .historyFile(_, let name) = frame.entry { try history.stage(frame.bytes, at: [name]) }
@@ -21,13 +24,16 @@ extension BackupReader {
     }
 
     /// - Returns: the folders to which former data was moved.
-    package func restoreWorker(_ worker: String, historyDirectory: String, mayReplace: Bool) throws -> [String] {
+    package func restoreWorker(_ worker: String, historyDirectory: String, mayReplace: Bool, discardsHistory: Bool)
+        throws -> [String]
+    {
         guard let number = manifest.histories.firstIndex(of: worker) else {
             throw BackupError("the backup has no worker \(worker); it is of \(manifest.summary)")
         }
         let history: RestoredDirectory = try RestoredDirectory(path: historyDirectory, mayReplace: mayReplace) { _ in
             true
         }
+        if discardsHistory { try history.discard() }
         try forEachFrame { frame in
             if case .historyFile(number, let name) = frame.entry { try history.stage(frame.bytes, at: [name]) }
         }

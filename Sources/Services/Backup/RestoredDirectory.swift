@@ -42,6 +42,13 @@ final class RestoredDirectory {
         }
     }
 
+    /// Makes room by deleting the present data now, with what earlier restores have moved aside.
+    func discard() throws {
+        try directory.replace(FormatVersion.name, with: FormatVersion.interruptedRestore)
+        let asides: [String] = fileNames(in: path).filter { $0.hasPrefix(Self.asidePrefix) }
+        for name in present + asides { Self.removeTree("\(path)/\(name)") }
+    }
+
     /// Begins a file, or continues the previous one.
     func stage(_ bytes: [UInt8], at parts: [String]) throws {
         do {

@@ -19,12 +19,16 @@ package final class BackupKeys: Sendable {
     package let restoreReplace = SettingKey<Bool>(
         "replace", .boolean, default: false, for: [.restore], scope: .commandLineOnly,
         help: "Replace existing data: that of a directory is moved to a folder in it, and that of a store is deleted")
+    package let restoreDiscardsHistory = SettingKey<Bool>(
+        "discard.history", .boolean, default: false, for: [.restore], scope: .commandLineOnly,
+        help: "With --replace, first delete the existing history, for a volume that has no room for both")
     package let restorePromote = SettingKey<Bool>(
         "promote", .boolean, default: false, for: [.restore], scope: .commandLineOnly,
         help: "Send notifications, BGP updates and everything else from the start, without weir promote")
 
     var group: SettingGroup {
         SettingGroup(
-            "Backup", backupFile, backupSamples, backupAllowsGaps, restoreWorker, restoreReplace, restorePromote)
+            "Backup", backupFile, backupSamples, backupAllowsGaps, restoreWorker, restoreReplace,
+            restoreDiscardsHistory, restorePromote)
     }
 }

@@ -16,7 +16,7 @@ from weirtest.customers import LETTERS, MIDNIGHT, Customers
 from weirtest.kubernetes import ENCRYPTION_KEY_SECRET, fake_kubernetes
 from weirtest.leaves import between
 
-from backup.support import LOOPBACK, at, fail, files, succeed
+from backup.support import LOOPBACK, at, attempt, fail, files, succeed
 
 pytestmark = pytest.mark.timeout(200)
 INTERVAL = between(MIDNIGHT + 600, MIDNIGHT + 2 * HOUR + 1500)
@@ -156,6 +156,16 @@ def test_a_worker_has_left_with_its_history(directory):
         wait_until("it is gone", lambda: cluster.front.json("/history/json")["gaps"])
         fail("--allow-gaps", "backup", directory / "backup", *at(cluster.front))
         succeed("backup", directory / "backup", "--allow-gaps", *at(cluster.front))
+
+
+def test_a_worker_has_no_directory(directory):
+    with clustered(workers=1, options=["--shards", 48]) as cluster:
+        cluster.add_worker("worker-2", "--history-dir", directory / "history")
+        wait_settled(cluster, 2)
+        feed(cluster, directory, traffic().sent)
+        fail("worker-1 has no history directory", "backup", directory / "backup", *at(cluster.front))
+        done = attempt("backup", directory / "backup", "--allow-gaps", *at(cluster.front))
+        check("the period is stated", done.returncode == 0 and b"usage from 2023-" in done.stderr, done)
 
 
 def test_a_running_cluster_is_not_replaced(directory):

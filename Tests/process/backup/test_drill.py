@@ -151,6 +151,15 @@ def test_server(directory, receivers):
         equal("--promote", is_unpromoted(recovered), False)
 
 
+def test_a_damaged_record_counts_as_pending(directory):
+    (directory / "promotion.value").write_text("damaged")
+    with clustered(workers=1, options=["--shards", 4], store=f"file:{directory}") as copy:
+        wait_equal("it is not promoted", lambda: is_unpromoted(copy.front), True)
+        # The coordinator may write the deleted record again at the same moment.
+        wait_equal("it can be promoted", lambda: copy.front.ask("/promote", "POST").status, 204)
+        equal("the metric", is_unpromoted(copy.front), False)
+
+
 @pytest.mark.parametrize("method", ["restore", "adopt"])
 def test_cluster(directory, receivers, method):
     store, options = directory / "store", ["--shards", 4, *receivers.options]

@@ -75,6 +75,15 @@ def test_existing_data(directory):
         equal("only the backup applies", list(server.json("/flow/json")), ["restored"])
 
 
+def test_discarding_the_history(directory):
+    (directory / "history/replaced-1").mkdir(parents=True)
+    for name in "1.segment", "replaced-1/1.segment":
+        (directory / "history" / name).write_text("former")
+    fail("--replace", "restore", "-", "--data-dir", directory, "--discard-history", stdin=VALID)
+    succeed("restore", "-", "--data-dir", directory, "--replace", "--discard-history", stdin=VALID)
+    equal("it is gone", list(files(directory / "history")), ["format-version"])
+
+
 def test_an_interrupted_restore_prevents_the_start(directory):
     (directory / "format-version").write_text("restoring\n")
     with running("serve", "--http-port", 0, *LOOPBACK, "--data-dir", directory) as server:

@@ -85,11 +85,21 @@ actor ClusterRegistry {
     func register() async throws {
         try await change { record in record = try registering(in: record) }
         // Not earlier: until the adoption, the store of a copy looks like that of its original.
-        outbound.adoptIfUndecided(record: try await store.read(PromotionRecord.key)?.bytes)
+        outbound.adoptIfUndecided(record: try await readPromotion())
         guard !hasCheckedShards else { return }
         let earlier = roster.record.coordinators.prefix { $0.incarnation != own.incarnation }
         try await ShardCountCheck(own: own, store: store, peers: peers).run(earlier: Array(earlier))
         hasCheckedShards = true
+    }
+
+    /// Only a copy has the record, so a damaged one counts as pending. `weir promote` replaces it.
+    private func readPromotion() async throws -> [UInt8]? {
+        do throws(StoreFault) {
+            return try await store.read(PromotionRecord.key)?.bytes
+        } catch {
+            guard error.reason == .damaged, store.validatesValues else { throw error }
+            return PromotionRecord.pending
+        }
     }
 
     /// Also writes the record of a copy again if the store loses it.

@@ -15,6 +15,7 @@ internal import Membership
 internal import Monitors
 internal import NIOCore
 internal import QueryDistribution
+internal import QueryScope
 internal import RecordStorage
 internal import Settings
 internal import Supervision
@@ -30,6 +31,8 @@ struct BackupRoutes: Sendable {
 
     /// Failovers leave shorter gaps. Unit: nanoseconds.
     private static let missingWorkerTimeMin: Int = 3_600_000_000_000
+    /// 13 months. Workers evict older usage at different times. Unit: nanoseconds.
+    private static let protectedUsage: Int64 = 396 * 86_400_000_000_000
 
     var routes: [Route] { [backup, promote] }
 
@@ -70,8 +73,11 @@ struct BackupRoutes: Sendable {
         ) { _ in
             let node: ControlPlane.Node = control.node
             guard node.outbound.awaitsPromotion else { return HTTPResponse(status: 204) }
+            let records: RecordBackend = node.priorityRecords ?? node.records
             do {
-                try await (node.priorityRecords ?? node.records).write(PromotionRecord.key, PromotionRecord.promoted)
+                // A damaged value has no revision that a write could replace.
+                if try await records.read(PromotionRecord.key) == [] { try await records.delete(PromotionRecord.key) }
+                try await records.write(PromotionRecord.key, PromotionRecord.promoted)
             } catch {
                 throw HTTPProblem(503, "cannot store the promotion: \(error)")
             }
@@ -84,11 +90,13 @@ struct BackupRoutes: Sendable {
     private func beginBackup(includesSamples: Bool, allowsGaps: Bool) async throws -> BackupStream {
         let cluster: BackupManifest.Cluster? = try control.node.cluster.map(Self.completeCluster)
         let histories: [HistoryBackup] = try await control.queries.history.backups(includesSamples: includesSamples)
-        if !allowsGaps { try await requireHistoryOfAllShards() }
+        let usage: ScanPlan? = try await usageCoverage()
+        if !allowsGaps { try requireAllShards(in: usage, of: histories) }
         try await storePendingChanges()
         let manifest: BackupManifest = BackupManifest(
             release: Weir.version, created: Timestamp.text(StateClock(.machine).now, decimals: 0), cluster: cluster,
-            histories: histories.map { $0.nodeName ?? "" }, includesSamples: includesSamples)
+            histories: histories.map { $0.nodeName ?? "" }, includesSamples: includesSamples,
+            usagePeriod: usage?.held.bounds.map(Self.text(of:)))
         return BackupStream(manifest, try await contents(), histories: histories)
     }
 
@@ -108,17 +116,32 @@ struct BackupRoutes: Sendable {
         return BackupManifest.Cluster(shardCount: map.shardCount, replicas: map.replicas)
     }
 
+    /// Which shards and times the histories have usage of; nil without a history.
+    private func usageCoverage() async throws -> ScanPlan? {
+        let history: HistoryCoordinator = control.queries.history
+        let survey: SurveyRequest = SurveyRequest(agents: .all, interval: history.past, reading: .usage)
+        do { return try await history.plan(survey, isExact: true) } catch HistoryError.disabled { return nil }
+    }
+
     /// The leader forgets a worker that has stopped or failed, whose volume may still have a part of the bills.
-    private func requireHistoryOfAllShards() async throws {
-        guard control.node.cluster != nil else { return }
-        let gaps: [HistoryGap]
-        do { gaps = try await control.queries.history.status().gaps } catch HistoryError.disabled { return }
-        let partial: Intervals = Intervals(union: gaps.filter { $0.shardCount < $0.neededCount }.map(\.interval))
-        guard let gap = partial.ranges.last(where: { $0.count >= Self.missingWorkerTimeMin }) else { return }
-        let times: [String] = [gap.lowerBound, gap.upperBound].map { Timestamp.text($0, decimals: 0) }
+    private func requireAllShards(in usage: ScanPlan?, of histories: [HistoryBackup]) throws {
+        guard !histories.isEmpty, let usage, let held = usage.held.bounds else { return }
+        let persistent: Set<String?> = Set(histories.map(\.nodeName))
+        let hosts: [any HistoryHost] = control.queries.history.hosts().filter { !$0.isDeparting }
+        if let name = hosts.compactMap(\.nodeName).first(where: { !persistent.contains($0) }) {
+            throw BackupError("the worker \(name) has no history directory; use --allow-gaps to omit its usage")
+        }
+        let billed: Range<Int64> = max(held.lowerBound, held.upperBound - Self.protectedUsage)..<held.upperBound
+        let gaps: [HistoryGap] = usage.gaps(in: billed).filter { $0.shardCount < $0.neededCount }
+        let partial: [Range<Int64>] = Intervals(union: gaps.map(\.interval)).ranges
+        guard let gap = partial.last(where: { $0.count >= Self.missingWorkerTimeMin }) else { return }
         throw BackupError(
-            "no running worker has the history of some shards from \(times[0]) to \(times[1]); start the worker that "
-                + "has it, or use --allow-gaps if it is lost")
+            "no running worker has the usage of some shards \(Self.text(of: gap)); start the worker that has it, or "
+                + "use --allow-gaps if it is lost")
+    }
+
+    private static func text(of times: Range<Int64>) -> String {
+        "from \(Timestamp.text(times.lowerBound, decimals: 0)) to \(Timestamp.text(times.upperBound, decimals: 0))"
     }
 
     /// A full store must not prevent the backup of what it has, so only the facts, which bills need, are required.
@@ -130,6 +153,7 @@ struct BackupRoutes: Sendable {
         for service in services where await service.persistence.isLoaded {
             try? await service.flush(limitedBy: .machine)
         }
+        await audit.storePendingEntries()
         try await control.labels.facts.synchronize()
     }
 

@@ -41,7 +41,8 @@ struct RestoreCommand {
         try Self.becomeOwner(of: data)
         let folders: [String] = try backup.restoreServer(
             dataDirectory: data, historyDirectory: settings.historyDir ?? data + "/history",
-            mayReplace: settings.restoreReplace, isPromoted: settings.restorePromote)
+            mayReplace: settings.restoreReplace, discardsHistory: settings.restoreDiscardsHistory,
+            isPromoted: settings.restorePromote)
         report(backup.manifest.summary, in: data, movedTo: folders)
         reportPromotion()
     }
@@ -52,7 +53,8 @@ struct RestoreCommand {
         }
         try Self.becomeOwner(of: path)
         let folders: [String] = try backup.restoreWorker(
-            worker, historyDirectory: path, mayReplace: settings.restoreReplace)
+            worker, historyDirectory: path, mayReplace: settings.restoreReplace,
+            discardsHistory: settings.restoreDiscardsHistory)
         report("the history of \(worker) at \(backup.manifest.created)", in: path, movedTo: folders)
     }
 
