@@ -192,7 +192,7 @@ package final class ClusterView: Sendable {
         let unused = state.withLock { state -> [PeerClient] in
             guard map.epoch > state.map?.epoch ?? 0 || state.map == nil else { return [] }
             // Maps that not all workers had in time were skipped.
-            let last = state.map?.epoch ?? map.epoch - 1
+            let last = state.map?.epoch ?? max(map.epoch, 1) - 1
             for epoch in Set(map.owners.map(\.lostIn)) where epoch > last { state.losses[epoch] = .now }
             let formerWorkers = state.map?.workers ?? []
             state.map = map

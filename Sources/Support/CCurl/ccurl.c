@@ -66,6 +66,10 @@ void ccurl_begin(ccurl_session *session, const char *url, long timeout_milliseco
     easy_setopt(handle, CURLOPT_TIMEOUT_MS, timeout_milliseconds);
     // Otherwise libcurl waits at most two minutes for an SMTP reply, whatever the timeout.
     easy_setopt(handle, CURLOPT_SERVER_RESPONSE_TIMEOUT, timeout_milliseconds / 1000 + 1);
+    // A long download, such as a backup, must notice a dead link before its timeout.
+    easy_setopt(handle, CURLOPT_TCP_KEEPALIVE, 1L);
+    easy_setopt(handle, CURLOPT_TCP_KEEPIDLE, 15L);
+    easy_setopt(handle, CURLOPT_TCP_KEEPINTVL, 5L);
     easy_setopt(handle, CURLOPT_NOPROXY, no_proxy);
     easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
     easy_setopt(handle, CURLOPT_USERAGENT, "weir");

@@ -356,7 +356,7 @@ package final class SettingKeys: Sendable {
             """)
     package let name = SettingKey<String?>(
         "name", .optional(.nodeName), default: nil, for: [.coordinator, .worker, .ingest],
-        help: "Name of this node in the cluster; defaults to the host name and cluster port")
+        help: "Name of this node in the cluster; defaults to the host name and the cluster port, or a digest of a worker's directory")
     package let store = SettingKey<String?>(
         "store", .optional(.text), default: nil, for: [.coordinator, .restore], isSecret: { !$0.hasPrefix("file:") && hasCredentials($0) },
         help: "Store for the shard map, definitions and leader election: file:DIR, etcd:http://HOST:2379[,…] or kubernetes. "

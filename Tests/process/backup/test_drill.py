@@ -143,6 +143,7 @@ def test_server(directory, receivers):
             provoke(copy, copy.sflow, receivers)
             promote(copy, copy.sflow, receivers)
         equal("the original is no copy", is_unpromoted(original), False)
+        equal("and cannot be promoted by mistake", original.ask("/promote", "POST").status, 409)
     with serving(*options, **QUIET) as copy:
         equal("the promotion is stored", is_unpromoted(copy), False)
 

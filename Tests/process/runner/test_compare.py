@@ -10,7 +10,9 @@ from weirtest.equivalence.differences import differing_lines
 
 # They need a BGP session, or what the capture lacks: a GPU job or an attack.
 # An assigned name takes effect in the background, so two runs would differ.
+# A backup has the time at which it was made.
 UNEXERCISED_ROUTES = [
+    "/backup",
     "/bgp/prefix/{router}/json",
     "/bgp/routepusher/{router}/{address}/{bits}/json",
     "/job/{id}/json",

@@ -67,12 +67,13 @@ struct BackupRoutes: Sendable {
     private var promote: Route {
         Route(
             .post, "/promote", needs: .admin, group: "Server", summary: "Promote a restored or adopted copy",
-            details:
-                "It then sends notifications, BGP updates and everything else. No effect if it is not such a copy.",
-            answer: .nothing, problems: [503: "The promotion could not be stored."]
+            details: "It then sends notifications, BGP updates and everything else.",
+            answer: .nothing, problems: [409: "It awaits no promotion.", 503: "The promotion could not be stored."]
         ) { _ in
             let node: ControlPlane.Node = control.node
-            guard node.outbound.awaitsPromotion else { return HTTPResponse(status: 204) }
+            guard node.outbound.awaitsPromotion else {
+                throw HTTPProblem(409, "this is no copy, or is already promoted; name the copy with --server")
+            }
             let records: RecordBackend = node.priorityRecords ?? node.records
             do {
                 // A damaged value has no revision that a write could replace.
@@ -88,20 +89,22 @@ struct BackupRoutes: Sendable {
     }
 
     private func beginBackup(includesSamples: Bool, allowsGaps: Bool) async throws -> BackupStream {
-        let cluster: BackupManifest.Cluster? = try control.node.cluster.map(Self.completeCluster)
+        let cluster: BackupManifest.Cluster? = try control.node.cluster.map { view in
+            try Self.cluster(view, allowsGaps: allowsGaps)
+        }
         let histories: [HistoryBackup] = try await control.queries.history.backups(includesSamples: includesSamples)
         let usage: ScanPlan? = try await usageCoverage()
         if !allowsGaps { try requireAllShards(in: usage, of: histories) }
         try await storePendingChanges()
         let manifest: BackupManifest = BackupManifest(
-            release: Weir.version, created: Timestamp.text(StateClock(.machine).now, decimals: 0), cluster: cluster,
+            release: Weir.version, created: Timestamp.text(StateClock(.machine).now, decimals: 3), cluster: cluster,
             histories: histories.map { $0.nodeName ?? "" }, includesSamples: includesSamples,
             usagePeriod: usage?.held.bounds.map(Self.text(of:)))
         return BackupStream(manifest, try await contents(), histories: histories)
     }
 
     /// The history does not move with the shards, so it is not enough that each of them has a worker.
-    private static func completeCluster(_ view: ClusterView) throws -> BackupManifest.Cluster {
+    private static func cluster(_ view: ClusterView, allowsGaps: Bool) throws -> BackupManifest.Cluster {
         guard let snapshot = view.snapshot, let map = view.map, !map.workers.isEmpty else {
             throw BackupError("the cluster has no workers yet")
         }
@@ -110,8 +113,8 @@ struct BackupRoutes: Sendable {
         let unmapped: [String] = workers.filter { !$0.heartbeat.isDraining }.map(\.join.name).filter {
             !mapped.contains($0)
         }
-        if let name = (unmapped + snapshot.absent.map(\.name)).min() {
-            throw BackupError("the worker \(name) is missing")
+        if !allowsGaps, let name = (unmapped + snapshot.absent.map(\.name)).min() {
+            throw BackupError("the worker \(name) is missing; start it, or use --allow-gaps to omit its history")
         }
         return BackupManifest.Cluster(shardCount: map.shardCount, replicas: map.replicas)
     }
@@ -141,7 +144,7 @@ struct BackupRoutes: Sendable {
     }
 
     private static func text(of times: Range<Int64>) -> String {
-        "from \(Timestamp.text(times.lowerBound, decimals: 0)) to \(Timestamp.text(times.upperBound, decimals: 0))"
+        "from \(Timestamp.text(times.lowerBound, decimals: 3)) to \(Timestamp.text(times.upperBound, decimals: 3))"
     }
 
     /// A full store must not prevent the backup of what it has, so only the facts, which bills need, are required.

@@ -50,7 +50,7 @@ struct WorkerCommand {
         let port = try await cluster.start()
 
         let join = Join(
-            role: .worker, name: nodeName(settings, port: port), incarnation: incarnation, port: port, epoch: 0,
+            role: .worker, name: workerName(settings, port: port), incarnation: incarnation, port: port, epoch: 0,
             version: Weir.version)
         peers.identity.setName(join.name)
         var linkConfiguration = MemberLink.Configuration(
@@ -131,9 +131,6 @@ func addressFiles(_ settings: Settings) -> AddressFiles {
 func reverseNames(_ settings: Settings) -> ReverseNameDirectory {
     ReverseNameDirectory(servers: settings.dnsServers.map { (address: $0.host, port: $0.port) })
 }
-
-/// The name of a node for which none is set: unique on a machine, and unchanged after a restart on the same port.
-func nodeName(_ settings: Settings, port: Int) -> String { settings.name ?? "\(machineName())-\(port)" }
 
 func machineName() -> String {
     var buffer = [CChar](repeating: 0, count: 256)
