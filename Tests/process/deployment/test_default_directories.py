@@ -105,9 +105,9 @@ def test_a_cluster_loses_nothing(directory):
             node.signal(signal.SIGTERM)
         equal("exit statuses", [node.wait_exit(60) for node in (cluster.front, *workers)], [0] * 4)
     equal("the workers' directories", names(directory / "weir/workers"), ["%2E.%2Fa", "1", "2"])
-    with DefaultCluster(directory, "--freeze-max", 1) as cluster:
-        for options in ["--name", "../a"], [], []:
-            cluster.add_worker(*options)
+    with DefaultCluster(directory) as cluster:
+        restarted = [cluster.add_worker(*options) for options in ([], [], ["--name", "../a"])]
+        equal("the workers retain their names", [node.name for node in restarted], [node.name for node in workers])
         wait_equal("the history", lambda: totals(cluster.front, COUNTS), sender.expected, 30)
         equal("the definitions", list(cluster.front.json("/flow/json")), ["mine"])
         with running("worker", *cluster.addresses, "--name", "../a", env=default_state(directory)) as twin:

@@ -1,4 +1,4 @@
-"""Datagrams that wait in a socket, because the server is stalled or an ingest node has no coordinator yet: rates,
+"""Datagrams that wait in a socket, because the server is stalled or an ingest node has no shard map yet: rates,
 threshold events and the history are the same as without the wait."""
 
 import collections
@@ -71,26 +71,14 @@ def test_stalled_server():
         check_results(server, traffic, began)
 
 
-def test_ingest_node_before_its_coordinator(directory):
+def test_ingest_node_before_the_first_worker(directory):
     began = int(1000 * time.time())
-    coordinator_port, sflow_port = free_port(), free_port()
     definitions = directory / "definitions.json"
     definitions.write_text(json.dumps({"thresholds": {"busy": THRESHOLD}}))
-    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
-        manager.bind(f"{directory}/notify")
-        manager.settimeout(60)
-        with running(
-            "ingest",
-            "--coordinator",
-            f"127.0.0.1:{coordinator_port}",
-            "--cluster-port",
-            "0",
-            "--sflow-port",
-            sflow_port,
-            env=os.environ | {"NOTIFY_SOCKET": f"{directory}/notify"},
-        ):
-            equal("the port is open", manager.recv(100), b"READY=1")
-            with traffic_to(sflow_port) as traffic:
-                wait_rounds(traffic, STALLED_ROUNDS)
-            with clustered(workers=1, options=["--cluster-port", coordinator_port, "--define", definitions]) as cluster:
-                check_results(cluster.front, traffic, began)
+    with clustered(workers=0, options=["--define", definitions]) as cluster:
+        ingest = cluster.add_ingest("ingest-1", "--sflow-port", 0)
+        with traffic_to(int(ingest.ready["sflow"])) as traffic:
+            wait_rounds(traffic, STALLED_ROUNDS)
+        cluster.add_worker("worker-1")
+        cluster.wait_map(1)
+        check_results(cluster.front, traffic, began)

@@ -72,10 +72,10 @@ def test_changes_of_the_secret(api, directory):
         wait_until("an invalid value is reported", lambda: "invalid cluster secret" in cluster.log(), 30)
         equal("and not used", file.read_text(), SECRET)
         replace(api, with_value(OTHER))
-        wait_equal(
-            "a new value revokes the old one", lambda: open_stream(node, "/weir/member", SECRET), NO_HANDSHAKE, 30
+        wait_until(
+            "a new value is accepted", lambda: open_stream(node, "/weir/member", OTHER) not in ("401", NO_HANDSHAKE), 30
         )
-        check("and is accepted", open_stream(node, "/weir/member", OTHER) not in ("401", NO_HANDSHAKE))
+        equal("and revokes the old one", open_stream(node, "/weir/member", SECRET), NO_HANDSHAKE)
 
     api.call("/control", {"failing": ["secrets"]})
     with clustered(workers=0, options=options(file)) as cluster:

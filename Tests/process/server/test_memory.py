@@ -61,10 +61,12 @@ def http2_requests(target):
 def test_dumps_that_are_given_up():
     with serving(*FABRIC_DEMO) as server:
         wait_until("the fabric is there", lambda: len(server.get("/dump/ALL/ALL/json").body) > 100_000)
+
         # The first scans of the demo's history take memory too.
-        wait_until(
-            "all jobs have run", lambda: all(job["runs"] for job in server.json("/analyzer/json")["jobs"].values()), 60
-        )
+        def unfinished_jobs():
+            return [name for name, job in server.json("/analyzer/json")["jobs"].items() if not job["runs"]]
+
+        wait_equal("all jobs that end have run", unfinished_jobs, ["promotion"], 60)
         before, most = server.resident_megabytes(), 0.0
         for _ in range(3):
             clients = [socket.create_connection(("127.0.0.1", server.http), 10) for _ in range(CONNECTIONS)]
