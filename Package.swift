@@ -459,7 +459,8 @@ let package = Package(
             [
                 "Access", "ActiveDefinitions", "AgentRecords", "AlertAPI", "AlertService", "APISupport", "Applications", "Backup",
                 "Benchmarks", "BGP", "BGPSpeaker", "Bytes", "Capture", "Clocks", "ClusterLeadership", "ClusterRPC", "ClusterStore",
-                "ControlAPI", "CSocket", "DataFiles", "DatagramForwarding", "Datagrams", "Definitions", "Diagnosis", "EventLogs", "FabricAPI",
+                "ControlAPI", "CSocket", "DataFiles", "DatagramForwarding", "Datagrams", "Definitions", "Diagnosis", "EventLogs",
+                "FabricAPI",
                 "FabricHealth", "FlowExport", "FlowLanguage", "GPUMonitoring", "History", "HistoryAPI", "HistoryStorage", "HostLocation",
                 "HTTPRouter", "Ingest", "JSON", "LabelAPI", "Labels", "Membership", "MetricCatalogue", "Monitors", "NetBox", "NetworkModel",
                 "NetworkTopology", "Notifications", "ObjectStorage", "OutboundHTTP", "Prometheus", "ProtectionService", "Queries",

@@ -48,7 +48,8 @@ def test_routing():
     if not CHROMIUM:
         return skip("the page Routing", MISSING)
     with (
-        browsing() as browser, serving(*BGP) as server,
+        browsing() as browser,
+        serving(*BGP) as server,
         serving("--http-hostname", "127.0.0.1", *BGP) as router,
     ):
         definition = {"address": "127.0.0.1", "as": 65000, "port": int(server.ready["bgp"])}
