@@ -110,6 +110,8 @@ extension RecordedHistory {
         queries += HistoryFlowsQuery.Mode.allCases.map { mode in
             var query = HistoryFlowsQuery(keys: "stack", mode: mode)
             query.step = 50 * second
+            // A filter widens the range of this mode, and the query of the originals has one.
+            if mode == .dedup { query.definition.filter = "stack=null|stack!=null" }
             return query
         }
         var expected: [HistoryFlows] = []
