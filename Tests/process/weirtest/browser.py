@@ -11,9 +11,11 @@ With `records_requests`, a page also has the `urls`, `statuses` and `sizes` of a
 
 import base64
 import contextlib
+import fcntl
 import itertools
 import json
 import os
+import pathlib
 import select
 import shutil
 import subprocess
@@ -62,19 +64,20 @@ class Browser:
         # The browser reads commands from descriptor 3 and writes answers to 4, each terminated by a zero byte.
         read_commands, self._commands = os.pipe()
         self._answers, write_answers = os.pipe()
-        # The copies get unused descriptors, so that neither overwrites the other's original.
-        low, high = os.dup(read_commands), os.dup(write_answers)
+        # The copies are above both targets, so that placing one cannot overwrite the other.
+        copies = [fcntl.fcntl(end, fcntl.F_DUPFD_CLOEXEC, 5) for end in (read_commands, write_answers)]
 
         def place_pipes():
-            a, b = os.dup2(low, 60), os.dup2(high, 61)
-            os.dup2(a, 3)
-            os.dup2(b, 4)
+            os.dup2(copies[0], 3)
+            os.dup2(copies[1], 4)
 
-        self.process = subprocess.Popen(
-            [CHROMIUM, *OPTIONS, f"--user-data-dir={directory}/profile", "about:blank"], stdin=subprocess.DEVNULL,
-            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, close_fds=False,
-            preexec_fn=place_pipes)  # noqa: PLW1509 (between fork and exec it only moves descriptors)
-        for descriptor in (read_commands, write_answers, low, high):
+        self._log = pathlib.Path(directory, "browser.log")
+        with self._log.open("wb") as log:
+            self.process = subprocess.Popen(
+                [CHROMIUM, *OPTIONS, f"--user-data-dir={directory}/profile", "about:blank"], stdin=subprocess.DEVNULL,
+                stdout=log, stderr=log, close_fds=False,
+                preexec_fn=place_pipes)  # noqa: PLW1509 (between fork and exec it only moves descriptors)
+        for descriptor in (read_commands, write_answers, *copies):
             os.close(descriptor)
         self._numbers = itertools.count(1)
         self._buffer = b""
@@ -94,8 +97,11 @@ class Browser:
         if session:
             message["sessionId"] = session
         data = json.dumps(message).encode() + b"\0"
-        while data:
-            data = data[os.write(self._commands, data):]
+        try:
+            while data:
+                data = data[os.write(self._commands, data):]
+        except BrokenPipeError:
+            raise self._ended() from None
         deadline = fairtime.now() + seconds
         while number not in self._results:
             self._receive(deadline, method)
@@ -117,13 +123,16 @@ class Browser:
                 raise Late(f"the browser did not answer in time: {what}")
         data = os.read(self._answers, 1 << 20)
         if not data:
-            raise BrowserError("the browser has ended")
+            raise self._ended()
         *messages, self._buffer = (self._buffer + data).split(b"\0")
         for message in map(json.loads, messages):
             if "id" in message:
                 self._results[message["id"]] = message
             elif page := self._pages.get(message.get("sessionId")):
                 page.take(message["method"], message["params"])
+
+    def _ended(self):
+        return BrowserError(f"the browser has ended with status {self.process.poll()}: {self._log.read_text(errors='replace')[-2000:]}")
 
     def close(self):
         with contextlib.suppress(BrowserError, Late, OSError):
@@ -270,11 +279,23 @@ class Page:
         self._browser.command("Target.closeTarget", {"targetId": self._target})
 
 
+def started(directory):
+    """A browser that responds. One that exits before it has seen a page says nothing about Weir, and gets a second try."""
+    browser = Browser(tempfile.mkdtemp(dir=directory))
+    try:
+        browser.command("Browser.getVersion")
+    except (BrowserError, Late) as error:
+        print(f"Restarting the browser: {error}")
+        browser.close()
+        return Browser(tempfile.mkdtemp(dir=directory))
+    return browser
+
+
 @contextlib.contextmanager
 def browsing():
     """A browser that is always ended at the end."""
     with tempfile.TemporaryDirectory(prefix="weir-browser-", ignore_cleanup_errors=True) as directory:
-        browser = Browser(directory)
+        browser = started(directory)
         try:
             yield browser
         finally:
