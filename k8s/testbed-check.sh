@@ -277,12 +277,15 @@ kill_container() {
 
 # pods_on NODE COMPONENT FIELD
 pods_on() { kubectl -n weir get pods -l "app.kubernetes.io/component=$2" --field-selector "spec.nodeName=$1" -o jsonpath="{.items[*]$3}"; }
+# is_spread COMPONENT : both nodes have one of its pods.
+is_spread() { [ -n "$(pods_on n1 "$1" .metadata.name)" ] && [ -n "$(pods_on n2 "$1" .metadata.name)" ]; }
 is_complete() { cluster /metric/ALL/max:ifinutilization/json --max-time 1 -D - -o /dev/null | grep -i '^weir-shards: 1024/1024'; }
 
 # lead_on NODE : replaces the coordinator on the other node until the one on this node leads.
 lead_on() {
     local wanted
     wanted=$(pods_on "$1" coordinator .metadata.name)
+    [ -n "$wanted" ] || return 1
     [ "$(leader)" != "$wanted" ] || return 0
     kubectl cordon "$1"
     kubectl -n weir delete pod "$(leader)" || true
@@ -326,6 +329,8 @@ part_failures() {
     start hostnetwork
     compare_with_traffic
     same "two workers"
+    check "the workers are on different nodes" is_spread worker
+    check "so are the coordinators" is_spread coordinator
     asked
 
     title "Scaling: 2, 4, 3 workers"

@@ -28,18 +28,24 @@ spec:
         fsGroup: 6343
         seccompProfile:
           type: RuntimeDefault
-      # Copies on different nodes and zones where there are any; on one node all the same.
+      # Different nodes and zones, where there is room. Zones are not a second constraint, because the scheduler does not spread
+      # at all over nodes that lack the label of any constraint.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app.kubernetes.io/name: weir, app.kubernetes.io/component: ingest }
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: { app.kubernetes.io/name: weir, app.kubernetes.io/component: ingest }
+          # The pods that a rollout is about to replace do not count.
+          matchLabelKeys: [pod-template-hash]
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels: { app.kubernetes.io/name: weir, app.kubernetes.io/component: ingest }
       containers:
         - name: weir
           image: weir

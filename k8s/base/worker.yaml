@@ -30,18 +30,22 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # Copies on different nodes and zones where there are any; on one node all the same.
+      # Different nodes and zones, where there is room. Zones are not a second constraint, because the scheduler does not spread
+      # at all over nodes that lack the label of any constraint.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app.kubernetes.io/name: weir, app.kubernetes.io/component: worker }
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: { app.kubernetes.io/name: weir, app.kubernetes.io/component: worker }
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels: { app.kubernetes.io/name: weir, app.kubernetes.io/component: worker }
       containers:
         - name: weir
           image: weir

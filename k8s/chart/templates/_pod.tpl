@@ -134,6 +134,14 @@ clusterPort.
   {{- range $name, $value := $values.properties }}{{ $args = append $args (print "-D" $name "=" (include "weir.literal" $value)) }}{{ end }}
 {{- end }}
 
+{{- /* Zones are not a spread constraint, because the scheduler does not spread at all over nodes that lack the label of any. */}}
+{{- $affinity := deepCopy ($role.affinity | default dict) }}
+{{- if not (or .set $isServer (hasKey $affinity "podAntiAffinity")) }}
+  {{- $term := dict "topologyKey" "topology.kubernetes.io/zone" "labelSelector" (dict "matchLabels" $labels) }}
+  {{- $preference := dict "weight" 100 "podAffinityTerm" $term }}
+  {{- $_ := set $affinity "podAntiAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" (list $preference)) }}
+{{- end }}
+
 {{- $live := dict "path" "/healthz" "port" (.clusterPort | default "cluster") }}
 {{- $ready := dict "path" "/readyz" "port" $live.port }}
 {{- if $isServer }}
@@ -159,8 +167,11 @@ template:
     terminationGracePeriodSeconds: {{ $gracePeriod }}
     enableServiceLinks: false
     securityContext: {{ merge dict ($values.podSecurityContext | default dict) (ternary (dict "fsGroupChangePolicy" "OnRootMismatch") dict $isPersistent) | toJson }}
-    {{- with pick $role "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
+    {{- with pick $role "nodeSelector" "tolerations" "priorityClassName" }}
     {{- toYaml . | nindent 4 }}
+    {{- end }}
+    {{- with $affinity }}
+    affinity: {{ toJson . }}
     {{- end }}
     {{- with $values.image.pullSecrets }}
     imagePullSecrets:
@@ -173,13 +184,14 @@ template:
     dnsPolicy: ClusterFirstWithHostNet
     {{- else if not $isServer }}
     topologySpreadConstraints:
-      {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
-      - topologyKey: {{ . }}
+      - topologyKey: kubernetes.io/hostname
         maxSkew: 1
         whenUnsatisfiable: ScheduleAnyway
         labelSelector:
           matchLabels: {{ toJson $labels }}
-      {{- end }}
+        {{- if ne .role "worker" }}
+        matchLabelKeys: [pod-template-hash]
+        {{- end }}
     {{- end }}
     {{- with $volumes }}
     volumes: {{- toYaml . | nindent 6 }}
