@@ -118,3 +118,20 @@ def test_another_protocol_is_reported(directory):
 
         wait_equal("it is listed", persistent_refusals, [("127.0.0.1", "other_protocol")], 40)
         told("weir doctor", doctor(front.http), 1, "127.0.0.1 has been refused", "protocol 10, and the other 9")
+
+
+def test_strangers_displace_no_authenticated_refusal(directory):
+    with clustered(workers=0, node_options=secret_file(directory / "own", SECRET)) as cluster:
+        front = cluster.front
+        for_another_node = [streams.PROTOCOL, streams.NEWCOMER, "weir-target: 1"]
+        equal(
+            "a node is refused",
+            streams.post(front.cluster, "/weir/member", for_another_node, secret=SECRET).status,
+            409,
+        )
+        for number in range(2, 42):
+            stray = streams.post(front.cluster, "/weir/member", ["weir-protocol: 9"], source=f"127.0.0.{number}")
+            equal("so is a stranger", stray.status, 400)
+        listed = front.status()["refusedNodes"]
+        equal("the node comes first", [node["reason"] for node in listed], ["other_node"] + ["other_protocol"] * 32)
+        equal("none raises an alert", [node for node in listed if node["persistent"]], [])

@@ -48,12 +48,19 @@ def tunnel(port: int, secret: str) -> Iterator[int]:
 
 
 def post(
-    port: int, path: str, headers: Iterable[str], body: bytes = b"", secret: str | None = None, host: str = "127.0.0.1"
+    port: int,
+    path: str,
+    headers: Iterable[str],
+    body: bytes = b"",
+    secret: str | None = None,
+    host: str = "127.0.0.1",
+    source: str | None = None,
 ) -> StreamResponse:
     if secret:
         with tunnel(port, secret) as entrance:
             return post(entrance, path, headers, body)
     options = [word for header in headers for word in ("--header", header)]
+    options += ["--interface", source] if source else []
     command = ["curl", "--silent", "--include", "--max-time", "3", "--http2-prior-knowledge", "--data-binary", "@-"]
     url = f"http://{host}:{port}{path}"
     output = subprocess.run([*command, *options, url], input=body, capture_output=True, timeout=30, check=False).stdout

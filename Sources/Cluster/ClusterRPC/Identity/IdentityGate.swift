@@ -10,6 +10,8 @@ package final class IdentityGate: Sendable {
 
     private let identity: LocalIdentity
     private let refusals: RefusalLog
+    /// Anyone who reaches the port can cause these, so they have limits of their own and displace no others.
+    private let unauthenticatedRefusals: RefusalLog
 
     /// RFC 9110, section 15.5.10, Conflict.
     private static let refusalStatus = 409
@@ -19,9 +21,10 @@ package final class IdentityGate: Sendable {
     package init(_ identity: LocalIdentity, logger: Logger) {
         self.identity = identity
         refusals = RefusalLog(logger: logger)
+        unauthenticatedRefusals = RefusalLog(logger: logger)
     }
 
-    package var refusedPeers: [RefusedPeer] { refusals.recent }
+    package var refusedPeers: [RefusedPeer] { refusals.recent + unauthenticatedRefusals.recent }
 
     // MARK: As the client
 
@@ -102,7 +105,7 @@ package final class IdentityGate: Sendable {
 
         func note(_ mismatch: ProtocolMismatch) {
             let address = mismatch.remoteAddress ?? "unknown"
-            gate.refusals.add(.otherProtocol, name: nil, address: address, message: mismatch.message)
+            gate.unauthenticatedRefusals.add(.otherProtocol, name: nil, address: address, message: mismatch.message)
         }
     }
 }

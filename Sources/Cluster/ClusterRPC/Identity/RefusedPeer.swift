@@ -24,7 +24,12 @@ package struct RefusedPeer: Hashable, Sendable {
 
     /// Nodes learn of a restart or a failover in less time.
     private static let transientTimeMax = Duration.seconds(10)
+    /// Anyone can claim another protocol, without authentication. A real node makes more attempts within seconds.
+    private static let strayRequestsMax: Int = 10
 
-    /// Whether it needs an operator, unlike the refusals of a restart.
-    package var isPersistent: Bool { first.duration(to: last) > RefusedPeer.transientTimeMax }
+    /// Whether it needs an operator, unlike the refusals of a restart and stray requests.
+    package var isPersistent: Bool {
+        if reason == .otherProtocol, count <= RefusedPeer.strayRequestsMax { return false }
+        return first.duration(to: last) > RefusedPeer.transientTimeMax
+    }
 }
