@@ -115,6 +115,18 @@ def test_a_cluster_loses_nothing(directory):
         check("and says why", "in use by another worker" in twin.errors[-1], twin.errors)
 
 
+def test_named_clusters_share_nothing(directory):
+    homes = {"weir": directory / "weir", "lab": directory / "weir/clusters/lab"}
+    with contextlib.ExitStack() as ends:
+        for name, home in homes.items():
+            cluster = ends.enter_context(DefaultCluster(directory, "--cluster-name", name, "--shards", 8))
+            cluster.add_worker("--cluster-name", name)
+            wait_until(f"{name} has a password", (home / "coordinator/admin-password").exists, 30)
+        equal("the workers' directories", [names(home / "workers") for home in homes.values()], [["1"], ["1"]])
+        passwords = {(home / "coordinator/admin-password").read_text() for home in homes.values()}
+        equal("different passwords", len(passwords), 2)
+
+
 def test_a_store_in_the_working_directory_remains_in_use(directory):
     (directory / "weir-cluster").mkdir()
     ports = ["--http-port", 0, "--cluster-port", 0]

@@ -86,7 +86,9 @@ func peerDialer(_ settings: Settings, role: NodeIdentity.Role, logger: Logger) t
         identity: LocalIdentity(role, cluster: cluster), logger: logger)
 }
 
+let defaultClusterName: String = "weir"
+
 /// A coordinator's `cluster.name`, which is the prefix of its keys in the store.
-func clusterName(_ settings: Settings) -> String { settings.clusterName ?? "weir" }
+func clusterName(_ settings: Settings) -> String { settings.clusterName ?? defaultClusterName }
 
 func adoptedClusterID(_ settings: Settings) -> ClusterID? { settings.clusterAdopt.flatMap { ClusterID($0) } }

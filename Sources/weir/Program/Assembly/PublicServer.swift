@@ -56,7 +56,8 @@ final class PublicServer: Sendable {
         // Scripts query as soon as they load, which needs a shard map. They can send anything, so a copy runs none.
         let scriptLeader = LeaderStatus {
             guard node.outbound.isOpen else { return nil }
-            return node.cluster.map { $0.map != nil } ?? true ? await control.supervisor.leader.term() : nil
+            if let cluster = node.cluster, cluster.map == nil { return nil }
+            return await control.supervisor.leader.term()
         }
         let applications = applicationService(
             settings, definitions: node.definitions, clusterStore: scriptStore,

@@ -15,8 +15,8 @@ func dataDirectory(_ settings: Settings) -> String? {
     guard settings.demo == .no, settings.replay == nil else { return nil }
     switch settings.command {
     case .ingest: return nil
-    case .worker: return workerDirectory(named: settings.name ?? "1")
-    case .coordinator: return stateDirectory().map { $0 + "/coordinator" }
+    case .worker: return workerDirectory(named: settings.name ?? "1", settings)
+    case .coordinator: return clusterDirectory(settings).map { $0 + "/coordinator" }
     default: return stateDirectory()
     }
 }
@@ -24,10 +24,16 @@ func dataDirectory(_ settings: Settings) -> String? {
 func explicitDataDirectory(_ settings: Settings) -> String? { settings.dataDir == noDirectory ? nil : settings.dataDir }
 
 /// The default directory of a worker. A name may contain anything, so it is escaped as in a URL.
-func workerDirectory(named name: String) -> String? {
+func workerDirectory(named name: String, _ settings: Settings) -> String? {
     let escaped: String = name.replacing("%", with: "%25").replacing("/", with: "%2F")
     let folder: String = escaped.hasPrefix(".") ? "%2E" + escaped.dropFirst() : escaped
-    return stateDirectory().map { "\($0)/workers/\(folder)" }
+    return clusterDirectory(settings).map { "\($0)/workers/\(folder)" }
+}
+
+/// Contains the default directories of a cluster's nodes. Clusters of one Unix user share neither data nor credentials.
+private func clusterDirectory(_ settings: Settings) -> String? {
+    let name: String = clusterName(settings)
+    return stateDirectory().map { name == defaultClusterName ? $0 : "\($0)/clusters/\(name)" }
 }
 
 func storeAddress(_ settings: Settings) throws -> StoreAddress {

@@ -65,7 +65,7 @@ private func claimsWorkerDirectory(_ settings: Settings) -> Bool {
 private func claimingWorkerDirectory(_ settings: Settings) throws -> Settings {
     guard claimsWorkerDirectory(settings) else { return settings }
     let names: [String] = settings.name.map { [$0] } ?? (1...workersPerUserMax).map { String($0) }
-    for path in names.lazy.compactMap({ workerDirectory(named: $0) }) {
+    for path in names.lazy.compactMap({ workerDirectory(named: $0, settings) }) {
         try DirectoryAccess(path: path, isUsed: { _ in false }).check(alternative: dataDirectoryAdvice)
         try createStateDirectory()
         do throws(StoreError) {
