@@ -18,7 +18,7 @@ mkdir -p "$root"/{app,store}
 install_runtime "$root"
 install -m 755 -t "$root" "$top"/deploy/tarball/{start,get-app}.sh
 install -D -m 644 -t "$root/conf.d" "$top/deploy/tarball/weir.conf"
-install -m 644 -t "$root/share" "$top/deploy/tarball/defaults.conf"
+install -m 644 -t "$root/share" "$top"/deploy/tarball/{defaults,transient}.conf
 
 # The manual is one level higher than in the repository. Links to the source code become plain text.
 install_examples "$root"

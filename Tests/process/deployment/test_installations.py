@@ -22,8 +22,10 @@ from collections.abc import Callable, Iterator
 import pytest
 from history.test_cluster import COUNTS, Sender
 from history.test_flows import totals
+from security.accounts import STRANGER
 from security.test_permissions import operations
 from weirtest import (
+    BRIEF_DEMO,
     ROOT,
     Answer,
     Program,
@@ -82,7 +84,8 @@ def archive(root: pathlib.Path) -> Installation:
     """Without the bundled libraries, which migration/test_existing_setups.py tests."""
     for folder in "app", "bin", "conf.d", "share", "store":
         (root / folder).mkdir()
-    for name, folder in {"start.sh": ".", "weir.conf": "conf.d", "defaults.conf": "share"}.items():
+    folders = {"start.sh": ".", "weir.conf": "conf.d", "defaults.conf": "share", "transient.conf": "share"}
+    for name, folder in folders.items():
         shutil.copy(ROOT / "deploy/tarball" / name, root / folder)
     (root / "bin/weir").symlink_to(os.path.abspath(weir()))
     return Installation([Command([str(root / "start.sh")], login_environment(root), "sh")], root / "data")
@@ -239,6 +242,18 @@ def generated_credentials(data: pathlib.Path) -> dict[str, str]:
     files = {"admin": data / "admin-password", "prometheus": data / "read-token"}
     equal("the credentials are private", {path.stat().st_mode & 0o777 for path in files.values()}, {0o600})
     return {user: path.read_text().strip() for user, path in files.items()}
+
+
+@pytest.mark.parametrize(("options", "is_demo"), [(BRIEF_DEMO, True), (["--demo=no", "--sflow-port", "0"], False)])
+def test_the_demo_of_the_archive(directory: pathlib.Path, options: list[str], is_demo: bool) -> None:
+    installation = archive(directory)
+    (command,) = installation.commands
+    arguments = [*command.arguments, "--http-port", "0", *options]
+    with running(*arguments, executable=command.executable, env=command.environment) as program:
+        server = Rest()
+        server.http = int(program.wait_line("ready ", 30)["http"])
+        equal("only a demo lets anyone read", server.ask("/agents/json", headers=STRANGER).status == 200, is_demo)
+    equal("only a demo stores nothing", not installation.data.exists(), is_demo)
 
 
 @pytest.mark.timeout(180)
