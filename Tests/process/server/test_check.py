@@ -5,7 +5,7 @@ import re
 import subprocess
 
 import pytest
-from security.accounts import add_token, certificate
+from security.accounts import add_token, certificate, install
 from weirtest import capture, check, datagram, equal, serving, wait_until, weir
 
 SERVE = [
@@ -141,6 +141,19 @@ def test_warns_where_a_start_warns(directory):
             done.stderr,
         )
     equal("the corrupt file stays in place", contents(directory), before)
+
+
+def test_warns_about_scripts_that_are_not_utf8(directory):
+    applications = install(directory, good="// é", bad="")
+    for name in "alone.js", "apps/bad/scripts/main.js":
+        (directory / name).write_text("// é", encoding="latin-1")
+    done = run(directory, *SERVE, *applications, "--script-file", "alone.js", "--check")
+    equal("--check succeeds, like a start", done.returncode, 0)
+    equal(
+        "the warnings",
+        re.findall(r"(alone\.js|\w+/scripts/main\.js): .*UTF-8", done.stderr),
+        ["alone.js", "bad/scripts/main.js"],
+    )
 
 
 def test_beside_a_running_server(directory):

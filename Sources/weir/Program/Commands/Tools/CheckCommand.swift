@@ -4,6 +4,8 @@
 
 internal import Access
 internal import ActiveDefinitions
+internal import Applications
+internal import Bytes
 internal import Capture
 internal import ClusterStore
 internal import DataFiles
@@ -15,6 +17,8 @@ internal import Transport
 struct CheckCommand {
     private let settings: Settings
     private let logger: Logger
+
+    private static let scriptBytesMax: Int = 64 << 20
 
     init(_ settings: Settings) {
         self.settings = settings
@@ -101,11 +105,14 @@ struct CheckCommand {
     }
 
     private func checkScripts() {
-        for path in settings.scriptFile {
-            do throws(SystemError) {
-                _ = try Descriptor.file(path: path, waits: false)
+        let applications: [ApplicationFolder] = ApplicationFolder.all(in: applicationsDirectory(settings))
+        let installed: [String] = applications.flatMap { folder in folder.scripts.map { "\(folder.path)/scripts/\($0)" }
+        }
+        for path in settings.scriptFile + installed {
+            do {
+                _ = try utf8Text(Descriptor.file(path: path, waits: false).readAll(sizeMax: Self.scriptBytesMax))
             } catch {
-                warn("cannot read the script \(path): \(error.text)")
+                warn("cannot read the script \(path): \((error as? SystemError)?.text ?? "\(error)")")
             }
         }
     }
