@@ -66,7 +66,7 @@ import Transport
         let stored = String(decoding: disk.bytes.withLock { $0 } ?? [], as: UTF8.self)
         #expect(!stored.contains(first.suffix(32)))
 
-        await policy.endSessions(of: request(first))
+        try await policy.endSessions(of: request(first))
         #expect(await !isValid(first, at: try newPolicy()))
         #expect(await isValid(second, at: policy))
         _ = try await addUser(to: policy)
@@ -78,7 +78,7 @@ import Transport
         let user = try await addUser(to: policy)
         let cookie: String = SessionCookie.newValue(for: user)
         let session = Accounts.Session(user: user.name, expiry: 1)
-        await policy.accounts.setSession(SessionCookie.identifier(of: cookie, user: user), to: session)
+        await policy.accounts.addSession(SessionCookie.identifier(of: cookie, user: user), session)
         #expect(await !isValid(cookie, at: policy))
     }
 
@@ -88,7 +88,10 @@ import Transport
         let old: String = await policy.beginSession(of: user)
         disk.isDown.withLock { $0 = true }
         let new: String = await policy.beginSession(of: user)
-        await policy.endSessions(of: request(old))
+        for _ in 1...2 {
+            await #expect(throws: Disk.Outage.self) { try await policy.endSessions(of: request(old)) }
+        }
+        try await policy.endSessions(of: request(SessionCookie.newValue(for: user)))
         #expect(await isValid(new, at: policy))
         #expect(await !isValid(old, at: policy))
 

@@ -76,6 +76,33 @@ import Transport
         }
     }
 
+    @Test func namedNetworksAdmitScriptsAndNoBrowsers() async throws {
+        let network: AddressPrefix = try #require(AddressPrefix("192.0.2.0/24"))
+        func role(_ headers: HTTPHeaderFields, allowsRead: Bool = false) async throws -> Role? {
+            try await self.role(headers, isFromOwnUser: false, from: "192.0.2.5") {
+                $0.anonymousWriters = [network]
+                $0.allowsAnonymousRead = allowsRead
+            }
+        }
+        let scripts: [HTTPHeaderFields] = [
+            ["host": "any.example", "user-agent": "python-requests/2.28.1", "accept-encoding": "gzip, deflate"],
+            ["host": "any.example", "user-agent": "node", "accept-language": "*", "sec-fetch-mode": "cors"],
+            ["host": "any.example", "user-agent": "Mozilla/5.0 (Windows NT 10.0; en-US) WindowsPowerShell/5.1"],
+        ]
+        for headers in scripts { #expect(try await role(headers) == .write) }
+        let browsers: [HTTPHeaderFields] = [
+            ["host": "rebound.example", "accept-language": "en-US,en;q=0.5"],
+            ["host": "rebound.example", "user-agent": "node", "accept-language": "*"],
+            ["host": "rebound.example", "user-agent": "curl/8.0", "accept-language": ""],
+            ["host": "192.0.2.1:8008", "user-agent": "Mozilla/5.0 (X11) AppleWebKit/537.36 (KHTML, like Gecko)"],
+            ["host": "rebound.example", "sec-fetch-mode": "cors", "sec-fetch-site": "same-origin"],
+        ]
+        for headers in browsers {
+            #expect(try await role(headers) == nil)
+            #expect(try await role(headers, allowsRead: true) == .read)
+        }
+    }
+
     @Test func namedNetworks() async throws {
         func role(_ network: String, from address: String, _ headers: HTTPHeaderFields = [:]) async throws -> Role? {
             let prefix: AddressPrefix = try #require(AddressPrefix(network))

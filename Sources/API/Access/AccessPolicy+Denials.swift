@@ -32,6 +32,10 @@ extension AccessPolicy {
         let general =
             "\(login), or send a token as Authorization: Bearer TOKEN or as a Basic password. To create one, run "
             + "`weir token add NAME --role \(role.rawValue)\(usersOption)` on the server, as the user who runs it"
+        let isInNamedNetwork: Bool = anonymousRole(of: clientAddress(of: request), isRelayed: false) == .write
+        if isInNamedNetwork, role <= .write, let evidence = BrowserDetection.evidence(in: request) {
+            return "\(general). anonymous.write excludes browsers, and so this request, because \(evidence)"
+        }
         guard configuration.usersPath == nil, request.isFromOwnUser else { return general }
         guard let objection = objectionToOwner(request, for: route) else { return general }
         return "\(general). That user needs no credentials at localhost, but this request does, because \(objection)"

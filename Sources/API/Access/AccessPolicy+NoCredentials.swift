@@ -10,7 +10,7 @@ extension AccessPolicy {
             return Caller(name: "owner", role: .admin, authentication: .owner, address: address)
         }
         // `anonymous.write` is for scripts. A browser in such a network acts for any page that it shows.
-        if request.headers["origin"] != nil || request.headers["sec-fetch-site"] != nil {
+        if BrowserDetection.evidence(in: request) != nil {
             return .anonymous(role: anonymousRole(of: nil, isRelayed: false), address: address)
         }
         // Only a trusted proxy's word for the client's address counts.

@@ -2,6 +2,7 @@
 
 internal import Clocks
 internal import HTTPRouter
+internal import Supervision
 internal import Transport
 
 extension AccessPolicy {
@@ -12,18 +13,32 @@ extension AccessPolicy {
     func beginSession(of user: Credential) async -> String {
         let cookie: String = SessionCookie.newValue(for: user)
         let session = Accounts.Session(user: user.name, expiry: now + SessionCookie.lifetimeSeconds)
-        await accounts.setSession(SessionCookie.identifier(of: cookie, user: user), to: session)
+        await accounts.addSession(SessionCookie.identifier(of: cookie, user: user), session)
         return cookie
     }
 
-    func endSessions(of request: HTTPRequest) async {
-        for session in await sessions(of: request) { await accounts.setSession(session.identifier, to: nil) }
+    /// Throws unless they have ended for good.
+    func endSessions(of request: HTTPRequest) async throws {
+        let cookies: [String] = SessionCookie.values(in: request.headers)
+        guard !cookies.isEmpty else { return }
+        // It may have begun at another coordinator a moment ago.
+        if cookies.compactMap(validUser(of:)).isEmpty { await accounts.catchUp() }
+        guard accounts.current != nil else { throw JobError("the store cannot be read") }
+        let identifiers: [String] = cookies.compactMap { cookie in
+            claimedUser(of: cookie).map { SessionCookie.identifier(of: cookie, user: $0) }
+        }
+        try await accounts.removeSessions(identifiers)
     }
 
     func sessionUser(of request: HTTPRequest, for route: Route) async -> Credential? {
         // Links from other sites may open pages, but not the routes of applications, some of which act on a GET.
         guard route.isPage || request.headers["sec-fetch-site"] != "cross-site" else { return nil }
-        return await sessions(of: request).first?.user
+        let cookies: [String] = SessionCookie.values(in: request.headers)
+        guard !cookies.isEmpty else { return nil }
+        if let user = cookies.compactMap(validUser(of:)).first { return user }
+        // It may have begun at another coordinator a moment ago.
+        await accounts.catchUp()
+        return cookies.compactMap(validUser(of:)).first
     }
 
     func user(redeeming code: String, _ request: HTTPRequest) throws(HTTPProblem) -> Credential {
@@ -33,19 +48,14 @@ extension AccessPolicy {
         return admin
     }
 
-    private func sessions(of request: HTTPRequest) async -> [(identifier: String, user: Credential)] {
-        let cookies: [String] = SessionCookie.values(in: request.headers)
-        let known = cookies.compactMap(session(of:))
-        guard known.isEmpty, !cookies.isEmpty else { return known }
-        // It may have begun at another coordinator a moment ago.
-        await accounts.catchUp()
-        return cookies.compactMap(session(of:))
+    private func claimedUser(of cookie: String) -> Credential? {
+        SessionCookie.userName(in: cookie).flatMap { users?.user($0) }
     }
 
-    private func session(of cookie: String) -> (identifier: String, user: Credential)? {
-        guard let name = SessionCookie.userName(in: cookie), let user = users?.user(name) else { return nil }
-        let identifier: String = SessionCookie.identifier(of: cookie, user: user)
-        guard let session = accounts.session(identifier), now < session.expiry else { return nil }
-        return (identifier, user)
+    /// nil unless the cookie is that of a current session.
+    private func validUser(of cookie: String) -> Credential? {
+        guard let user = claimedUser(of: cookie) else { return nil }
+        guard let session = accounts.session(SessionCookie.identifier(of: cookie, user: user)) else { return nil }
+        return now < session.expiry ? user : nil
     }
 }

@@ -36,22 +36,23 @@ package final class AccessPolicy: AccessControl {
     private let logger: Logger
     private let logThrottle = Mutex(LogThrottle())
 
-    /// Throws if the users file is unreadable or has a malformed line. After a reload such a line is only logged and
-    /// ignored: the rest of the file, revocations included, must still take effect.
+    /// Throws if the users file is unreadable, is empty or has a malformed line. After a reload the last two are only
+    /// logged, because revocations must still take effect.
     package init(_ configuration: Configuration, accounts: AccountStore, logger: Logger) throws {
         self.configuration = configuration
         self.accounts = accounts
         self.logger = logger
         audit = AuditLog(logger: logger)
         file = try configuration.usersPath.map { path in
-            if let problem = try UsersFile.read(path: path).problems.first {
-                throw Credential.Invalid(description: "\(path): \(problem)")
-            }
+            try AccessPolicy.checkUsersFile(at: path)
             return try WatchedFile(path: path, sizeMax: UsersFile.bytesMax) { bytes in
                 let users = try UsersFile(bytes)
                 for problem in users.problems.prefix(10) {
                     logger.error(
                         "Ignored a line of the users file", metadata: ["file": "\(path)", "error": "\(problem)"])
+                }
+                if users.credentials.isEmpty {
+                    logger.error("The users file has no user or token; all are revoked", metadata: ["file": "\(path)"])
                 }
                 return users
             } onReload: { failure in
@@ -62,6 +63,15 @@ package final class AccessPolicy: AccessControl {
                     "Failed to reload the users file; the previous users stay valid", metadata: ["error": "\(failure)"])
             }
         }
+    }
+
+    private static func checkUsersFile(at path: String) throws {
+        let users: UsersFile = try UsersFile.read(path: path)
+        if let problem = users.problems.first { throw Credential.Invalid(description: "\(path): \(problem)") }
+        guard users.credentials.isEmpty else { return }
+        throw Credential.Invalid(
+            description: "\(path) has no user or token: run `weir user add NAME --role admin --users-file \(path)`, "
+                + "or omit users.file")
     }
 
     package var isReadOnly: Bool { configuration.isReadOnly }

@@ -119,7 +119,11 @@ extension AccessRoutes {
                 try await policy.accounts.update { try $0.set(kind, named: name, to: credential) }
             }
         } catch {
-            throw error as? HTTPProblem ?? HTTPProblem(503, "failed to store the \(kind.rawValue): \(error)")
+            let failure: String =
+                credential == nil
+                ? "failed to remove the \(kind.rawValue), which may still be valid"
+                : "failed to store the \(kind.rawValue)"
+            throw error as? HTTPProblem ?? HTTPProblem(503, "\(failure): \(error)")
         }
     }
 }

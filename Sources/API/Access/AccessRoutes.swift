@@ -64,18 +64,28 @@ package struct AccessRoutes: Sendable {
     private var logout: Route {
         Route(
             .post, "/logout", needs: .noCredentials, group: AccessRoutes.group, summary: "End the session",
-            answer: .nothing
+            answer: .nothing, problems: [503: "the logout could not be stored, so the session may remain valid"]
         ) { request in
-            await policy.endSessions(of: request.http)
-            return settingCookie(nil, request)
+            do {
+                try await policy.endSessions(of: request.http)
+                return settingCookie(nil, request)
+            } catch {
+                // The browser must forget the cookie all the same. Anyone may get this, so the cause is only logged.
+                let message: String =
+                    "failed to store the logout, so the session may remain valid; see the server's log"
+                return settingCookie(nil, request, in: HTTPProblem(503, message).response)
+            }
         }
     }
 
-    private func settingCookie(_ value: String?, _ request: RouteRequest) -> HTTPResponse {
+    private func settingCookie(
+        _ value: String?, _ request: RouteRequest, in response: HTTPResponse = HTTPResponse(status: 204)
+    ) -> HTTPResponse {
         let isSecure = request.http.connection?.isTLS == true || request.http.headers["x-forwarded-proto"] == "https"
-        return HTTPResponse(
-            status: 204,
-            headers: ["set-cookie": SessionCookie.header(value, isSecure: isSecure), "cache-control": "no-store"])
+        var response: HTTPResponse = response
+        response.headers["set-cookie"] = SessionCookie.header(value, isSecure: isSecure)
+        response.headers["cache-control"] = "no-store"
+        return response
     }
 
     private var session: Route {

@@ -10,7 +10,7 @@ import re
 import subprocess
 
 import pytest
-from weirtest import check, equal, figure, serving, wait_until
+from weirtest import check, equal, figure, serving, wait_until, weir
 from weirtest.clusters import clustered
 
 from security.accounts import (
@@ -65,6 +65,35 @@ def test_users_file_commands(directory):
             done.returncode == 1 and words in done.stderr and "hunter2" not in done.stderr,
             done,
         )
+
+
+def test_an_empty_users_file(directory):
+    file = directory / "users"
+    options = ["--sflow-port", "0", "--users-file", file]
+    for text, action in [("", []), ("# nobody\n", ["--check"])]:
+        file.write_text(text)
+        done = command("serve", "--http-port", "0", *options, *action)
+        check(f"{text!r} is an error", done.returncode == 1 and "weir user add" in done.stderr, done)
+    token = add_token(file, "first", "read")
+    with serving(*options) as server:
+        done = command("token", "remove", "first", "--users-file", file)
+        check("removing the last one warns", done.returncode == 0 and "no user or token" in done.stderr, done)
+        statuses = [server.ask("/agents/json", headers=headers).status for headers in (bearer(token), {})]
+        equal("it is revoked, and nothing is opened", statuses, [401, 401])
+        wait_until("the log says so", lambda: any("no user or token" in line for line in server.errors))
+        second = add_token(file, "second", "read")
+        equal("a new one needs no restart", server.ask("/agents/json", headers=bearer(second)).status, 200)
+
+
+@pytest.mark.parametrize(("mode", "expected"), [(0o644, 0o600), (0o640, 0o640)])
+def test_a_redirected_token_is_not_world_readable(directory, mode, expected):
+    file = directory / "token"
+    with file.open("w") as output:
+        file.chmod(mode)
+        arguments = ["token", "add", "tool", "--role", "read", "--users-file", directory / "users"]
+        subprocess.run([weir(), *arguments], stdout=output, timeout=60, check=True)
+    equal("its mode", file.stat().st_mode & 0o777, expected)
+    check("it has the token", file.read_text().startswith("weir_"))
 
 
 @pytest.mark.parametrize("locked", [".", ".users.lock"])

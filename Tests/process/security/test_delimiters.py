@@ -40,6 +40,7 @@ def test_a_commented_line_of_the_users_file(directory):
     file = directory / "users"
     token = add_token(file, AFTER + "x", "admin")
     file.write_text("#" + file.read_text())
+    add_token(file, "other", "read")
     with serving("--sflow-port", "0", "--users-file", file) as server:
         equal("the token is revoked", server.ask("/session/json", headers=bearer(token)).status, 401)
 

@@ -107,13 +107,13 @@ def test_anonymous_access(directory):
     scripts = install(directory, relay=RELAY, router="bgpAddNeighbor('192.0.2.1', 65000, '192.0.2.2');" + RELAY)
     with serving(*SERVER, *BGP, *scripts, "--anonymous-read", "--anonymous-write", "127.0.0.2/32") as server:
 
-        def statuses(method, path, body=None):
+        def statuses(method, path, body=None, headers=None):
             """For a reader, and for a client in the named network."""
             found = []
             for source in "127.0.0.1", "127.0.0.2":
                 connection = http.client.HTTPConnection("127.0.0.1", server.http, 30, (source, 0))
                 with contextlib.closing(connection):
-                    connection.request(method, path, body, {"Host": "weir.example"})
+                    connection.request(method, path, body, {"Host": "weir.example"} | (headers or {}))
                     found.append(connection.getresponse().status)
             return found
 
@@ -123,6 +123,9 @@ def test_anonymous_access(directory):
         for name, expected in {"relay": [401, 200], "router": [401, 401]}.items():
             wait_for_script(server, name)
             equal(f"the script {name}", statuses("GET", f"/app/{name}/scripts/main.js/json?requests=[]"), expected)
+        # Over plain HTTP, a browser's GET has neither Origin nor Sec-Fetch-Site.
+        for path, expected in {"/agents/json": [200, 200], "/app/relay/scripts/main.js/json": [401, 401]}.items():
+            equal(f"a browser at {path}", statuses("GET", path, headers={"Accept-Language": "en"}), expected)
 
 
 def test_the_login_page_sends_other_machines_to_tls():

@@ -76,11 +76,43 @@ def test_changed_accounts_stay_changed(directory):
         audit = server.ask("/audit/json")
         equal("the audit log names the owner", [entry["user"] for entry in audit.json], ["owner"] * 3)
         check("and no secret", PASSWORD[:13] not in audit.text and new not in audit.text)
+        files = [directory / "admin-password", directory / "read-token"]
+        wait_equal("the outdated files are deleted", lambda: [file for file in files if file.exists()], [], 30)
     with started(directory) as server:
         callers = [basic("admin", password), bearer(token), basic("admin"), bearer(new)]
         equal("after a restart", [role(server, one) for one in callers], [401, 401, "admin", "write"])
         server.terminate()
         check("the outdated file is not recommended", "admin-password" not in "".join(server.errors))
+        equal("nor generated again", [file for file in files if file.exists()], [])
+
+
+def test_a_file_that_is_still_valid_is_retained(directory):
+    with started(directory) as server:
+        password, _ = generated(directory)
+        manage(server, "user", "add", "admin", "--role", "write", "--password-stdin", stdin=password)
+        manage(server, "token", "remove", "read")
+        wait_until("the token's file is deleted", lambda: not (directory / "read-token").exists(), 30)
+        equal("the password", role(server, basic("admin", (directory / "admin-password").read_text().strip())), "write")
+
+
+def test_revocations_that_cannot_be_stored(directory):
+    obstacle = directory / "accounts.json.new"
+    with started(directory) as server:
+        password, _ = generated(directory)
+        session = cookie_of(log_in(server, "admin", password))
+        (obstacle / "x").mkdir(parents=True)
+        for attempt in "a logout", "its repetition":
+            answer = server.ask("/logout", "POST", session)
+            equal(f"{attempt} fails", answer.status, 503)
+            check("but deletes the cookie", "Max-Age=0" in answer.headers["set-cookie"], answer.headers)
+        equal("the session has ended here", role(server, session), 401)
+        done = manage(server, "token", "remove", "read")
+        check("a removal fails", done.returncode == 1 and "failed to remove the token" in done.stderr, done)
+        shutil.rmtree(obstacle)
+        equal("the logout succeeds later", server.ask("/logout", "POST", session).status, 204)
+        server.kill()
+    with started(directory) as server:
+        equal("and outlasts a crash", role(server, session), 401)
 
 
 def test_files_win_over_restored_accounts(directory):

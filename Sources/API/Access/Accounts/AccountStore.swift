@@ -18,6 +18,11 @@ package actor AccountStore {
         var accounts: Accounts?
         /// Logins and logouts that the store has not confirmed yet. They are valid at this node meanwhile.
         var unstoredSessions: [String: Accounts.Session?] = [:]
+
+        /// Includes one whose logout is not stored yet.
+        func knowsSession(_ identifier: String) -> Bool {
+            unstoredSessions.keys.contains(identifier) || accounts?.sessions[identifier] != nil
+        }
     }
 
     private static let key: String = "accounts"
@@ -73,12 +78,24 @@ package actor AccountStore {
     }
 
     /// Takes effect here even if the store is unavailable; `storeUnstored` then tries again.
-    func setSession(_ identifier: String, to session: Accounts.Session?) async {
+    func addSession(_ identifier: String, _ session: Accounts.Session) async {
         state.withLock { state in
-            guard session == nil || state.unstoredSessions.count < Accounts.sessionsMax else { return }
-            state.unstoredSessions.updateValue(session, forKey: identifier)
+            guard state.unstoredSessions.count < Accounts.sessionsMax else { return }
+            state.unstoredSessions[identifier] = session
         }
+        // A lost login costs only another one.
         try? await JobClock.machine.withStoreLimit { try await self.storeUnstored() }
+    }
+
+    /// Takes effect here in any case, but throws while the store may have one of them: a restart would revive it.
+    func removeSessions(_ identifiers: [String]) async throws {
+        let mayBeStored: Bool = state.withLock { state in
+            let known: [String] = identifiers.filter(state.knowsSession)
+            for identifier in known { state.unstoredSessions.updateValue(nil, forKey: identifier) }
+            return !known.isEmpty
+        }
+        guard mayBeStored else { return }
+        try await JobClock.machine.withStoreLimit { try await self.storeUnstored() }
     }
 
     /// Reads the accounts if that has not succeeded yet, and writes what the store lacks.

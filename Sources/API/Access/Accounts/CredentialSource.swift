@@ -48,6 +48,17 @@ package enum CredentialSource: Sendable {
         }
     }
 
+    /// - Returns: false if there is no file with this secret.
+    func removeFile(_ kind: InitialCredential, secret: String) async throws -> Bool {
+        guard case .directory(let path) = self else { return false }
+        return try await onFileThread { () throws -> Bool in
+            // The operator may just have written another.
+            guard try readFile(kind, in: path) == secret else { return false }
+            try DataDirectory(path: path, shared: true).remove(kind.rawValue)
+            return true
+        }
+    }
+
     private func readFile(_ kind: InitialCredential, in path: String) throws -> String? {
         let bytes: [UInt8]
         do throws(SystemError) {

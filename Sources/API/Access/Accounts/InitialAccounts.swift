@@ -1,4 +1,5 @@
 // Creates the user `admin` and the token `read` at the first start, and follows changes of their files or Secret.
+// A file is deleted once its account has been replaced or removed.
 //
 // The store decides between coordinators that start at once: only the one whose hash it has writes the file.
 
@@ -15,6 +16,8 @@ package actor InitialAccounts {
     private var settled: Set<InitialCredential> = []
     /// Those that the source has.
     private var published: Set<InitialCredential> = []
+    /// Accounts that were replaced but still have the published secret, which need not be hashed again either.
+    private var unchanged: [InitialCredential: Credential] = [:]
 
     package init(_ source: CredentialSource, store: AccountStore, logger: Logger) {
         self.source = source
@@ -44,7 +47,10 @@ package actor InitialAccounts {
     /// Calls must not overlap.
     package func synchronize() async throws {
         try await store.storeUnstored()
-        for kind in InitialCredential.allCases { try await synchronize(kind) }
+        for kind in InitialCredential.allCases {
+            try await synchronize(kind)
+            await removeFileIfOutdated(kind)
+        }
     }
 
     private func synchronize(_ kind: InitialCredential) async throws {
@@ -89,6 +95,37 @@ package actor InitialAccounts {
         guard previous != nil, let location = source.location(of: kind) else { return }
         logger.notice(
             "Applied a changed credential", metadata: ["account": "\(kind.accountName)", "from": "\(location)"])
+    }
+
+    /// The file does not get the new secret: a password that a person has chosen is never stored in clear text.
+    private func removeFileIfOutdated(_ kind: InitialCredential) async {
+        guard published.contains(kind), let secret = secrets[kind], let location = source.location(of: kind) else {
+            return
+        }
+        guard await isRevoked(kind, secret: secret) else { return }
+        published.remove(kind)
+        let cause: String = "the account \(kind.accountName) was replaced or removed"
+        do {
+            let isRemoved: Bool = try await source.removeFile(kind, secret: secret)
+            logger.notice(
+                isRemoved ? "Deleted \(location): \(cause)" : "The value in \(location) is outdated: \(cause)")
+        } catch {
+            logger.warning("Failed to delete \(location), although \(cause)", metadata: ["error": "\(error)"])
+        }
+    }
+
+    /// Whether the secret is the one that was last applied, and its account no longer accepts it.
+    private func isRevoked(_ kind: InitialCredential, secret: String) async -> Bool {
+        guard let accounts = store.current, let initial = accounts.initial[kind] else { return false }
+        if let account = accounts.users.credential(initial.kind, named: initial.name) {
+            if account == initial || account == unchanged[kind] { return false }
+            let isAccepted: Bool = await onFileThread { () throws(Never) in account.matches(secret) }
+            if isAccepted {
+                unchanged[kind] = account
+                return false
+            }
+        }
+        return await onFileThread { () throws(Never) in initial.matches(secret) }
     }
 
     private func isSuperseded(_ secret: String) async -> Bool {

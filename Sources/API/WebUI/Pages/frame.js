@@ -31,8 +31,8 @@ session.then(applyPermissions);
 session.then(caller => {
   if (!caller || caller.authentication === 'owner') return;
   const logOut = async () => {
-    await request('logout', {method: 'POST'});
-    location.assign(loginAddress());
+    const response = await request('logout', {method: 'POST'});
+    location.assign(loginAddress() + (response.ok ? '' : '&logout=failed'));
   };
   if (caller.authentication === 'anonymous') account.append(make('button', {type: 'button', class: 'link', onclick: () => location.assign(loginAddress())}, 'Log in'));
   else account.append(make('bdi', {}, caller.user), ` (${caller.role}) `);

@@ -52,6 +52,12 @@ async function resumeSession() {
   if (response.ok && (await response.json()).authentication === 'session') location.replace(destination());
 }
 
+if (new URLSearchParams(location.search).get('logout') === 'failed') {
+  document.getElementById('refusal')?.replaceChildren(
+    "The server failed to store the logout, so the session may remain valid until it expires. See the server's log.",
+  );
+}
+
 // A login link has its code in the fragment, which reaches no proxy and no access log.
 const code = new URLSearchParams(location.hash.slice(1)).get('code');
 if (code) logIn({ code });

@@ -45,6 +45,9 @@ struct FileAccounts: AccountList {
             }
             return users.bytes(replacing: kind, named: name, with: nil)
         }
+        if try UsersFile.read(path: location).credentials.isEmpty {
+            warn("\(location) now has no user or token, and no server starts with it until you add one")
+        }
     }
 
     private func set(_ credential: Credential) throws {

@@ -65,10 +65,7 @@ private final class BackupOutput: Sendable {
         guard path != "-" else {
             guard isatty(STDOUT_FILENO) == 0 else { throw CommandError("weir backup -: redirect the output to a file") }
             let output: Descriptor = try Descriptor(dup(STDOUT_FILENO))
-            // The shell has created it with the umask.
-            var status: stat = stat()
-            let isFile: Bool = fstat(STDOUT_FILENO, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
-            if isFile, status.st_mode & 0o077 != 0, fchmod(STDOUT_FILENO, 0o600) != 0 {
+            guard restrictStandardOutput(forbidden: S_IRWXG | S_IRWXO) else {
                 throw CommandError("other users could read the secrets in this backup; create its file with umask 077")
             }
             (file, name, temporary) = (output, "standard output", nil)

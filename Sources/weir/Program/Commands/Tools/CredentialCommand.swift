@@ -41,6 +41,11 @@ struct CredentialCommand {
             try await list.setUser(name, password: try password(), role: role)
             say(summary + "\n")
         case .token:
+            // A file that only its group may read is meant for a service, such as Prometheus.
+            guard restrictStandardOutput(forbidden: S_IRWXO) else {
+                throw CommandError(
+                    "other users could read the token in the output file; run chmod 600 on that file, and try again")
+            }
             let token: String = try await list.newToken(name, role: role)
             // Standard output gets the token and nothing else, so that it can be redirected into a file.
             complain(summary + "; the token is shown only this once")
