@@ -118,7 +118,7 @@ private func expectAlive(_ peers: TestPeers) async throws {
 
     @Test(arguments: [
         (nil, "header weir-protocol is missing"), ("7, 8, 9", "protocol 10, and the other 9;"), ("11", "the other 11;"),
-        ("9, 10", "one node speaks protocol"), ("<b>", "the other another one;"),
+        ("9, 10", "one node speaks protocol"), ("<b>", "the other an unknown version;"),
     ])
     func anotherProtocolIsRefused(version: String?, message: String) async throws {
         try await withPeers { peers in

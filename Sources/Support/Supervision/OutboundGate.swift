@@ -28,7 +28,13 @@ package final class OutboundGate: Sendable {
 
     /// The loss of the record promotes nothing: the store of a drill may be deleted before its processes end.
     package func adopt(record: [UInt8]?) {
-        decision.withLock { $0 = record.map { $0 == PromotionRecord.promoted } ?? $0 ?? true }
+        decision.withLock { isOpen in
+            if let record {
+                isOpen = record == PromotionRecord.promoted
+            } else if isOpen == nil {
+                isOpen = true
+            }
+        }
         changes.notify()
     }
 

@@ -55,8 +55,10 @@ extension Detector {
     package func record(routers: Set<String>, of key: AttackKey) { tracks[key]?.attack?.record(routers: routers) }
 
     private func mode(for attack: Attack) -> Policy.Mode {
+        if isSuspended(attack) { return .ask }
         let mode = configuredMode(for: attack)
-        return mode == .automatic && attack.isDoubtful || isSuspended(attack) ? .ask : mode
+        if mode == .automatic, attack.isDoubtful { return .ask }
+        return mode
     }
 
     private func configuredMode(for attack: Attack) -> Policy.Mode {

@@ -1,7 +1,7 @@
 // Errors in definitions, with an explanation for their authors.
 
 /// A probable mistake: something that does not exist, or a comparison that can never be true. The definition is valid
-/// nevertheless, and earlier versions accepted it.
+/// nevertheless.
 package struct FlowWarning: Hashable, Sendable {
     package let error: FlowSyntaxError
     /// The name of a key that is in no table; it may be a field of custom flows.

@@ -18,7 +18,7 @@ enum PeerProtocol {
     /// For an operator, who may read it on either node.
     static func mismatch(with headers: HTTPHeaderFields) -> String {
         let versions = headers[headerName]?.prefix(64).split(separator: ",").compactMap { Int(trimmed($0)) }
-        let other = versions?.max().map(String.init) ?? "another one"
+        let other = versions?.max().map(String.init) ?? "an unknown version"
         return "one node speaks protocol \(version), and the other \(other); "
             + "stop all nodes, and start them with the same release"
     }
